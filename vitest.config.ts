@@ -12,7 +12,7 @@ delete process.env.NODE_EXTRA_CA_CERTS;
  */
 const order = [
   ...['smoke/', 'conformance/', 'fuzz/', 'unit/'],
-  ...['meet/', 'browser/', 'docker/', 'integration/real-zookeeper.', 'integration/'],
+  ...['chaos/', 'browser/', 'docker/', 'integration/real-zookeeper.', 'integration/'],
 ];
 
 class InOrder extends BaseSequencer {
@@ -30,7 +30,7 @@ export default defineConfig({
     maxWorkers: Math.ceil(1.5 * availableParallelism()),
     // Files of a project share the sources' modules, whose loading would take longer than many tests.
     isolate: false,
-    // These end a wait that is in vain, also on a busy machine. What is too slow, the benches tell.
+    // The timeouts are generous, so that a busy machine doesn't fail tests. Benchmarks catch slowness.
     testTimeout: 60_000,
     hookTimeout: 60_000,
     sequence: { sequencer: InOrder },
@@ -49,7 +49,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'clusters',
-          include: ['test/{integration,docker,browser,meet}/**/*.test.ts'],
+          include: ['test/{integration,docker,browser,chaos}/**/*.test.ts'],
           testTimeout: 180_000,
           hookTimeout: 180_000,
         },

@@ -53,7 +53,7 @@ export async function buildCachedBundle({ entry, name, dist, earlier, plugins = 
   await build({
     ...options,
     banner: {},
-    entryPoints: ['src/support/bundle-loader.ts'],
+    entryPoints: ['src/support/package/bundle-loader.ts'],
     outfile: join(dist, `${name}.cjs`),
     define: { bundleFile: JSON.stringify(bundleFile), cacheFile: JSON.stringify(cacheFile) },
   });

@@ -15,20 +15,20 @@ export function readImagesFile(path) {
     text = readFileSync(path, 'utf8');
   } catch (error) {
     const why = { ENOENT: 'there is no such file', EISDIR: 'it is a folder', EACCES: 'it may not be read' }[error.code];
-    return { mistakes: [why ?? error.message] };
+    return { errors: [why ?? error.message] };
   }
   const document = parseDocument(text);
-  if (document.errors.length > 0) return { mistakes: document.errors.map(({ message }) => message.trim()) };
+  if (document.errors.length > 0) return { errors: document.errors.map(({ message }) => message.trim()) };
   const references = document.toJS();
   if (references === null || references === undefined)
-    return { mistakes: [`it is empty, and should name an image for at least one of ${components.join(', ')}`] };
+    return { errors: [`it is empty, and should name an image for at least one of ${components.join(', ')}`] };
   const mistakes = mistakesIn(references, ['upgrade', 'docker-cli']);
-  if (mistakes.length > 0) return { mistakes };
+  if (mistakes.length > 0) return { errors: mistakes };
   const { upgrade = {}, 'docker-cli': cli, ...images } = references;
   if (cli !== undefined && (typeof cli !== 'string' || cli.trim() === ''))
     mistakes.push(`docker-cli should be an image, like 'docker:28-cli', not ${JSON.stringify(cli)}`);
-  if (mistakes.length > 0) return { mistakes };
-  if (Object.keys(images).length === 0) return { mistakes: [`it names no image for any of ${components.join(', ')}`] };
+  if (mistakes.length > 0) return { errors: mistakes };
+  if (Object.keys(images).length === 0) return { errors: [`it names no image for any of ${components.join(', ')}`] };
   mistakes.push(...mistakesIn(upgrade, []).map((mistake) => `under upgrade: ${mistake}`));
   for (const name of Object.keys(upgrade))
     if (components.includes(name) && !(name in images))
@@ -37,7 +37,7 @@ export function readImagesFile(path) {
     mistakes.push('mesos-master and mesos-agent are a pair: name an image for both, or for neither');
   if ('marathon' in images && !('mesos-master' in images))
     mistakes.push('a real marathon needs a real mesos-master: name one for it, or leave marathon out');
-  return mistakes.length > 0 ? { mistakes } : { references, mistakes };
+  return mistakes.length > 0 ? { errors: mistakes } : { references, errors: mistakes };
 }
 
 /** @param {unknown} value @param {string[]} others names beside those of components */

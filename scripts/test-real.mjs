@@ -23,12 +23,12 @@ if (flag !== undefined && (!['--images', '--set'].includes(flag) || value === un
 const work = mkdtempSync(join(tmpdir(), 'devcluster-real-'));
 process.on('exit', () => rmSync(work, { recursive: true, force: true }));
 const file = flag === '--set' ? writeImages(value) : value;
-const { references = {}, mistakes } = file === undefined ? { mistakes: [] } : readImagesFile(file);
-if (mistakes.length > 0)
+const { references = {}, errors } = file === undefined ? { errors: [] } : readImagesFile(file);
+if (errors.length > 0)
   fail(
     [
       `${file} can't be used:`,
-      ...mistakes.map((mistake) => `  ${mistake}`),
+      ...errors.map((mistake) => `  ${mistake}`),
       'Mend it and try again; docs/development/tested.md shows one.',
     ].join('\n'),
   );

@@ -2,14 +2,14 @@ import type { MarathonClient } from '../clients/marathon.ts';
 import type { PodJson } from '../protocols/marathon/pods.ts';
 import type { AppInfo } from '../protocols/marathon/types.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { nearest } from '../support/nearest.ts';
+import { findClosestWord } from '../support/text/closest-word.ts';
 
 export async function findPod(marathon: Pick<MarathonClient, 'pods'>, id: string): Promise<PodJson | undefined> {
   return (await marathon.pods()).find((pod) => pod.id === id)?.spec;
 }
 
 /** Adds a "Did you mean" hint to a not-found error, if an app or pod has a similar id. */
-export async function withMeantId(
+export async function withIdSuggestion(
   marathon: Pick<MarathonClient, 'apps' | 'pods'>,
   id: string,
   error: unknown,
@@ -18,7 +18,7 @@ export async function withMeantId(
   const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]).catch(() => [[], []]);
   const ids = [...apps, ...pods].map((each) => each.id);
   const [below, ...others] = ids.filter((each) => each.endsWith(id));
-  const meant = below !== undefined && others.length === 0 ? below : nearest(id, ids);
+  const meant = below !== undefined && others.length === 0 ? below : findClosestWord(id, ids);
   if (meant === undefined) return error;
   const { kind, code, message, details } = error;
   return new DevclusterError(kind, code, message, { hint: `Did you mean ${meant}?`, details, cause: error });
@@ -27,7 +27,7 @@ export async function withMeantId(
 /** Finds an app for commands that don't work with pods. @throws DevclusterError notFound; usage for a pod */
 export async function readApp(marathon: Pick<MarathonClient, 'app' | 'apps' | 'pods'>, id: string): Promise<AppInfo> {
   return marathon.app(id).catch(async (error: unknown) => {
-    if (!(await findPod(marathon, id))) throw await withMeantId(marathon, id, error);
+    if (!(await findPod(marathon, id))) throw await withIdSuggestion(marathon, id, error);
     throw new DevclusterError('usage', 'IS_A_POD', `${id} is a pod, and Marathon replaces pods only as a whole`, {
       hint: 'Change its definition, and deploy that.',
     });

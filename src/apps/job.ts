@@ -2,7 +2,7 @@
 // process registers as a Mesos framework, launches one task, and streams its output.
 import { randomUUID } from 'node:crypto';
 import type { FrameworkLink, MasterState, MesosClient, Sandbox } from '../clients/mesos.ts';
-import { noAnswerWithin } from '../clients/timeout.ts';
+import { createNoResponseError } from '../clients/timeout.ts';
 import { jobLabel, lostOutputPrefix } from '../protocols/budgets.ts';
 import { scalarOf } from '../protocols/mesos/resources.ts';
 import type { Amounts } from '../protocols/mesos/types.ts';
@@ -15,14 +15,14 @@ import {
   type TaskInfo,
   type TaskStatus,
 } from '../protocols/mesos/types.ts';
+import { graceMs, withDeadline } from '../support/async/deadline.ts';
+import { untilAborted, withResolvers } from '../support/async/promises.ts';
+import { retry, sleep } from '../support/async/retry.ts';
 import { adaptCommands, verbatim } from '../support/command-lines.ts';
-import { byDeadline, graceMs } from '../support/deadline.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
-import { retry, sleep } from '../support/retry.ts';
-import { untilAborted, withResolvers } from '../support/settle.ts';
-import { ownUserName } from '../support/user.ts';
+import { ownUserName } from '../support/processes/user.ts';
+import { explainResourceShortage, listNodeCapacities } from './diagnosis/capacity.ts';
 import { copyTaskOutput, type OnOutput } from './tasks/output.ts';
-import { lackOfRoom, roomOf } from './troubles/room.ts';
 
 /** A command that runs once, as a task of Mesos. */
 export interface Job {
@@ -44,9 +44,9 @@ export interface JobOptions {
   onWaiting: (why: string) => void;
   onStart?: (taskId: string, host: string) => void;
   /** How long to wait for a node with enough free resources. */
-  placeWithinMs: number;
+  placementTimeoutMs: number;
   /** How long to wait for the job's node to return after it has become unreachable. The default is 30 s. */
-  returnWithinMs?: number;
+  unreachableTimeoutMs?: number;
   /** Whether the job may succeed without its output if its agent can't be reached at all, as behind a firewall. */
   mayLackOutput?: boolean;
   /** Aborting this signal kills the task. */
@@ -63,11 +63,11 @@ export interface JobEnd {
  * How long Mesos keeps the task while this process is disconnected, for example during a change of the leading master.
  */
 const failoverSeconds = 30;
-const lookAgainMs = 1000;
+const pollIntervalMs = 1000;
 /** The wait for a killed task is longer than the agents' grace period between SIGTERM and SIGKILL. */
-const killWithinMs = 8000;
+const killTimeoutMs = 8000;
 /** The wait for an agent's final update is longer than the interval at which upstream agents repeat updates. */
-const tellWithinMs = 15_000;
+const finalUpdateTimeoutMs = 15_000;
 
 /**
  * Runs a command on the cluster through Mesos' public scheduler API, and removes its framework afterwards. If the
@@ -76,24 +76,24 @@ const tellWithinMs = 15_000;
  * JOB_OUTPUT_LOST if it succeeded but some output is missing, or SERVICE_UNREACHABLE
  */
 export async function runJob(mesos: MesosClient, job: Job, options: JobOptions): Promise<JobEnd> {
-  const deadline = performance.now() + options.placeWithinMs;
-  const late = () => noAnswerWithin('Mesos', options.placeWithinMs);
-  const askState = () => byDeadline(mesos.state(), deadline + graceMs, late);
-  const state = await askState();
-  const nodes = roomOf(state.slaves);
-  const tooLarge = lackOfRoom(
+  const deadline = performance.now() + options.placementTimeoutMs;
+  const late = () => createNoResponseError('Mesos', options.placementTimeoutMs);
+  const fetchState = () => withDeadline(mesos.state(), deadline + graceMs, late);
+  const state = await fetchState();
+  const nodes = listNodeCapacities(state.slaves);
+  const tooLarge = explainResourceShortage(
     job,
     nodes.map(({ total }) => total),
   );
-  if (tooLarge) throw notPlaced(tooLarge);
+  if (tooLarge) throw unschedulableError(tooLarge);
   const running = startJob(mesos, job, userOf(state), options);
-  const placed = new AbortController();
-  const signal = AbortSignal.any([options.signal, placed.signal]);
+  const scheduled = new AbortController();
+  const signal = AbortSignal.any([options.signal, scheduled.signal]);
   let closeBy = deadline + 2 * graceMs;
   try {
-    const waiting = reportWhyItWaits(askState, job, { ...options, signal, deadline });
+    const waiting = reportWhyItWaits(fetchState, job, { ...options, signal, deadline });
     const { taskId, host } = await Promise.race([running.started, waiting]);
-    placed.abort();
+    scheduled.abort();
     closeBy = Number.POSITIVE_INFINITY;
     options.onStart?.(taskId, host);
     const output = deliverOutput(mesos, taskId, running.ended, options);
@@ -102,14 +102,15 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
       throw reason;
     });
     const loss = await output;
-    if (end.message?.startsWith(lostOutputPrefix)) throw outputLost(taskId, end.message.slice(lostOutputPrefix.length));
+    if (end.message?.startsWith(lostOutputPrefix))
+      throw outputLostError(taskId, end.message.slice(lostOutputPrefix.length));
     const exitCode = exitCodeOf(end);
     if (loss && exitCode === 0) throw loss;
     return { taskId, exitCode };
   } finally {
-    placed.abort();
+    scheduled.abort();
     // If the teardown times out, the master removes the framework after its failover timeout.
-    await byDeadline(running.close(), closeBy, late).catch(() => {});
+    await withDeadline(running.close(), closeBy, late).catch(() => {});
   }
 }
 
@@ -128,11 +129,11 @@ async function deliverOutput(mesos: MesosClient, taskId: string, ended: Promise<
   } catch (cause) {
     await options.onOutput(Buffer.from(`devcluster: the output can't be read: ${messageOf(cause)}\n`), 'stderr');
     if (!sandbox && options.mayLackOutput) return undefined;
-    return outputLost(taskId, cause);
+    return outputLostError(taskId, cause);
   }
 }
 
-function outputLost(taskId: string, cause: unknown): DevclusterError {
+function outputLostError(taskId: string, cause: unknown): DevclusterError {
   const message = `The job has succeeded, but its output is incomplete: ${messageOf(cause)}`;
   return new DevclusterError('deployment', 'JOB_OUTPUT_LOST', message, {
     hint: 'If it may run twice, run it again. For large output, redirect to a file or raise budgets.endedSandboxes.',
@@ -151,26 +152,26 @@ function userOf({ frameworks }: MasterState): string {
  * @throws DevclusterError JOB_NOT_PLACED at the deadline, or the signal's reason
  */
 async function reportWhyItWaits(
-  askState: () => Promise<MasterState>,
+  fetchState: () => Promise<MasterState>,
   job: Amounts,
   { deadline, ...options }: JobOptions & { deadline: number },
 ): Promise<never> {
   const reported = new Set<string>();
   for (;;) {
-    await sleep(Math.min(lookAgainMs, Math.max(0, deadline - performance.now())), options.signal);
-    const nodes = await askState().then(
-      ({ slaves }) => roomOf(slaves),
+    await sleep(Math.min(pollIntervalMs, Math.max(0, deadline - performance.now())), options.signal);
+    const nodes = await fetchState().then(
+      ({ slaves }) => listNodeCapacities(slaves),
       () => [],
     );
     const free = nodes.map((node) => node.free);
-    const why = lackOfRoom(job, free, ' free') ?? 'waits for an offer of a node';
-    if (performance.now() >= deadline) throw notPlaced(why);
+    const why = explainResourceShortage(job, free, ' free') ?? 'waits for an offer of a node';
+    if (performance.now() >= deadline) throw unschedulableError(why);
     if (!reported.has(why)) options.onWaiting(why);
     reported.add(why);
   }
 }
 
-function notPlaced(why: string): DevclusterError {
+function unschedulableError(why: string): DevclusterError {
   return new DevclusterError('deployment', 'JOB_NOT_PLACED', `The job can't be placed: it ${why}`, {
     hint: adaptCommands('Ask for less with --cpus and --mem, or make room; `devcluster apps` shows what runs.'),
   });
@@ -195,7 +196,7 @@ function startJob(
   mesos: MesosClient,
   job: Job,
   user: string,
-  { returnWithinMs = failoverSeconds * 1000, onWaiting }: JobOptions,
+  { unreachableTimeoutMs = failoverSeconds * 1000, onWaiting }: JobOptions,
 ): RunningJob {
   const started = withResolvers<{ taskId: string; host: string }>();
   const ended = withResolvers<TaskStatus>();
@@ -204,12 +205,12 @@ function startJob(
   let frameworkId: string | undefined;
   let launched: { id: string; offer: Offer } | undefined;
   /** Repeats the reconciliation after a reconnect, because a new master may not know the agent yet. */
-  let asking: NodeJS.Timeout | undefined;
+  let reconcileTimer: NodeJS.Timeout | undefined;
   /** Ends the wait for an unreachable node. */
-  let leaving: NodeJS.Timeout | undefined;
+  let unreachableTimer: NodeJS.Timeout | undefined;
   /** Ends the wait for the agent's update with the exit code. */
-  let telling: NodeJS.Timeout | undefined;
-  const ask = () => {
+  let finalUpdateTimer: NodeJS.Timeout | undefined;
+  const reconcile = () => {
     // A new master doesn't know the task, but it may know what became of its agent.
     const tasks = launched ? [{ task_id: { value: launched.id }, agent_id: launched.offer.agent_id }] : [];
     void link.send({ type: 'RECONCILE', reconcile: { tasks } });
@@ -244,30 +245,30 @@ function startJob(
     watchReachability(task, status);
     if (state === 'TASK_RUNNING' || isTerminal(state)) {
       started.resolve(task);
-      clearInterval(asking);
+      clearInterval(reconcileTimer);
     }
-    if (lacksExitCode(status)) telling ??= setTimeout(() => ended.resolve(status), tellWithinMs);
+    if (lacksExitCode(status)) finalUpdateTimer ??= setTimeout(() => ended.resolve(status), finalUpdateTimeoutMs);
     else if (isTerminal(state)) ended.resolve(status);
   };
   const watchReachability = (task: { taskId: string; host: string }, status: TaskStatus) => {
     if (status.state !== 'TASK_UNREACHABLE') {
-      clearTimeout(leaving);
-      leaving = undefined;
-    } else if (!leaving) {
+      clearTimeout(unreachableTimer);
+      unreachableTimer = undefined;
+    } else if (!unreachableTimer) {
       onWaiting("waits for its node, which can't be reached");
-      leaving = setTimeout(() => {
+      unreachableTimer = setTimeout(() => {
         started.resolve(task);
         ended.resolve(status);
-      }, returnWithinMs);
+      }, unreachableTimeoutMs);
     }
   };
   const onEvent = (event: SchedulerEvent) => {
     if (event.type === 'SUBSCRIBED') {
       frameworkId = event.subscribed.framework_id.value;
-      clearInterval(asking);
+      clearInterval(reconcileTimer);
       if (launched) {
-        ask();
-        asking = setInterval(ask, lookAgainMs);
+        reconcile();
+        reconcileTimer = setInterval(reconcile, pollIntervalMs);
       }
     }
     if (event.type === 'OFFERS') onOffers(event.offers.offers);
@@ -288,12 +289,12 @@ function startJob(
       const kill = { task_id: { value: launched.id }, agent_id: launched.offer.agent_id };
       // Without a master, no update would report the task's end, so don't wait for one.
       if ((await link.send({ type: 'KILL', kill })) === 'unsent') return false;
-      return Promise.race([ended.promise.then(() => true), sleep(killWithinMs).then(() => false)]);
+      return Promise.race([ended.promise.then(() => true), sleep(killTimeoutMs).then(() => false)]);
     },
     async close() {
-      clearInterval(asking);
-      clearTimeout(leaving);
-      clearTimeout(telling);
+      clearInterval(reconcileTimer);
+      clearTimeout(unreachableTimer);
+      clearTimeout(finalUpdateTimer);
       if (frameworkId) await link.send({ type: 'TEARDOWN' });
       link.close();
     },

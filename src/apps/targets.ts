@@ -2,20 +2,20 @@
 import { chmod } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { dirname, isAbsolute, join } from 'node:path';
-import type { Credentials } from '../clients/http.ts';
+import type { ClientCredentials } from '../clients/http.ts';
 import type { Stamped } from '../migrations/stored.ts';
-import { thisBuild } from '../support/build.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
-import { makeFolder, readTextIfExists, writeFileAtomic } from '../support/files.ts';
-import { nearest } from '../support/nearest.ts';
-import { homeFolder } from '../support/user.ts';
+import { makeFolder, readTextIfExists, writeFileAtomic } from '../support/files/file-io.ts';
+import { thisBuild } from '../support/package/build-info.ts';
+import { homeFolder } from '../support/processes/user.ts';
+import { findClosestWord } from '../support/text/closest-word.ts';
 
 /** A Marathon that isn't one of devcluster's clusters. */
 export interface AppTarget {
   /** Base URL without a slash at the end. */
   url: string;
-  credentials?: Credentials;
+  credentials?: ClientCredentials;
   /** Path of a file with the certificates to trust, PEM or DER. */
   caFile?: string;
   /** The URL of the forward proxy through which the target is reached. */
@@ -118,7 +118,7 @@ export function findTarget(list: TargetList, name: string): AppTarget {
 }
 
 function hintForUnknownTarget(name: string, known: readonly string[]): string {
-  const meant = nearest(name, known);
+  const meant = findClosestWord(name, known);
   if (meant) return `Did you mean ${meant}?`;
   if (known.length > 0) return `There is ${known.join(', ')}.`;
   return adaptCommands`Add it with \`devcluster target add ${name} https://marathon.example.com\`.`;

@@ -1,12 +1,12 @@
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import type { Variables } from '../operations/context.ts';
-import { endLeftCommands, findCommands } from '../operations/temporary/left-commands.ts';
-import { ownerHere } from '../operations/temporary/reaper.ts';
+import { currentOwner } from '../operations/temporary/reaper.ts';
+import { endRunProcesses, findRunProcesses } from '../operations/temporary/run-processes.ts';
+import { untilAborted } from '../support/async/promises.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { identify, type ProcessIdentity } from '../support/process.ts';
-import { isMissingProgram } from '../support/program-path.ts';
-import { untilAborted } from '../support/settle.ts';
+import { identifyProcess, type ProcessIdentity } from '../support/processes/process.ts';
+import { isMissingProgram } from '../support/processes/program-path.ts';
 
 /** The user's command that `devcluster run` has started as a child process. */
 export interface ChildCommand {
@@ -25,7 +25,7 @@ export interface ChildCommand {
  * Starts a command in this process's group and terminal. When a Unix signal aborts `signal`, the command receives the
  * same Unix signal.
  */
-export async function startCommand(
+export async function startChildCommand(
   [file = '', ...args]: readonly string[],
   signal: AbortSignal,
   env: Variables,
@@ -44,8 +44,8 @@ export async function startCommand(
   let processes: ProcessIdentity[] = [];
   const forward = async () => {
     // The descendants are listed before the kill, because they get another parent when the command ends.
-    const identity = child.pid === undefined ? undefined : identify(child.pid);
-    processes = await findCommands(ownerHere().id, identity ? [identity] : []).catch(() => []);
+    const identity = child.pid === undefined ? undefined : identifyProcess(child.pid);
+    processes = await findRunProcesses(currentOwner().id, identity ? [identity] : []).catch(() => []);
     if (!isCtrlC(signal)) child.kill(signalName(signal));
   };
   signal.addEventListener('abort', forward);
@@ -53,21 +53,21 @@ export async function startCommand(
   const exitCode = child.then(({ exitCode: code, signal: ended, cause }) => {
     signal.removeEventListener('abort', forward);
     if (ended) return 128 + constants.signals[ended];
-    if (code === undefined) throw notStarted(file, env, cause);
+    if (code === undefined) throw notStartedError(file, env, cause);
     return code;
   });
   return {
     exitCode,
     wait: (until) => untilAborted(exitCode, until).catch(() => (until.aborted ? undefined : exitCode)),
     async endProcesses() {
-      await endLeftCommands(ownerHere().id, processes, scope);
+      await endRunProcesses(currentOwner().id, processes, scope);
       // The command itself may have left the process group.
       child.kill('SIGKILL');
     },
   };
 }
 
-function notStarted(file: string, env: Variables, cause: unknown): DevclusterError {
+function notStartedError(file: string, env: Variables, cause: unknown): DevclusterError {
   const message = isMissingProgram(cause, file, env.PATH)
     ? `There is no program '${file}' on the PATH`
     : `'${file}' can't be run: ${String(cause)}`;

@@ -32,19 +32,26 @@ ${optionTable(globalOptions)}
 ## Commands
 
 ${Object.entries(commandGroups)
-  .map(([group, title]) => `**${title}**\n\n${linksTo(commands.filter((command) => command.group === group))}`)
+  .map(([group, title]) => `**${title}**\n\n${formatLinks(commands.filter((command) => command.group === group))}`)
   .join('\n\n')}
 
-${commands.map(section).join('\n')}`;
+${commands.map(formatSection).join('\n')}`;
 }
 
-function linksTo(commands: readonly CommandSpec[]): string {
+function formatLinks(commands: readonly CommandSpec[]): string {
   return commands.map(({ name, summary }) => `- [\`${name}\`](#${name}): ${summary}`).join('\n');
 }
 
-function section({ name, summary, details, arguments: given = [], options = [], examples = [] }: CommandSpec): string {
+function formatSection({
+  name,
+  summary,
+  details,
+  arguments: given = [],
+  options = [],
+  examples = [],
+}: CommandSpec): string {
   const usage = [name, ...given.map(argumentText), ...(options.length > 0 ? ['[options]'] : [])].join(' ');
-  const parts = [`### ${name}`, sentence(summary), adaptCommands`\`\`\`\ndevcluster ${usage}\n\`\`\``];
+  const parts = [`### ${name}`, toSentence(summary), adaptCommands`\`\`\`\ndevcluster ${usage}\n\`\`\``];
   if (given.length > 0) parts.push(argumentTable(given));
   if (options.length > 0) parts.push(optionTable(options));
   if (details) parts.push(details);
@@ -58,14 +65,14 @@ function argumentText({ name, required, variadic }: ArgumentSpec): string {
 }
 
 function argumentTable(given: readonly ArgumentSpec[]): string {
-  return table(
+  return formatMarkdownTable(
     'argument',
     given.map((each) => [argumentText(each), withChoices(each)]),
   );
 }
 
 function optionTable(options: readonly OptionSpec[]): string {
-  return table(
+  return formatMarkdownTable(
     'option',
     options.map((each) => [each.flags, withChoices(each)]),
   );
@@ -75,7 +82,7 @@ function withChoices({ summary, choices }: ArgumentSpec | OptionSpec): string {
   return choices ? `${summary} (${choices.join(', ')})` : summary;
 }
 
-function table(heading: string, rows: readonly (readonly [string, string])[]): string {
+function formatMarkdownTable(heading: string, rows: readonly (readonly [string, string])[]): string {
   const cell = (text: string) => text.replaceAll('|', '\\|');
   return [
     `| ${heading} | |`,
@@ -84,6 +91,6 @@ function table(heading: string, rows: readonly (readonly [string, string])[]): s
   ].join('\n');
 }
 
-function sentence(text: string): string {
+function toSentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }

@@ -1,6 +1,6 @@
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
 import { joinTemplate, type TemplateTag } from '../support/command-lines.ts';
-import { shellLine, shellWord } from '../support/shell-word.ts';
+import { formatShellLine, quoteShellWord } from '../support/processes/shell-quoting.ts';
 
 export interface Invocation {
   /** The file that was started, from `process.argv[1]`. */
@@ -13,16 +13,16 @@ export interface Invocation {
  * Returns what the user types to start this program in the current shell: its name if it is on the PATH, else `npx
  * devcluster` if npx would find it, else its path.
  */
-export function commandName({ program, cwd, env }: Invocation): string {
+export function resolveProgramName({ program, cwd, env }: Invocation): string {
   // npm puts node_modules/.bin on the PATH of the programs that it runs, but the user's own shell lacks it.
   const path = (env.PATH ?? '').split(delimiter).filter((folder) => !folder.endsWith(join('node_modules', '.bin')));
   if (path.includes(dirname(program))) return basename(program);
   const [project = '', ...installed] = program.split(`${sep}node_modules${sep}`);
   if (installed.length > 0 && (env.npm_command || `${cwd}${sep}`.startsWith(`${project}${sep}`)))
     return 'npx devcluster';
-  const near = relative(cwd, program);
-  const shown = near.startsWith('..') || !near.includes(sep) ? program : near;
-  return /^[\w./@+-]+$/.test(shown) ? shown : shellWord(shown);
+  const relativePath = relative(cwd, program);
+  const programPath = relativePath.startsWith('..') || !relativePath.includes(sep) ? program : relativePath;
+  return /^[\w./@+-]+$/.test(programPath) ? programPath : quoteShellWord(programPath);
 }
 
 /**
@@ -32,7 +32,7 @@ export function commandName({ program, cwd, env }: Invocation): string {
  * @param cluster is added with -c, unless the line has its own -c
  * @param target is added with --target to the listed commands, unless the line has its own -c or --target
  */
-export function commandLinesWith(
+export function createCommandLineAdapter(
   program: string,
   commands: readonly string[],
   cluster?: string,
@@ -41,7 +41,7 @@ export function commandLinesWith(
   const pattern = new RegExp(`(?<![\\w./-]|npx )devcluster (\\[|--help|(?:${commands.join('|')})(?![\\w-]))`, 'g');
   // After `--`, options belong to another program.
   const namesCluster = /^(?:(?! -- )[^`\n])* -c /;
-  const namesPlace = /^(?:(?! -- )[^`\n])* (-c|--target) /;
+  const namesDestination = /^(?:(?! -- )[^`\n])* (-c|--target) /;
   return (literals, ...values) => {
     const text = joinTemplate(literals, ...values);
     const withoutValues = joinTemplate(literals, ...values.map((value) => ' '.repeat(`${value}`.length)));
@@ -50,7 +50,9 @@ export function commandLinesWith(
       const line = text.slice(at);
       const before = cluster === undefined || namesCluster.test(line) ? '' : ` -c ${cluster}`;
       const after =
-        target?.commands.includes(command) && !namesPlace.test(line) ? ` --target ${shellLine([target.name])}` : '';
+        target?.commands.includes(command) && !namesDestination.test(line)
+          ? ` --target ${formatShellLine([target.name])}`
+          : '';
       return `${program}${before} ${command}${after}`;
     });
   };

@@ -10,8 +10,8 @@ export interface ErrorReport {
 }
 
 /** Converts anything that was thrown to a report for the user. */
-export function reportOf(error: unknown): ErrorReport {
-  const explained = error instanceof DevclusterError ? error : systemError(error);
+export function toErrorReport(error: unknown): ErrorReport {
+  const explained = error instanceof DevclusterError ? error : explainSystemError(error);
   if (!explained)
     return {
       exitCode: exitCodes.unexpected,
@@ -33,7 +33,7 @@ export function reportOf(error: unknown): ErrorReport {
 }
 
 /** Converts common system errors that no caller has handled, such as a full disk, to errors with a hint. */
-function systemError(error: unknown): DevclusterError | undefined {
+function explainSystemError(error: unknown): DevclusterError | undefined {
   const path = (error as { path?: unknown } | null)?.path;
   const where = typeof path === 'string' ? ` (${path})` : '';
   switch (systemCode(error)) {
@@ -63,15 +63,15 @@ function systemError(error: unknown): DevclusterError | undefined {
 
 /** The report as text for stderr, including the final newline. */
 export function formatError(error: unknown, style: Style, verbose: boolean): string {
-  const { message, hint } = reportOf(error).document.error;
+  const { message, hint } = toErrorReport(error).document.error;
   const lines = [`${style.red('error:')} ${message}`];
   if (hint) lines.push(`${style.cyan('hint:')} ${hint}`);
-  if (verbose) lines.push(style.dim(traceOf(error)));
+  if (verbose) lines.push(style.dim(formatStackTrace(error)));
   return `${lines.join('\n')}\n`;
 }
 
-function traceOf(error: unknown): string {
+function formatStackTrace(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const cause = error.cause === undefined ? '' : `\ncaused by ${traceOf(error.cause)}`;
+  const cause = error.cause === undefined ? '' : `\ncaused by ${formatStackTrace(error.cause)}`;
   return `${error.stack ?? error.message}${cause}`;
 }

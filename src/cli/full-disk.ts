@@ -1,8 +1,8 @@
 /** Recognises a full disk as the root cause of a command's error, which often shows only as a timeout. */
 
 import { hostname } from 'node:os';
-import { mayBeDone } from '../clients/http.ts';
-import { describeFullDisk, type FullDisk, findFullDisk, fullDiskHint } from '../cluster/full-disk.ts';
+import { mayHaveBeenProcessed } from '../clients/http.ts';
+import { describeFullDisk, type FullDisk, findFullDisk, fullDiskHint } from '../cluster/state/full-disk.ts';
 import type { RuntimeKind } from '../config/types.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { adaptCommands } from '../support/command-lines.ts';
@@ -13,14 +13,14 @@ import type { CommandContext } from './spec.ts';
 /** The full disk that keeps the command's cluster from working, if there is one. */
 export async function findClusterDisk(context: CommandContext, runtime: RuntimeKind): Promise<FullDisk | undefined> {
   const disk = await (runtime === 'docker' ? findDockerDisk(context) : findFullDisk(statePaths(context.env).root));
-  const trashBytes = disk && (await sizeOfTrash(context));
+  const trashBytes = disk && (await measureTrash(context));
   return disk && trashBytes ? { ...disk, trashBytes } : disk;
 }
 
 /** Returns the size of the cluster's trash in bytes, or 0 if it can't be read. */
-export async function sizeOfTrash(context: CommandContext): Promise<number> {
+export async function measureTrash(context: CommandContext): Promise<number> {
   try {
-    const { trashBytes } = await import('../cluster/trash.ts');
+    const { trashBytes } = await import('../cluster/data/trash.ts');
     return await trashBytes((await openCluster(context)).plan, context.signal);
   } catch {
     return 0;
@@ -41,9 +41,9 @@ async function findDockerDisk({ env }: CommandContext): Promise<FullDisk | undef
 }
 
 /** The codes of errors that occur when the command itself can't write. */
-const ownWrites = ['ENOSPC', 'DISK_FULL', 'NO_SPACE'];
+const writeErrorCodes = ['ENOSPC', 'DISK_FULL', 'NO_SPACE'];
 /** The codes of errors that a full disk can cause indirectly, by stopping services or tasks. */
-const consequences = [
+const indirectErrorCodes = [
   'SERVICE_UNREACHABLE',
   'MARATHON_ERROR',
   'MESOS_ERROR',
@@ -62,7 +62,7 @@ const consequences = [
 ];
 
 export function mayComeFromFullDisk(error: unknown): error is Error {
-  return error instanceof Error && [...ownWrites, ...consequences].includes(systemCode(error) ?? '');
+  return error instanceof Error && [...writeErrorCodes, ...indirectErrorCodes].includes(systemCode(error) ?? '');
 }
 
 /**
@@ -72,16 +72,17 @@ export function mayComeFromFullDisk(error: unknown): error is Error {
 export function withFullDisk(error: Error, disk: FullDisk): DevclusterError {
   const { kind, code, details } =
     error instanceof DevclusterError ? error : ({ kind: 'missing', code: 'DISK_FULL', details: {} } as const);
-  const original = error.message.replace(/^The disk is full: /, '');
-  return new DevclusterError(kind, code, `${describeFullDisk(disk)}\n${original}`, {
-    hint: `${fullDiskHint(disk)} ${nextStep(error)}`,
+  const message = error.message.replace(/^The disk is full: /, '');
+  return new DevclusterError(kind, code, `${describeFullDisk(disk)}\n${message}`, {
+    hint: `${fullDiskHint(disk)} ${describeNextStep(error)}`,
     details: { ...(details as object | undefined), fullDisk: disk },
     cause: error,
   });
 }
 
-function nextStep(error: Error): string {
-  if (mayBeDone(error)) return adaptCommands('After that, `devcluster apps` shows whether the change was stored.');
+function describeNextStep(error: Error): string {
+  if (mayHaveBeenProcessed(error))
+    return adaptCommands('After that, `devcluster apps` shows whether the change was stored.');
   const { code, details } = error as Partial<DevclusterError>;
   const isAccepted = (details as { deployment?: string } | undefined)?.deployment !== undefined;
   return isAccepted && code !== 'ROLLED_BACK'

@@ -2,18 +2,18 @@ import { settings } from '../config/settings.ts';
 import type { ClusterConfig } from '../config/types.ts';
 
 /** The settings that `init` writes, from its options, its prompts or the defaults. */
-export type InitAnswers = Pick<ClusterConfig, 'name' | 'runtime' | 'engine' | 'samples'> & { nodes: number };
+export type InitSettings = Pick<ClusterConfig, 'name' | 'runtime' | 'engine' | 'samples'> & { nodes: number };
 
 /**
  * Returns the text of a new devcluster.yml, with a comment for every setting. Default values are commented out, because
  * they would otherwise also apply to `run`, which has other defaults.
  */
-export function initFile(answers: InitAnswers): string {
-  const line = (key: Exclude<keyof InitAnswers, 'name'>) =>
-    `${answers[key] === settings[key].default ? '# ' : ''}${key}: ${answers[key]}`;
+export function formatInitFile(chosen: InitSettings): string {
+  const line = (key: Exclude<keyof InitSettings, 'name'>) =>
+    `${chosen[key] === settings[key].default ? '# ' : ''}${key}: ${chosen[key]}`;
   return `# The cluster of this folder; \`devcluster up\` makes it. Every key may be left out.
 version: 1
-name: ${answers.name}
+name: ${chosen.name}
 
 # How many nodes; or a list of them, each with name, cpus, mem, disk, attributes, ports.
 ${line('nodes')}
@@ -54,7 +54,7 @@ ${line('samples')}
 }
 
 /** Converts a folder's name to a valid name for a cluster. */
-export function nameFor(folder: string): string {
+export function toClusterName(folder: string): string {
   const plain = folder
     .toLowerCase()
     .replace(/[^a-z0-9]+/g, '-')

@@ -4,11 +4,11 @@ import { findingToJson, formatFindings, formatInline } from '../apps/preflight/f
 import { applyDefaults } from '../config/defaults.ts';
 import { loadConfig } from '../config/load.ts';
 import { settings } from '../config/settings.ts';
-import { adoptDefinitions } from '../operations/definitions/adopt.ts';
+import { proposeConfigForFiles } from '../operations/definitions/propose-config.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { isOpenPipe } from '../support/text-file.ts';
-import type { InitAnswers } from './init-file.ts';
+import { isOpenPipe } from '../support/files/text-file.ts';
+import type { InitSettings } from './init-file.ts';
 import { formatProposal } from './proposal-file.ts';
 import type { CommandContext } from './spec.ts';
 
@@ -17,10 +17,10 @@ export async function writeConfigFor(
   context: CommandContext,
   file: string,
   paths: readonly string[],
-  { name, nodes, runtime, engine }: InitAnswers,
+  { name, nodes, runtime, engine }: InitSettings,
 ): Promise<void> {
   const apps = toConfigPaths(context, paths);
-  const proposal = await adoptDefinitions(context, apps, applyDefaults({ nodes, runtime, engine }, name));
+  const proposal = await proposeConfigForFiles(context, apps, applyDefaults({ nodes, runtime, engine }, name));
   const options = Object.entries({ runtime, engine, ...(!proposal.nodes && { nodes }) })
     .filter(([key, value]) => value !== settings[key as 'runtime' | 'engine' | 'nodes'].default)
     .map(([key, value]) => `${key}: ${value}`);
@@ -54,7 +54,7 @@ export async function writeConfigFor(
 export async function printAdditions(context: CommandContext, file: string, paths: readonly string[]): Promise<void> {
   const apps = toConfigPaths(context, paths);
   const { config } = await loadConfig({ cwd: context.cwd, env: {}, file });
-  const proposal = await adoptDefinitions(context, apps, config);
+  const proposal = await proposeConfigForFiles(context, apps, config);
   const unlisted = apps.filter((path) => !config.apps.includes(resolve(context.cwd, path)));
   const lines = [...(unlisted.length > 0 ? [`apps: ${formatInline(unlisted)}`] : []), ...formatProposal(proposal)];
   for (const paragraph of formatFindings(proposal.unsolved)) context.progress.warn(paragraph);

@@ -12,7 +12,7 @@ const groupOf = (component: Component) => component.replaceAll('-', '_');
  * connecting to them needs an extra Ansible collection.
  * @param inNodes connects to the nodes' containers instead, exactly as the inventory of the first two releases did
  */
-export function inventory(plan: ClusterPlan, { inNodes = false } = {}): object {
+export function buildInventory(plan: ClusterPlan, { inNodes = false } = {}): object {
   const connection = inNodes ? nodeConnection : localConnection;
   const hosts = Object.fromEntries(
     plan.nodes.map((node) => [node.name, { ...connection(plan, node), ...hostVariables(node) }]),
@@ -42,7 +42,7 @@ export function inventory(plan: ClusterPlan, { inNodes = false } = {}): object {
 function localConnection(plan: ClusterPlan, node: NodePlan): Record<string, string> {
   return {
     ansible_connection: 'local',
-    ansible_host: node.site.published['mesos-agent'].host,
+    ansible_host: node.allocation.published['mesos-agent'].host,
     ...(plan.runtime === 'docker' ? { node_container: nodeContainerName(plan.name, node.name) } : {}),
   };
 }
@@ -50,11 +50,11 @@ function localConnection(plan: ClusterPlan, node: NodePlan): Record<string, stri
 function nodeConnection(plan: ClusterPlan, node: NodePlan): Record<string, string> {
   return plan.runtime === 'docker'
     ? { ansible_connection: 'community.docker.docker', ansible_host: nodeContainerName(plan.name, node.name) }
-    : { ansible_connection: 'local', ansible_host: node.site.address };
+    : { ansible_connection: 'local', ansible_host: node.allocation.address };
 }
 
 function hostVariables(node: NodePlan): Record<string, unknown> {
-  const { address, ports } = node.site;
+  const { address, ports } = node.allocation;
   const own = components.filter((component) => hasService(node, component));
   return {
     node_address: address,

@@ -1,8 +1,8 @@
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { definitionsInAnswer } from '../apps/definitions/answers.ts';
 import { toDefinitions } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
+import { extractDefinitions } from '../apps/definitions/responses.ts';
 import type { Json } from '../apps/definitions/template.ts';
 import { completeDefinitions } from '../apps/kubernetes/complete.ts';
 import { toKubernetes } from '../apps/kubernetes/convert.ts';
@@ -12,7 +12,7 @@ import { configuredValues } from '../operations/definitions/cluster-values.ts';
 import { loadDefinitions } from '../operations/definitions/load.ts';
 import type { Context } from './commands.ts';
 import { readConfiguration } from './configuration.ts';
-import { openApps } from './deploying/destination.ts';
+import { openDestination } from './deploying/destination.ts';
 import { definitionPaths } from './deploying/plan-options.ts';
 import { writeNewFile } from './terminal/output.ts';
 
@@ -20,14 +20,17 @@ import { writeNewFile } from './terminal/output.ts';
 export async function generateKubernetes(context: Context<'generate'>): Promise<void> {
   const apps = context.options.app ?? [];
   const fromFiles = apps.length === 0 || context.arguments.file.length > 0;
-  const definitions = [...(fromFiles ? await readFiles(context) : []), ...(await runningApps(context, apps))];
+  const definitions = [
+    ...(fromFiles ? await loadDefinitionFiles(context) : []),
+    ...(await fetchRunningApps(context, apps)),
+  ];
   const converted = toKubernetes(await completeDefinitions(definitions));
-  const remarks = converted.flatMap((each) => each.remarks.map(({ app, field, text }) => ({ app, field, text })));
-  for (const { app, field, text } of remarks) context.progress.warn(`${app}: ${field}: ${text}`);
+  const warnings = converted.flatMap((each) => each.remarks.map(({ app, field, text }) => ({ app, field, text })));
+  for (const { app, field, text } of warnings) context.progress.warn(`${app}: ${field}: ${text}`);
   const folder = context.options.output;
   const manifests = converted.flatMap((each) => each.manifests);
   if (folder === undefined)
-    return context.output.result({ manifests, remarks }, converted.map(manifestText).join('---\n'));
+    return context.output.result({ manifests, remarks: warnings }, converted.map(manifestText).join('---\n'));
   const files = [
     ...converted.map((each) => ({ path: fileOf(each), text: manifestText(each) })),
     { path: 'kustomization.yaml', text: kustomization(converted) },
@@ -37,12 +40,12 @@ export async function generateKubernetes(context: Context<'generate'>): Promise<
     await writeNewFile(context, join(folder, path), text);
   }
   context.output.result(
-    { files: files.map(({ path }) => join(folder, path)), remarks },
+    { files: files.map(({ path }) => join(folder, path)), remarks: warnings },
     `Wrote ${files.length} files. Next: kubectl apply -k ${folder}`,
   );
 }
 
-async function readFiles(context: Context<'generate'>): Promise<RenderedDefinitions[]> {
+async function loadDefinitionFiles(context: Context<'generate'>): Promise<RenderedDefinitions[]> {
   const { config } = await readConfiguration(context);
   const { definitions } = await loadDefinitions(context, {
     paths: definitionPaths(context),
@@ -55,15 +58,15 @@ async function readFiles(context: Context<'generate'>): Promise<RenderedDefiniti
 }
 
 /** Fetches the definitions of running apps and pods from the cluster or the target. */
-async function runningApps(context: Context<'generate'>, ids: readonly string[]) {
+async function fetchRunningApps(context: Context<'generate'>, ids: readonly string[]) {
   if (ids.length === 0) return [];
-  const { marathon, name } = await openApps(context);
+  const { marathon, name } = await openDestination(context);
   const pods = await marathon.pods();
   return Promise.all(
     ids.map(async (given) => {
       const id = given.startsWith('/') ? given : `/${given}`;
       const pod = pods.find(({ spec }) => spec.id === id)?.spec;
-      return toDefinitions(name, definitionsInAnswer((pod ?? (await marathon.app(id))) as unknown as Json));
+      return toDefinitions(name, extractDefinitions((pod ?? (await marathon.app(id))) as unknown as Json));
     }),
   );
 }

@@ -1,24 +1,28 @@
-import { askTroubles } from '../apps/troubles/ask.ts';
+import { fetchDiagnoses } from '../apps/diagnosis/fetch.ts';
 import type { ClusterContext } from '../cluster/context.ts';
 import type { LifecycleOptions, LifecycleResult } from '../cluster/lifecycle.ts';
-import { describe } from '../cluster/status.ts';
+import { inspectCluster } from '../cluster/status.ts';
 import type { Context } from './commands.ts';
-import { clusterContext, clusterName } from './open-cluster.ts';
+import { resolveClusterName, toClusterContext } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
 
 /** Runs `stop`, `start` or `restart` and prints the result; with --json, the status. */
 export async function runLifecycle(
   context: Context<'start'>,
-  done: string,
+  finalState: string,
   operation: (clusters: ClusterContext, name: string, options: LifecycleOptions) => Promise<LifecycleResult>,
   { waitsForApps = false } = {},
 ): Promise<void> {
-  const name = await clusterName(context);
+  const name = await resolveClusterName(context);
   const part = context.arguments.part;
   const { timeout: timeoutSeconds, wait = false } = context.options;
-  const result = await operation(clusterContext(context), name, { part, timeoutSeconds, wait });
+  const result = await operation(toClusterContext(context), name, { part, timeoutSeconds, wait });
   const seconds = result.seconds + (waitsForApps ? await waitForAppsOf(context, result) : 0);
-  await printResult(context, result, `${part ?? `The cluster '${name}'`} is ${done} (${seconds.toFixed(1)} s).`);
+  await printLifecycleResult(
+    context,
+    result,
+    `${part ?? `The cluster '${name}'`} is ${finalState} (${seconds.toFixed(1)} s).`,
+  );
 }
 
 /** @returns the seconds that it took */
@@ -28,10 +32,14 @@ async function waitForAppsOf(context: Context<'start'>, result: LifecycleResult)
 }
 
 /** Prints the text, or with --json the cluster's status, which is only fetched in that case. */
-export async function printResult(context: CommandContext, result: LifecycleResult, text: string): Promise<void> {
+export async function printLifecycleResult(
+  context: CommandContext,
+  result: LifecycleResult,
+  text: string,
+): Promise<void> {
   const { record, runtime } = result;
   context.output.result(
-    context.output.json ? await describe(record, runtime, { troubles: askTroubles }) : undefined,
+    context.output.json ? await inspectCluster(record, runtime, { troubles: fetchDiagnoses }) : undefined,
     text,
   );
 }

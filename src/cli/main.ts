@@ -5,24 +5,24 @@
 
 import { setCommandAdapter } from '../support/command-lines.ts';
 import { exitCodes, systemCode } from '../support/errors.ts';
-import { commandName } from './command-name.ts';
+import { resolveProgramName } from './command-name.ts';
 import { commands } from './commands.ts';
 import { loadCommand } from './load-command.ts';
 import { parseArguments } from './parse.ts';
 import { runCli } from './run-cli.ts';
-import { ownSignals } from './terminal/signals.ts';
+import { installSignalHandlers } from './terminal/signals.ts';
 
 async function main(argv: readonly string[]): Promise<never> {
   const { stdout, stderr, env } = process;
   const cwd = process.cwd();
   const exitCode = await runCli(argv, {
-    programName: commandName({ program: process.argv[1] ?? '', cwd, env }),
+    programName: resolveProgramName({ program: process.argv[1] ?? '', cwd, env }),
     cwd,
     env,
     stdout,
     stderr,
     setCommandAdapter,
-    handleInterrupts: ownSignals,
+    handleInterrupts: installSignalHandlers,
     setFollowing: handleClosedPipes(),
   });
   await Promise.all([flush(stdout), flush(stderr)]);

@@ -1,6 +1,6 @@
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { shellLine } from '../support/shell-word.ts';
+import { formatShellLine } from '../support/processes/shell-quoting.ts';
 import { globalOptions, ParseError } from './parse.ts';
 import type { CommandSpec } from './spec.ts';
 
@@ -9,19 +9,19 @@ import type { CommandSpec } from './spec.ts';
  * a cluster. The parser can't reject such lines, because `exec /web ls -c shop` is valid.
  * @returns the error with the corrected line as its hint, or undefined if it has another cause
  */
-export function withMissingSeparator(
+export function explainMissingSeparator(
   error: unknown,
   argv: readonly string[],
   commands: readonly CommandSpec[],
 ): DevclusterError | undefined {
   if (!(error instanceof DevclusterError)) return undefined;
-  const start = startOfCommand(argv, commands);
+  const start = findStartOfCommand(argv, commands);
   if (start === undefined) return undefined;
-  const taken = argv.slice(start).find((word) => isCausedBy(word, error));
-  if (taken === undefined) return undefined;
-  const line = shellLine(argv.toSpliced(start, 0, '--'));
+  const misreadOption = argv.slice(start).find((word) => isCausedBy(word, error));
+  if (misreadOption === undefined) return undefined;
+  const line = formatShellLine(argv.toSpliced(start, 0, '--'));
   return new DevclusterError(error.kind, error.code, error.message, {
-    hint: adaptCommands`${taken} was read as an option of devcluster. If it belongs to ${argv[start]}, put -- before that: \`devcluster ${line}\``,
+    hint: adaptCommands`${misreadOption} was read as an option of devcluster. If it belongs to ${argv[start]}, put -- before that: \`devcluster ${line}\``,
     details: error.details,
     cause: error,
   });
@@ -39,7 +39,7 @@ function isInvalidClusterOption({ code, details }: DevclusterError): boolean {
 }
 
 /** Finds where the user's own command begins, as `bash` in `exec /web bash`. Returns undefined if `--` comes first. */
-function startOfCommand(argv: readonly string[], commands: readonly CommandSpec[]): number | undefined {
+function findStartOfCommand(argv: readonly string[], commands: readonly CommandSpec[]): number | undefined {
   let spec: CommandSpec | undefined;
   let position = 0;
   for (let i = 0; i < argv.length && argv[i] !== '--'; i++) {

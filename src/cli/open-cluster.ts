@@ -1,10 +1,10 @@
 import type { MarathonClient } from '../clients/marathon.ts';
 import type { MesosClient } from '../clients/mesos.ts';
-import { clientsOf } from '../cluster/clients.ts';
+import { createClusterClients } from '../cluster/access/clients.ts';
 import { type ClusterContext, createClusterContext, openCluster as open } from '../cluster/context.ts';
-import type { PlannedRecord } from '../cluster/record.ts';
+import type { PlannedRecord } from '../cluster/state/record.ts';
 import { loadClusterName, nameHiddenByVariable } from '../config/load.ts';
-import type { ClusterPlan, Site } from '../plan/types.ts';
+import type { Allocation, ClusterPlan } from '../plan/types.ts';
 import type { Runtime } from '../runtime/types.ts';
 import { configSources } from './configuration.ts';
 import type { CommandContext } from './spec.ts';
@@ -14,18 +14,18 @@ export interface CliCluster {
   context: ClusterContext;
   record: PlannedRecord;
   plan: ClusterPlan;
-  site: Site;
+  allocation: Allocation;
   runtime: Runtime;
   marathon: MarathonClient;
   mesos: MesosClient;
 }
 
-export function clusterContext(context: CommandContext): ClusterContext {
+export function toClusterContext(context: CommandContext): ClusterContext {
   return createClusterContext({ env: context.env, progress: context.progress, signal: context.signal });
 }
 
 /** The name from -c, DEVCLUSTER_NAME, the configuration file or the default, in this order. */
-export function clusterName(context: CommandContext): Promise<string> {
+export function resolveClusterName(context: CommandContext): Promise<string> {
   return loadClusterName(configSources(context));
 }
 
@@ -37,8 +37,8 @@ export async function warnOfHiddenName(context: CommandContext, name: string): P
 
 /** @throws DevclusterError notFound if there is no such cluster */
 export async function openCluster(context: CommandContext): Promise<CliCluster> {
-  const clusters = clusterContext(context);
-  const { record, runtime } = await open(clusters, await clusterName(context));
-  const { plan, site } = record;
-  return { context: clusters, record, plan, site, runtime, ...clientsOf(plan) };
+  const clusters = toClusterContext(context);
+  const { record, runtime } = await open(clusters, await resolveClusterName(context));
+  const { plan, allocation } = record;
+  return { context: clusters, record, plan, allocation, runtime, ...createClusterClients(plan) };
 }

@@ -3,7 +3,7 @@
 import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'commander';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { nearest } from '../support/nearest.ts';
+import { findClosestWord } from '../support/text/closest-word.ts';
 import {
   type ArgumentSpec,
   type CommandSpec,
@@ -23,7 +23,7 @@ export interface CommandRequest {
 }
 
 /** What the user asked for: a command, or a text to print, such as the help. */
-export type Request = CommandRequest | { kind: 'text'; text: string };
+export type CliRequest = CommandRequest | { kind: 'text'; text: string };
 
 /** A command line that Commander rejected. */
 export class ParseError extends DevclusterError {
@@ -55,7 +55,7 @@ export const globalOptions: readonly OptionSpec[] = [
  * @param argv without the node binary and the script
  * @throws DevclusterError usage, with the nearest known word as its hint
  */
-export function parseArguments(argv: readonly string[], commands: readonly CommandSpec[]): Request {
+export function parseArguments(argv: readonly string[], commands: readonly CommandSpec[]): CliRequest {
   let text = '';
   let request: CommandRequest | undefined;
   const program = createProgram((chunk) => {
@@ -156,15 +156,15 @@ function addArgument(command: Command, spec: ArgumentSpec): void {
 function makeOption(spec: OptionSpec): Option {
   const option = new Option(spec.flags, spec.summary);
   if (spec.choices) option.choices(spec.choices);
-  if (spec.type === 'integer') option.argParser(number(/^\d+$/, 'Give a whole number.'));
-  if (spec.type === 'number') option.argParser(number(/^\d+(\.\d+)?$/, 'Give a number.'));
-  if (spec.type === 'seconds') option.argParser(number(/^\d+(\.\d+)?$/, 'Give a number of seconds.'));
+  if (spec.type === 'integer') option.argParser(createNumberParser(/^\d+$/, 'Give a whole number.'));
+  if (spec.type === 'number') option.argParser(createNumberParser(/^\d+(\.\d+)?$/, 'Give a number.'));
+  if (spec.type === 'seconds') option.argParser(createNumberParser(/^\d+(\.\d+)?$/, 'Give a number of seconds.'));
   if (spec.type === 'list')
     option.argParser((value: string, before: string[] | undefined) => [...(before ?? []), value]);
   return option;
 }
 
-function number(pattern: RegExp, advice: string): (value: string) => number {
+function createNumberParser(pattern: RegExp, advice: string): (value: string) => number {
   return (value) => {
     if (!pattern.test(value)) throw new InvalidArgumentError(advice);
     return Number(value);
@@ -180,7 +180,7 @@ function findCommandName(argv: readonly string[]): string | undefined {
 }
 
 /** Maps the commands of other tools to ours. Similar names are left out, since `nearest` finds them. */
-const foreignWords = (): Readonly<Record<string, string>> => ({
+const listCommandEquivalents = (): Readonly<Record<string, string>> => ({
   create: 'up',
   delete: adaptCommands('down` (the cluster) or `devcluster remove'),
   destroy: 'down',
@@ -202,10 +202,10 @@ function unknownCommandError(word: string, commands: readonly CommandSpec[]): De
 }
 
 function suggestCommand(word: string, commands: readonly CommandSpec[]): string {
-  const equivalent = foreignWords()[word];
+  const equivalent = listCommandEquivalents()[word];
   if (equivalent) return adaptCommands`Here that is \`devcluster ${equivalent}\`.`;
   const names = commands.map(({ name }) => name);
-  const guess = nearest(word, names);
+  const guess = findClosestWord(word, names);
   return guess ? `Did you mean ${guess}?` : adaptCommands('See `devcluster --help`.');
 }
 

@@ -1,10 +1,10 @@
 import { partialNotice } from '../apps/activity/partial.ts';
 import { readActivity } from '../apps/activity/read.ts';
 import { isUnreachable } from '../clients/http.ts';
-import { activityLine } from '../operations/activity.ts';
+import { formatActivityEntry } from '../operations/activity.ts';
 import type { Destination } from '../operations/destination.ts';
 import type { ActivityEntry, ActivityQuery } from '../protocols/marathon/activity.ts';
-import { sleep } from '../support/retry.ts';
+import { sleep } from '../support/async/retry.ts';
 import type { Context } from './commands.ts';
 
 const pauseMs = 1000;
@@ -20,7 +20,7 @@ export async function printHistory(
   let after = 0;
   const print = (entries: readonly ActivityEntry[]) => {
     for (const entry of entries) {
-      const { time, subject, text, tone } = activityLine(entry, cluster?.plan);
+      const { time, subject, text, tone } = formatActivityEntry(entry, cluster?.plan);
       output.event(entry, `${style.dim(time)} ${style.cyan(subject)} ${tone === 'bad' ? style.red(text) : text}`);
       after = Math.max(after, entry.revision);
     }

@@ -6,16 +6,16 @@
 import type { Variables } from '../operations/context.ts';
 import type { TemplateTag } from '../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../support/errors.ts';
-import { commandLinesWith } from './command-name.ts';
+import { createCommandLineAdapter } from './command-name.ts';
 import { commands } from './commands.ts';
-import { formatError, reportOf } from './errors.ts';
+import { formatError, toErrorReport } from './errors.ts';
 import { loadCommand } from './load-command.ts';
 import { type CommandRequest, parseArguments } from './parse.ts';
 import type { CommandContext, CommandSpec } from './spec.ts';
 import { createOutput, jsonText } from './terminal/output.ts';
-import { type CliProgress, canBeDrawnOn, createPlainProgress } from './terminal/progress.ts';
+import { type CliProgress, canRedrawSteps, createPlainProgress } from './terminal/progress.ts';
 import type { InterruptHandlers } from './terminal/signals.ts';
-import { createStyle, type OutputStream, textFor, wantsColor } from './terminal/style.ts';
+import { createStyle, type OutputStream, sanitizeFor, wantsColor } from './terminal/style.ts';
 
 /** What `runCli` needs from the process that it runs in. */
 export interface CliIo {
@@ -71,7 +71,7 @@ export async function runCli(argv: readonly string[], io: CliIo): Promise<number
  */
 function createCommandAdapter({ programName }: CliIo, request?: CommandRequest): TemplateTag {
   const names = commands.map(({ name }) => name);
-  return commandLinesWith(programName, names, request?.globals.cluster, request && findTargetToRepeat(request));
+  return createCommandLineAdapter(programName, names, request?.globals.cluster, request && findTargetToRepeat(request));
 }
 
 /** Returns the value of --target and the commands that accept it. A URL with a password is never repeated. */
@@ -93,7 +93,7 @@ async function createProgress(call: CliCall, { globals, options }: CommandReques
   const write = createWriter(call.io.stderr, color);
   const progressOptions = { quiet, verbose, style: createStyle(color) };
   // Steps are redrawn until they end. A command with --watch never ends, so it prints plain lines.
-  if (quiet || options.watch === true || !canBeDrawnOn(call.io)) return createPlainProgress(write, progressOptions);
+  if (quiet || options.watch === true || !canRedrawSteps(call.io)) return createPlainProgress(write, progressOptions);
   const { createTerminalProgress } = await import('./terminal/progress-in-place.ts');
   return createTerminalProgress(write, progressOptions);
 }
@@ -101,18 +101,29 @@ async function createProgress(call: CliCall, { globals, options }: CommandReques
 function createContext(io: CliIo, request: CommandRequest, progress: CliProgress): CommandContext {
   const { command, options, globals } = request;
   const { env, cwd } = io;
-  const lastWords = new Set<string>();
+  const interruptMessages = new Set<string>();
   const signal = io.handleInterrupts({
     cleansUp: command.cleansUp === true,
     onCleanUp: () => progress.warn('interrupted, cleaning up; press Ctrl-C again to quit at once'),
     onExit: () => {
       // These bypass `progress`, which holds lines back while it draws steps.
-      for (const message of lastWords) createWriter(io.stderr, false)(`\n${message}\n`);
+      for (const message of interruptMessages) createWriter(io.stderr, false)(`\n${message}\n`);
     },
   });
   const color = wantsColor(io.stdout, env, globals.color);
   const output = createOutput(createWriter(io.stdout, color), { json: globals.json, color });
-  return { commands, arguments: request.arguments, options, globals, output, progress, lastWords, signal, env, cwd };
+  return {
+    commands,
+    arguments: request.arguments,
+    options,
+    globals,
+    output,
+    progress,
+    interruptMessages,
+    signal,
+    env,
+    cwd,
+  };
 }
 
 async function runCommand(io: CliIo, { command, options }: CommandRequest, context: CommandContext): Promise<number> {
@@ -127,21 +138,21 @@ async function runCommand(io: CliIo, { command, options }: CommandRequest, conte
 
 /** Replaces an error by one that names its root cause, such as a missing `--`, a stopped cluster or a full disk. */
 async function explainError({ argv, io, request, context }: CliCall, thrown: unknown): Promise<unknown> {
-  const { withMissingSeparator } = await import('./missing-separator.ts');
+  const { explainMissingSeparator } = await import('./missing-separator.ts');
   // If `--` is missing, the word after -c wasn't meant as a cluster, so that hint must not repeat it.
   io.setCommandAdapter(createCommandAdapter(io));
-  const separatorError = withMissingSeparator(thrown, argv, commands);
+  const separatorError = explainMissingSeparator(thrown, argv, commands);
   io.setCommandAdapter(createCommandAdapter(io, request));
   if (separatorError) return separatorError;
   if (!context) return thrown;
-  const { explain } = await import('./explain.ts');
-  return explain(thrown, context);
+  const { explainRootCause } = await import('./root-cause.ts');
+  return explainRootCause(thrown, context);
 }
 
 /** Prints an error as JSON on stdout or as text on stderr, and returns its exit code. */
 function printError(call: CliCall, error: unknown): number {
   const { argv, io, request } = call;
-  const { exitCode, document } = reportOf(error);
+  const { exitCode, document } = toErrorReport(error);
   const { json, verbose } = request?.globals ?? { json: hasFlag(argv, '--json'), verbose: false };
   if (json) io.stdout.write(`${jsonText(document, 2)}\n`);
   if (!json || verbose) {
@@ -162,5 +173,5 @@ function hasFlag(argv: readonly string[], flag: string): boolean {
 }
 
 function createWriter(stream: OutputStream, color: boolean): (text: string) => void {
-  return (text) => void stream.write(textFor(stream, text, color));
+  return (text) => void stream.write(sanitizeFor(stream, text, color));
 }

@@ -92,7 +92,7 @@ export interface CommandContext<Options = object, Arguments = object> extends Op
   options: Options;
   globals: GlobalOptions;
   output: Output;
-  lastWords: Set<string>;
+  interruptMessages: Set<string>;
 }
 
 /** The values of options by their long names in camel case: `--keep-failed` is `keepFailed`, `--no-wait` is `wait`. */

@@ -1,20 +1,20 @@
 import { readFile } from 'node:fs/promises';
 import { arch, platform, release } from 'node:os';
 import { join } from 'node:path';
+import { fetchDiagnoses } from '../apps/diagnosis/fetch.ts';
 import { storedValues } from '../apps/secrets/store.ts';
-import { askTroubles } from '../apps/troubles/ask.ts';
 import { runChecks } from '../cluster/doctor/doctor.ts';
 import { listClusters } from '../cluster/list.ts';
-import { isPlanned } from '../cluster/record.ts';
-import { clusterStatus } from '../cluster/status.ts';
-import { toStoredNames } from '../cluster/stored-names.ts';
-import { secretStore } from '../operations/secrets.ts';
+import { isPlanned } from '../cluster/state/record.ts';
+import { toStoredNames } from '../cluster/state/stored-names.ts';
+import { fetchClusterStatus } from '../cluster/status.ts';
+import { openSecretStore } from '../operations/secrets.ts';
 import type { LogLine } from '../runtime/types.ts';
 import { messageOf } from '../support/errors.ts';
-import { httpCall } from '../support/http-client.ts';
-import { packageRoot } from '../support/package-root.ts';
-import { redact } from '../support/redact.ts';
-import { clusterContext } from './open-cluster.ts';
+import { httpCall } from '../support/http/client.ts';
+import { packageRoot } from '../support/package/package-root.ts';
+import { redact } from '../support/secrets/redact.ts';
+import { toClusterContext } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
 import { jsonText } from './terminal/output.ts';
 
@@ -32,10 +32,10 @@ interface RawFile {
 }
 
 const logLines = 2000;
-const askMs = 3000;
+const requestTimeoutMs = 3000;
 
 /** The API paths whose responses go into the bundle, by service and file name. */
-const questions = {
+const apiPaths = {
   marathon: {
     apps: '/v2/apps?embed=apps.tasks&embed=apps.lastTaskFailure',
     queue: '/v2/queue',
@@ -50,7 +50,7 @@ const questions = {
  * the error instead, since bundles are made when things are broken.
  */
 export async function collectBundle(context: CommandContext, name: string): Promise<BundleFile[]> {
-  const [files, secrets] = await Promise.all([collectRaw(context, name), storedValues(secretStore(context, name))]);
+  const [files, secrets] = await Promise.all([collectRaw(context, name), storedValues(openSecretStore(context, name))]);
   const contents = files.map(({ content }) => content);
   const redacted = redact(contents, secrets).map(({ content, removed }, i): BundleFile => {
     const text = typeof content === 'string' ? content : jsonText(content, 2);
@@ -60,34 +60,34 @@ export async function collectBundle(context: CommandContext, name: string): Prom
 }
 
 async function collectRaw(context: CommandContext, name: string): Promise<RawFile[]> {
-  const clusters = clusterContext(context);
+  const clusters = toClusterContext(context);
   const record = await clusters.records.read(name).catch(() => undefined);
   const document = async (file: string, find: () => Promise<unknown>): Promise<RawFile> => ({
     name: file,
     content: await find().catch((error: unknown) => ({ error: messageOf(error) })),
   });
   const files = [
-    document('versions.json', versions),
+    document('versions.json', collectVersions),
     document('doctor.json', () => runChecks({ root: clusters.records.paths.root, env: context.env })),
     document('clusters.json', () => listClusters(clusters)),
-    document('status.json', () => clusterStatus(clusters, name, askTroubles)),
+    document('status.json', () => fetchClusterStatus(clusters, name, fetchDiagnoses)),
   ];
   if (record) files.push(document('record.json', async () => toStoredNames(record)));
   if (isPlanned(record)) {
     const { plan } = record;
     for (const service of (['marathon', 'mesos'] as const).filter((name) => plan.endpoints[name].length > 0))
-      for (const [what, path] of Object.entries(questions[service]))
-        files.push(document(`${service}/${what}.json`, () => askFirst(plan.endpoints[service], path)));
+      for (const [what, path] of Object.entries(apiPaths[service]))
+        files.push(document(`${service}/${what}.json`, () => fetchFromAnyInstance(plan.endpoints[service], path)));
     const runtime = await clusters.runtime(record.runtime).catch(() => undefined);
     for (const node of runtime ? plan.nodes : [])
       files.push(
-        logOf(node.name, runtime!.logs(plan, { node }, { tail: logLines, follow: false, signal: context.signal })),
+        collectLog(node.name, runtime!.logs(plan, { node }, { tail: logLines, follow: false, signal: context.signal })),
       );
   }
   return Promise.all(files);
 }
 
-async function logOf(node: string, log: AsyncIterable<LogLine>): Promise<RawFile> {
+async function collectLog(node: string, log: AsyncIterable<LogLine>): Promise<RawFile> {
   const lines: string[] = [];
   try {
     for await (const { source, text } of log) lines.push(`${source} ${text}`);
@@ -97,16 +97,16 @@ async function logOf(node: string, log: AsyncIterable<LogLine>): Promise<RawFile
   return { name: `logs/${node}.log`, content: lines.join('\n') };
 }
 
-async function versions(): Promise<object> {
+async function collectVersions(): Promise<object> {
   const { version } = JSON.parse(await readFile(join(packageRoot(), 'package.json'), 'utf8')) as { version: string };
   return { devcluster: version, node: process.versions, platform: platform(), release: release(), arch: arch() };
 }
 
-async function askFirst(urls: readonly string[], path: string): Promise<unknown> {
+async function fetchFromAnyInstance(urls: readonly string[], path: string): Promise<unknown> {
   let failure: unknown = new Error('there is no address to ask');
   for (const url of urls)
     try {
-      const reply = await httpCall(url + path, { timeoutMs: askMs, maxRedirects: 2 });
+      const reply = await httpCall(url + path, { timeoutMs: requestTimeoutMs, maxRedirects: 2 });
       return JSON.parse(reply.body.toString('utf8'));
     } catch (error) {
       failure = error;

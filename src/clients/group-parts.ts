@@ -1,11 +1,11 @@
-import { canonical } from '../protocols/marathon/definition/path-id.ts';
+import { toAbsoluteId } from '../protocols/marathon/definition/path-id.ts';
 import type { GroupInfo } from '../protocols/marathon/types.ts';
 
 /** The definition of an app or a group. */
 type Definition = { id: string } & Record<string, unknown>;
 
 /** A group's definition, split into requests that never name apps together with an existing group. */
-export interface GroupInParts {
+export interface SplitGroupDefinition {
   /** The group's tree without apps, which adds and removes groups and changes their dependencies. */
   groups: Definition;
   /** Apps that the definition no longer contains. */
@@ -20,36 +20,36 @@ const listOf = <T>(value: unknown) => (Array.isArray(value) ? (value as T[]) : u
  * Splits a definition for Marathon 1.11, which refuses most definitions of existing groups: it fills in `enforceRole:
  * false` for every group of a request, compares that with the stored value, which nested groups don't have, and
  * concludes that the group is changed together with apps.
- * @param now the current group
+ * @param current the current group
  */
-export function groupInParts(definition: Definition, now: GroupInfo): GroupInParts {
+export function splitGroupDefinition(definition: Definition, current: GroupInfo): SplitGroupDefinition {
   const apps: Definition[] = [];
   const removed: string[] = [];
-  const withoutApps = (group: Definition, base: string, now: GroupInfo | undefined): Definition => {
-    const id = canonical(group.id, base);
+  const withoutApps = (group: Definition, base: string, current: GroupInfo | undefined): Definition => {
+    const id = toAbsoluteId(group.id, base);
     const { apps: own, groups, ...rest } = group;
     const listed = listOf<Definition>(own)?.map((app) => withAbsoluteIds(app, id));
     if (listed) {
       apps.push(...listed);
-      const gone = (now?.apps ?? []).filter((app) => !listed.some((each) => each.id === app.id));
+      const gone = (current?.apps ?? []).filter((app) => !listed.some((each) => each.id === app.id));
       removed.push(...gone.map((app) => app.id));
     }
     const children = listOf<Definition>(groups)?.map((child) => {
-      const childId = canonical(child.id, id);
+      const childId = toAbsoluteId(child.id, id);
       return withoutApps(
         child,
         id,
-        now?.groups?.find((each) => each.id === childId),
+        current?.groups?.find((each) => each.id === childId),
       );
     });
     // Marathon would set an omitted `enforceRole` to false.
-    const enforceRole = now?.enforceRole === undefined ? {} : { enforceRole: now.enforceRole };
+    const enforceRole = current?.enforceRole === undefined ? {} : { enforceRole: current.enforceRole };
     return { ...enforceRole, ...rest, id, ...(children ? { groups: children } : {}) };
   };
-  return { groups: withoutApps(definition, '/', now), removed, apps };
+  return { groups: withoutApps(definition, '/', current), removed, apps };
 }
 
 function withAbsoluteIds(app: Definition, group: string): Definition {
-  const dependencies = listOf<string>(app.dependencies)?.map((each) => canonical(each, group));
-  return { ...app, id: canonical(app.id, group), ...(dependencies ? { dependencies } : {}) };
+  const dependencies = listOf<string>(app.dependencies)?.map((each) => toAbsoluteId(each, group));
+  return { ...app, id: toAbsoluteId(app.id, group), ...(dependencies ? { dependencies } : {}) };
 }

@@ -2,16 +2,16 @@
 // them.
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../support/errors.ts';
-import { basicAuthorization, type HttpCall, type HttpReply, httpCall, isHttpTimeout } from '../support/http-client.ts';
+import { basicAuthorization, type HttpCall, type HttpReply, httpCall, isHttpTimeout } from '../support/http/client.ts';
 
 /** How a client authenticates: by HTTP basic authentication, or with a DC/OS token. */
-export type Credentials = { user: string; password: string } | { token: string };
+export type ClientCredentials = { user: string; password: string } | { token: string };
 
 /** How to reach a service that has several instances. */
-export interface Endpoint {
+export interface ServiceEndpoint {
   /** The base URLs of all instances, without a trailing slash. Each instance forwards or redirects to the leader. */
   urls: readonly string[];
-  credentials?: Credentials | undefined;
+  credentials?: ClientCredentials | undefined;
   /** Certificates to trust instead of the system's, PEM. */
   ca?: string | undefined;
   /** The URL of a forward proxy. */
@@ -23,33 +23,33 @@ export interface Endpoint {
 }
 
 /** The header for the credentials, if any. */
-export function authorization(credentials: Credentials | undefined): Record<string, string> {
+export function buildAuthHeaders(credentials: ClientCredentials | undefined): Record<string, string> {
   if (!credentials) return {};
   if ('token' in credentials) return { Authorization: `token=${credentials.token}` };
   return { Authorization: basicAuthorization(credentials) };
 }
 
 /** The hint for a connection that was closed without a response. */
-const notOwner =
+const otherUserHint =
   'If another user of this machine made that cluster, it answers only them, unless their configuration has `network.share`.';
 
-export function notInCluster(service: string): DevclusterError {
+export function createNotInClusterError(service: string): DevclusterError {
   return new DevclusterError('missing', 'NOT_IN_CLUSTER', `${service} is not part of this cluster`, {
     hint: 'It was left out by `only` or `components` in devcluster.yml, or by --only.',
   });
 }
 
 /** The URL of the instance that responded last, keyed by the endpoint's list of URLs. */
-const answering = new WeakMap<readonly string[], string>();
+const lastResponsiveUrl = new WeakMap<readonly string[], string>();
 
 /** Puts the instance that responded last first, since a hanging instance would cost each request its whole timeout. */
-export function urlsInOrder({ urls }: Endpoint): readonly string[] {
-  const first = answering.get(urls);
+export function urlsInOrder({ urls }: ServiceEndpoint): readonly string[] {
+  const first = lastResponsiveUrl.get(urls);
   return first === undefined ? urls : [first, ...urls.filter((url) => url !== first)];
 }
 
-export function noteAnswer({ urls }: Endpoint, url: string): void {
-  answering.set(urls, url);
+export function recordResponsiveUrl({ urls }: ServiceEndpoint, url: string): void {
+  lastResponsiveUrl.set(urls, url);
 }
 
 /** The timeout of the first round over instances of which none has responded yet. */
@@ -74,17 +74,17 @@ type RoundResult = { reply: HttpReply } | { failures: InstanceFailure[] };
  * @param service the name for errors
  * @throws DevclusterError `missing` / SERVICE_UNREACHABLE if none responds; see `mayHaveBeenProcessed`
  */
-export async function askAny(
+export async function requestAnyInstance(
   service: string,
-  endpoint: Endpoint,
+  endpoint: ServiceEndpoint,
   path: string,
   call: HttpCall = {},
 ): Promise<HttpReply> {
   const { urls, timeoutMs = 10_000 } = endpoint;
-  if (urls.length === 0) throw notInCluster(service);
+  if (urls.length === 0) throw createNotInClusterError(service);
   // The system accepts connections for a paused instance, which then uses up the whole timeout. So while no instance is
   // known to respond, all of them are first tried with a short timeout.
-  const isFirstRead = urls.length > 1 && !answering.has(urls) && isGet(call);
+  const isFirstRead = urls.length > 1 && !lastResponsiveUrl.has(urls) && isGet(call);
   if (isFirstRead && timeoutMs > firstRoundTimeoutMs) {
     const quick = await tryEachInstance({ ...endpoint, timeoutMs: firstRoundTimeoutMs }, path, call);
     if ('reply' in quick) return quick.reply;
@@ -97,7 +97,7 @@ export async function askAny(
   throw createUnreachableError(service, endpoint, result.failures);
 }
 
-async function tryEachInstance(endpoint: Endpoint, path: string, call: HttpCall): Promise<RoundResult> {
+async function tryEachInstance(endpoint: ServiceEndpoint, path: string, call: HttpCall): Promise<RoundResult> {
   const failures: InstanceFailure[] = [];
   for (const url of urlsInOrder(endpoint)) {
     try {
@@ -107,10 +107,10 @@ async function tryEachInstance(endpoint: Endpoint, path: string, call: HttpCall)
         ca: endpoint.ca,
         proxy: endpoint.proxy,
         ...call,
-        headers: { ...authorization(endpoint.credentials), ...call.headers },
+        headers: { ...buildAuthHeaders(endpoint.credentials), ...call.headers },
       });
       if (reply.status !== 502 && reply.status !== 503) {
-        noteAnswer(endpoint, url);
+        recordResponsiveUrl(endpoint, url);
         return { reply };
       }
       failures.push({ description: `${url}: ${reply.status} ${reply.body.toString('utf8').slice(0, 200)}` });
@@ -124,13 +124,13 @@ async function tryEachInstance(endpoint: Endpoint, path: string, call: HttpCall)
   return { failures };
 }
 
-function classifyFailure(error: unknown, url: string, { urls }: Endpoint, call: HttpCall): InstanceFailure {
+function classifyFailure(error: unknown, url: string, { urls }: ServiceEndpoint, call: HttpCall): InstanceFailure {
   const code = systemCode(error) ?? '';
   return {
     description: `${url}: ${messageOf(error)}`,
     timedOut: isHttpTimeout(error),
     mayBeProcessed: !notSentCodes.includes(code) && !isGet(call),
-    mayBelongToOtherUser: code === 'ECONNRESET' && url.startsWith('http://127.') && !answering.has(urls),
+    mayBelongToOtherUser: code === 'ECONNRESET' && url.startsWith('http://127.') && !lastResponsiveUrl.has(urls),
   };
 }
 
@@ -140,11 +140,11 @@ function isGet({ method = 'GET' }: HttpCall): boolean {
 
 function createUnreachableError(
   service: string,
-  endpoint: Endpoint,
+  endpoint: ServiceEndpoint,
   failures: readonly InstanceFailure[],
 ): DevclusterError {
   const reasons = failures.map(({ description }) => description).join('; ');
-  const hint = failures.some(({ mayBelongToOtherUser }) => mayBelongToOtherUser) ? notOwner : endpoint.hint;
+  const hint = failures.some(({ mayBelongToOtherUser }) => mayBelongToOtherUser) ? otherUserHint : endpoint.hint;
   const unanswered = failures.some(({ mayBeProcessed }) => mayBeProcessed);
   return new DevclusterError('missing', 'SERVICE_UNREACHABLE', `${service} does not answer: ${reasons}`, {
     hint: hint ?? adaptCommands('See `devcluster status`; `devcluster up` repairs what failed.'),
@@ -158,7 +158,7 @@ export function isUnreachable(error: unknown): boolean {
 }
 
 /** Whether the service may have processed a failed request, since it ended or hung before it responded. */
-export function mayBeDone(error: unknown): boolean {
+export function mayHaveBeenProcessed(error: unknown): boolean {
   return (
     error instanceof DevclusterError && (error.details as { unanswered?: boolean } | undefined)?.unanswered === true
   );

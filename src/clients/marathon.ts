@@ -1,10 +1,10 @@
 import type { Readable } from 'node:stream';
-import { eventData } from '../protocols/event-stream.ts';
-import { endWithLeader } from '../protocols/leading-stream.ts';
+import { readEventData } from '../protocols/event-stream.ts';
+import { destroyOnLeaderChange } from '../protocols/leader-change.ts';
 import {
   type Activity,
   type ActivityQuery,
-  activityRequest,
+  buildActivityPath,
   definitionRollbackParameter,
   purposeParameter,
 } from '../protocols/marathon/activity.ts';
@@ -24,12 +24,18 @@ import type {
   QueueItem,
   Task,
 } from '../protocols/marathon/types.ts';
-import { type Cancel, systemClock } from '../support/clock.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
-import { httpStream } from '../support/http-client.ts';
-import { groupInParts } from './group-parts.ts';
-import { askAny, authorization, type Endpoint, noteAnswer, urlsInOrder } from './http.ts';
+import { httpStream } from '../support/http/client.ts';
+import { type Cancel, systemClock } from '../support/time/clock.ts';
+import { splitGroupDefinition } from './group-parts.ts';
+import {
+  buildAuthHeaders,
+  recordResponsiveUrl,
+  requestAnyInstance,
+  type ServiceEndpoint,
+  urlsInOrder,
+} from './http.ts';
 import { assertFromMarathon } from './not-marathon.ts';
 
 /** An app or a pod. Definitions may omit everything but the id. */
@@ -109,15 +115,15 @@ export interface MarathonClient {
 }
 
 /** Wraps a pod's entry of the queue, so that `app` is an alias of `pod`; see {@link QueuedPod}. */
-function queued(item: QueueItem | QueuePodItem): QueueItem | QueuedPod {
+function addAppAlias(item: QueueItem | QueuePodItem): QueueItem | QueuedPod {
   if (!('pod' in item)) return item;
   return new Proxy(item, { get: (target, name) => Reflect.get(target, name === 'app' ? 'pod' : name) });
 }
 
 /** @internal */
-export function createMarathonClient(endpoint: Endpoint): MarathonClient {
-  const ask = async (method: string, path: string, json?: unknown) => {
-    const reply = await askAny('Marathon', endpoint, path, {
+export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient {
+  const request = async (method: string, path: string, json?: unknown) => {
+    const reply = await requestAnyInstance('Marathon', endpoint, path, {
       method,
       headers: { Accept: 'application/json', ...(json === undefined ? {} : { 'Content-Type': 'application/json' }) },
       body: JSON.stringify(json),
@@ -128,10 +134,10 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
     return { headers: reply.headers, json: text ? JSON.parse(text) : undefined };
   };
   const call = async <T>(method: string, path: string, json?: unknown): Promise<T> =>
-    (await ask(method, path, json)).json as T;
+    (await request(method, path, json)).json as T;
   /** Marathon responds to a change of a pod with the pod or with nothing, and names the deployment in a header. */
   const changePod = async (method: string, path: string, pod?: AppInput): Promise<DeploymentResult> => {
-    const { headers, json } = await ask(method, path, pod);
+    const { headers, json } = await request(method, path, pod);
     return { deploymentId: String(headers['marathon-deployment-id']), version: json?.version ?? '' };
   };
   const query = (options: Force | undefined, more = '') => {
@@ -163,7 +169,7 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
       } catch (error) {
         // Marathon's errors have no codes, so its message is the only sign of this case.
         if (!(error instanceof DevclusterError && /enforceRole cannot be modified/.test(error.message))) throw error;
-        const { groups, removed, apps } = groupInParts(group, await client.group(group.id));
+        const { groups, removed, apps } = splitGroupDefinition(group, await client.group(group.id));
         const result = await put(groups);
         for (const id of removed) await client.removeApp(id, options);
         return apps.length > 0 ? await client.putApps(apps, options) : result;
@@ -180,11 +186,11 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
     version: (id, version) => call('GET', `/v2/apps${encodePath(id)}/versions/${encodeURIComponent(version)}`),
     deployments: () => call('GET', '/v2/deployments'),
     cancelDeployment: (id, options) => call('DELETE', `/v2/deployments/${encodeURIComponent(id)}${query(options)}`),
-    queue: async () => (await call<{ queue: (QueueItem | QueuePodItem)[] }>('GET', '/v2/queue')).queue.map(queued),
+    queue: async () => (await call<{ queue: (QueueItem | QueuePodItem)[] }>('GET', '/v2/queue')).queue.map(addAppAlias),
     resetDelay: (id) => call('DELETE', `/v2/queue${encodePath(id)}/delay`),
     events: (signal, types) => readEvents(endpoint, signal, types ?? []),
-    activity: (query) => askActivity(endpoint, 'GET', query),
-    clearActivity: (app) => askActivity(endpoint, 'DELETE', { app }),
+    activity: (query) => requestActivity(endpoint, 'GET', query),
+    clearActivity: (app) => requestActivity(endpoint, 'DELETE', { app }),
   };
   return client;
 }
@@ -192,8 +198,15 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
 /**
  * Returns undefined for an upstream Marathon, which responds with an error, and for a proxy that responds with a page.
  */
-async function askActivity(endpoint: Endpoint, method: string, query: ActivityQuery): Promise<Activity | undefined> {
-  const { status, body } = await askAny('Marathon', endpoint, activityRequest(query), { method, maxRedirects: 0 });
+async function requestActivity(
+  endpoint: ServiceEndpoint,
+  method: string,
+  query: ActivityQuery,
+): Promise<Activity | undefined> {
+  const { status, body } = await requestAnyInstance('Marathon', endpoint, buildActivityPath(query), {
+    method,
+    maxRedirects: 0,
+  });
   const json = valueOr(() => JSON.parse(body.toString('utf8')) as Activity | null, null);
   return status === 200 && Array.isArray(json?.entries) ? json : undefined;
 }
@@ -251,7 +264,7 @@ export function marathonError(
   // Upstream Marathon responds with 500 to a constraint whose operator is in lowercase.
   if (status < 500 || /^illegal constraint specification/.test(body.message))
     return new DevclusterError('usage', 'MARATHON_INVALID', `Marathon refused the definition (${status}): ${message}`, {
-      hint: adviceOn(message, path),
+      hint: chooseRejectionHint(message, path),
       details,
     });
   return new DevclusterError(
@@ -270,29 +283,29 @@ function formatErrorDetails({ details }: ErrorBody, sent: unknown): string[] {
 }
 
 /** @internal */
-export const shellVariables = 'Variables of the shell are written in quotes, as in "{{env.INSTANCES}}".';
+export const shellVariablesHint = 'Variables of the shell are written in quotes, as in "{{env.INSTANCES}}".';
 
-const orDcos = 'On a local cluster, `platform: dcos` in devcluster.yml runs the definition unchanged.';
+const dcosHint = 'On a local cluster, `platform: dcos` in devcluster.yml runs the definition unchanged.';
 
 /** Chooses a hint for a rejected definition. Marathon's errors have no codes, so this goes by its message. @internal */
-export function adviceOn(refusal: string, path: string): string {
-  if (/cannot have the role \*/.test(refusal)) {
+export function chooseRejectionHint(message: string, path: string): string {
+  if (/cannot have the role \*/.test(message)) {
     const [, group] = /^\/v2\/(?:groups\/([^/?]+)|apps\/([^/?]+)\/)/.exec(path)?.filter(Boolean) ?? [];
     return group
-      ? `What keeps data has the role of its top-level group: add "role": "${group}". ${orDcos}`
-      : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data". ${orDcos}`;
+      ? `What keeps data has the role of its top-level group: add "role": "${group}". ${dcosHint}`
+      : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data". ${dcosHint}`;
   }
-  if (/persistent volumes (?:configured may not|can not be) change/i.test(refusal))
+  if (/persistent volumes (?:configured may not|can not be) change/i.test(message))
     return adaptCommands(
       'Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On embedded agents, which have a trash, you can also remove it, deploy it again, and get the data back with `devcluster trash restore`.',
     );
-  if (/acceptedResourceRoles can only contain/.test(refusal))
+  if (/acceptedResourceRoles can only contain/.test(message))
     return adaptCommands(
       'For slave_public on a local cluster, add `platform: dcos` to devcluster.yml and run `devcluster up`. Otherwise an app may only accept "*" and its own `role`.',
     );
-  if (/got \*, expected one of: \[slave_public/.test(refusal))
+  if (/got \*, expected one of: \[slave_public/.test(message))
     return 'This Marathon has the role slave_public, as on DC/OS. Deploy the app again, from a definition without `role`.';
-  if (/expected, not "\$/.test(refusal)) return shellVariables;
+  if (/expected, not "\$/.test(message)) return shellVariablesHint;
   return 'Correct the definition; the paths name the fields at fault.';
 }
 
@@ -309,21 +322,21 @@ function parseBody(text: string): ErrorBody {
 /**
  * Fetches the leader's `host:port`. Returns undefined if there is none, or if the user may read events but not this.
  */
-async function findLeader(endpoint: Endpoint): Promise<string | undefined> {
-  const reply = await askAny('Marathon', { ...endpoint, timeoutMs: 2000 }, '/v2/leader', {
+async function findLeader(endpoint: ServiceEndpoint): Promise<string | undefined> {
+  const reply = await requestAnyInstance('Marathon', { ...endpoint, timeoutMs: 2000 }, '/v2/leader', {
     headers: { Accept: 'application/json' },
   });
   return reply.status === 200 ? (JSON.parse(reply.body.toString('utf8')) as { leader?: string }).leader : undefined;
 }
 
 /** Ends an event stream when another instance becomes the leader. @returns a function that stops the polling */
-function endWhenDeposed(endpoint: Endpoint, stream: Readable): Cancel {
-  const ask = () => findLeader(endpoint);
+function endOnLeaderChange(endpoint: ServiceEndpoint, stream: Readable): Cancel {
+  const fetchLeader = () => findLeader(endpoint);
   let stop: Cancel = () => {};
   // The leader is fetched in the background, so that the first events don't wait for it.
-  void ask().then(
+  void fetchLeader().then(
     (leader) => {
-      if (leader && !stream.destroyed) stop = endWithLeader(stream, leader, ask, systemClock);
+      if (leader && !stream.destroyed) stop = destroyOnLeaderChange(stream, leader, fetchLeader, systemClock);
     },
     () => {},
   );
@@ -335,13 +348,13 @@ function endWhenDeposed(endpoint: Endpoint, stream: Readable): Cancel {
  * @throws DevclusterError if access is denied; other errors if only this instance has failed
  */
 async function openEventStream(
-  endpoint: Endpoint,
+  endpoint: ServiceEndpoint,
   url: string,
   filter: string,
   signal: AbortSignal,
 ): Promise<Readable> {
   const stream = await httpStream(`${url}/v2/events${filter}`, {
-    headers: { Accept: 'text/event-stream', ...authorization(endpoint.credentials) },
+    headers: { Accept: 'text/event-stream', ...buildAuthHeaders(endpoint.credentials) },
     signal,
     maxRedirects: 2,
     findLeader: findMarathonLeader,
@@ -358,7 +371,7 @@ async function openEventStream(
 }
 
 async function* readEvents(
-  endpoint: Endpoint,
+  endpoint: ServiceEndpoint,
   signal: AbortSignal,
   types: readonly string[],
 ): AsyncGenerator<MarathonEvent> {
@@ -368,7 +381,7 @@ async function* readEvents(
   for (const url of urlsInOrder(endpoint)) {
     try {
       stream = await openEventStream(endpoint, url, filter, signal);
-      noteAnswer(endpoint, url);
+      recordResponsiveUrl(endpoint, url);
       break;
     } catch (error) {
       if (error instanceof DevclusterError) throw error;
@@ -381,13 +394,13 @@ async function* readEvents(
       hint: endpoint.hint ?? adaptCommands('See `devcluster status`; `devcluster up` repairs what failed.'),
       cause: failure,
     });
-  const stopAsking = endWhenDeposed(endpoint, stream);
+  const stopPolling = endOnLeaderChange(endpoint, stream);
   try {
-    for await (const data of eventData(stream)) yield JSON.parse(data) as MarathonEvent;
+    for await (const data of readEventData(stream)) yield JSON.parse(data) as MarathonEvent;
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
-    stopAsking();
+    stopPolling();
     stream.destroy();
   }
 }

@@ -1,13 +1,17 @@
 import { maxReadBytes, rawRead } from '../protocols/mesos/files.ts';
-import { fixedMasters } from '../protocols/mesos/masters.ts';
-import { createDriver, type Driver, type DriverOptions } from '../protocols/mesos/scheduler/driver.ts';
+import { useFixedMasters } from '../protocols/mesos/masters.ts';
+import {
+  createSchedulerDriver,
+  type DriverOptions,
+  type SchedulerDriver,
+} from '../protocols/mesos/scheduler/driver.ts';
 import type { Amounts } from '../protocols/mesos/types.ts';
-import { systemClock } from '../support/clock.ts';
 import { DevclusterError } from '../support/errors.ts';
-import type { HttpCall, HttpReply } from '../support/http-client.ts';
-import { silentLogger } from '../support/logger.ts';
-import { createNetwork } from '../support/network.ts';
-import { askAny, authorization, type Endpoint } from './http.ts';
+import type { HttpCall, HttpReply } from '../support/http/client.ts';
+import { noLogger } from '../support/logging/logger.ts';
+import { createNetwork } from '../support/net/network.ts';
+import { systemClock } from '../support/time/clock.ts';
+import { buildAuthHeaders, requestAnyInstance, type ServiceEndpoint } from './http.ts';
 
 /** The parts of a master's /state that commands show. */
 export interface MasterState {
@@ -89,7 +93,7 @@ interface RawPage {
 export type FrameworkOptions = Pick<DriverOptions, 'framework' | 'onEvent'>;
 
 /** A framework's subscription, which the subscriber must close. @internal */
-export type FrameworkLink = Pick<Driver, 'send' | 'close'>;
+export type FrameworkLink = Pick<SchedulerDriver, 'send' | 'close'>;
 
 interface AgentExecutor {
   /** Absent for executors of command tasks. */
@@ -117,19 +121,19 @@ interface AgentFramework {
  * @internal
  */
 export function createMesosClient(
-  endpoint: Endpoint,
+  endpoint: ServiceEndpoint,
   agentUrl: (agent: { hostname: string; pid: string }) => string = (agent) =>
     `http://${agent.pid.slice(agent.pid.indexOf('@') + 1)}`,
 ): MesosClient {
   const state = async (): Promise<MasterState> => {
-    const reply = await askAny('The Mesos master', endpoint, '/state');
+    const reply = await requestAnyInstance('The Mesos master', endpoint, '/state');
     if (reply.status !== 200) throw mesosError('GET /state: the Mesos master answered', reply);
     return JSON.parse(reply.body.toString('utf8')) as MasterState;
   };
   return {
     state,
     async teardown(frameworkId) {
-      const reply = await askAny('The Mesos master', endpoint, '/teardown', {
+      const reply = await requestAnyInstance('The Mesos master', endpoint, '/teardown', {
         method: 'POST',
         headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
         body: `frameworkId=${encodeURIComponent(frameworkId)}`,
@@ -151,7 +155,7 @@ export function createMesosClient(
       if (!task || !agent)
         throw new DevclusterError('notFound', 'NO_SUCH_TASK', `Mesos knows no task '${taskId}' on a running agent`);
       const url = agentUrl(agent);
-      const reply = await askAgent(endpoint, url, '/state');
+      const reply = await requestAgent(endpoint, url, '/state');
       const agentState = JSON.parse(reply.body.toString('utf8')) as {
         frameworks?: AgentFramework[];
         completed_frameworks?: AgentFramework[];
@@ -173,26 +177,26 @@ export function createMesosClient(
       return { agentUrl: url, directory: `${executor.directory}${folder}`, taskId };
     },
     async modifiedAt({ agentUrl: url, directory }, file) {
-      const reply = await askAgent(endpoint, url, `/files/browse?path=${encodeURIComponent(directory)}`);
+      const reply = await requestAgent(endpoint, url, `/files/browse?path=${encodeURIComponent(directory)}`);
       if (reply.status !== 200) return undefined;
       const files = JSON.parse(reply.body.toString('utf8')) as { path: string; mtime: number }[];
       const entry = files.find(({ path }) => path === `${directory}/${file}`);
       return entry && entry.mtime * 1000;
     },
     subscribe: (options) => subscribe(endpoint, options),
-    ...fileReaders(endpoint),
+    ...createFileReaders(endpoint),
   };
 }
 
-function askAgent(endpoint: Endpoint, url: string, path: string, call?: HttpCall): Promise<HttpReply> {
-  return askAny(`The agent at ${new URL(url).host}`, { ...endpoint, urls: [url] }, path, call);
+function requestAgent(endpoint: ServiceEndpoint, url: string, path: string, call?: HttpCall): Promise<HttpReply> {
+  return requestAnyInstance(`The agent at ${new URL(url).host}`, { ...endpoint, urls: [url] }, path, call);
 }
 
-function fileReaders(endpoint: Endpoint): Pick<MesosClient, 'read' | 'readRaw'> {
+function createFileReaders(endpoint: ServiceEndpoint): Pick<MesosClient, 'read' | 'readRaw'> {
   /** The URLs of agents that have responded with JSON to a request for raw bytes. */
   const textOnly = new Set<string>();
   /** @returns undefined if the file doesn't exist */
-  const ask = async (
+  const requestPage = async (
     sandbox: Sandbox,
     file: string,
     { offset, length }: { offset: number; length: number },
@@ -200,7 +204,7 @@ function fileReaders(endpoint: Endpoint): Pick<MesosClient, 'read' | 'readRaw'> 
   ) => {
     const path = encodeURIComponent(`${sandbox.directory}/${file}`);
     const query = `path=${path}&offset=${Math.max(-1, offset)}&length=${length}`;
-    const reply = await askAgent(endpoint, sandbox.agentUrl, `/files/read?${query}`, call);
+    const reply = await requestAgent(endpoint, sandbox.agentUrl, `/files/read?${query}`, call);
     if (reply.status === 404) return undefined;
     if (reply.status === 200) return reply;
     throw new DevclusterError(
@@ -211,16 +215,16 @@ function fileReaders(endpoint: Endpoint): Pick<MesosClient, 'read' | 'readRaw'> 
   };
   return {
     async read(sandbox, file, offset, length = maxReadBytes) {
-      const reply = await ask(sandbox, file, { offset, length });
+      const reply = await requestPage(sandbox, file, { offset, length });
       if (!reply) return { offset: 0, data: '' };
       return JSON.parse(reply.body.toString('utf8')) as { offset: number; data: string };
     },
     async readRaw(sandbox, file, offset, length) {
       if (textOnly.has(sandbox.agentUrl)) return undefined;
-      const reply = await ask(sandbox, file, { offset, length }, { headers: { Accept: rawRead.type } });
+      const reply = await requestPage(sandbox, file, { offset, length }, { headers: { Accept: rawRead.type } });
       if (!reply) return { offset, data: Buffer.alloc(0) };
-      const answered = reply.headers[rawRead.offsetHeader];
-      if (answered !== undefined) return { offset: Number(answered), data: reply.body };
+      const offsetHeader = reply.headers[rawRead.offsetHeader];
+      if (offsetHeader !== undefined) return { offset: Number(offsetHeader), data: reply.body };
       textOnly.add(sandbox.agentUrl);
       return undefined;
     },
@@ -235,23 +239,25 @@ function mesosError(what: string, { status, body }: HttpReply): DevclusterError 
 /** The same threshold as Marathon's. */
 const heartbeatFailureThreshold = 5;
 
-function subscribe({ urls, credentials, ca, proxy }: Endpoint, options: FrameworkOptions): FrameworkLink {
+function subscribe({ urls, credentials, ca, proxy }: ServiceEndpoint, options: FrameworkOptions): FrameworkLink {
   const masters = urls.map((url) => new URL(url));
-  const addresses = masters.map(({ protocol, hostname, port }) => [hostname, port || portOf(protocol)].join(':'));
+  const addresses = masters.map(({ protocol, hostname, port }) =>
+    [hostname, port || defaultPortOf(protocol)].join(':'),
+  );
   const network = createNetwork();
-  const driver = createDriver({
+  const driver = createSchedulerDriver({
     ...options,
-    masters: fixedMasters(addresses.join()),
+    masters: useFixedMasters(addresses.join()),
     transport: {
       protocol: masters.some(({ protocol }) => protocol === 'https:') ? 'https:' : 'http:',
-      headers: authorization(credentials),
+      headers: buildAuthHeaders(credentials),
       ca,
       proxy,
     },
     network,
     clock: systemClock,
     random: Math.random,
-    log: silentLogger,
+    log: noLogger,
     heartbeatFailureThreshold,
     onDisconnected: () => {},
   });
@@ -264,6 +270,6 @@ function subscribe({ urls, credentials, ca, proxy }: Endpoint, options: Framewor
   };
 }
 
-function portOf(protocol: string): number {
+function defaultPortOf(protocol: string): number {
   return protocol === 'https:' ? 443 : 80;
 }

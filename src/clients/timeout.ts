@@ -1,22 +1,22 @@
+import { graceMs, withDeadline } from '../support/async/deadline.ts';
 import { adaptCommands } from '../support/command-lines.ts';
-import { byDeadline, graceMs } from '../support/deadline.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { MarathonClient } from './marathon.ts';
 
 /** Creates the error for a service that hasn't responded when the user's timeout ends. */
-export function noAnswerWithin(service: string, timeoutMs: number): DevclusterError {
+export function createNoResponseError(service: string, timeoutMs: number): DevclusterError {
   const message = `${service} does not answer within the timeout of ${timeoutMs / 1000} s`;
   return new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, {
     hint: adaptCommands('Check that it runs, on a cluster with `devcluster status`, or allow more time.'),
   });
 }
 
-export const mayBeStored = 'Marathon may have stored the change. If so, it takes effect when Marathon is back.';
+export const mayBeStoredNote = 'Marathon may have stored the change. If so, it takes effect when Marathon is back.';
 
 /** Like `createNoResponseError`, for a change that was sent and may have been stored. */
-export function changeUnansweredWithin(timeoutMs: number): DevclusterError {
-  const { kind, code, message, hint } = noAnswerWithin('Marathon', timeoutMs);
-  return new DevclusterError(kind, code, `${message}\n${mayBeStored}`, { hint, details: { unanswered: true } });
+export function createUnconfirmedChangeError(timeoutMs: number): DevclusterError {
+  const { kind, code, message, hint } = createNoResponseError('Marathon', timeoutMs);
+  return new DevclusterError(kind, code, `${message}\n${mayBeStoredNote}`, { hint, details: { unanswered: true } });
 }
 
 /** One timeout for many requests. It only runs while a response is awaited, and so not during a prompt or a build. */
@@ -31,25 +31,25 @@ export function createSharedTimeout(timeoutMs: number): SharedTimeout {
   let pending = 0;
   let usedMs = 0;
   let countedAt = 0;
-  const count = () => {
+  const updateUsedTime = () => {
     const now = performance.now();
     if (pending > 0) usedMs += now - countedAt;
     countedAt = now;
   };
   return {
     async within(request) {
-      count();
+      updateUsedTime();
       pending++;
       const deadline = countedAt + Math.max(timeoutMs, graceMs) - usedMs;
       try {
-        return await byDeadline(request(), deadline, () => noAnswerWithin('Marathon', timeoutMs));
+        return await withDeadline(request(), deadline, () => createNoResponseError('Marathon', timeoutMs));
       } finally {
-        count();
+        updateUsedTime();
         pending--;
       }
     },
     restart() {
-      count();
+      updateUsedTime();
       const used = usedMs;
       usedMs = 0;
       return used;
@@ -57,7 +57,7 @@ export function createSharedTimeout(timeoutMs: number): SharedTimeout {
   };
 }
 
-const reads = [
+const readMethods = [
   'info',
   'leader',
   'apps',
@@ -78,7 +78,7 @@ const reads = [
  * Wraps a client so that its reads share the timeout. Changes are limited by the timeout of their deployments instead.
  */
 export function withSharedTimeout(client: MarathonClient, timeout: SharedTimeout): MarathonClient {
-  const limited = reads.map((name) => {
+  const limited = readMethods.map((name) => {
     const read: (...given: string[]) => Promise<unknown> = client[name];
     return [name, (...given: string[]) => timeout.within(() => read(...given))];
   });

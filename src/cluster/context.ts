@@ -1,22 +1,22 @@
 import type { ClusterConfig, RuntimeKind } from '../config/types.ts';
-import { type EngineSurvey, surveyEngine } from '../runtime/docker/engine/survey.ts';
+import { type DockerDetection, detectDocker } from '../runtime/docker/engine/detect.ts';
 import { createRuntime } from '../runtime/index.ts';
 import type { Runtime } from '../runtime/types.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
-import type { Progress } from '../support/progress.ts';
+import type { Progress } from '../support/logging/progress.ts';
 import { probe } from './readiness/probes.ts';
-import { createRecords, isPlanned, type PlannedRecord, type Records } from './record.ts';
+import { createRecordStore, isPlanned, type PlannedRecord, type RecordStore } from './state/record.ts';
 
 /** What every operation on clusters needs. */
 export interface ClusterContext {
-  records: Records;
+  records: RecordStore;
   progress: Progress;
   /** Aborted when the user interrupts the command. */
   signal: AbortSignal;
   runtime(kind: RuntimeKind): Promise<Runtime>;
   /** Detects the Docker engine, once per command. Resolves with undefined for the runtime `process`. */
-  survey(config: Pick<ClusterConfig, 'runtime'>): Promise<EngineSurvey | undefined>;
+  detectDocker(config: Pick<ClusterConfig, 'runtime'>): Promise<DockerDetection | undefined>;
   /** Checks whether a service is ready. */
   probe: typeof probe;
 }
@@ -27,16 +27,16 @@ export function createClusterContext(options: {
   signal: AbortSignal;
 }): ClusterContext {
   const runtimes = new Map<RuntimeKind, Promise<Runtime>>();
-  let survey: Promise<EngineSurvey> | undefined;
+  let detection: Promise<DockerDetection> | undefined;
   return {
-    records: createRecords(options.env),
+    records: createRecordStore(options.env),
     progress: options.progress,
     signal: options.signal,
     probe,
-    async survey({ runtime }) {
+    async detectDocker({ runtime }) {
       if (runtime === 'process') return undefined;
-      survey ??= surveyEngine(options.env, { runtime, progress: options.progress, signal: options.signal });
-      return survey;
+      detection ??= detectDocker(options.env, { runtime, progress: options.progress, signal: options.signal });
+      return detection;
     },
     runtime(kind) {
       const runtime = runtimes.get(kind) ?? createRuntime(kind, options);
@@ -55,11 +55,12 @@ export interface OpenCluster {
 /** @throws DevclusterError notFound */
 export async function openCluster(context: ClusterContext, name: string): Promise<OpenCluster> {
   const record = await context.records.read(name);
-  if (!isPlanned(record) || record.phase === 'kept') throw await noSuchCluster(context, name, record?.phase === 'kept');
+  if (!isPlanned(record) || record.phase === 'kept')
+    throw await noSuchClusterError(context, name, record?.phase === 'kept');
   return { record, runtime: await context.runtime(record.runtime) };
 }
 
-async function noSuchCluster(context: ClusterContext, name: string, isKept: boolean): Promise<DevclusterError> {
+async function noSuchClusterError(context: ClusterContext, name: string, isKept: boolean): Promise<DevclusterError> {
   const clusters = await context.records.names().catch(() => []);
   const others = clusters.filter((other) => other !== name);
   const hint =

@@ -1,11 +1,11 @@
 import { verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { removeAbandoned } from '../support/lock.ts';
-import { inStep } from '../support/progress.ts';
+import { removeAbandonedTickets } from '../support/files/lock.ts';
+import { runAsStep } from '../support/logging/progress.ts';
 import type { ClusterContext } from './context.ts';
-import { withClusterLock } from './lock.ts';
-import { type ClusterRecord, refuseOthersFolder } from './record.ts';
-import { uninstallResolver } from './resolver.ts';
+import { uninstallResolver } from './dns/system-resolver.ts';
+import { withClusterLock } from './state/lock.ts';
+import { assertOwnStateFolder, type ClusterRecord } from './state/record.ts';
 
 export interface DownOptions {
   keepData: boolean;
@@ -23,26 +23,26 @@ export async function down(context: ClusterContext, name: string, options: DownO
   return withClusterLock(
     records.paths,
     name,
-    { doing: verbatim('devcluster down'), wait: options.wait, signal: context.signal, freesSpace: true },
+    { command: verbatim('devcluster down'), wait: options.wait, signal: context.signal, freesSpace: true },
     async () => {
       if (options.onlyIf && !(await options.onlyIf())) return false;
       const isListed = (await records.names()).includes(name);
-      const record = await readable(context, name, options);
+      const record = await readRecordForRemoval(context, name, options);
       if (!isListed && !record) {
         // Parts may still exist, if a process was killed before it wrote a record, or somebody removed the record.
         await removeEverywhere(context, name, options.keepData);
         return false;
       }
-      if (options.keepData) await refuseOthersFolder(records.paths);
+      if (options.keepData) await assertOwnStateFolder(records.paths);
       await uninstallResolver(context, name);
-      await inStep(context.progress, `Removing the cluster '${name}'`, async () => {
+      await runAsStep(context.progress, `Removing the cluster '${name}'`, async () => {
         if (record) await (await context.runtime(record.runtime)).remove(name, options);
         else await removeEverywhere(context, name, options.keepData);
         if (!options.keepData) await records.remove(name);
         else if (record) await records.write({ ...record, phase: 'kept' });
       });
       // An `up` that was killed may have held other locks than the cluster's, such as that of the image.
-      await removeAbandoned(records.paths.locksDir);
+      await removeAbandonedTickets(records.paths.locksDir);
       return record?.phase !== 'kept';
     },
   );
@@ -51,7 +51,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
 /** Without a record, the cluster's runtime is unknown, so the cluster is removed from both runtimes. */
 async function removeEverywhere(context: ClusterContext, name: string, keepData: boolean): Promise<void> {
   await (await context.runtime('process')).remove(name, { keepData });
-  const docker = await context.survey({ runtime: 'auto' });
+  const docker = await context.detectDocker({ runtime: 'auto' });
   if (docker?.available) await (await context.runtime('docker')).remove(name, { keepData });
 }
 
@@ -71,7 +71,7 @@ export async function downAll(context: ClusterContext, options: DownOptions): Pr
 }
 
 /** An unreadable record must not prevent a removal. With `keepData` it does, since kept data needs its record. */
-async function readable(
+async function readRecordForRemoval(
   context: ClusterContext,
   name: string,
   { keepData }: DownOptions,

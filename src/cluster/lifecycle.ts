@@ -2,18 +2,18 @@
 // node faults. Each holds the cluster's lock.
 import type { NodePlan } from '../plan/types.ts';
 import type { Runtime, UnitStatus } from '../runtime/types.ts';
+import { settleAll } from '../support/async/promises.ts';
 import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { inStep } from '../support/progress.ts';
-import { settleAll } from '../support/settle.ts';
+import { runAsStep } from '../support/logging/progress.ts';
 import { type ClusterContext, type OpenCluster, openCluster } from './context.ts';
-import { withClusterLock } from './lock.ts';
-import { findNode, findParts } from './parts.ts';
-import { startAndWait, timeLimit } from './readiness/wait.ts';
-import { type PlannedRecord, refuseOthersFolder } from './record.ts';
-import { repair } from './repair.ts';
-import { stopFirstRelease, stopNodes } from './stop-nodes.ts';
-import { doWork, findWork } from './work.ts';
+import { findNode, findParts } from './nodes/parts.ts';
+import { repairMissingParts } from './nodes/repair.ts';
+import { findStartActions, runStartActions } from './nodes/start-actions.ts';
+import { stopIfFirstReleaseRuns, stopNodes } from './nodes/stop-nodes.ts';
+import { computeStartTimeout, startAndWait } from './readiness/wait.ts';
+import { withClusterLock } from './state/lock.ts';
+import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
 
 export interface LifecycleOptions {
   /** A node, `node/component` or a component; default: the whole cluster. */
@@ -30,38 +30,38 @@ export interface LifecycleResult {
 
 /** Stops a cluster, a node or a service; data and apps are kept. */
 export function stop(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return change(context, { name, command: 'stop', wait: options.wait }, async (cluster) => {
+  return changeCluster(context, { name, command: 'stop', wait: options.wait }, async (cluster) => {
     await stopParts(context, cluster, options);
-    return inPhase(cluster.record, 'stopped', options);
+    return withPhase(cluster.record, 'stopped', options);
   });
 }
 
 /** Starts what was stopped or has failed, and waits until it is ready. */
 export function start(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return change(context, { name, command: 'start', wait: options.wait }, async (found) => {
-    const cluster = await repair(context, found);
+  return changeCluster(context, { name, command: 'start', wait: options.wait }, async (found) => {
+    const cluster = await repairMissingParts(context, found);
     const statuses = await inspectToStart(cluster, options);
-    const wider = await withFirstRelease(context, cluster, statuses, options);
-    await startParts(context, cluster, wider, wider === options ? statuses : undefined);
-    return inPhase(cluster.record, 'up', options);
+    const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
+    await startParts(context, cluster, effectiveOptions, effectiveOptions === options ? statuses : undefined);
+    return withPhase(cluster.record, 'up', options);
   });
 }
 
 export function restart(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return change(context, { name, command: 'restart', wait: options.wait }, async (found) => {
-    const cluster = await repair(context, found);
+  return changeCluster(context, { name, command: 'restart', wait: options.wait }, async (found) => {
+    const cluster = await repairMissingParts(context, found);
     const statuses = await cluster.runtime.inspect(cluster.record.plan, { servicesOn: [] });
-    const wider = await withFirstRelease(context, cluster, statuses, options);
-    await healNodes(cluster, statuses, wider);
+    const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
+    await healNodes(cluster, statuses, effectiveOptions);
     try {
-      if (wider === options) await stopParts(context, cluster, options);
-      await startParts(context, cluster, wider);
+      if (effectiveOptions === options) await stopParts(context, cluster, options);
+      await startParts(context, cluster, effectiveOptions);
     } catch (error) {
       if (context.signal.aborted)
         context.progress.warn(adaptCommands('interrupted: `devcluster start` starts what is stopped now'));
       throw error;
     }
-    return inPhase(cluster.record, 'up', options);
+    return withPhase(cluster.record, 'up', options);
   });
 }
 
@@ -69,13 +69,13 @@ export function restart(context: ClusterContext, name: string, options: Lifecycl
  * Nodes of the first release can't work with newer ones. If any of them runs, this stops all nodes, and returns options
  * for the whole cluster; otherwise it returns the same `options` object.
  */
-async function withFirstRelease(
+async function widenForFirstRelease(
   context: ClusterContext,
   { record, runtime }: OpenCluster,
   statuses: readonly UnitStatus[],
   options: LifecycleOptions,
 ): Promise<LifecycleOptions> {
-  const stopped = await stopFirstRelease(context, runtime, record.plan, statuses);
+  const stopped = await stopIfFirstReleaseRuns(context, runtime, record.plan, statuses);
   return stopped ? { ...options, part: undefined } : options;
 }
 
@@ -93,21 +93,21 @@ async function healNodes(
 }
 
 /** The record's phase only changes when the command applies to the whole cluster. */
-function inPhase(record: PlannedRecord, phase: PlannedRecord['phase'], { part }: LifecycleOptions): PlannedRecord {
+function withPhase(record: PlannedRecord, phase: PlannedRecord['phase'], { part }: LifecycleOptions): PlannedRecord {
   return part === undefined ? { ...record, phase } : record;
 }
 
 export type Fault = 'kill' | 'pause' | 'resume' | 'partition' | 'heal';
 
 /** Makes a node fail on purpose, or ends the failure. */
-export function nodeFault(
+export function applyNodeFault(
   context: ClusterContext,
   name: string,
   fault: Fault,
   nodeName: string,
   options: LifecycleOptions,
 ): Promise<LifecycleResult> {
-  return change(context, { name, command: `node ${fault}`, wait: options.wait }, async ({ record, runtime }) => {
+  return changeCluster(context, { name, command: `node ${fault}`, wait: options.wait }, async ({ record, runtime }) => {
     const { plan } = record;
     const node = findNode(plan, nodeName);
     if (fault === 'partition' || fault === 'heal') await runtime.partition(plan, node, fault === 'partition');
@@ -117,23 +117,23 @@ export function nodeFault(
 }
 
 /** Runs `work` while the cluster is locked, and stores the record that `work` returns if it is a new one. */
-async function change(
+async function changeCluster(
   context: ClusterContext,
   { name, command, wait }: { name: string; command: string; wait: boolean },
   work: (cluster: OpenCluster) => Promise<PlannedRecord>,
 ): Promise<LifecycleResult> {
-  await refuseOthersFolder(context.records.paths);
+  await assertOwnStateFolder(context.records.paths);
   const lock = {
-    doing: verbatim`devcluster ${command}`,
+    command: verbatim`devcluster ${command}`,
     wait,
     signal: context.signal,
     freesSpace: command === 'stop',
   };
   return withClusterLock(context.records.paths, name, lock, async () => {
-    const begun = performance.now();
+    const startedMs = performance.now();
     const cluster = await openCluster(context, name);
     const after = await work(cluster);
-    const seconds = Math.round(performance.now() - begun) / 1000;
+    const seconds = Math.round(performance.now() - startedMs) / 1000;
     if (after !== cluster.record) await context.records.write(after);
     return { record: after, runtime: cluster.runtime, seconds };
   });
@@ -147,7 +147,7 @@ async function stopParts(
   const { plan } = record;
   const parts = findParts(plan, part);
   const whole = parts.flatMap(({ node, component }) => (component ? [] : node));
-  await inStep(progress, `Stopping ${part ?? `the cluster '${plan.name}'`}`, async () => {
+  await runAsStep(progress, `Stopping ${part ?? `the cluster '${plan.name}'`}`, async () => {
     await settleAll([
       stopNodes(runtime, plan, whole),
       ...parts.map(async ({ node, component }) => {
@@ -184,19 +184,19 @@ async function startParts(
       plan,
       nodes: parts.map(({ node }) => node),
       only: components.length > 0 ? components : undefined,
-      timeoutSeconds: options.timeoutSeconds ?? timeLimit(config, plan),
-      isRealTime: options.timeoutSeconds !== undefined,
+      timeoutSeconds: options.timeoutSeconds ?? computeStartTimeout(config, plan),
+      isHardDeadline: options.timeoutSeconds !== undefined,
       serviceTimeoutSeconds: config.timeouts.service,
       progress: context.progress,
       signal: context.signal,
       probe: context.probe,
     },
-    async (timed) => {
+    async (limitedRuntime) => {
       const whole = parts.flatMap(({ node, component }) => (component ? [] : [node]));
       await settleAll([
-        doWork(timed, plan, findWork(whole, statuses), { signal: context.signal }),
+        runStartActions(limitedRuntime, plan, findStartActions(whole, statuses), { signal: context.signal }),
         ...parts.map(async ({ node, component }) => {
-          if (component) await timed.startService(plan, node, component);
+          if (component) await limitedRuntime.startService(plan, node, component);
         }),
       ]);
     },

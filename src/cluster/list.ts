@@ -1,6 +1,6 @@
 import { messageOf } from '../support/errors.ts';
 import type { ClusterContext } from './context.ts';
-import { isPlanned } from './record.ts';
+import { isPlanned } from './state/record.ts';
 
 /** A line of `list`. Its `state` comes from the runtime alone; only `status` probes the services too. */
 export interface ListedCluster {
@@ -19,25 +19,25 @@ export interface ListedCluster {
 /** All clusters of the user, sorted by name. Those with nothing left but data are `absent`. */
 export async function listClusters(context: ClusterContext): Promise<ListedCluster[]> {
   const names = await context.records.names();
-  return Promise.all(names.map((name) => listed(context, name)));
+  return Promise.all(names.map((name) => describeListedCluster(context, name)));
 }
 
-async function listed(context: ClusterContext, name: string): Promise<ListedCluster> {
+async function describeListedCluster(context: ClusterContext, name: string): Promise<ListedCluster> {
   try {
     const record = await context.records.read(name);
     if (!isPlanned(record)) return { name, state: record ? 'degraded' : 'unknown', reason: 'it was never started' };
-    const facts = {
+    const summary = {
       name,
       runtime: record.plan.runtime,
       engine: record.plan.engine,
       nodes: record.plan.nodes.length,
       createdAt: record.createdAt,
     };
-    if (record.phase === 'kept') return { ...facts, state: 'absent', dataKept: true };
+    if (record.phase === 'kept') return { ...summary, state: 'absent', dataKept: true };
     const units = await (await context.runtime(record.runtime)).inspect(record.plan);
     const running = units.filter((unit) => unit.state === 'running' && unit.stoppedServices.length === 0).length;
-    if (units.every((unit) => unit.state === 'stopped')) return { ...facts, state: 'stopped' };
-    return { ...facts, state: running === units.length ? 'running' : 'degraded' };
+    if (units.every((unit) => unit.state === 'stopped')) return { ...summary, state: 'stopped' };
+    return { ...summary, state: running === units.length ? 'running' : 'degraded' };
   } catch (error) {
     return { name, state: 'unknown', reason: messageOf(error) };
   }

@@ -3,25 +3,25 @@
 import type { MarathonClient } from '../clients/marathon.ts';
 import type { MesosClient } from '../clients/mesos.ts';
 import { publishedAddress } from '../components/context.ts';
-import type { Health, Register } from '../components/definition.ts';
-import { definitions } from '../components/index.ts';
+import type { Health, MasterRegistry } from '../components/definition.ts';
+import { componentDefinitions } from '../components/index.ts';
 import type { Engine, RuntimeKind } from '../config/types.ts';
-import { describeOther } from '../migrations/node-programs.ts';
+import { describeOtherProgram } from '../migrations/node-programs.ts';
 import { componentsIn, hasService, servicesOf, unitOf } from '../plan/services.ts';
 import type { ClusterPlan, NodePlan, ServicePlan } from '../plan/types.ts';
 import { type Component, components, type EndpointName, portsOf, portTable } from '../protocols/components.ts';
 import { findOutage, type LostNodes, type Outage } from '../protocols/outage.ts';
 import { stoppedOnRequest } from '../runtime/stopped-services.ts';
 import type { PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
-import { describeOverload } from '../support/attentive-clock.ts';
 import { adaptCommands } from '../support/command-lines.ts';
-import { clientsOf } from './clients.ts';
+import { describeOverload } from '../support/time/lag-aware-clock.ts';
+import { createClusterClients } from './access/clients.ts';
+import { credentialsOf } from './access/credentials.ts';
 import type { ClusterContext } from './context.ts';
-import { credentialsOf } from './credentials.ts';
-import { defects, describeFailure, type NodeFailure } from './node-failure.ts';
+import { defectDescriptions, describeNodeFailure, type NodeFailure } from './nodes/node-failure.ts';
 import { probe } from './readiness/probes.ts';
 import type { Leaders } from './readiness/state.ts';
-import type { PlannedRecord } from './record.ts';
+import type { PlannedRecord } from './state/record.ts';
 
 type ClusterState = 'running' | 'degraded' | 'stopped' | 'absent';
 type NodeState = 'running' | 'stopped' | 'paused' | 'partitioned' | 'failed';
@@ -79,18 +79,18 @@ export interface StatusDocument {
   mesos?: { leader: string | null; agents: number | null; frameworks: number | null; tasksRunning: number | null };
   marathon?: { leader: string | null; apps: number | null; deployments: number | null };
   /** Why apps don't run. It is only set if requested, and if Marathon responds. */
-  troubles?: readonly AppTrouble[] | undefined;
+  troubles?: readonly AppDiagnosisSummary[] | undefined;
 }
 
 /** What keeps an app from running; `sentence` is shown after the id and a colon. */
-export interface AppTrouble {
+export interface AppDiagnosisSummary {
   app: string;
   kind: string;
   sentence: string;
 }
 
 /** Where the information for a status comes from. */
-export interface Asked {
+export interface StatusSources {
   /** Replaces the probes of the services. */
   probe?: typeof probe | undefined;
   /** Whether all services were ready a moment ago, so that a slow response is worth waiting for. */
@@ -102,7 +102,7 @@ export interface Asked {
         mesos: MesosClient,
         plan: ClusterPlan,
         lost: LostNodes,
-      ) => Promise<readonly AppTrouble[]>)
+      ) => Promise<readonly AppDiagnosisSummary[]>)
     | undefined;
 }
 
@@ -110,46 +110,49 @@ export interface Asked {
  * The timeouts for one response. The usual one is short, because the user is waiting for the whole status. In a cluster
  * that was just ready, all services will respond, and a slow response only means a busy machine.
  */
-const limitsMs = { any: 800, ready: 10_000 };
+const probeTimeoutsMs = { any: 800, ready: 10_000 };
 
 /** The status of a cluster, even if it doesn't exist. @internal */
-export async function clusterStatus(
+export async function fetchClusterStatus(
   context: ClusterContext,
   name: string,
-  troubles?: Asked['troubles'],
+  diagnose?: StatusSources['troubles'],
 ): Promise<StatusDocument> {
   const record = await context.records.read(name);
   if (record?.phase === 'kept') return { name, state: 'absent', dataKept: true, nodes: [] };
-  if (!record?.plan || !record.site) return { name, state: 'absent', nodes: [] };
+  if (!record?.plan || !record.allocation) return { name, state: 'absent', nodes: [] };
   // The record isn't read again, since the cluster may be removed at any moment.
   const runtime = await context.runtime(record.runtime);
-  return describe({ ...record, plan: record.plan, site: record.site }, runtime, { probe: context.probe, troubles });
+  return inspectCluster({ ...record, plan: record.plan, allocation: record.allocation }, runtime, {
+    probe: context.probe,
+    troubles: diagnose,
+  });
 }
 
 /**
  * Builds the status document from the runtime's state and from probes of all services, which run in parallel.
  * @internal
  */
-export async function describe(
+export async function inspectCluster(
   record: PlannedRecord,
   runtime: Runtime,
-  { probe: given = probe, troubles, ready = false }: Asked = {},
+  { probe: given = probe, troubles: diagnose, ready = false }: StatusSources = {},
 ): Promise<StatusDocument> {
   const { plan } = record;
-  const timeoutMs = ready ? limitsMs.ready : limitsMs.any;
-  const ask = (service: ServicePlan, node: NodePlan) => given(service, node, { timeoutMs });
+  const timeoutMs = ready ? probeTimeoutsMs.ready : probeTimeoutsMs.any;
+  const probeService = (service: ServicePlan, node: NodePlan) => given(service, node, { timeoutMs });
   const ports = runtime.inspectPorts?.(plan);
   // This promise is awaited later, so an early rejection must not count as unhandled.
   ports?.catch(() => {});
-  const { units, observed } = await observe(plan, runtime, ask);
+  const { units, observed } = await observeServices(plan, runtime, probeService);
   // Failures explain the nodes' states, so they are read after those states.
   const failing = runtime.inspectFailures?.(plan).catch(() => []);
 
   const services = listPartitionedLast(observed, units);
-  const clients = clientsOf(plan, timeoutMs);
+  const clients = createClusterClients(plan, timeoutMs);
   const diagnosing =
     findLeader(services, 'marathon') &&
-    troubles?.(clients.marathon, clients.mesos, plan, lostNodes(plan, [...units.values()])).catch(() => undefined);
+    diagnose?.(clients.marathon, clients.mesos, plan, findLostNodes(plan, [...units.values()])).catch(() => undefined);
   const figures = await fetchFigures(plan, services, timeoutMs);
   const diagnosed = await diagnosing;
   const accessNotes = accessNotesOf(record, runtime);
@@ -159,7 +162,7 @@ export async function describe(
   const nodes = observed.map(
     ({ node, services }): NodeReport => ({
       name: node.name,
-      address: node.site.address,
+      address: node.allocation.address,
       state: nodeState(node, units),
       ...warningOf(node, units, services),
       ...failureOf(node, units, failures),
@@ -193,7 +196,7 @@ interface ObservedService {
 
 /** A partitioned leader believes for a while that it still leads, so searches must find the other nodes first. */
 function listPartitionedLast(
-  observed: Awaited<ReturnType<typeof observe>>['observed'],
+  observed: Awaited<ReturnType<typeof observeServices>>['observed'],
   units: ReadonlyMap<string, UnitStatus>,
 ): ObservedService[] {
   const rank = ({ node }: ObservedService) => Number(nodeState(node, units) === 'partitioned');
@@ -215,7 +218,7 @@ async function fetchFigures(
   const entries = componentsIn(plan).flatMap((component) => {
     const leader = findLeader(services, component);
     const leaderHealth = leader && { url: leader.service.url ?? '', ...leader.health };
-    const counting = definitions[component].figures?.(leaderHealth, { timeoutMs });
+    const counting = componentDefinitions[component].figures?.(leaderHealth, { timeoutMs });
     const field = portTable[portsOf(component)[0]!].endpoint;
     return counting ? [counting.then((counts) => [field, { leader: leader?.node.name ?? null, ...counts }])] : [];
   });
@@ -234,10 +237,10 @@ function chooseEndpointNodes(plan: ClusterPlan, services: readonly ObservedServi
 function reportService(
   { node, service, state: { state }, health }: ObservedService,
   units: ReadonlyMap<string, UnitStatus>,
-  register: Register | undefined,
+  register: MasterRegistry | undefined,
 ): ServiceReport {
-  const { registration } = definitions[service.component];
-  const isUnregistered = register !== undefined && registration?.each && !registration.isIn(register, node.site);
+  const { registration } = componentDefinitions[service.component];
+  const isUnregistered = register !== undefined && registration?.each && !registration.isIn(register, node.allocation);
   const registrationProblem = isUnregistered ? 'the leading master does not list it' : undefined;
   const unit = units.get(unitOf(node, service).id);
   return {
@@ -256,15 +259,15 @@ function reportService(
 }
 
 /** Gets the state of the units from the runtime, and probes the services of the running ones. */
-async function observe(
+async function observeServices(
   plan: ClusterPlan,
   runtime: Runtime,
-  ask: (service: ServicePlan, node: NodePlan) => Promise<Health>,
+  probeService: (service: ServicePlan, node: NodePlan) => Promise<Health>,
 ) {
   const inspect = async (servicesOn: readonly NodePlan[]) =>
     new Map((await runtime.inspect(plan, { servicesOn })).map((unit) => [unit.id, unit]));
   let units = await inspect([]);
-  const answers = await Promise.all(
+  const probed = await Promise.all(
     plan.nodes.map(async (node) => ({
       node,
       services: await Promise.all(
@@ -272,7 +275,7 @@ async function observe(
           const state = serviceState(node, service, units);
           const health: Health =
             state.state === 'running'
-              ? await ask(service, node)
+              ? await probeService(service, node)
               : { ready: false, reason: state.reason ?? `it is ${state.state}` };
           return { service, state, health };
         }),
@@ -280,14 +283,14 @@ async function observe(
     })),
   );
   // Listing a node's stopped services is slow in Docker, so that is only done for nodes with an unready service.
-  const isSilent = ({ state, health }: (typeof answers)[number]['services'][number]) =>
+  const isUnready = ({ state, health }: (typeof probed)[number]['services'][number]) =>
     state.state === 'running' && !health.ready;
-  const silent = answers.flatMap(({ node, services }) => (services.some(isSilent) ? node : []));
-  if (silent.length > 0) units = await inspect(silent);
-  const observed = answers.map(({ node, services }) => ({
+  const unreadyNodes = probed.flatMap(({ node, services }) => (services.some(isUnready) ? node : []));
+  if (unreadyNodes.length > 0) units = await inspect(unreadyNodes);
+  const observed = probed.map(({ node, services }) => ({
     node,
     services: services.map((each) => {
-      const state = isSilent(each) ? serviceState(node, each.service, units) : each.state;
+      const state = isUnready(each) ? serviceState(node, each.service, units) : each.state;
       const reason = state.reason ?? `it is ${state.state}`;
       return state.state === 'running'
         ? { ...each, state }
@@ -322,7 +325,7 @@ function serviceState(
  * Finds the nodes that are down or partitioned, and the stopped agents of other nodes (`node-2/mesos-agent`). The
  * runtime knows of these before Mesos does.
  */
-function lostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitStatus[]): LostNodes {
+function findLostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitStatus[]): LostNodes {
   const lostOf = (node: NodePlan) => {
     const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
     const unit = agent && units.find(({ id }) => id === unitOf(node, agent).id);
@@ -338,10 +341,10 @@ function lostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitSt
  * Returns a function that queries the runtime for lost nodes, and finds none if the query fails. With `thorough`,
  * stopped agents are looked for too.
  */
-export function askLostNodes({ plan, runtime }: { plan: ClusterPlan; runtime: Runtime }) {
+export function createLostNodesQuery({ plan, runtime }: { plan: ClusterPlan; runtime: Runtime }) {
   return (thorough: boolean): Promise<LostNodes> =>
     runtime.inspect(plan, { servicesOn: thorough ? plan.nodes : [] }).then(
-      (units) => lostNodes(plan, units),
+      (units) => findLostNodes(plan, units),
       () => new Set(),
     );
 }
@@ -382,15 +385,15 @@ function warningOf(
 ): Pick<NodeReport, 'warning'> {
   const own = node.units.flatMap((unit) => units.get(unit.id) ?? []);
   const lostMs = Math.max(0, ...own.map((unit) => unit.lostMs ?? 0));
-  const others = own.flatMap(({ state, other }) => (other && state !== 'stopped' ? describeOther(other) : []));
-  const troubles = services.flatMap(({ health }) => (health.ready ? (health.troubles ?? []) : []));
+  const others = own.flatMap(({ state, other }) => (other && state !== 'stopped' ? describeOtherProgram(other) : []));
+  const serviceWarnings = services.flatMap(({ health }) => (health.ready ? (health.troubles ?? []) : []));
   const lost = own.flatMap(({ defect, other }) => {
     if (!defect) return [];
     return other
-      ? defects[defect]
-      : adaptCommands`${defects[defect]}; \`devcluster up\` repairs that and keeps tasks and data`;
+      ? defectDescriptions[defect]
+      : adaptCommands`${defectDescriptions[defect]}; \`devcluster up\` repairs that and keeps tasks and data`;
   });
-  const warnings = [describeOverload('this node', lostMs) ?? [], troubles, lost, others].flat();
+  const warnings = [describeOverload('this node', lostMs) ?? [], serviceWarnings, lost, others].flat();
   return warnings.length === 0 ? {} : { warning: warnings.join('; ') };
 }
 
@@ -402,7 +405,7 @@ function failureOf(
 ): Pick<NodeReport, 'failure'> {
   const own = failures.filter(({ unit }) => units.get(unit)?.node === node.name);
   const failure = own.find(({ restart }) => restart !== 'done') ?? own[0];
-  return failure ? { failure: describeFailure(node.name, failure) } : {};
+  return failure ? { failure: describeNodeFailure(node.name, failure) } : {};
 }
 
 function clusterState(nodes: readonly NodeReport[], ports: PortsStatus | undefined): ClusterState {
@@ -419,7 +422,10 @@ export function endpointsByLeaders(plan: ClusterPlan, leaders: Leaders): Endpoin
   const addresses = components.flatMap((component) => {
     const nodes = plan.nodes.filter((node) => hasService(node, component));
     const node = nodes.find(({ name }) => name === leaders[component]) ?? nodes[0];
-    return portsOf(component).map((port) => [portTable[port].endpoint, node && publishedAddress(node.site, port)]);
+    return portsOf(component).map((port) => [
+      portTable[port].endpoint,
+      node && publishedAddress(node.allocation, port),
+    ]);
   });
   const present = addresses.filter(([name, address]) => name !== undefined && address !== undefined);
   return { ...Object.fromEntries(present), zookeeper: plan.endpoints.zookeeper };

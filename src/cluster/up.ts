@@ -2,12 +2,11 @@
 // are in `up/`. Deploying apps comes afterwards, in `operations/up.ts`.
 import type { Runtime } from '../runtime/types.ts';
 import { verbatim } from '../support/command-lines.ts';
-import { trace } from '../support/trace.ts';
+import { trace } from '../support/logging/trace.ts';
 import type { ClusterContext } from './context.ts';
-import { withClusterLock } from './lock.ts';
 import type { Leaders } from './readiness/state.ts';
-import { type PlannedRecord, refuseOthersFolder } from './record.ts';
-import { cleanUpAfterFailure, type Existing } from './undo-up.ts';
+import { withClusterLock } from './state/lock.ts';
+import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
 import { allocateAddresses } from './up/allocate.ts';
 import { type PlannedCluster, planCluster, savePlan, stopRemovedNodes } from './up/plan.ts';
 import { prepareRun } from './up/prepare.ts';
@@ -19,6 +18,7 @@ import {
   restartOutdatedUnits,
   startAndWaitUntilReady,
 } from './up/start.ts';
+import { cleanUpAfterFailure, type ExistingState } from './up/undo.ts';
 
 export type { UpOptions };
 
@@ -34,7 +34,7 @@ export interface UpResult {
    */
   outcome: 'created' | 'changed' | 'repaired' | 'unchanged';
   /** What existed before this command, which `undoUp` must not remove. */
-  existing: Existing;
+  existing: ExistingState;
   /** How long the command took, without the time for pulling images. */
   seconds: number;
 }
@@ -46,8 +46,8 @@ export interface UpResult {
  */
 export async function up(context: ClusterContext, options: UpOptions): Promise<UpResult> {
   const { records, signal } = context;
-  await refuseOthersFolder(records.paths);
-  const lock = { doing: verbatim('devcluster up'), wait: options.wait, signal };
+  await assertOwnStateFolder(records.paths);
+  const lock = { command: verbatim('devcluster up'), wait: options.wait, signal };
   return withClusterLock(records.paths, options.loaded.config.name, lock, async () => {
     trace('lock held');
     const run = await prepareRun(context, options);

@@ -1,49 +1,56 @@
 import { posix } from 'node:path';
-import { presentIn } from '../config/present.ts';
+import { listEnabledComponents } from '../config/enabled-components.ts';
 import { componentsOf, portsOf, portTable } from '../protocols/components.ts';
-import { type ConsoleNode, type ConsoleSettings, settingsForConsole } from '../protocols/console.ts';
+import { type ConsoleNode, type ConsoleSettings, encodeConsoleSettings } from '../protocols/console.ts';
 import { verbatim } from '../support/command-lines.ts';
-import { httpCall } from '../support/http-client.ts';
-import { type ComponentContext, clusterEngine, programOf, publishedAddress, servicePlan, zkHosts } from './context.ts';
+import { httpCall } from '../support/http/client.ts';
+import {
+  buildServicePlan,
+  type ComponentContext,
+  chooseProgram,
+  clusterEngine,
+  publishedAddress,
+  zkHosts,
+} from './context.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits } from './definition.ts';
 import { engineSocket } from './docker-names.ts';
 import { formatBalancerAddress } from './load-balancer.ts';
-import type { NodeSite, ServicePlan } from './types.ts';
+import type { NodeAllocation, ServicePlan } from './types.ts';
 
 /** Plans the web console. It works without the other services, and shows those that exist. */
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
-  const url = publishedAddress(context.place, 'console');
-  return servicePlan('console', context, {
+  const url = publishedAddress(context.nodeAllocation, 'console');
+  return buildServicePlan('console', context, {
     args: [],
-    env: settingsForConsole(settingsOf(context)),
+    env: encodeConsoleSettings(buildSettings(context)),
     url,
     probe: { url },
   });
 }
 
-function settingsOf(context: ComponentContext): ConsoleSettings {
-  const { place, config, control, runtime, site } = context;
-  const present = presentIn(config);
-  const appsAt = place.published['console-apps'];
-  const balancerAt = present.includes('load-balancer') && formatBalancerAddress(config.name, place);
+function buildSettings(context: ComponentContext): ConsoleSettings {
+  const { nodeAllocation, config, control, runtime, allocation } = context;
+  const present = listEnabledComponents(config);
+  const appsAt = nodeAllocation.published['console-apps'];
+  const balancerAt = present.includes('load-balancer') && formatBalancerAddress(config.name, nodeAllocation);
   // In a node's container, the Docker socket is already there for the agent.
   const sharesSocket =
     runtime === 'docker' && present.includes('mesos-agent') && context.engines['mesos-agent'] === 'embedded';
-  const nearestFirst = [place, ...control.filter((other) => other !== place)];
+  const nearestFirst = [nodeAllocation, ...control.filter((other) => other !== nodeAllocation)];
   const inCluster = (port: 'marathon' | 'mesos-master') =>
     present.includes(port) ? nearestFirst.map(({ address, ports }) => `http://${address}:${ports[port]}`) : [];
   return {
-    node: place.name,
-    listen: { host: place.address, port: place.ports.console },
+    node: nodeAllocation.name,
+    listen: { host: nodeAllocation.address, port: nodeAllocation.ports.console },
     apps: {
-      host: runtime === 'process' ? appsAt.host : place.address,
-      port: place.ports['console-apps'],
+      host: runtime === 'process' ? appsAt.host : nodeAllocation.address,
+      port: nodeAllocation.ports['console-apps'],
     },
     cluster: {
       name: config.name,
       runtime,
       engine: clusterEngine(config, context.engines),
-      nodes: control.map((node) => nodeOf(context, node)),
+      nodes: control.map((node) => describeNode(context, node)),
       ...(appsAt.host === '127.0.0.1' ? { appsAt: `${config.name}.localhost:${appsAt.port}` } : {}),
       ...(balancerAt ? { balancerAt } : {}),
       consoles: nearestFirst.map((node) => publishedAddress(node, 'console')),
@@ -55,13 +62,13 @@ function settingsOf(context: ComponentContext): ConsoleSettings {
     mesos: inCluster('mesos-master'),
     ...(present.includes('zookeeper') ? { zookeeper: zkHosts(nearestFirst) } : {}),
     ...(sharesSocket ? { engineSocket } : {}),
-    ...(runtime === 'process' ? { nodesDir: posix.resolve(site.nodes[0]?.dataDir ?? '', '../..') } : {}),
+    ...(runtime === 'process' ? { nodesDir: posix.resolve(allocation.nodes[0]?.dataDir ?? '', '../..') } : {}),
   };
 }
 
-function nodeOf(context: ComponentContext, node: NodeSite): ConsoleNode {
-  const services = componentsOf({ control: true }, presentIn(context.config)).map((component) => {
-    const { engine, version } = programOf(context, component);
+function describeNode(context: ComponentContext, node: NodeAllocation): ConsoleNode {
+  const services = componentsOf({ control: true }, listEnabledComponents(context.config)).map((component) => {
+    const { engine, version } = chooseProgram(context, component);
     const http = portsOf(component).find((name) => portTable[name].http);
     return {
       component,

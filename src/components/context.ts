@@ -1,21 +1,21 @@
 // What the plans of all components share: their input, and helpers for settings, images and addresses.
 import { posix } from 'node:path';
-import { presentIn } from '../config/present.ts';
+import { listEnabledComponents } from '../config/enabled-components.ts';
 import type { ClusterConfig, Engine, NodeConfig, RuntimeKind } from '../config/types.ts';
 import { type Component, componentTable, type PortName, portsOf, portTable } from '../protocols/components.ts';
-import { toVariables } from '../protocols/server-settings.ts';
-import { type ChosenImage, imageOf, tagOf } from './image-sets.ts';
-import type { ContainerPlan, NodeSite, Probe, Program, ServicePlan, Site } from './types.ts';
+import { encodeServerSettings } from '../protocols/server-settings.ts';
+import { type ChosenImage, chooseImage, tagOf } from './image-sets.ts';
+import type { Allocation, ContainerPlan, NodeAllocation, Probe, Program, ServicePlan } from './types.ts';
 
 /** The input for a component's plan. */
 export interface ComponentContext {
   config: ClusterConfig;
   runtime: RuntimeKind;
-  site: Site;
+  allocation: Allocation;
   node: NodeConfig;
-  place: NodeSite;
+  nodeAllocation: NodeAllocation;
   /** The allocations of all control nodes, in order. */
-  control: readonly NodeSite[];
+  control: readonly NodeAllocation[];
   engine: Engine;
   /** The engine of each component. */
   engines: Readonly<Record<Component, Engine>>;
@@ -23,7 +23,7 @@ export interface ComponentContext {
 
 /** Returns the engine of the cluster's components, or `mixed`. Components without an upstream program don't count. */
 export function clusterEngine(config: ClusterConfig, engines: ComponentContext['engines']): Engine | 'mixed' {
-  const all = presentIn(config).filter((component) => !componentTable[component].own);
+  const all = listEnabledComponents(config).filter((component) => !componentTable[component].own);
   const [first = 'embedded', ...others] = new Set(all.map((component) => engines[component]));
   return others.length === 0 ? first : 'mixed';
 }
@@ -33,8 +33,8 @@ export function zkUrl(context: ComponentContext, path: string): string {
   return `zk://${zkHosts(context.control)}${path}`;
 }
 
-export function zkHosts(control: readonly NodeSite[]): string {
-  return control.map((place) => `${place.address}:${place.ports.zookeeper}`).join(',');
+export function zkHosts(control: readonly NodeAllocation[]): string {
+  return control.map((nodeAllocation) => `${nodeAllocation.address}:${nodeAllocation.ports.zookeeper}`).join(',');
 }
 
 /** A program's settings by name; `true` is a flag without a value, undefined and null are left out. */
@@ -65,7 +65,7 @@ export function mergeSettings(
 }
 
 /** Builds a service's plan from the component's details and the parts that all components share. */
-export function servicePlan<At extends Probe>(
+export function buildServicePlan<At extends Probe>(
   component: Component,
   context: ComponentContext,
   details: {
@@ -79,12 +79,12 @@ export function servicePlan<At extends Probe>(
     probe: At;
   },
 ): ServicePlan<At> {
-  const { program, image, ...identity } = programOf(context, component);
+  const { program, image, ...identity } = chooseProgram(context, component);
   return {
     component,
     node: context.node.name,
     ...identity,
-    ...(image ? { image: image.reference, container: containerPlan(image, details.container) } : {}),
+    ...(image ? { image: image.reference, container: buildContainerPlan(image, details.container) } : {}),
     startSeconds: details.startSeconds,
     command: program?.command,
     args: details.args,
@@ -98,28 +98,28 @@ export function servicePlan<At extends Probe>(
 }
 
 /** The program of a component: devcluster's own server, or an upstream program or image. */
-export function programOf(
+export function chooseProgram(
   context: ComponentContext,
   component: Component,
 ): { engine: Engine; version: string; program?: Program; image?: ChosenImage } {
   const engine = context.engines[component];
   if (engine === 'embedded') return { engine, version: componentTable[component].version };
   if (context.runtime === 'docker') {
-    const image = realImage(context, component);
+    const image = chooseUpstreamImage(context, component);
     return { engine, version: tagOf(image.reference), image };
   }
-  const program = context.site.programs?.[component];
+  const program = context.allocation.programs?.[component];
   if (program) return { engine, version: program.version, program };
   return { engine, version: context.config.components[component].version ?? 'latest' };
 }
 
 /** The image of a component that runs as the upstream program. */
-export function realImage({ config, site }: ComponentContext, component: Component): ChosenImage {
-  return imageOf(config, component, site.imageSet ?? 'clusterd');
+export function chooseUpstreamImage({ config, allocation }: ComponentContext, component: Component): ChosenImage {
+  return chooseImage(config, component, allocation.imageSet ?? 'clusterd');
 }
 
 /** The default container, with what the image and the component need in addition. */
-function containerPlan(image: ChosenImage, own: Partial<ContainerPlan> = {}): ContainerPlan {
+function buildContainerPlan(image: ChosenImage, own: Partial<ContainerPlan> = {}): ContainerPlan {
   const [platform, ...others] = image.platforms;
   return {
     entrypoint: image.entrypoint,
@@ -140,28 +140,34 @@ function containerPlan(image: ChosenImage, own: Partial<ContainerPlan> = {}): Co
  * Tells the embedded master and agent which web pages may read their data by JSONP: the masters' own, and the
  * configured ones.
  */
-export function pagesThatRead({ control, config, engine }: ComponentContext): Record<string, string> {
+export function jsonpVariables({ control, config, engine }: ComponentContext): Record<string, string> {
   if (engine !== 'embedded') return {};
-  const masters = control.flatMap((place) => [
-    publishedAddress(place, 'mesos-master'),
-    ...[place.address, `leader.${config.network.domain}`, `master.${config.network.domain}`].map(
-      (host) => `http://${host}:${place.ports['mesos-master']}`,
+  const masters = control.flatMap((nodeAllocation) => [
+    publishedAddress(nodeAllocation, 'mesos-master'),
+    ...[nodeAllocation.address, `leader.${config.network.domain}`, `master.${config.network.domain}`].map(
+      (host) => `http://${host}:${nodeAllocation.ports['mesos-master']}`,
     ),
   ]);
-  return toVariables({ jsonpPages: [...new Set([...masters, ...config.network.pages])] });
+  return encodeServerSettings({ jsonpPages: [...new Set([...masters, ...config.network.pages])] });
 }
 
 /**
  * Tells the embedded agent and Mesos-DNS how tasks that are processes resolve the cluster's names. Programs can only
  * query resolvers at port 53, so if Mesos-DNS uses another port, tasks get a hosts file.
  */
-export function namesForTasks({ runtime, config, place, control }: ComponentContext): Record<string, string> {
+export function taskDnsVariables({
+  runtime,
+  config,
+  nodeAllocation,
+  control,
+}: ComponentContext): Record<string, string> {
   if (runtime !== 'process' || config.components['mesos-dns'].leftOut) return {};
-  if (place.ports.dns !== 53) return toVariables({ hostsFile: posix.join(place.dataDir, 'mesos-dns', 'hosts') });
+  if (nodeAllocation.ports.dns !== 53)
+    return encodeServerSettings({ hostsFile: posix.join(nodeAllocation.dataDir, 'mesos-dns', 'hosts') });
   // Only control nodes are listed: adding or removing other nodes must not change this agent's settings.
-  const others = control.map(({ address }) => address).filter((address) => address !== place.address);
-  const fallbackHosts = posix.join(place.dataDir, 'mesos-dns', 'fallback-hosts');
-  return toVariables({ nameservers: [place.address, ...others], fallbackHosts });
+  const others = control.map(({ address }) => address).filter((address) => address !== nodeAllocation.address);
+  const fallbackHosts = posix.join(nodeAllocation.dataDir, 'mesos-dns', 'fallback-hosts');
+  return encodeServerSettings({ nameservers: [nodeAllocation.address, ...others], fallbackHosts });
 }
 
 /**
@@ -171,23 +177,25 @@ export function namesForTasks({ runtime, config, place, control }: ComponentCont
 export function addressVariables({ control, runtime, engine }: ComponentContext): Record<string, string> {
   if (runtime === 'process' || engine !== 'embedded') return {};
   const ports = ['mesos-master', 'marathon'] as const;
-  const published = control.flatMap((place) =>
+  const published = control.flatMap((nodeAllocation) =>
     ports.map((name) => {
-      const { host, port } = place.published[name];
-      return [`${place.address}:${place.ports[name]}`, `${host}:${port}`];
+      const { host, port } = nodeAllocation.published[name];
+      return [`${nodeAllocation.address}:${nodeAllocation.ports[name]}`, `${host}:${port}`];
     }),
   );
-  return toVariables({ published: Object.fromEntries(published) });
+  return encodeServerSettings({ published: Object.fromEntries(published) });
 }
 
 /** Tells embedded servers the address of the console, to which their own pages link. */
-export function consoleVariables({ config, place, engine }: ComponentContext): Record<string, string> {
-  const isThere = presentIn(config).includes('console');
-  return isThere && engine === 'embedded' ? toVariables({ consolePage: publishedAddress(place, 'console') }) : {};
+export function consoleVariables({ config, nodeAllocation, engine }: ComponentContext): Record<string, string> {
+  const hasConsole = listEnabledComponents(config).includes('console');
+  return hasConsole && engine === 'embedded'
+    ? encodeServerSettings({ consolePage: publishedAddress(nodeAllocation, 'console') })
+    : {};
 }
 
 /** A published port's address for the host machine: a URL, or `host:port` for protocols other than HTTP. */
-export function publishedAddress(place: NodeSite, name: PortName): string {
-  const { host, port } = place.published[name];
+export function publishedAddress(nodeAllocation: NodeAllocation, name: PortName): string {
+  const { host, port } = nodeAllocation.published[name];
   return `${portTable[name].http ? 'http://' : ''}${host}:${port}`;
 }

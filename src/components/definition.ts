@@ -1,14 +1,14 @@
 // The interface that each component (ZooKeeper, the Mesos master, Marathon and so on) implements in this folder.
 import type { ErrorCode } from '../support/errors.ts';
 import type { ComponentContext } from './context.ts';
-import type { NodeSite, Probe, ServicePlan } from './types.ts';
+import type { NodeAllocation, Probe, ServicePlan } from './types.ts';
 
 /** The result of a service's readiness probe. */
 export type Health =
   | {
       ready: true;
       leader: boolean;
-      register?: Register;
+      register?: MasterRegistry;
       /** Problems that don't keep it from working, as parts of sentences. */
       troubles?: readonly string[];
     }
@@ -19,7 +19,7 @@ export type Health =
   | { ready: false; reason: string };
 
 /** The agents and frameworks that are registered with the leading master. */
-export interface Register {
+export interface MasterRegistry {
   /** `host:port` of the registered and active agents. */
   agents: ReadonlySet<string>;
   frameworks: readonly { name: string; active: boolean }[];
@@ -30,16 +30,16 @@ export interface Register {
 interface Registration {
   /** Whether each service registers, so that none has to be probed. Otherwise, one registers for all of them. */
   each: boolean;
-  isIn(register: Register, site: NodeSite): boolean;
+  isIn(register: MasterRegistry, nodeAllocation: NodeAllocation): boolean;
   /** The reason to report for a service that isn't registered. */
   missing: string;
 }
 
 /** Counts for `status` by name, such as the number of apps; null if unknown. */
-export type Figures = Readonly<Record<string, number | null>>;
+export type StatusCounts = Readonly<Record<string, number | null>>;
 
 /** A known failure of an upstream program, with its remedy. */
-export interface Sign {
+export interface KnownFailure {
   code: ErrorCode;
   /** Matches the program's log, or the reason why it ended. */
   text: RegExp;
@@ -58,7 +58,7 @@ export interface ProbeLimits {
 export interface ComponentDefinition<At extends Probe = Probe> {
   plan(context: ComponentContext): ServicePlan<At>;
   /** Checks in the service's own protocol whether it works. @throws network errors */
-  probe(at: At, limits: ProbeLimits, site: NodeSite): Promise<Health>;
+  probe(at: At, limits: ProbeLimits, nodeAllocation: NodeAllocation): Promise<Health>;
   /**
    * Whether the component's leader keeps the registry of agents and frameworks. Such a component is only ready once it
    * has a leader.
@@ -66,9 +66,9 @@ export interface ComponentDefinition<At extends Probe = Probe> {
   keepsRegister?: true;
   registration?: Registration;
   /** Fetches the counts that `status` shows. `leader` is undefined if there is none. */
-  figures?(leader: { url: string; register?: Register } | undefined, limits: ProbeLimits): Promise<Figures>;
+  figures?(leader: { url: string; register?: MasterRegistry } | undefined, limits: ProbeLimits): Promise<StatusCounts>;
   /** Known failures of its upstream program; the first match counts. */
-  signs?: readonly Sign[];
+  signs?: readonly KnownFailure[];
   /**
    * Variables for the user's programs, besides the addresses of the component's ports. `zookeeper` is `host:port,…`.
    */

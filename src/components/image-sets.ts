@@ -1,6 +1,6 @@
 // The Docker images of the upstream programs, in sets that work together, and the choice of a set and an image for each
 // component.
-import { presentIn } from '../config/present.ts';
+import { listEnabledComponents } from '../config/enabled-components.ts';
 import type { ClusterConfig, Engine, ImageSetName } from '../config/types.ts';
 import { type Component, components, componentTable } from '../protocols/components.ts';
 
@@ -151,7 +151,7 @@ export interface EngineTraits {
 }
 
 /** Reads the cgroup version from the Docker engine's response to `GET /info`. */
-export function cgroupsOf(
+export function readCgroupVersion(
   info: { CgroupVersion?: string; CgroupDriver?: string } | undefined,
 ): EngineTraits['cgroups'] {
   if (info?.CgroupDriver === 'none') return 'none';
@@ -159,13 +159,13 @@ export function cgroupsOf(
 }
 
 /** The set that suits the engine best. */
-export function suitableSet({ arch, cgroups }: EngineTraits): ImageSetName {
+export function chooseSuitableImageSet({ arch, cgroups }: EngineTraits): ImageSetName {
   if (cgroups === 'v1') return 'apache';
   return arch === 'arm64' ? 'native-arm64' : 'clusterd';
 }
 
 /** Reasons why the set won't work well on the engine, a sentence each. */
-export function unsuitable(name: ImageSetName, { arch, cgroups }: EngineTraits): string[] {
+export function findImageSetProblems(name: ImageSetName, { arch, cgroups }: EngineTraits): string[] {
   const set = imageSets[name];
   const emulated = components.filter((component) => {
     const image = set.images[component];
@@ -183,10 +183,10 @@ function findCgroupProblems(set: ImageSet, cgroups: EngineTraits['cgroups']): st
   return [`its agents need cgroup ${set.cgroups.join(' or ')}, and the Docker host has ${cgroups}`];
 }
 
-type Choices = Pick<ClusterConfig, 'components' | 'images'>;
+type ImageSettings = Pick<ClusterConfig, 'components' | 'images'>;
 
 /** @param suitable the set to use if the configuration doesn't name one */
-export function imageSetOf({ images }: Choices, suitable: ImageSetName): ImageSetName {
+export function imageSetOf({ images }: ImageSettings, suitable: ImageSetName): ImageSetName {
   return images.set === 'auto' ? suitable : images.set;
 }
 
@@ -194,7 +194,12 @@ export function imageSetOf({ images }: Choices, suitable: ImageSetName): ImageSe
  * Chooses whether a component runs the upstream program or the embedded server.
  * @param engine applies unless the component's configuration or the set says otherwise
  */
-export function engineOf(config: Choices, engine: Engine, component: Component, suitable?: ImageSetName): Engine {
+export function chooseComponentEngine(
+  config: ImageSettings,
+  engine: Engine,
+  component: Component,
+  suitable?: ImageSetName,
+): Engine {
   if (componentTable[component].own) return 'embedded';
   const { engine: own, image } = config.components[component];
   if (own) return own;
@@ -213,7 +218,7 @@ export interface ChosenImage extends ComponentImage {
 }
 
 /** Chooses the image of an upstream component: the user's image, or the set's with the user's tag and registry. */
-export function imageOf(config: Choices, component: Component, suitable: ImageSetName): ChosenImage {
+export function chooseImage(config: ImageSettings, component: Component, suitable: ImageSetName): ChosenImage {
   const { image, version } = config.components[component];
   const set = imageSets[imageSetOf(config, suitable)].images[component] ?? imageSets.clusterd.images[component]!;
   if (image !== undefined) {
@@ -231,11 +236,16 @@ export function imageOf(config: Choices, component: Component, suitable: ImageSe
     };
   }
   const reference = version === undefined ? set.reference : withTag(repositoryOf(set.reference), version);
-  return { ...set, component, own: false, ...placed(config, reference, version === undefined ? set.fallbacks : []) };
+  return {
+    ...set,
+    component,
+    own: false,
+    ...applyRegistry(config, reference, version === undefined ? set.fallbacks : []),
+  };
 }
 
 /** A set's image, in the user's registry if there is one. */
-function placed({ images: { registry } }: Choices, reference: string, fallbacks: readonly string[]) {
+function applyRegistry({ images: { registry } }: ImageSettings, reference: string, fallbacks: readonly string[]) {
   if (registry === undefined) return { reference, fallbacks };
   return {
     reference: `${registry}/${reference}`,
@@ -249,18 +259,21 @@ function dnsEntrypoint(reference: string): readonly [string, ...string[]] {
 }
 
 /** The image with the docker command for upstream agents; undefined: they use the one in their own image. */
-export function dockerCliOf(config: Choices, suitable: ImageSetName): Omit<ChosenImage, 'component'> | undefined {
+export function chooseDockerCliImage(
+  config: ImageSettings,
+  suitable: ImageSetName,
+): Omit<ChosenImage, 'component'> | undefined {
   const { dockerCli: chosen = 'auto' } = config.images;
   if (chosen === 'none') return undefined;
   if (chosen !== 'auto') return { reference: withTag(chosen, undefined), own: true, platforms: [], fallbacks: [] };
   // The content of a user's own image is unknown; if it has no docker command, the agent says so when it starts.
   const isKnown = config.components['mesos-agent'].image === undefined;
   if (!isKnown || !imageSets[imageSetOf(config, suitable)].needsDockerCli) return undefined;
-  return { ...dockerCli, own: false, ...placed(config, dockerCli.reference, dockerCli.fallbacks) };
+  return { ...dockerCli, own: false, ...applyRegistry(config, dockerCli.reference, dockerCli.fallbacks) };
 }
 
 /** All images of a set, including the one with its agents' docker command. */
-export function referencesOf({ images, needsDockerCli }: ImageSet): string[] {
+export function listImageReferences({ images, needsDockerCli }: ImageSet): string[] {
   const all = [...Object.values(images), ...(needsDockerCli ? [dockerCli] : [])];
   return [...new Set(all.map(({ reference }) => reference))];
 }
@@ -271,11 +284,13 @@ export interface NeededImage extends Omit<ChosenImage, 'component'> {
 }
 
 /** The images of all components that run as upstream programs, and the one with the agents' docker command. */
-export function imagesOf(config: Choices, engine: Engine, suitable: ImageSetName): NeededImage[] {
-  const real = presentIn(config).filter((component) => engineOf(config, engine, component, suitable) === 'mesos');
-  const cli = real.includes('mesos-agent') ? dockerCliOf(config, suitable) : undefined;
+export function listNeededImages(config: ImageSettings, engine: Engine, suitable: ImageSetName): NeededImage[] {
+  const upstream = listEnabledComponents(config).filter(
+    (component) => chooseComponentEngine(config, engine, component, suitable) === 'mesos',
+  );
+  const cli = upstream.includes('mesos-agent') ? chooseDockerCliImage(config, suitable) : undefined;
   return [
-    ...real.map((component) => imageOf(config, component, suitable)),
+    ...upstream.map((component) => chooseImage(config, component, suitable)),
     ...(cli ? [{ ...cli, component: 'docker-cli' as const }] : []),
   ];
 }

@@ -8,7 +8,7 @@ import { mesosDns } from './mesos-dns.ts';
 import { mesosMaster } from './mesos-master.ts';
 import { zookeeper } from './zookeeper.ts';
 
-export const definitions: Readonly<Record<Component, ComponentDefinition>> = {
+export const componentDefinitions: Readonly<Record<Component, ComponentDefinition>> = {
   zookeeper,
   'mesos-master': mesosMaster,
   'mesos-agent': mesosAgent,

@@ -1,21 +1,21 @@
-import { toVariables } from '../protocols/server-settings.ts';
-import { httpJson } from '../support/http-client.ts';
+import { encodeServerSettings } from '../protocols/server-settings.ts';
+import { httpJson } from '../support/http/client.ts';
 import {
   addressVariables,
+  buildServicePlan,
   type ComponentContext,
   consoleVariables,
   mergeSettings,
   publishedAddress,
   type Settings,
-  servicePlan,
   zkUrl,
 } from './context.ts';
 import { planMarathonRoles } from './dcos-roles.ts';
-import { type ComponentDefinition, type Figures, type Health, notReady, type ProbeLimits } from './definition.ts';
+import { type ComponentDefinition, type Health, notReady, type ProbeLimits, type StatusCounts } from './definition.ts';
 import { networkName } from './docker-names.ts';
 import { mesosPath } from './mesos-master.ts';
-import { timingOf } from './timing.ts';
-import type { ContainerPlan, NodeSite, ServicePlan } from './types.ts';
+import { selectTimingSettings } from './timing.ts';
+import type { ContainerPlan, NodeAllocation, ServicePlan } from './types.ts';
 
 const marathonPath = '/marathon';
 
@@ -24,31 +24,33 @@ const marathonPath = '/marathon';
  * below `/marathon`. It is ready when /v2/info names a leader and a framework id.
  */
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
-  const { place, config } = context;
-  const url = publishedAddress(place, 'marathon');
+  const { nodeAllocation, config } = context;
+  const url = publishedAddress(nodeAllocation, 'marathon');
   const gpus = config.nodes.some((node) => node.gpus > 0);
   const { fixedPorts } = config.network;
   const options: Settings = {
     master: zkUrl(context, mesosPath),
     zk: zkUrl(context, marathonPath),
-    hostname: place.address,
-    http_address: place.address,
-    http_port: place.ports.marathon,
+    hostname: nodeAllocation.address,
+    http_address: nodeAllocation.address,
+    http_port: nodeAllocation.ports.marathon,
     // Upstream agents' containers have no other users for tasks.
     ...(context.engine === 'mesos' ? { mesos_user: 'root' } : {}),
     // Apps on a container network don't have to know the name of the cluster's network.
     ...(context.runtime === 'docker' ? { default_network_name: networkName(config.name) } : {}),
     enable_features: ['secrets', ...(gpus ? ['gpu_resources'] : [])].join(','),
     ...planMarathonRoles(config),
-    ...timingOf('marathon', context),
+    ...selectTimingSettings('marathon', context),
     // Upstream Marathon restarts its JVM when it loses its session, so it keeps its default of ten seconds.
     ...(context.engine === 'mesos' ? { zk_session_timeout: undefined } : {}),
   };
   const merged = mergeSettings(options, config.components.marathon, 'MARATHON_');
-  return servicePlan('marathon', context, {
+  return buildServicePlan('marathon', context, {
     ...(context.engine === 'mesos'
-      ? realMarathon(context)
-      : { env: { ...addressVariables(context), ...consoleVariables(context), ...toVariables({ fixedPorts }) } }),
+      ? planUpstreamMarathon(context)
+      : {
+          env: { ...addressVariables(context), ...consoleVariables(context), ...encodeServerSettings({ fixedPorts }) },
+        }),
     args: [...merged].flatMap(([name, value]) => toArguments(name, value)),
     url,
     probe: { url },
@@ -62,7 +64,7 @@ const heapMb = 512;
  * Upstream Marathon reaches masters through libmesos, which needs the node's address. Its JVM needs twice its heap in
  * memory.
  */
-function realMarathon({ place, config }: ComponentContext): {
+function planUpstreamMarathon({ nodeAllocation, config }: ComponentContext): {
   env: Record<string, string>;
   startSeconds: number;
   container: Partial<ContainerPlan>;
@@ -70,7 +72,7 @@ function realMarathon({ place, config }: ComponentContext): {
   const env = config.components.marathon.env;
   return {
     env: {
-      LIBPROCESS_IP: place.address,
+      LIBPROCESS_IP: nodeAllocation.address,
       JAVA_OPTS: `-Xmx${heapMb}m -XX:+ExitOnOutOfMemoryError`,
     },
     // Its JVM may need a minute until it listens, and longer if it is emulated.
@@ -99,21 +101,21 @@ interface MarathonInfo {
 }
 
 /** Instances that don't lead forward the request, so the response is always the leader's. */
-async function probe({ url }: { url: string }, limits: ProbeLimits, site: NodeSite): Promise<Health> {
+async function probe({ url }: { url: string }, limits: ProbeLimits, nodeAllocation: NodeAllocation): Promise<Health> {
   const { status, json } = await httpJson<MarathonInfo>(`${url}/v2/info`, limits);
   if (status === 502 || status === 503) return notReady('there is no leader yet');
   if (status !== 200 || !json) return notReady(`/v2/info answered ${status}`);
   const { leader, frameworkId } = json;
   if (!leader) return notReady('there is no leader yet');
   if (!frameworkId) return notReady(`the leader (${leader}) is not registered with Mesos`);
-  return { ready: true, leader: leader === `${site.address}:${site.ports.marathon}` };
+  return { ready: true, leader: leader === `${nodeAllocation.address}:${nodeAllocation.ports.marathon}` };
 }
 
 /** The numbers are unknown. */
 const noApps = { apps: null, deployments: null };
 
 /** Counts the apps and the running deployments. @throws network errors */
-async function countApps(url: string, limits: ProbeLimits): Promise<Figures> {
+async function countApps(url: string, limits: ProbeLimits): Promise<StatusCounts> {
   const [apps, deployments] = await Promise.all([
     httpJson<{ apps?: unknown[] }>(`${url}/v2/apps`, limits),
     httpJson<unknown[]>(`${url}/v2/deployments`, limits),

@@ -1,36 +1,36 @@
 import { posix } from 'node:path';
 import { type Budgets, defaultBudgets } from '../protocols/budgets.ts';
 import { formatRanges, mergeRanges } from '../protocols/mesos/ranges.ts';
-import { toVariables } from '../protocols/server-settings.ts';
+import { encodeServerSettings } from '../protocols/server-settings.ts';
 import { adaptCommands } from '../support/command-lines.ts';
-import { httpJson } from '../support/http-client.ts';
+import { httpJson } from '../support/http/client.ts';
 import {
+  buildServicePlan,
   type ComponentContext,
+  chooseUpstreamImage,
+  jsonpVariables,
   mergeSettings,
-  namesForTasks,
-  pagesThatRead,
   publishedAddress,
-  realImage,
   type Settings,
-  servicePlan,
+  taskDnsVariables,
   zkUrl,
 } from './context.ts';
 import { planAgentResources } from './dcos-roles.ts';
-import { type ComponentDefinition, type Health, notReady, type ProbeLimits, type Sign } from './definition.ts';
+import { type ComponentDefinition, type Health, type KnownFailure, notReady, type ProbeLimits } from './definition.ts';
 import { dockerCliVolumeName, engineSocket, networkName, nodeContainerName } from './docker-names.ts';
-import { dockerCliOf, dockerCliPath } from './image-sets.ts';
+import { chooseDockerCliImage, dockerCliPath } from './image-sets.ts';
 import { mesosPath } from './mesos-master.ts';
-import { agentDocker, agentSupervisor, inAgent } from './real-agent.ts';
-import { timingOf } from './timing.ts';
+import { selectTimingSettings } from './timing.ts';
 import type { ContainerPlan, ServicePlan } from './types.ts';
+import { agentContainerPaths, readAgentSupervisorScript, renderAgentDockerScript } from './upstream-agent.ts';
 
 /**
  * Plans a Mesos agent, which is configured by flags, and finds the leading master through ZooKeeper. The resources that
  * it offers are declared, not measured. It is ready when the leading master lists it as active.
  */
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
-  const { place, node, config, runtime, site, engine } = context;
-  const url = publishedAddress(place, 'mesos-agent');
+  const { nodeAllocation, node, config, runtime, allocation, engine } = context;
+  const url = publishedAddress(nodeAllocation, 'mesos-agent');
   const resources = planAgentResources(config, {
     cpus: node.cpus,
     mem: node.mem,
@@ -42,11 +42,11 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const flags = mergeSettings(
     {
       master: zkUrl(context, mesosPath),
-      work_dir: posix.join(place.dataDir, 'mesos-agent'),
-      runtime_dir: posix.join(place.dataDir, 'mesos-agent-run'),
-      ip: place.address,
-      port: place.ports['mesos-agent'],
-      hostname: place.address,
+      work_dir: posix.join(nodeAllocation.dataDir, 'mesos-agent'),
+      runtime_dir: posix.join(nodeAllocation.dataDir, 'mesos-agent-run'),
+      ip: nodeAllocation.address,
+      port: nodeAllocation.ports['mesos-agent'],
+      hostname: nodeAllocation.address,
       hostname_lookup: 'false',
       containerizers: runtime === 'docker' ? 'docker,mesos' : 'mesos',
       launcher: 'posix',
@@ -54,7 +54,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
       systemd_enable_support: 'false',
       // Only an embedded agent that runs as root switches to a definition's user. Elsewhere that user seldom exists;
       // the containers of upstream agents have no user but root.
-      switch_user: String(engine === 'embedded' && site.ofRoot === true),
+      switch_user: String(engine === 'embedded' && allocation.ofRoot === true),
       reconfiguration_policy: 'additive',
       resources: resources.join(';'),
       attributes: Object.entries(attributes)
@@ -62,22 +62,22 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
         .join(';'),
       ...planRuntimeFlags(context),
       // The upstream agent needs a separate module for secrets.
-      ...(engine === 'embedded' && site.secretsDir ? { secrets_dir: site.secretsDir } : {}),
-      ...timingOf('mesos-agent', context),
+      ...(engine === 'embedded' && allocation.secretsDir ? { secrets_dir: allocation.secretsDir } : {}),
+      ...selectTimingSettings('mesos-agent', context),
     },
     config.components['mesos-agent'],
     'MESOS_',
   );
-  return servicePlan('mesos-agent', context, {
+  return buildServicePlan('mesos-agent', context, {
     args: [...flags].map(([name, value]) => `--${name}=${value}`),
     env: {
       ...(runtime === 'docker' ? dockerVariables(context) : {}),
-      ...namesForTasks(context),
-      ...pagesThatRead(context),
+      ...taskDnsVariables(context),
+      ...jsonpVariables(context),
       ...budgetVariables(config.budgets),
-      ...(engine === 'embedded' ? toVariables(timingOf('embedded agent', context)) : {}),
+      ...(engine === 'embedded' ? encodeServerSettings(selectTimingSettings('embedded agent', context)) : {}),
     },
-    ...(runtime === 'docker' && engine === 'mesos' ? realAgent(context) : {}),
+    ...(runtime === 'docker' && engine === 'mesos' ? planUpstreamAgent(context) : {}),
     url,
     probe: { url },
   });
@@ -85,36 +85,36 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
 
 /** Docker tasks use Mesos-DNS as their resolver; tasks that are processes get its address in a variable. */
 function planRuntimeFlags(context: ComponentContext): Settings {
-  const { place, config, runtime, engine } = context;
-  if (runtime !== 'process') return { ...dockerFlags(context), ...(engine === 'mesos' ? realFlags : {}) };
+  const { nodeAllocation, config, runtime, engine } = context;
+  if (runtime !== 'process') return { ...dockerFlags(context), ...(engine === 'mesos' ? upstreamFlags : {}) };
   if (config.components['mesos-dns'].leftOut) return {};
-  const { host, port } = place.published.dns;
+  const { host, port } = nodeAllocation.published.dns;
   return { executor_environment_variables: JSON.stringify({ MESOS_DNS_SERVER: `${host}:${port}` }) };
 }
 
 /**
  * If nodes share an address, only the first offers the fixed ports, so that a task's port still identifies its node.
  */
-function offeredPorts({ place, node, site, config }: ComponentContext) {
-  const isFirst = site.nodes.find(({ address }) => address === place.address)?.name === node.name;
+function offeredPorts({ nodeAllocation, node, allocation, config }: ComponentContext) {
+  const isFirst = allocation.nodes.find(({ address }) => address === nodeAllocation.address)?.name === node.name;
   const fixed = isFirst ? (config.network.fixedPorts ?? []) : [];
-  return mergeRanges([place.taskPorts, ...fixed.map((port) => ({ begin: port, end: port }))]);
+  return mergeRanges([nodeAllocation.taskPorts, ...fixed.map((port) => ({ begin: port, end: port }))]);
 }
 
 /** Defaults are left out, so that the plan stays the same as that of releases without budgets. */
 function budgetVariables(budgets: Budgets): Record<string, string> {
   const changed = Object.entries(budgets).filter(([name, value]) => value !== defaultBudgets[name as keyof Budgets]);
-  return changed.length > 0 ? toVariables({ budgets: Object.fromEntries(changed) }) : {};
+  return changed.length > 0 ? encodeServerSettings({ budgets: Object.fromEntries(changed) }) : {};
 }
 
 /**
  * Several agents share one Docker engine. An upstream agent takes the others' containers for its own orphans, so it
  * must not stop any. The embedded agent recognises its own containers by their labels.
  */
-function dockerFlags({ place, site, engine, config }: ComponentContext): Settings {
-  const own = place.address;
-  const others = site.nodes.map(({ address }) => address).filter((address) => address !== own);
-  const dns = { nameservers: [own, ...others].slice(0, mostNameservers) };
+function dockerFlags({ nodeAllocation, allocation, engine, config }: ComponentContext): Settings {
+  const own = nodeAllocation.address;
+  const others = allocation.nodes.map(({ address }) => address).filter((address) => address !== own);
+  const dns = { nameservers: [own, ...others].slice(0, maxNameservers) };
   return {
     docker_socket: engineSocket,
     ...(engine === 'mesos' ? { docker_kill_orphans: 'false' } : {}),
@@ -133,14 +133,14 @@ function dockerFlags({ place, site, engine, config }: ComponentContext): Setting
 }
 
 /** The system's resolver ignores nameservers beyond this number. */
-const mostNameservers = 3;
+const maxNameservers = 3;
 
 /**
  * Tells an agent how to start Docker tasks: the cluster and the node for their labels, the cluster's own network, and
  * the container that owns the node's network namespace.
  */
 function dockerVariables({ config, node }: ComponentContext): Record<string, string> {
-  return toVariables({
+  return encodeServerSettings({
     cluster: config.name,
     node: node.name,
     network: networkName(config.name),
@@ -149,8 +149,8 @@ function dockerVariables({ config, node }: ComponentContext): Record<string, str
 }
 
 /** An upstream agent runs devcluster's wrapper as its docker command, and may need minutes to pull an image. */
-const realFlags: Settings = {
-  docker: inAgent.docker,
+const upstreamFlags: Settings = {
+  docker: agentContainerPaths.docker,
   isolation: 'posix/cpu,posix/mem,filesystem/posix',
   executor_registration_timeout: '5mins',
   // clusterd's Docker executor aborts without these (src/launcher/docker_executor.cpp). The folder stays empty.
@@ -162,21 +162,21 @@ const realFlags: Settings = {
  * An upstream agent has to see the processes of task containers, to notice their end and to enter their networks for
  * health checks. Executors are its children and end with its container, so only its process is restarted.
  */
-function realAgent(context: ComponentContext): {
+function planUpstreamAgent(context: ComponentContext): {
   files: ServicePlan['files'];
   env: Record<string, string>;
   container: Partial<ContainerPlan>;
 } {
-  const { entrypoint } = realImage(context, 'mesos-agent');
-  const cli = dockerCliOf(context.config, context.site.imageSet ?? 'clusterd');
-  const own = context.place.address;
-  const others = context.site.nodes.map(({ address }) => address).filter((address) => address !== own);
+  const { entrypoint } = chooseUpstreamImage(context, 'mesos-agent');
+  const cli = chooseDockerCliImage(context.config, context.allocation.imageSet ?? 'clusterd');
+  const own = context.nodeAllocation.address;
+  const others = context.allocation.nodes.map(({ address }) => address).filter((address) => address !== own);
   return {
     files: [
-      { path: inAgent.supervisor, content: agentSupervisor(), mode: 0o755 },
+      { path: agentContainerPaths.supervisor, content: readAgentSupervisorScript(), mode: 0o755 },
       {
-        path: inAgent.docker,
-        content: agentDocker({
+        path: agentContainerPaths.docker,
+        content: renderAgentDockerScript({
           cluster: context.config.name,
           node: context.node.name,
           network: networkName(context.config.name),
@@ -188,7 +188,7 @@ function realAgent(context: ComponentContext): {
     ],
     env: dockerVariables(context),
     container: {
-      entrypoint: ['/bin/sh', inAgent.supervisor, ...(entrypoint ?? ['mesos-agent'])],
+      entrypoint: ['/bin/sh', agentContainerPaths.supervisor, ...(entrypoint ?? ['mesos-agent'])],
       hostPid: true,
       // It mounts persistent volumes into sandboxes, and the folder of CNI networks at its start.
       mountsFileSystems: true,
@@ -205,11 +205,11 @@ function realAgent(context: ComponentContext): {
               image: cli.reference,
               folder: posix.dirname(dockerCliPath),
               volume: dockerCliVolumeName(context.config.name, cli.reference),
-              target: inAgent.programs,
+              target: agentContainerPaths.programs,
             },
           }
         : {}),
-      supervisor: { stop: 'SIGUSR1', start: 'SIGUSR2', stoppedFile: inAgent.stoppedFile },
+      supervisor: { stop: 'SIGUSR1', start: 'SIGUSR2', stoppedFile: agentContainerPaths.stoppedFile },
     },
   };
 }
@@ -222,7 +222,7 @@ async function probe({ url }: { url: string }, limits: ProbeLimits): Promise<Hea
 }
 
 /** Known failures of an upstream agent. */
-const signs: readonly Sign[] = [
+const signs: readonly KnownFailure[] = [
   {
     code: 'NO_DOCKER_CLI',
     text: /there is no docker command in this image|Failed to get docker version/,

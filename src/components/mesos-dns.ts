@@ -1,11 +1,11 @@
 import { posix } from 'node:path';
 import { queryDns } from '../protocols/dns-query.ts';
-import { toVariables } from '../protocols/server-settings.ts';
+import { encodeServerSettings } from '../protocols/server-settings.ts';
 import { valueOr } from '../support/errors.ts';
-import { type ComponentContext, namesForTasks, publishedAddress, servicePlan, zkUrl } from './context.ts';
-import { type ComponentDefinition, type Health, notReady, type ProbeLimits, type Sign } from './definition.ts';
+import { buildServicePlan, type ComponentContext, publishedAddress, taskDnsVariables, zkUrl } from './context.ts';
+import { type ComponentDefinition, type Health, type KnownFailure, notReady, type ProbeLimits } from './definition.ts';
 import { mesosPath } from './mesos-master.ts';
-import { timingOf } from './timing.ts';
+import { selectTimingSettings } from './timing.ts';
 import type { ServicePlan } from './types.ts';
 
 /** The name to look up, and the server to ask. */
@@ -16,28 +16,28 @@ type Question = { host: string; port: number; name: string };
  * nothing before it has read a master's state, so it is ready when it resolves `leader.<domain>`.
  */
 function plan(context: ComponentContext): ServicePlan<Question> {
-  const { place, control, config } = context;
-  const configFile = posix.join(place.dataDir, 'mesos-dns', 'config.json');
+  const { nodeAllocation, control, config } = context;
+  const configFile = posix.join(nodeAllocation.dataDir, 'mesos-dns', 'config.json');
   const settings: Record<string, unknown> = {
     zk: zkUrl(context, mesosPath),
     masters: control.map((master) => `${master.address}:${master.ports['mesos-master']}`),
     domain: config.network.domain,
-    listener: place.address,
-    port: place.ports.dns,
-    HTTPListener: place.address,
-    httpPort: place.ports['mesos-dns-http'],
-    ...forwarding(context),
-    ...timingOf('mesos-dns', context),
+    listener: nodeAllocation.address,
+    port: nodeAllocation.ports.dns,
+    HTTPListener: nodeAllocation.address,
+    httpPort: nodeAllocation.ports['mesos-dns-http'],
+    ...planForwarding(context),
+    ...selectTimingSettings('mesos-dns', context),
   };
   for (const [key, value] of Object.entries(config.components['mesos-dns'].flags)) {
     if (value === null) delete settings[key];
     else settings[key] = toJson(value);
   }
-  const url = publishedAddress(place, 'mesos-dns-http');
-  const { host, port } = place.published.dns;
-  return servicePlan('mesos-dns', context, {
+  const url = publishedAddress(nodeAllocation, 'mesos-dns-http');
+  const { host, port } = nodeAllocation.published.dns;
+  return buildServicePlan('mesos-dns', context, {
     args: [`-config=${configFile}`],
-    env: { ...namesForTasks(context), ...extraNameVariables(context) },
+    env: { ...taskDnsVariables(context), ...extraNameVariables(context) },
     container: { capabilities: { add: ['NET_BIND_SERVICE'], drop: ['ALL'] } },
     files: [{ path: configFile, content: `${JSON.stringify(settings, undefined, 2)}\n` }],
     url,
@@ -51,20 +51,23 @@ function extraNameVariables({ config, control, engine }: ComponentContext): Reco
   const dcos = config.platform === 'dcos' ? { zookeepers: control.map(({ address }) => address) } : undefined;
   const hasBalancer = config.loadBalancer === true;
   if (engine !== 'embedded' || (!dcos && !hasBalancer && aliases.length === 0)) return {};
-  return toVariables({ extraNames: { dcos, hasBalancer, aliases: Object.fromEntries(aliases) } });
+  return encodeServerSettings({ extraNames: { dcos, hasBalancer, aliases: Object.fromEntries(aliases) } });
 }
 
 /**
  * Chooses where Mesos-DNS forwards other names. The user's resolvers take precedence over those found on the machine.
  */
-function forwarding({ config, site }: ComponentContext): { resolvers: readonly string[]; externalon?: false } {
+function planForwarding({ config, allocation }: ComponentContext): {
+  resolvers: readonly string[];
+  externalon?: false;
+} {
   const { resolvers } = config.network;
   const byFlag = Object.entries(config.components['mesos-dns'].flags).some(
     ([key, value]) => key.toLowerCase() === 'resolvers' && value !== null && JSON.stringify(toJson(value)) !== '[]',
   );
-  if (byFlag || resolvers.length > 0 || !site.resolvers) return { resolvers };
+  if (byFlag || resolvers.length > 0 || !allocation.resolvers) return { resolvers };
   // An empty list means the system's resolvers, which in a container ask this very server.
-  return site.resolvers.length > 0 ? { resolvers: site.resolvers } : { resolvers: [], externalon: false };
+  return allocation.resolvers.length > 0 ? { resolvers: allocation.resolvers } : { resolvers: [], externalon: false };
 }
 
 /** Flags are texts; numbers, booleans and lists are given as JSON. */
@@ -79,7 +82,7 @@ async function probe({ host, port, name }: Question, limits: ProbeLimits): Promi
   return reply.answers.length > 0 ? { ready: true, leader: false } : notReady(`it knows no ${name} yet`);
 }
 
-const signs: readonly Sign[] = [
+const signs: readonly KnownFailure[] = [
   {
     code: 'MESOS_DNS_TOO_OLD',
     text: /Failed to fetch state\.json.*invalid character 'N' after top-level value/,

@@ -1,18 +1,24 @@
 import { posix } from 'node:path';
-import { toVariables } from '../protocols/server-settings.ts';
-import { httpJson } from '../support/http-client.ts';
+import { encodeServerSettings } from '../protocols/server-settings.ts';
+import { httpJson } from '../support/http/client.ts';
 import {
   addressVariables,
+  buildServicePlan,
   type ComponentContext,
   consoleVariables,
+  jsonpVariables,
   mergeSettings,
-  pagesThatRead,
   publishedAddress,
-  servicePlan,
   zkUrl,
 } from './context.ts';
-import { type ComponentDefinition, type Health, notReady, type ProbeLimits, type Register } from './definition.ts';
-import { timingOf } from './timing.ts';
+import {
+  type ComponentDefinition,
+  type Health,
+  type MasterRegistry,
+  notReady,
+  type ProbeLimits,
+} from './definition.ts';
+import { selectTimingSettings } from './timing.ts';
 import type { ServicePlan } from './types.ts';
 
 /** The ZooKeeper path at which masters are elected and found. */
@@ -23,31 +29,31 @@ export const mesosPath = '/mesos';
  * knows a leader.
  */
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
-  const { place, control, config } = context;
-  const url = publishedAddress(place, 'mesos-master');
+  const { nodeAllocation, control, config } = context;
+  const url = publishedAddress(nodeAllocation, 'mesos-master');
   const own = config.components['mesos-master'];
   const flags = mergeSettings(
     {
       zk: zkUrl(context, mesosPath),
       quorum: Math.floor(control.length / 2) + 1,
-      work_dir: posix.join(place.dataDir, 'mesos-master'),
-      ip: place.address,
-      port: place.ports['mesos-master'],
-      hostname: place.address,
+      work_dir: posix.join(nodeAllocation.dataDir, 'mesos-master'),
+      ip: nodeAllocation.address,
+      port: nodeAllocation.ports['mesos-master'],
+      hostname: nodeAllocation.address,
       hostname_lookup: 'false',
       cluster: config.name,
-      ...timingOf('mesos-master', context),
+      ...selectTimingSettings('mesos-master', context),
     },
     own,
     'MESOS_',
   );
-  return servicePlan('mesos-master', context, {
+  return buildServicePlan('mesos-master', context, {
     args: [...flags].map(([name, value]) => `--${name}=${value}`),
     env: {
-      ...pagesThatRead(context),
+      ...jsonpVariables(context),
       ...addressVariables(context),
       ...consoleVariables(context),
-      ...(context.engine === 'embedded' ? toVariables(timingOf('new master', context)) : {}),
+      ...(context.engine === 'embedded' ? encodeServerSettings(selectTimingSettings('new master', context)) : {}),
     },
     // As the first process of a container it would ignore SIGTERM.
     container: { init: true, capabilities: { add: [], drop: ['ALL'] } },
@@ -73,7 +79,7 @@ interface StateSummary {
   frameworks?: { name: string; active?: boolean; TASK_RUNNING?: number }[];
 }
 
-function summarise({ slaves = [], frameworks = [] }: StateSummary): Register {
+function summarise({ slaves = [], frameworks = [] }: StateSummary): MasterRegistry {
   return {
     // An agent that an operator has deactivated is still registered.
     agents: new Set(

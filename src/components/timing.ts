@@ -66,7 +66,7 @@ export const timing = {
 const alwaysGiven = ['tickTime', 'initLimit', 'syncLimit', 'refreshSeconds', 'ttl'];
 
 /** Selects a program's settings for the cluster's `timing`. */
-export function timingOf(program: keyof typeof timing, { config }: ComponentContext): Settings {
+export function selectTimingSettings(program: keyof typeof timing, { config }: ComponentContext): Settings {
   const isDevelopment = config.timing === 'development';
   return Object.fromEntries(
     Object.entries(timing[program])

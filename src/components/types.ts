@@ -1,6 +1,6 @@
 import type { Engine, ImageSetName } from '../config/types.ts';
 import type { Component, PortName } from '../protocols/components.ts';
-import type { Credentials } from '../support/credentials.ts';
+import type { Credentials } from '../support/secrets/credentials.ts';
 
 export interface PortRange {
   begin: number;
@@ -9,7 +9,7 @@ export interface PortRange {
 }
 
 /** The address, ports and folder of a node, which the runtime reserves before anything is planned. */
-export interface NodeSite {
+export interface NodeAllocation {
   name: string;
   /** The node's address for other nodes and for tasks. */
   address: string;
@@ -28,10 +28,10 @@ export interface NodeSite {
  * What the runtime has allocated and detected for a cluster. It is stored in the cluster's record, so that the cluster
  * keeps its addresses and ports.
  */
-export interface Site {
-  nodes: readonly NodeSite[];
+export interface Allocation {
+  nodes: readonly NodeAllocation[];
   /** Notes for the user: a shifted port, a high DNS port, shared addresses. One sentence each. */
-  remarks: readonly string[];
+  warnings: readonly string[];
   /** Path or name of the Node.js binary as tasks see it. */
   nodeBinary: string;
   /** Folder with the files of the sample apps, as agents see it. */

@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
-import { fourLetterWord, serverMode, serverTroubles } from '../protocols/zookeeper/four-letter-word.ts';
-import { connectToServer } from '../support/known-servers.ts';
-import { type ComponentContext, type Settings, servicePlan } from './context.ts';
+import { parseDataProblems, parseServerMode, sendFourLetterWord } from '../protocols/zookeeper/four-letter-word.ts';
+import { connectToServer } from '../support/net/known-servers.ts';
+import { buildServicePlan, type ComponentContext, type Settings } from './context.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits } from './definition.ts';
-import { timingOf } from './timing.ts';
+import { selectTimingSettings } from './timing.ts';
 import type { ServicePlan } from './types.ts';
 
 /** The address for clients. */
@@ -14,17 +14,17 @@ type Address = { host: string; port: number };
  * lines of `zoo.cfg`. It is ready when `srvr` reports a mode, which a server outside a quorum doesn't.
  */
 function plan(context: ComponentContext): ServicePlan<Address> {
-  const { place, control, config } = context;
-  const folder = posix.join(place.dataDir, 'zookeeper');
+  const { nodeAllocation, control, config } = context;
+  const folder = posix.join(nodeAllocation.dataDir, 'zookeeper');
   const dataDir = posix.join(folder, 'data');
   const configFile = posix.join(folder, 'zoo.cfg');
-  const id = control.indexOf(place) + 1;
+  const id = control.indexOf(nodeAllocation) + 1;
 
   const settings: Settings = {
-    ...timingOf(isImage(context) ? 'zookeeper image' : 'zookeeper', context),
+    ...selectTimingSettings(isImage(context) ? 'zookeeper image' : 'zookeeper', context),
     dataDir,
-    clientPort: place.ports.zookeeper,
-    clientPortAddress: place.address,
+    clientPort: nodeAllocation.ports.zookeeper,
+    clientPortAddress: nodeAllocation.address,
     maxClientCnxns: 0,
     'autopurge.snapRetainCount': 3,
     'autopurge.purgeInterval': 1,
@@ -39,15 +39,15 @@ function plan(context: ComponentContext): ServicePlan<Address> {
         )
       : {}),
   };
-  if (isImage(context)) return ofImage(context, id, settings);
+  if (isImage(context)) return planOfficialImage(context, id, settings);
   const lines = { ...settings, ...config.components.zookeeper.flags };
   const content = Object.entries(lines)
     .filter(([, value]) => value !== null && value !== undefined)
     .map(([key, value]) => `${key}=${value}\n`)
     .join('');
 
-  const { host, port } = place.published.zookeeper;
-  return servicePlan('zookeeper', context, {
+  const { host, port } = nodeAllocation.published.zookeeper;
+  return buildServicePlan('zookeeper', context, {
     args: [configFile],
     files: [
       { path: configFile, content },
@@ -66,8 +66,8 @@ const heapMb = 128;
  * Plans a server of the official image, which writes `zoo.cfg` and `myid` from variables. Settings without a variable
  * go into ZOO_CFG_EXTRA, which is split at spaces.
  */
-function ofImage(context: ComponentContext, id: number, settings: Settings): ServicePlan<Address> {
-  const { place, control, config } = context;
+function planOfficialImage(context: ComponentContext, id: number, settings: Settings): ServicePlan<Address> {
+  const { nodeAllocation, control, config } = context;
   const lines: Record<string, unknown> = { ...settings, ...config.components.zookeeper.flags };
   const env: Record<string, string> = {
     ZOO_MY_ID: String(id),
@@ -87,8 +87,8 @@ function ofImage(context: ComponentContext, id: number, settings: Settings): Ser
     else extra.push(`${key}=${value}`);
   }
   if (extra.length > 0) env.ZOO_CFG_EXTRA = extra.join(' ');
-  const { host, port } = place.published.zookeeper;
-  return servicePlan('zookeeper', context, {
+  const { host, port } = nodeAllocation.published.zookeeper;
+  return buildServicePlan('zookeeper', context, {
     args: [],
     env,
     // When everything starts at once on few cores, its JVM has been seen to take a minute.
@@ -117,17 +117,17 @@ const imageVariables: Readonly<Record<string, string>> = {
 /** `srvr` (one of ZooKeeper's four-letter words): only a server that is part of a quorum reports its mode. */
 async function probe({ host, port }: Address, limits: ProbeLimits): Promise<Health> {
   const socket = connectToServer({ host, port, ...(limits.signal ? { signal: limits.signal } : {}) });
-  const answer = await fourLetterWord('srvr', socket, limits.timeoutMs);
-  const mode = serverMode(answer);
-  const troubles = serverTroubles(answer);
+  const response = await sendFourLetterWord('srvr', socket, limits.timeoutMs);
+  const mode = parseServerMode(response);
+  const troubles = parseDataProblems(response);
   if (mode)
     return {
       ready: true,
       leader: mode === 'leader' || mode === 'standalone',
       ...(troubles.length > 0 ? { troubles } : {}),
     };
-  if (/not currently serving/.test(answer)) return notReady(['it has not joined a quorum', ...troubles].join('; '));
-  return notReady(answer.trim() ? `it says: ${answer.trim().slice(0, 200)}` : 'it closed the connection');
+  if (/not currently serving/.test(response)) return notReady(['it has not joined a quorum', ...troubles].join('; '));
+  return notReady(response.trim() ? `it says: ${response.trim().slice(0, 200)}` : 'it closed the connection');
 }
 
 export const zookeeper: ComponentDefinition<Address> = {

@@ -1,6 +1,6 @@
 import { type Component, components, componentsOf } from '../protocols/components.ts';
-import { valueAt } from '../support/value-at.ts';
-import { isLeftOut } from './present.ts';
+import { valueAt } from '../support/values/value-at.ts';
+import { isLeftOut } from './enabled-components.ts';
 import { nodeDefaults, settingRows, settings, withSetting } from './settings.ts';
 import type { ClusterConfig, ComponentConfig, NodeConfig, RawConfig, RawNode } from './types.ts';
 
@@ -25,13 +25,12 @@ export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfi
   return {
     ...filled,
     name: raw.name ?? defaultName,
-    nodes: nodesOf(raw.nodes ?? settings.nodes.default).filter((node) =>
+    nodes: expandNodes(raw.nodes ?? settings.nodes.default).filter((node) =>
       componentsOf(node).some((component) => !isLeftOut(raw, component)),
     ),
-    components: Object.fromEntries(components.map((component) => [component, componentOf(raw, component)])) as Record<
-      Component,
-      ComponentConfig
-    >,
+    components: Object.fromEntries(
+      components.map((component) => [component, resolveComponentConfig(raw, component)]),
+    ) as Record<Component, ComponentConfig>,
     images: { ...images, registry: images.registry?.replace(/\/+$/, '') },
     network: {
       ...network,
@@ -46,7 +45,7 @@ export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfi
  * Expands the `nodes` setting into a list with names and defaults. The first nodes are control nodes, unless the list
  * marks some.
  */
-export function nodesOf(nodes: number | readonly RawNode[]): NodeConfig[] {
+export function expandNodes(nodes: number | readonly RawNode[]): NodeConfig[] {
   const list: readonly RawNode[] = typeof nodes === 'number' ? Array.from({ length: nodes }, () => ({})) : nodes;
   const chosen = list.some((node) => node.control !== undefined);
   const control = controlCount(list.length);
@@ -62,7 +61,7 @@ export function nodesOf(nodes: number | readonly RawNode[]): NodeConfig[] {
   }));
 }
 
-function componentOf(config: RawConfig, component: Component): ComponentConfig {
+function resolveComponentConfig(config: RawConfig, component: Component): ComponentConfig {
   const raw = config.components?.[component] || undefined;
   return {
     leftOut: isLeftOut(config, component) || undefined,

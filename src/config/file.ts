@@ -1,16 +1,16 @@
 // Parses devcluster.yml, validates it against the schema, and turns Zod's issues into messages with file and line.
 import { dirname, relative, resolve } from 'node:path';
 import type { core } from 'zod/mini';
-import { nearest } from '../support/nearest.ts';
-import { valueAt } from '../support/value-at.ts';
+import { findClosestWord } from '../support/text/closest-word.ts';
+import { valueAt } from '../support/values/value-at.ts';
 import { isFolder } from './entry-names.ts';
-import { type Mistake, mostMistakes } from './rules.ts';
+import { type ConfigValidationError, maxValidationErrors } from './rules.ts';
 import { configSchema } from './schema.ts';
 import type { RawConfig } from './types.ts';
 import { readYaml, type YamlValue } from './yaml.ts';
 
 /** A validation error with its position in the file. */
-interface PlacedMistake {
+interface LocatedValidationError {
   file: string;
   line: number;
   column: number;
@@ -21,50 +21,50 @@ interface PlacedMistake {
 export interface ConfigFile {
   path: string;
   raw: RawConfig;
-  mistakes: PlacedMistake[];
+  errors: LocatedValidationError[];
   /** Adds the position to an error that a later check has found. */
-  place(mistake: Mistake): PlacedMistake;
+  locate(error: ConfigValidationError): LocatedValidationError;
 }
 
 /** Parses and validates a configuration file. The result lists all errors of syntax, keys and values. */
 export function parseConfigFile(path: string, text: string, cwd: string): ConfigFile {
-  const shown = relative(cwd, path) || path;
-  const file = shown.startsWith('..') ? path : shown;
+  const relativePath = relative(cwd, path) || path;
+  const file = relativePath.startsWith('..') ? path : relativePath;
   const yaml = readYaml(text);
-  const at = (steps: readonly (string | number)[], message: string, key = false): PlacedMistake => ({
+  const locatePath = (steps: readonly (string | number)[], message: string, key = false): LocatedValidationError => ({
     file,
-    ...yaml.place(steps, key),
+    ...yaml.locate(steps, key),
     path: formatPath(steps),
     message,
   });
-  const place = (mistake: Mistake) => at(mistake.path, mistake.message);
+  const locate = (error: ConfigValidationError) => locatePath(error.path, error.message);
   if (yaml.errors.length > 0)
     return {
       path,
       raw: {},
-      place,
-      mistakes: yaml.errors.slice(0, mostMistakes).map((error) => ({ file, path: '', ...error })),
+      locate,
+      errors: yaml.errors.slice(0, maxValidationErrors).map((error) => ({ file, path: '', ...error })),
     };
-  const value = withSpelling(configSchema, yaml) ?? {};
+  const value = restoreSpelling(configSchema, yaml) ?? {};
   const parsed = configSchema.safeParse(value);
   if (parsed.success) {
     const { $schema: _, ...raw } = parsed.data as RawConfig & { $schema?: string };
-    const here = (name: string) => resolve(dirname(path), name);
-    const apps = raw.apps?.map(here);
-    const catalog = raw.catalog?.map((entry) => (isFolder(entry) ? here(entry) : entry));
-    return { path, raw: { ...raw, apps, catalog }, place, mistakes: [] };
+    const resolveFromFile = (name: string) => resolve(dirname(path), name);
+    const apps = raw.apps?.map(resolveFromFile);
+    const catalog = raw.catalog?.map((entry) => (isFolder(entry) ? resolveFromFile(entry) : entry));
+    return { path, raw: { ...raw, apps, catalog }, locate, errors: [] };
   }
-  const mistakes = mistakesIn({ schema: configSchema, root: value }, parsed.error.issues).map(
-    ({ path: steps, message, key }) => at(steps, message, key),
+  const errors = describeSchemaIssues({ schema: configSchema, root: value }, parsed.error.issues).map(
+    ({ path: steps, message, key }) => locatePath(steps, message, key),
   );
-  return { path, raw: {}, place, mistakes: mistakes.sort((a, b) => a.line - b.line) };
+  return { path, raw: {}, locate, errors: errors.sort((a, b) => a.line - b.line) };
 }
 
 /**
  * Restores the spelling of unquoted numbers and booleans where the schema expects text, since the version `1.10` isn't
  * the number 1.1. Where the schema accepts both, a number only becomes text if converting it would change its spelling.
  */
-export function withSpelling(schema: unknown, { value, written }: YamlValue): unknown {
+export function restoreSpelling(schema: unknown, { value, written }: YamlValue): unknown {
   const spell = (schemas: readonly unknown[], one: unknown, text: unknown): unknown => {
     const child = (step: string | number) => schemas.flatMap((each) => childSchemas(each, step));
     if (Array.isArray(one)) return one.map((item, i) => spell(child(i), item, (text as unknown[])[i]));
@@ -75,7 +75,7 @@ export function withSpelling(schema: unknown, { value, written }: YamlValue): un
           spell(child(key), member, (text as typeof one)[key as never]),
         ]),
       );
-    const types = schemas.flatMap(unwrap).map((plain) => definition(plain).type);
+    const types = schemas.flatMap(unwrap).map((plain) => getZodDefinition(plain).type);
     if (types.includes('unknown')) return typeof one === 'number' && String(one) !== text ? text : one;
     const fits = types.includes(typeof one) && (typeof one === 'boolean' || String(one) === text);
     return types.includes('string') && !fits ? text : one;
@@ -83,7 +83,7 @@ export function withSpelling(schema: unknown, { value, written }: YamlValue): un
   return spell([schema], value, written);
 }
 
-export interface KeyMistake extends Mistake {
+export interface SchemaValidationError extends ConfigValidationError {
   /** Whether the error is about the key instead of its value. */
   key: boolean;
 }
@@ -95,41 +95,47 @@ interface Checked {
 }
 
 /** Turns Zod's issues into validation errors with messages for the author of the value. */
-export function mistakesIn(checked: Checked, issues: readonly core.$ZodIssue[]): KeyMistake[] {
+export function describeSchemaIssues(checked: Checked, issues: readonly core.$ZodIssue[]): SchemaValidationError[] {
   return issues
-    .slice(0, mostMistakes)
-    .flatMap((issue) => issueMistakes(issue, checked, []))
-    .slice(0, mostMistakes);
+    .slice(0, maxValidationErrors)
+    .flatMap((issue) => describeIssue(issue, checked, []))
+    .slice(0, maxValidationErrors);
 }
 
-function issueMistakes(issue: core.$ZodIssue, checked: Checked, above: readonly (string | number)[]): KeyMistake[] {
+function describeIssue(
+  issue: core.$ZodIssue,
+  checked: Checked,
+  above: readonly (string | number)[],
+): SchemaValidationError[] {
   const { root } = checked;
   const path = [...above, ...issue.path.map((step) => (typeof step === 'number' ? step : String(step)))];
-  const mistake = (message: string): KeyMistake[] => [{ path, message, key: false }];
+  const errorHere = (message: string): SchemaValidationError[] => [{ path, message, key: false }];
   const value = valueAt(root, path);
   switch (issue.code) {
     case 'unrecognized_keys': {
       const keys = keysAt(checked.schema, path);
-      return issue.keys.slice(0, mostMistakes).map((key) => {
-        const meant = nearest(key, keys);
+      return issue.keys.slice(0, maxValidationErrors).map((key) => {
+        const meant = findClosestWord(key, keys);
         const advice = meant ? `did you mean '${meant}'?` : `known keys: ${keys.join(', ')}`;
         return { path: [...path, key], key: true, message: `unknown key '${key}' (${advice})` };
       });
     }
     case 'invalid_type':
-      return mistake(`must be ${article(issue.expected)}, not ${describe(value)}${unquote(value, [issue.expected])}`);
+      return errorHere(
+        `must be ${describeType(issue.expected)}, not ${describeValue(value)}${suggestUnquoting(value, [issue.expected])}`,
+      );
     case 'invalid_value': {
       if (typeof value === 'string' && issue.values.map(String).includes(value))
-        return mistake(`write ${value} without quotes`);
+        return errorHere(`write ${value} without quotes`);
       const words = issue.values.filter((allowed) => typeof allowed === 'string');
-      const meant = typeof value === 'string' ? nearest(value, words) : undefined;
+      const meant = typeof value === 'string' ? findClosestWord(value, words) : undefined;
       const advice = meant ? `; did you mean '${meant}'?` : '';
-      return mistake(`must be ${issue.values.map((allowed) => JSON.stringify(allowed)).join(' or ')}${advice}`);
+      return errorHere(`must be ${issue.values.map((allowed) => JSON.stringify(allowed)).join(' or ')}${advice}`);
     }
     case 'invalid_union': {
       // The alternative that matched furthest is probably the one that was meant.
-      const alternatives = issue.errors.map((issues) => issues.flatMap((inner) => issueMistakes(inner, checked, path)));
-      const deepest = (mistakes: KeyMistake[]) => Math.max(0, ...mistakes.map((mistake) => mistake.path.length));
+      const alternatives = issue.errors.map((issues) => issues.flatMap((inner) => describeIssue(inner, checked, path)));
+      const deepest = (errors: SchemaValidationError[]) => Math.max(0, ...errors.map((each) => each.path.length));
       const fitting = issue.errors.findIndex((issues) =>
         issues.every((inner) => inner.code !== 'invalid_type' || inner.path.length > 0),
       );
@@ -138,15 +144,15 @@ function issueMistakes(issue: core.$ZodIssue, checked: Checked, above: readonly 
       const expected = issue.errors.flatMap((issues) =>
         issues.flatMap((inner) => (inner.code === 'invalid_type' && inner.path.length === 0 ? [inner.expected] : [])),
       );
-      const kinds = [...new Set(expected.map(article))].join(' or ');
-      return mistake(`must be ${kinds}, not ${describe(value)}${unquote(value, expected)}`);
+      const kinds = [...new Set(expected.map(describeType))].join(' or ');
+      return errorHere(`must be ${kinds}, not ${describeValue(value)}${suggestUnquoting(value, expected)}`);
     }
     case 'invalid_key':
       return issue.issues.flatMap((inner) => [
         { path, key: true, message: `key '${String(path.at(-1))}' ${inner.message}` },
       ]);
     default:
-      return mistake(issue.message);
+      return errorHere(issue.message);
   }
 }
 
@@ -154,13 +160,13 @@ function issueMistakes(issue: core.$ZodIssue, checked: Checked, above: readonly 
 function keysAt(schema: unknown, path: readonly (string | number)[]): string[] {
   let schemas: unknown[] = [schema];
   for (const step of path) schemas = schemas.flatMap((schema) => childSchemas(schema, step));
-  return [...new Set(schemas.flatMap(unwrap).flatMap((schema) => Object.keys(definition(schema).shape ?? {})))].filter(
-    (key) => key !== '$schema',
-  );
+  return [
+    ...new Set(schemas.flatMap(unwrap).flatMap((schema) => Object.keys(getZodDefinition(schema).shape ?? {}))),
+  ].filter((key) => key !== '$schema');
 }
 
 /** The parts of a Zod schema's internal definition that are read here. */
-interface Definition {
+interface ZodDefinition {
   type?: string;
   shape?: Record<string, unknown>;
   element?: unknown;
@@ -169,27 +175,27 @@ interface Definition {
   options?: unknown[];
 }
 
-function definition(schema: unknown): Definition {
-  return (schema as { _zod: { def: Definition } })._zod.def;
+function getZodDefinition(schema: unknown): ZodDefinition {
+  return (schema as { _zod: { def: ZodDefinition } })._zod.def;
 }
 
 /** Removes `optional` and similar wrappers from a schema, and splits a union into its alternatives. */
 function unwrap(schema: unknown): unknown[] {
-  const { innerType, options } = definition(schema);
+  const { innerType, options } = getZodDefinition(schema);
   if (innerType) return unwrap(innerType);
   return options ? options.flatMap(unwrap) : [schema];
 }
 
 function childSchemas(schema: unknown, step: string | number): unknown[] {
   return unwrap(schema).flatMap((plain) => {
-    const { type, shape, element, valueType } = definition(plain);
+    const { type, shape, element, valueType } = getZodDefinition(plain);
     if (type === 'unknown') return [plain];
     const child = typeof step === 'number' ? element : (shape?.[step] ?? valueType);
     return child ? [child] : [];
   });
 }
 
-function article(type: string): string {
+function describeType(type: string): string {
   if (type === 'object' || type === 'record') return 'a map';
   if (type === 'array') return 'a list';
   if (type === 'int') return 'a whole number';
@@ -198,14 +204,14 @@ function article(type: string): string {
 }
 
 /** Suggests removing the quotes if the text would then have an expected type; otherwise returns ''. */
-function unquote(value: unknown, expected: readonly string[]): string {
+function suggestUnquoting(value: unknown, expected: readonly string[]): string {
   if (typeof value !== 'string') return '';
   const fits = (type: string) =>
     type === 'boolean' ? /^(true|false)$/.test(value) : /^(number|int)$/.test(type) && /^\d+(\.\d+)?$/.test(value);
   return expected.some(fits) ? `; write ${value} without quotes` : '';
 }
 
-function describe(value: unknown): string {
+function describeValue(value: unknown): string {
   if (value === undefined) return 'missing';
   if (Array.isArray(value)) return 'a list';
   if (value !== null && typeof value === 'object') return 'a map';

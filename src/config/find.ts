@@ -2,9 +2,9 @@ import { existsSync, lstatSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode, valueOr } from '../support/errors.ts';
-import { readTextFile } from '../support/text-file.ts';
+import { readTextFile } from '../support/files/text-file.ts';
 import { settingRows } from './settings.ts';
-import { largeYaml, outlineYaml } from './yaml-outline.ts';
+import { largeYamlLength, outlineYaml } from './yaml-outline.ts';
 
 const configFileNames = ['devcluster.yml', 'devcluster.yaml'] as const;
 
@@ -16,8 +16,8 @@ export async function findConfigFile(cwd: string): Promise<{ path: string; text:
   for (let folder = resolve(cwd); ; folder = dirname(folder)) {
     for (const name of configFileNames) {
       const path = join(folder, name);
-      if (!isOurs(path)) continue;
-      refuseDeadLink(path);
+      if (!isTrustedFile(path)) continue;
+      assertNoDanglingLink(path);
       const text = await readText(path, ['ENOENT', 'EACCES']);
       if (text !== undefined) return { path, text };
     }
@@ -29,7 +29,7 @@ export async function findConfigFile(cwd: string): Promise<{ path: string; text:
  * A configuration contains commands that run as this user. In folders where anybody can create files, such as /tmp,
  * files of other users are ignored.
  */
-function isOurs(path: string): boolean {
+function isTrustedFile(path: string): boolean {
   try {
     const file = statSync(path, { throwIfNoEntry: false }) ?? lstatSync(path);
     if (!file.isFile() && !file.isSymbolicLink()) return false;
@@ -40,7 +40,7 @@ function isOurs(path: string): boolean {
 }
 
 /** A dangling link is an error: skipping it would silently select the configuration of another cluster. */
-function refuseDeadLink(path: string): void {
+function assertNoDanglingLink(path: string): void {
   const target = existsSync(path) ? undefined : valueOr(() => readlinkSync(path), undefined);
   if (target === undefined) return;
   throw new DevclusterError('usage', 'CONFIG_UNREADABLE', `${path} is a link to ${target}, which doesn't exist`, {
@@ -59,7 +59,7 @@ export async function readNamedFile(path: string): Promise<{ path: string; text:
 
 /** Whether a text is too large to be parsed quickly, and evidently no configuration. */
 function isLargeData(text: string): boolean {
-  if (text.length < largeYaml) return false;
+  if (text.length < largeYamlLength) return false;
   const [first] = outlineYaml(text, [...new Set(settingRows.map(([path]) => path.split('.')[0]!))]);
   return first !== undefined && (first.isItem || first.keys.size === 0);
 }

@@ -1,12 +1,12 @@
 import { DevclusterError } from '../support/errors.ts';
-import { namedPath } from '../support/text-file.ts';
-import { ownUserName } from '../support/user.ts';
+import { resolveUserPath } from '../support/files/text-file.ts';
+import { ownUserName } from '../support/processes/user.ts';
 import { applyDefaults } from './defaults.ts';
 import type { ConfigFile } from './file.ts';
 import { findConfigFile, readNamedFile } from './find.ts';
 import { clusterNamePattern, clusterNameRule, defaultClusterName } from './names.ts';
 import { applyOverrides, type Override, overridesFromEnv } from './overrides.ts';
-import { checkRules, mostMistakes } from './rules.ts';
+import { checkRules, maxValidationErrors } from './rules.ts';
 import { type SettingPath, settingRows, settings } from './settings.ts';
 import type { ClusterConfig, RawConfig } from './types.ts';
 
@@ -39,40 +39,43 @@ export interface LoadedConfig {
  */
 export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> {
   const file = await readFile(sources);
-  const overrides = overridesOf(sources);
-  const { raw, mistakes, sources: overridden } = applyOverrides(file?.raw ?? {}, overrides);
+  const overrides = collectOverrides(sources);
+  const { raw, errors, sources: overridden } = applyOverrides(file?.raw ?? {}, overrides);
   const messages: { text: string; detail: object }[] = [
-    ...(file?.mistakes ?? []).map((mistake) => ({
-      text: `${mistake.file}:${mistake.line}: ${mistake.path ? `${mistake.path}: ` : ''}${mistake.message}`,
-      detail: mistake,
+    ...(file?.errors ?? []).map((error) => ({
+      text: `${error.file}:${error.line}: ${error.path ? `${error.path}: ` : ''}${error.message}`,
+      detail: error,
     })),
-    ...mistakes.map((mistake) => ({ text: `${mistake.source}: ${mistake.message}`, detail: mistake })),
+    ...errors.map((error) => ({ text: `${error.source}: ${error.message}`, detail: error })),
   ];
   if (messages.length === 0)
-    for (const mistake of checkRules(raw)) {
-      const source = overridden.get(String(mistake.path[0]));
-      const placed = source ? undefined : file?.place(mistake);
-      const where = placed ? `${placed.file}:${placed.line}` : (source ?? 'configuration');
-      messages.push({ text: `${where}: ${mistake.message}`, detail: placed ?? { source: where, ...mistake } });
+    for (const error of checkRules(raw)) {
+      const source = overridden.get(String(error.path[0]));
+      const located = source ? undefined : file?.locate(error);
+      const where = located ? `${located.file}:${located.line}` : (source ?? 'configuration');
+      messages.push({ text: `${where}: ${error.message}`, detail: located ?? { source: where, ...error } });
     }
-  if (messages.length > 0) throw invalid(messages, file?.path);
+  if (messages.length > 0) throw createInvalidConfigError(messages, file?.path);
   return {
     config: applyDefaults(raw, defaultClusterName(ownUserName())),
     file: file?.path,
     raw,
-    overrides: shaping(raw, overridden),
+    overrides: pickKeptOverrides(raw, overridden),
     givenTimeout: overrides.some(({ path }) => path === 'timeouts.up') ? raw.timeouts?.up : undefined,
-    warning: file && droppedNodes(file, overridden.get('nodes')),
+    warning: file && describeDroppedNodeSettings(file, overridden.get('nodes')),
   };
 }
 
-function droppedNodes({ path, raw: { nodes } }: ConfigFile, source: string | undefined): string | undefined {
+function describeDroppedNodeSettings(
+  { path, raw: { nodes } }: ConfigFile,
+  source: string | undefined,
+): string | undefined {
   const keys = new Set(Array.isArray(nodes) ? nodes.flatMap(Object.keys) : []);
   if (source === undefined || keys.size === 0) return undefined;
   return `${source} replaces the list of nodes in ${path}, so these settings don't apply: ${[...keys].join(', ')}`;
 }
 
-function shaping(raw: RawConfig, overridden: ReadonlyMap<string, string>): RawConfig {
+function pickKeptOverrides(raw: RawConfig, overridden: ReadonlyMap<string, string>): RawConfig {
   const keys = settingRows.flatMap(([path, { isKept }]) => (isKept ? [path.split('.')[0] as keyof RawConfig] : []));
   return Object.fromEntries(keys.filter((key) => overridden.has(key)).map((key) => [key, raw[key]]));
 }
@@ -82,12 +85,12 @@ function shaping(raw: RawConfig, overridden: ReadonlyMap<string, string>): RawCo
  * @throws DevclusterError usage
  */
 export async function loadClusterName(sources: ConfigSources): Promise<string> {
-  const override = overridesOf(sources).findLast(({ path }) => path === 'name');
+  const override = collectOverrides(sources).findLast(({ path }) => path === 'name');
   if (override) {
-    const { raw, mistakes } = applyOverrides({}, [override]);
+    const { raw, errors } = applyOverrides({}, [override]);
     if (raw.name) return raw.name;
-    throw invalid(
-      mistakes.map((mistake) => ({ text: `${mistake.source}: ${mistake.message}`, detail: mistake })),
+    throw createInvalidConfigError(
+      errors.map((error) => ({ text: `${error.source}: ${error.message}`, detail: error })),
       undefined,
     );
   }
@@ -96,7 +99,7 @@ export async function loadClusterName(sources: ConfigSources): Promise<string> {
 
 /** Returns the file's `name` if DEVCLUSTER_NAME replaces it with another one. An unreadable name counts as none. */
 export async function nameHiddenByVariable(sources: ConfigSources): Promise<string | undefined> {
-  const override = overridesOf(sources).findLast(({ path }) => path === 'name');
+  const override = collectOverrides(sources).findLast(({ path }) => path === 'name');
   if (override?.source !== settings.name.variable) return undefined;
   const name = await readName(sources).catch(() => undefined);
   return name === override.value ? undefined : name;
@@ -116,7 +119,7 @@ export async function loadDeploymentTimeout(sources: ConfigSources): Promise<num
   return typeof seconds === 'number' && seconds > 0 ? seconds : settings['timeouts.deployment'].default;
 }
 
-function overridesOf(sources: ConfigSources): Override[] {
+function collectOverrides(sources: ConfigSources): Override[] {
   const flags = settingRows.flatMap(([path, { flag }]): Override[] => {
     const value = sources.flags?.[path];
     // The name is set by an option of all commands.
@@ -129,7 +132,7 @@ function overridesOf(sources: ConfigSources): Override[] {
 /** The file that --config or DEVCLUSTER_CONFIG names, or else the nearest devcluster.yml. */
 export async function findFile(sources: ConfigSources): Promise<{ path: string; text: string } | undefined> {
   const named = sources.file ?? (sources.env.DEVCLUSTER_CONFIG || undefined);
-  return named ? readNamedFile(namedPath(sources.cwd, named)) : findConfigFile(sources.cwd);
+  return named ? readNamedFile(resolveUserPath(sources.cwd, named)) : findConfigFile(sources.cwd);
 }
 
 /** Loads YAML and the schema only if there is a file. */
@@ -155,9 +158,12 @@ async function readName(sources: ConfigSources): Promise<string | undefined> {
   });
 }
 
-function invalid(messages: readonly { text: string; detail: object }[], file: string | undefined): DevclusterError {
+function createInvalidConfigError(
+  messages: readonly { text: string; detail: object }[],
+  file: string | undefined,
+): DevclusterError {
   const [first] = messages;
-  const count = messages.length < mostMistakes ? messages.length : 'many';
+  const count = messages.length < maxValidationErrors ? messages.length : 'many';
   const message =
     messages.length === 1 && first
       ? first.text

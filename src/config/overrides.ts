@@ -1,5 +1,5 @@
-import { nearest } from '../support/nearest.ts';
-import { type Kind, maxNodes, type SettingPath, settingRows, settings, withSetting } from './settings.ts';
+import { findClosestWord } from '../support/text/closest-word.ts';
+import { maxNodes, type SettingKind, type SettingPath, settingRows, settings, withSetting } from './settings.ts';
 import type { RawConfig } from './types.ts';
 
 /** A value from a variable or a flag, with the name of its source for messages. */
@@ -21,8 +21,8 @@ export function overridesFromEnv(env: Readonly<Record<string, string | undefined
 export function applyOverrides(
   raw: RawConfig,
   overrides: readonly Override[],
-): { raw: RawConfig; mistakes: { source: string; message: string }[]; sources: Map<string, string> } {
-  const mistakes: { source: string; message: string }[] = [];
+): { raw: RawConfig; errors: { source: string; message: string }[]; sources: Map<string, string> } {
+  const errors: { source: string; message: string }[] = [];
   const sources = new Map<string, string>();
   let merged = raw;
   for (const { path, source, value } of overrides) {
@@ -30,14 +30,14 @@ export function applyOverrides(
       merged = withSetting(merged, path, parse(value, settings[path]));
       sources.set(path.split('.')[0]!, source);
     } catch (error) {
-      mistakes.push({ source, message: (error as Error).message });
+      errors.push({ source, message: (error as Error).message });
     }
   }
-  return { raw: merged, mistakes, sources };
+  return { raw: merged, errors, sources };
 }
 
 /** @throws Error that says what the value must be */
-function parse(text: string, setting: Kind): unknown {
+function parse(text: string, setting: SettingKind): unknown {
   const number = Number(text);
   const checked = (isValid: boolean, value: unknown, rule: string | undefined) => {
     if (isValid) return value;
@@ -68,6 +68,6 @@ function parse(text: string, setting: Kind): unknown {
 function oneOf(text: string, allowed: readonly string[]): string {
   const choice = allowed.find((value) => value === text.toLowerCase());
   if (choice) return choice;
-  const meant = nearest(text, allowed);
+  const meant = findClosestWord(text, allowed);
   throw new Error(`must be ${allowed.join(' or ')}, not '${text}'${meant ? `; did you mean '${meant}'?` : ''}`);
 }

@@ -1,24 +1,24 @@
 // The rules of a configuration that involve several keys, and that the schema therefore can't express.
-import { type Component, components, componentTable, forApps, type PortName } from '../protocols/components.ts';
+import { appComponents, type Component, components, componentTable, type PortName } from '../protocols/components.ts';
 import { validateAlias } from '../protocols/extra-names.ts';
-import { nodesOf } from './defaults.ts';
-import { isLeftOut } from './present.ts';
+import { expandNodes } from './defaults.ts';
+import { isLeftOut } from './enabled-components.ts';
 import type { Engine, RawConfig } from './types.ts';
 
 /** A validation error in a configuration. `path` leads to the key. */
-export interface Mistake {
+export interface ConfigValidationError {
   path: readonly (string | number)[];
   message: string;
 }
 
 /** A file that isn't a configuration at all could have endless errors, so validation stops after this many. */
-export const mostMistakes = 50;
+export const maxValidationErrors = 50;
 
-type Rule = (raw: RawConfig) => Mistake[];
+type Rule = (raw: RawConfig) => ConfigValidationError[];
 
 const uniqueNodeNames: Rule = (raw) => {
   if (!Array.isArray(raw.nodes)) return [];
-  const names = nodesOf(raw.nodes).map((node) => node.name);
+  const names = expandNodes(raw.nodes).map((node) => node.name);
   return names.flatMap((name, i) =>
     names.indexOf(name) === i
       ? []
@@ -29,7 +29,7 @@ const uniqueNodeNames: Rule = (raw) => {
 /** An even number of servers tolerates no more failures than one server less, and upstream ensembles refuse it. */
 const oddControlNodes: Rule = (raw) => {
   if (!Array.isArray(raw.nodes) || !raw.nodes.some((node) => node.control !== undefined)) return [];
-  const count = nodesOf(raw.nodes).filter((node) => node.control).length;
+  const count = expandNodes(raw.nodes).filter((node) => node.control).length;
   if (count === 0)
     return [{ path: ['nodes'], message: 'no node has control: true, so there would be no ZooKeeper and no master' }];
   if (count % 2 === 1 && count <= 7) return [];
@@ -61,7 +61,7 @@ export type DependentEngines = Partial<Record<'mesos-master' | 'mesos-agent' | '
  * Finds combinations of engines that can't work. Master and agent speak a private protocol, which differs between the
  * engines, and upstream Marathon speaks the upstream one too.
  */
-export function forbiddenMixes(engines: DependentEngines): { component: Component; message: string }[] {
+export function findForbiddenEngineMixes(engines: DependentEngines): { component: Component; message: string }[] {
   const { 'mesos-master': master, 'mesos-agent': agent, marathon } = engines;
   const mixes: { component: Component; message: string }[] = [];
   if (master && agent && master !== agent)
@@ -78,12 +78,16 @@ export function forbiddenMixes(engines: DependentEngines): { component: Componen
 }
 
 const enginePairs: Rule = (raw) => {
-  const of = (component: keyof DependentEngines) =>
+  const engineOf = (component: keyof DependentEngines) =>
     isLeftOut(raw, component)
       ? undefined
       : ((raw.components?.[component] || undefined)?.engine ?? (raw.engine === 'auto' ? undefined : raw.engine));
-  const engines = { 'mesos-master': of('mesos-master'), 'mesos-agent': of('mesos-agent'), marathon: of('marathon') };
-  return forbiddenMixes(engines).map(({ component, message }) => ({
+  const engines = {
+    'mesos-master': engineOf('mesos-master'),
+    'mesos-agent': engineOf('mesos-agent'),
+    marathon: engineOf('marathon'),
+  };
+  return findForbiddenEngineMixes(engines).map(({ component, message }) => ({
     path: ['components', component, 'engine'],
     message,
   }));
@@ -93,14 +97,14 @@ const enginePairs: Rule = (raw) => {
 const nothingNeededIsLeftOut: Rule = (raw) => {
   const present = components.filter((component) => !isLeftOut(raw, component));
   const pathTo = (missing: Component) => (raw.only ? ['only'] : ['components', missing]);
-  const unmet = (what: string, needs: readonly Component[]): Mistake[] =>
+  const unmet = (what: string, needs: readonly Component[]): ConfigValidationError[] =>
     needs
       .filter((needed) => !present.includes(needed))
       .map((needed) => ({ path: pathTo(needed), message: `${what} needs ${needed}, which is left out` }));
   if (present.length === 0) return [{ path: ['components'], message: 'every component is left out' }];
   return [
     ...present.flatMap((component) => unmet(component, componentTable[component].needs)),
-    ...(raw.apps?.length ? unmet('what `apps` names', forApps) : []),
+    ...(raw.apps?.length ? unmet('what `apps` names', appComponents) : []),
   ];
 };
 
@@ -160,6 +164,6 @@ const rules: readonly Rule[] = [
 ];
 
 /** Checks rules that concern more than one key; `raw` has passed the schema. */
-export function checkRules(raw: RawConfig): Mistake[] {
+export function checkRules(raw: RawConfig): ConfigValidationError[] {
   return rules.flatMap((rule) => rule(raw));
 }

@@ -1,12 +1,20 @@
 import * as z from 'zod/mini';
 import { components, type PortName, portNames, standardPorts } from '../protocols/components.ts';
 import { parseFieldPath } from '../protocols/marathon/field-path.ts';
-import { attributeFault } from '../protocols/mesos/attributes.ts';
+import { validateAttributeValue } from '../protocols/mesos/attributes.ts';
 import { nodeNamePattern } from './names.ts';
-import { type Kind, maxNodes, nodeDefaults, type SettingPath, sections, settingRows, withSetting } from './settings.ts';
+import {
+  maxNodes,
+  nodeDefaults,
+  type SettingKind,
+  type SettingPath,
+  sections,
+  settingRows,
+  withSetting,
+} from './settings.ts';
 
 /** Adds the description that editors show for a key. */
-function doc<T extends z.ZodMiniType>(schema: T, description: string, byDefault?: unknown): T {
+function withDescription<T extends z.ZodMiniType>(schema: T, description: string, byDefault?: unknown): T {
   z.globalRegistry.add(schema, { description, ...(byDefault === undefined ? {} : { default: byDefault }) });
   return schema;
 }
@@ -22,14 +30,15 @@ const scalar = () => z.union([z.string(), z.number(), z.boolean()]);
 const attributeText = () =>
   z.string().check(
     z.regex(/^[^;\n]*$/, 'must not hold a semicolon or a line break'),
-    z.refine((text) => attributeFault(text) === undefined, {
-      error: ({ input }) => `must be text, a number or ranges; this ${attributeFault(String(input)) ?? 'is none'}`,
+    z.refine((text) => validateAttributeValue(text) === undefined, {
+      error: ({ input }) =>
+        `must be text, a number or ranges; this ${validateAttributeValue(String(input)) ?? 'is none'}`,
     }),
   );
 
 const node = z.strictObject({
   name: z.optional(
-    doc(
+    withDescription(
       z
         .string()
         .check(z.regex(nodeNamePattern, 'must be a host name of one label: lowercase letters, digits and hyphens')),
@@ -37,23 +46,23 @@ const node = z.strictObject({
     ),
   ),
   control: z.optional(
-    doc(
+    withDescription(
       z.boolean(),
       'Whether the node also runs ZooKeeper, a Mesos master, Marathon and a console. If any node sets it, only those with `true` do. Default: the first one, three or five nodes, whichever is the most that the cluster has',
     ),
   ),
-  cpus: z.optional(doc(positive(), 'CPUs that its agent offers', nodeDefaults.cpus)),
-  mem: z.optional(doc(positive(), 'Memory that its agent offers, in MB', nodeDefaults.mem)),
-  disk: z.optional(doc(positive(), 'Disk that its agent offers, in MB', nodeDefaults.disk)),
-  gpus: z.optional(doc(z.int().check(z.gte(0, 'must not be negative')), 'GPUs that its agent offers', 0)),
+  cpus: z.optional(withDescription(positive(), 'CPUs that its agent offers', nodeDefaults.cpus)),
+  mem: z.optional(withDescription(positive(), 'Memory that its agent offers, in MB', nodeDefaults.mem)),
+  disk: z.optional(withDescription(positive(), 'Disk that its agent offers, in MB', nodeDefaults.disk)),
+  gpus: z.optional(withDescription(z.int().check(z.gte(0, 'must not be negative')), 'GPUs that its agent offers', 0)),
   attributes: z.optional(
-    doc(
+    withDescription(
       z.record(key(), z.union([attributeText(), z.number()])),
       "Attributes of its agent; 'node' is set to the node's name",
     ),
   ),
   ports: z.optional(
-    doc(
+    withDescription(
       count().check(z.lte(1000, 'must be at most 1000')),
       'How many task ports its agent offers. Where Docker has to publish each port, as on a Mac, the default is 10',
       nodeDefaults.ports,
@@ -64,13 +73,16 @@ const node = z.strictObject({
 const componentSettings = () =>
   z.strictObject({
     engine: z.optional(
-      doc(z.enum(['mesos', 'embedded']), 'Server implementation: embedded, or mesos for the upstream program'),
+      withDescription(
+        z.enum(['mesos', 'embedded']),
+        'Server implementation: embedded, or mesos for the upstream program',
+      ),
     ),
-    image: z.optional(doc(z.string().check(z.minLength(1)), 'Image of the upstream program')),
-    version: z.optional(doc(z.string().check(z.minLength(1)), 'Tag of the image')),
-    env: z.optional(doc(z.record(z.string(), scalar()), 'Environment variables for the program')),
+    image: z.optional(withDescription(z.string().check(z.minLength(1)), 'Image of the upstream program')),
+    version: z.optional(withDescription(z.string().check(z.minLength(1)), 'Tag of the image')),
+    env: z.optional(withDescription(z.record(z.string(), scalar()), 'Environment variables for the program')),
     flags: z.optional(
-      doc(
+      withDescription(
         z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
         'Command-line flags for the program. They override those that devcluster sets, and null removes one of those',
       ),
@@ -87,13 +99,18 @@ const fieldPath = () =>
     .check(z.refine((text) => parseFieldPath(text), 'must be a path, such as env.COLOR or fetch[uri=file:///a.tgz]'));
 
 const patch = z.strictObject({
-  app: doc(
+  app: withDescription(
     z.union([appPattern(), z.array(appPattern())]),
     'The id of the apps to patch, or a list of ids. In an id, * stands for any characters',
   ),
-  set: z.optional(doc(z.record(fieldPath(), z.unknown()), 'New values by path, such as env.LOG_LEVEL: debug')),
+  set: z.optional(
+    withDescription(z.record(fieldPath(), z.unknown()), 'New values by path, such as env.LOG_LEVEL: debug'),
+  ),
   remove: z.optional(
-    doc(z.array(fieldPath()), 'Paths of the fields and items to remove, such as constraints[hostname:UNIQUE]'),
+    withDescription(
+      z.array(fieldPath()),
+      'Paths of the fields and items to remove, such as constraints[hostname:UNIQUE]',
+    ),
   ),
 });
 
@@ -113,11 +130,13 @@ const portDescriptions: Record<PortName, string> = {
 };
 
 const fixedPort = (name: PortName) =>
-  doc(port(), `${portDescriptions[name]}. Default: ${standardPorts[name]}, if it is free`);
+  withDescription(port(), `${portDescriptions[name]}. Default: ${standardPorts[name]}, if it is free`);
 
 const secretSource = z.union([
-  z.strictObject({ file: doc(z.string(), "The file that holds the secret's value, relative to devcluster.yml") }),
-  z.strictObject({ env: doc(z.string(), "The environment variable that holds the secret's value") }),
+  z.strictObject({
+    file: withDescription(z.string(), "The file that holds the secret's value, relative to devcluster.yml"),
+  }),
+  z.strictObject({ env: withDescription(z.string(), "The environment variable that holds the secret's value") }),
 ]);
 
 const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
@@ -131,7 +150,7 @@ const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   secrets: z.record(key(), secretSource),
 };
 
-function schemaOf(path: SettingPath, setting: Kind): z.ZodMiniType {
+function schemaOf(path: SettingPath, setting: SettingKind): z.ZodMiniType {
   switch (setting.kind) {
     case 'choice':
       return z.enum(setting.choices);
@@ -167,15 +186,19 @@ function schemaOf(path: SettingPath, setting: Kind): z.ZodMiniType {
 
 const leaves = settingRows.reduce<Record<string, object>>(
   (shape, [path, setting]) =>
-    withSetting(shape, path, z.optional(doc(schemaOf(path, setting), setting.description, setting.default))),
+    withSetting(
+      shape,
+      path,
+      z.optional(withDescription(schemaOf(path, setting), setting.description, setting.default)),
+    ),
   {},
 );
 for (const [name, description] of Object.entries(sections))
-  leaves[name] = z.optional(doc(z.strictObject(leaves[name] as z.core.$ZodShape), description));
+  leaves[name] = z.optional(withDescription(z.strictObject(leaves[name] as z.core.$ZodShape), description));
 
 export const configSchema = z.strictObject({
-  $schema: z.optional(doc(z.string(), "The address of this file's JSON schema, for editors")),
-  version: z.optional(doc(z.literal(1), 'Version of this format')),
+  $schema: z.optional(withDescription(z.string(), "The address of this file's JSON schema, for editors")),
+  version: z.optional(withDescription(z.literal(1), 'Version of this format')),
   ...leaves,
 });
 

@@ -15,7 +15,7 @@ type FileKind =
   | { kind: 'texts'; pattern?: RegExp; rule?: string }
   | { kind: 'address' | 'addresses' | 'subnet' | 'structure' };
 
-export type Kind = SimpleKind | FileKind;
+export type SettingKind = SimpleKind | FileKind;
 
 export type FlagCommand = 'up' | 'run' | 'init' | 'start' | 'restart' | 'images';
 

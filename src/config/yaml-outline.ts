@@ -4,7 +4,7 @@
  */
 
 /** From this many characters on, a text is outlined before it is parsed. */
-export const largeYaml = 256 << 10;
+export const largeYamlLength = 256 << 10;
 
 /** A document or, if that is a list, one of its items. */
 export interface OutlineEntry {
@@ -19,14 +19,14 @@ const firstLine = /(?<![^\n])([ \t]*)([^\s#%][^\n]*)/;
 const simpleKey = /^(["']?)([^\s"'&*!?<{[\\][^"'\\]{0,1024}?)\1[ \t]{0,80}:(?:\s|$)/;
 const alias = /(?:^|[\s,[{])\*\S/;
 
-/** @param wanted the keys of interest, as plain words */
-export function* outlineYaml(text: string, wanted: readonly string[]): Generator<OutlineEntry> {
-  const words = new RegExp(`\\b(?:${wanted.join('|')})\\b`, 'g');
+/** @param keysOfInterest the keys of interest, as plain words */
+export function* outlineYaml(text: string, keysOfInterest: readonly string[]): Generator<OutlineEntry> {
+  const words = new RegExp(`\\b(?:${keysOfInterest.join('|')})\\b`, 'g');
   const hasAnchors = /(?:^|[\s,[{])&\S/.test(text);
   const keysOf = (entry: string) => {
-    const keys = blockKeys(entry, wanted);
+    const keys = blockKeys(entry, keysOfInterest);
     if (keys) return keys;
-    if (hasAnchors && alias.test(entry)) return new Set(wanted);
+    if (hasAnchors && alias.test(entry)) return new Set(keysOfInterest);
     const mentioned = new Set<string>();
     for (const [word] of entry.matchAll(words)) mentioned.add(word);
     return mentioned;
@@ -57,7 +57,7 @@ function* itemsOf(document: string, start: number, indent: string): Generator<st
  * Finds the keys of interest in a block map by their indentation: everything inside a value is indented further.
  * @returns undefined if only the parser can tell, as for flow style, tags and merge keys
  */
-function blockKeys(entry: string, wanted: readonly string[]): Set<string> | undefined {
+function blockKeys(entry: string, keysOfInterest: readonly string[]): Set<string> | undefined {
   const keys = new Set<string>();
   const first = firstLine.exec(entry);
   if (!first) return keys;
@@ -71,7 +71,7 @@ function blockKeys(entry: string, wanted: readonly string[]): Set<string> | unde
     if (/^(?:$|[\s#\]}]|-(?:\s|$))/.test(line)) continue;
     const key = simpleKey.exec(line)?.[2];
     if (key === undefined) return undefined;
-    if (wanted.includes(key)) keys.add(key);
+    if (keysOfInterest.includes(key)) keys.add(key);
   }
   return keys;
 }

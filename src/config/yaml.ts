@@ -14,10 +14,18 @@ import {
   type Scalar,
   visit,
 } from 'yaml';
-import type { TextPlace } from '../support/excerpt.ts';
-import { codeFence, mergeConflict } from '../support/json-fault.ts';
-import { atOnce, type InParts } from '../support/turns.ts';
-import { deepest, type Fault, inWords, isMerge, likelyCause, resolveAliases, tooDeep } from './yaml-faults.ts';
+import { type Interruptible, runToCompletion } from '../support/async/time-slices.ts';
+import type { TextPosition } from '../support/text/code-frame.ts';
+import { codeFenceMessage, findMergeConflict } from '../support/text/json-syntax.ts';
+import {
+  explainParserError,
+  findLikelyCause,
+  isMerge,
+  maxYamlDepth,
+  resolveAliases,
+  tooDeepMessage,
+  type YamlError,
+} from './yaml-errors.ts';
 
 export interface YamlValue {
   value: unknown;
@@ -33,25 +41,31 @@ export interface YamlText extends YamlValue {
    * Finds the position of a path, or of the nearest enclosing one if the path doesn't exist.
    * @param key whether to find the last step's key instead of its value
    */
-  place(path: readonly (string | number)[], key?: boolean): { line: number; column: number };
+  locate(path: readonly (string | number)[], key?: boolean): { line: number; column: number };
 }
 
-type YamlDocument = YamlValue & Pick<YamlText, 'place'>;
+type YamlDocument = YamlValue & Pick<YamlText, 'locate'>;
 
 /** Reads a text with one document. */
 export function readYaml(text: string): YamlText {
-  const { documents, errors, at } = atOnce(parse(text));
+  const { documents, errors, at: toPosition } = runToCompletion(parse(text));
   const [document, another] = documents;
   const contents = document?.contents;
-  if (another) errors.push({ ...at(another.range[0]), message: 'a second document begins here; only one is expected' });
+  if (another)
+    errors.push({ ...toPosition(another.range[0]), message: 'a second document begins here; only one is expected' });
   return {
-    ...(document && errors.length === 0 ? atOnce(valuesOf(document)) : { value: undefined, written: undefined }),
+    ...(document && errors.length === 0
+      ? runToCompletion(extractValues(document))
+      : { value: undefined, written: undefined }),
     errors,
-    place: placesIn(contents, at),
+    locate: createPathLocator(contents, toPosition),
   };
 }
 
-function placesIn(contents: Node | null | undefined, at: (offset: number) => TextPlace): YamlText['place'] {
+function createPathLocator(
+  contents: Node | null | undefined,
+  toPosition: (offset: number) => TextPosition,
+): YamlText['locate'] {
   return (path, key = false) => {
     let node: unknown = contents;
     let offset = contents?.range?.[0];
@@ -61,7 +75,7 @@ function placesIn(contents: Node | null | undefined, at: (offset: number) => Tex
       node = next.child;
       offset = next.offset ?? offset;
     }
-    return offset === undefined ? { line: 1, column: 1 } : at(offset);
+    return offset === undefined ? { line: 1, column: 1 } : toPosition(offset);
   };
 }
 
@@ -71,7 +85,7 @@ function descend(
   step: string | number,
   wantsKey: boolean,
 ): { child: unknown; offset: number | undefined } {
-  const pair = isMap(node) ? pairOf(node.items, step) : undefined;
+  const pair = isMap(node) ? findPair(node.items, step) : undefined;
   if (!pair) {
     const item = childOf(node, step);
     return { child: item, offset: (item as Node | undefined)?.range?.[0] };
@@ -84,51 +98,57 @@ function descend(
 }
 
 /** Reads a text that may have several documents, with `---` between them. */
-export function* readYamlDocuments(text: string): InParts<{ values: YamlDocument[]; errors: YamlText['errors'] }> {
-  const { documents, errors, at } = yield* parse(text);
+export function* readYamlDocuments(
+  text: string,
+): Interruptible<{ values: YamlDocument[]; errors: YamlText['errors'] }> {
+  const { documents, errors, at: toPosition } = yield* parse(text);
   const values: YamlDocument[] = [];
   for (const document of errors.length > 0 ? [] : documents)
-    values.push({ ...(yield* valuesOf(document)), place: placesIn(document.contents, at) });
+    values.push({ ...(yield* extractValues(document)), locate: createPathLocator(document.contents, toPosition) });
   return { errors, values };
 }
 
-function* valuesOf(document: Document.Parsed): InParts<YamlValue> {
+function* extractValues(document: Document.Parsed): Interruptible<YamlValue> {
   yield;
   const value = document.toJS();
   yield;
-  visit(document, { Scalar: (_, node) => void (isSpelled(node) && (node.value = node.source)) });
+  visit(document, { Scalar: (_, node) => void (isTypedPlainScalar(node) && (node.value = node.source)) });
   yield;
   return { value, written: document.toJS() };
 }
 
 /** Whether a scalar was parsed as a number, a date or a boolean because it has no quotes. */
-const isSpelled = ({ type, value }: Scalar) => type === 'PLAIN' && value !== null && typeof value !== 'string';
+const isTypedPlainScalar = ({ type, value }: Scalar) => type === 'PLAIN' && value !== null && typeof value !== 'string';
 
 /** Parses all documents but empty ones, since many files end with `---`. */
 function* parse(text: string) {
   const lineCounter = new LineCounter();
-  const at = (offset: number) => {
+  const toPosition = (offset: number) => {
     const { line, col } = lineCounter.linePos(offset);
     return { line: Math.max(line, 1), column: Math.max(col, 1) };
   };
   const parsed = yield* parseAll(text, lineCounter);
   yield;
   const documents = (parsed ?? []).filter(({ contents, errors }) => errors.length > 0 || !isEmpty(contents));
-  const faults = parsed ? faultsOf(text, documents) : [{ offset: 0, message: tooDeep }];
-  return { documents, errors: faults.map(({ offset, message }) => ({ ...at(offset), message })), at };
+  const faults = parsed ? findErrors(text, documents) : [{ offset: 0, message: tooDeepMessage }];
+  return {
+    documents,
+    errors: faults.map(({ offset, message }) => ({ ...toPosition(offset), message })),
+    at: toPosition,
+  };
 }
 
 const isEmpty = (node: unknown) => node === null || (isScalar(node) && node.value === null && node.source === '');
 
 /** The parser yields after this many tokens, so that signals and timers can be handled. */
-const tokensAPart = 1000;
+const tokensPerSlice = 1000;
 
 /** @returns undefined if it is nested too deeply for the parser */
-function* parseAll(text: string, lineCounter: LineCounter): InParts<Document.Parsed[] | undefined> {
+function* parseAll(text: string, lineCounter: LineCounter): Interruptible<Document.Parsed[] | undefined> {
   const parser = new Parser(lineCounter.addNewLine);
   // Duplicates are found later: the parser would compare each key with all others.
   const composer = new Composer({ uniqueKeys: false, merge: true });
-  const isTooDeep = watchNesting();
+  const isTooDeep = createNestingCheck();
   const documents: Document.Parsed[] = [];
   let count = 0;
   lineCounter.addNewLine(0);
@@ -136,7 +156,7 @@ function* parseAll(text: string, lineCounter: LineCounter): InParts<Document.Par
     for (const token of new Lexer().lex(text)) {
       if (isTooDeep(token)) return undefined;
       for (const node of parser.next(token)) documents.push(...composer.next(node));
-      if (++count % tokensAPart === 0) yield;
+      if (++count % tokensPerSlice === 0) yield;
     }
     for (const node of parser.end()) documents.push(...composer.next(node));
     documents.push(...composer.end());
@@ -149,23 +169,23 @@ function* parseAll(text: string, lineCounter: LineCounter): InParts<Document.Par
   return hasOverflowed ? undefined : documents;
 }
 
-function faultsOf(text: string, documents: readonly Document.Parsed[]): Fault[] {
+function findErrors(text: string, documents: readonly Document.Parsed[]): YamlError[] {
   // Only the first error is reported, since later ones are mostly its consequences.
   const tags = documents.flatMap(({ warnings }) => warnings.filter(({ code }) => code === 'TAG_RESOLVE_FAILED'));
   const [first] = [...documents.flatMap(({ errors }) => errors), ...tags];
   if (!first) return resolveAliases(text, documents);
-  const conflict = mergeConflict(text);
+  const conflict = findMergeConflict(text);
   if (conflict) return [{ offset: conflict.offset, message: conflict.what }];
   const fence = /^[ \t]*```/m.exec(text);
-  if (fence) return [{ offset: fence.index, message: codeFence }];
-  return [likelyCause(text, first.pos[0]) ?? inWords(text, first)];
+  if (fence) return [{ offset: fence.index, message: codeFenceMessage }];
+  return [findLikelyCause(text, first.pos[0]) ?? explainParserError(text, first)];
 }
 
 /**
  * Returns a function that takes each token, and reports whether brackets, or hyphens in a row, are nested too deeply.
  * They take few bytes, but the parser's time grows quadratically with their depth.
  */
-function watchNesting(): (token: string) => boolean {
+function createNestingCheck(): (token: string) => boolean {
   let brackets = 0;
   let hyphens = 0;
   let before = '';
@@ -177,11 +197,11 @@ function watchNesting(): (token: string) => boolean {
     else if (sign === ']' || sign === '}') brackets--;
     else if (sign === '-' || sign === '?') hyphens++;
     else if (sign === '\n') hyphens = 0;
-    return brackets > deepest || hyphens > deepest;
+    return brackets > maxYamlDepth || hyphens > maxYamlDepth;
   };
 }
 
-function pairOf(items: readonly unknown[], key: string | number): { key: Node; value: Node | undefined } | undefined {
+function findPair(items: readonly unknown[], key: string | number): { key: Node; value: Node | undefined } | undefined {
   const pairs = items.filter(isPair);
   for (const pair of pairs)
     if (isScalar(pair.key) && String(pair.key.value) === String(key))
@@ -190,7 +210,7 @@ function pairOf(items: readonly unknown[], key: string | number): { key: Node; v
     .filter((pair) => isMerge(pair.key))
     .flatMap(({ value }) => (isSeq(value) ? value.items : [value]));
   for (const map of merged) {
-    const pair = isMap(map) ? pairOf(map.items, key) : undefined;
+    const pair = isMap(map) ? findPair(map.items, key) : undefined;
     if (pair) return pair;
   }
   return undefined;

@@ -28,13 +28,13 @@ export function Frame() {
         <OutageBar />
         <ConnectionBar />
       </div>
-      <main tabIndex={-1}>{pageOf(route.value)}</main>
+      <main tabIndex={-1}>{renderPage(route.value)}</main>
       <Notices />
     </div>
   );
 }
 
-function pageOf(to: Route) {
+function renderPage(to: Route) {
   switch (to.page) {
     case 'apps':
       return <AppsPage group={to.group ?? '/'} />;
@@ -66,7 +66,7 @@ const themeMarks: Readonly<Record<Theme, string>> = {
 
 function TopBar() {
   const { page } = route.value;
-  const troubled = workloads.value.filter(needsAttention).length;
+  const needingAttention = workloads.value.filter(needsAttention).length;
   const current = (...pages: Route['page'][]) => (pages.includes(page) ? 'page' : undefined);
   const { name, target } = cluster.value ?? {};
   return (
@@ -81,7 +81,7 @@ function TopBar() {
       <nav aria-label="Pages">
         <a href="#/apps" aria-current={current('apps', 'app', 'new')}>
           Apps
-          <Count number={troubled} tone="bad" meaning="need attention" />
+          <Count number={needingAttention} tone="bad" meaning="need attention" />
         </a>
         <a href="#/activity" aria-current={current('activity', 'output')}>
           Activity
@@ -170,7 +170,7 @@ function chooseIconColor(failingApps: number): string {
   return failingApps > 0 ? red : blue;
 }
 
-const icon = (color: string) =>
+const buildIconUrl = (color: string) =>
   `data:image/svg+xml,${encodeURIComponent(
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 18 18"><path d="M9 1.2 15.8 5v8L9 16.8 2.2 13V5z" fill="${color}"/><circle cx="9" cy="9" r="2.6" fill="#fff"/></svg>`,
   )}`;
@@ -203,5 +203,5 @@ effect(() => {
   const name = cluster.value?.target ?? cluster.value?.name ?? 'devcluster';
   document.title = [...(failing > 0 ? [`(${failing} failing)`] : []), titleOf(route.value), '·', name].join(' ');
   const color = chooseIconColor(failing);
-  document.querySelector<HTMLLinkElement>('link[rel=icon]')?.setAttribute('href', icon(color));
+  document.querySelector<HTMLLinkElement>('link[rel=icon]')?.setAttribute('href', buildIconUrl(color));
 });

@@ -6,22 +6,22 @@ import './styles/tokens.css';
 import './styles/base.css';
 import './styles/controls.css';
 import './styles/layout.css';
-import { arrive, listen, markStale } from './data/live.ts';
+import { markStale, restoreMovedState, subscribeToEvents } from './data/live.ts';
 import { Frame } from './frame.tsx';
 
 /** Reloads the style sheet once a second until it has arrived. */
-function insistOnStyles(): void {
+function retryStyleSheet(): void {
   const link = document.querySelector<HTMLLinkElement>('link[rel=stylesheet]');
   // Browsers also have an empty sheet for one that couldn't be loaded.
   if (!link || getComputedStyle(link).getPropertyValue('--page') !== '') return;
   const next = link.cloneNode() as HTMLLinkElement;
-  next.onerror = () => setTimeout(insistOnStyles, 1000);
+  next.onerror = () => setTimeout(retryStyleSheet, 1000);
   link.replaceWith(next);
 }
 
-insistOnStyles();
-arrive();
-listen();
+retryStyleSheet();
+restoreMovedState();
+subscribeToEvents();
 markStale({ ids: 'all', deployments: true });
 const box = document.getElementById('console') as HTMLElement;
 box.replaceChildren();

@@ -1,8 +1,8 @@
 import { Agent, type IncomingMessage, request as startRequest } from 'node:http';
 import type { Socket } from 'node:net';
+import { retry } from '../support/async/retry.ts';
 import { systemCode, valueOr } from '../support/errors.ts';
-import { httpCall, httpStream } from '../support/http-client.ts';
-import { retry } from '../support/retry.ts';
+import { httpCall, httpStream } from '../support/http/client.ts';
 
 /** The agent's and the console's connection to the Docker engine: HTTP over its unix socket, with an API version that both sides support. */
 export interface EngineConnection {
@@ -22,11 +22,11 @@ export class EngineError extends Error {
 }
 
 /** The newest API version to request. Later versions omit fields that are needed here. */
-const newestApi = '1.44';
+const maxApiVersion = '1.44';
 /** A busy engine may be slow. An engine that doesn't respond for this long counts as down. */
-export const answerMs = 120_000;
+export const responseTimeoutMs = 120_000;
 
-export function connectionTo(socketPath: string): EngineConnection {
+export function createEngineConnection(socketPath: string): EngineConnection {
   // A kept-alive connection would fail once after the engine restarts, and connecting to a local socket is cheap.
   return { socketPath, agent: new Agent({ keepAlive: false }), prefix: undefined };
 }
@@ -34,20 +34,20 @@ export function connectionTo(socketPath: string): EngineConnection {
 const url = (path: string) => `http://docker${path}`;
 const jsonType = { 'Content-Type': 'application/json' };
 
-function prefixOf(engine: EngineConnection): Promise<string> {
-  const asked = (engine.prefix ??= askVersion(engine));
-  asked.catch(() => {
+function getVersionPrefix(engine: EngineConnection): Promise<string> {
+  const prefix = (engine.prefix ??= fetchVersionPrefix(engine));
+  prefix.catch(() => {
     engine.prefix = undefined;
   });
-  return asked;
+  return prefix;
 }
 
-async function askVersion({ socketPath, agent }: EngineConnection): Promise<string> {
+async function fetchVersionPrefix({ socketPath, agent }: EngineConnection): Promise<string> {
   const { status, body } = await httpCall(url('/version'), { socketPath, agent, timeoutMs: 10_000 });
   if (status !== 200) throw new EngineError(503, `Docker answers /version with ${status}`);
   const { ApiVersion = '1.41' } = JSON.parse(body.toString('utf8')) as { ApiVersion?: string };
   const minor = (text: string) => Number(text.split('.')[1]);
-  return `/v${minor(ApiVersion) < minor(newestApi) ? ApiVersion : newestApi}`;
+  return `/v${minor(ApiVersion) < minor(maxApiVersion) ? ApiVersion : maxApiVersion}`;
 }
 
 interface CallOptions {
@@ -61,16 +61,16 @@ interface CallOptions {
  * @returns the parsed JSON of the response; undefined if the body is empty
  * @throws EngineError for an error response
  */
-export async function call<T>(
+export async function callEngine<T>(
   engine: EngineConnection,
   method: string,
   path: string,
   options: CallOptions = {},
 ): Promise<T | undefined> {
-  const { json, signal, timeoutMs = answerMs } = options;
+  const { json, signal, timeoutMs = responseTimeoutMs } = options;
   const { socketPath, agent } = engine;
   try {
-    const reply = await httpCall(url(`${await prefixOf(engine)}${path}`), {
+    const reply = await httpCall(url(`${await getVersionPrefix(engine)}${path}`), {
       socketPath,
       agent,
       method,
@@ -79,10 +79,10 @@ export async function call<T>(
       ...(signal ? { signal } : {}),
     });
     const text = reply.body.toString('utf8');
-    if (reply.status >= 400) throw refusal(reply.status, text);
+    if (reply.status >= 400) throw toEngineError(reply.status, text);
     return text === '' ? undefined : (JSON.parse(text) as T);
   } catch (error) {
-    if (isAway(error)) engine.prefix = undefined;
+    if (isEngineDown(error)) engine.prefix = undefined;
     throw error;
   }
 }
@@ -97,7 +97,7 @@ interface StreamOptions {
  * Sends a request whose response is read as a stream.
  * @throws EngineError for an error response
  */
-export async function stream(
+export async function streamFromEngine(
   engine: EngineConnection,
   path: string,
   signal: AbortSignal | undefined,
@@ -105,10 +105,10 @@ export async function stream(
 ): Promise<IncomingMessage> {
   const { json, ...rest } = options;
   const { socketPath, agent } = engine;
-  const response = await httpStream(url(`${await prefixOf(engine)}${path}`), {
+  const response = await httpStream(url(`${await getVersionPrefix(engine)}${path}`), {
     socketPath,
     agent,
-    timeoutMs: answerMs,
+    timeoutMs: responseTimeoutMs,
     ...rest,
     ...(json === undefined ? {} : { body: JSON.stringify(json), headers: { ...jsonType, ...rest.headers } }),
     ...(signal ? { signal } : {}),
@@ -116,7 +116,7 @@ export async function stream(
   if ((response.statusCode ?? 500) < 400) return response;
   const chunks: Buffer[] = [];
   for await (const chunk of response) chunks.push(chunk as Buffer);
-  throw refusal(response.statusCode ?? 500, Buffer.concat(chunks).toString('utf8'));
+  throw toEngineError(response.statusCode ?? 500, Buffer.concat(chunks).toString('utf8'));
 }
 
 export interface ContainerSummary {
@@ -130,33 +130,39 @@ export async function listContainers(
   engine: EngineConnection,
   labels: Readonly<Record<string, string>>,
 ): Promise<ContainerSummary[]> {
-  return (await call<ContainerSummary[]>(engine, 'GET', `/containers/json?all=1&filters=${filters(labels)}`)) ?? [];
+  return (
+    (await callEngine<ContainerSummary[]>(engine, 'GET', `/containers/json?all=1&filters=${encodeFilters(labels)}`)) ??
+    []
+  );
 }
 
-export function filters(labels: Readonly<Record<string, string>>, more: object = {}): string {
+export function encodeFilters(labels: Readonly<Record<string, string>>, more: object = {}): string {
   const label = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
   return encodeURIComponent(JSON.stringify({ label, ...more }));
 }
 
 /** Upgrades the connection to a raw one, as `docker exec` does. */
-export async function hijack(engine: EngineConnection, path: string, body: object): Promise<Socket> {
+export async function hijackConnection(engine: EngineConnection, path: string, body: object): Promise<Socket> {
   const { socketPath } = engine;
-  const whole = `${await prefixOf(engine)}${path}`;
+  const versionedPath = `${await getVersionPrefix(engine)}${path}`;
   return new Promise((resolve, reject) => {
     const request = startRequest({
       socketPath,
-      path: whole,
+      path: versionedPath,
       method: 'POST',
       headers: { ...jsonType, Connection: 'Upgrade', Upgrade: 'tcp' },
     });
-    request.once('upgrade', (_answer, socket, head) => {
+    request.once('upgrade', (_response, socket, head) => {
       if (head.length > 0) socket.unshift(head);
       resolve(socket);
     });
-    request.once('response', (answer) => {
-      answer.resume();
+    request.once('response', (response) => {
+      response.resume();
       reject(
-        new EngineError(answer.statusCode ?? 500, `Docker refused a connection to a command (${answer.statusCode})`),
+        new EngineError(
+          response.statusCode ?? 500,
+          `Docker refused a connection to a command (${response.statusCode})`,
+        ),
       );
     });
     request.once('error', reject);
@@ -165,20 +171,32 @@ export async function hijack(engine: EngineConnection, path: string, body: objec
 }
 
 /** Whether the engine was down or shutting down, so that a retry may succeed. */
-function isAway(error: unknown): boolean {
+function isEngineDown(error: unknown): boolean {
   if (error instanceof EngineError) return error.status === 503;
   return systemCode(error) !== undefined && (error as Error).name !== 'AbortError';
 }
 
 /** Retries while the engine is down. @throws the last error after the time limit */
-export function whileAway<T>(act: () => Promise<T>, signal: AbortSignal, timeoutMs?: number): Promise<T> {
-  return retry(act, { delayMs: 100, signal, retryable: isAway, ...(timeoutMs === undefined ? {} : { timeoutMs }) });
+export function retryWhileEngineDown<T>(
+  operation: () => Promise<T>,
+  signal: AbortSignal,
+  timeoutMs?: number,
+): Promise<T> {
+  return retry(operation, {
+    delayMs: 100,
+    signal,
+    retryable: isEngineDown,
+    ...(timeoutMs === undefined ? {} : { timeoutMs }),
+  });
 }
 
-function refusal(status: number, text: string): EngineError {
-  return new EngineError(status, parse<{ message?: string }>(text)?.message ?? (text.trim() || `status ${status}`));
+function toEngineError(status: number, text: string): EngineError {
+  return new EngineError(
+    status,
+    tryParseJson<{ message?: string }>(text)?.message ?? (text.trim() || `status ${status}`),
+  );
 }
 
-function parse<T>(text: string): T | undefined {
+function tryParseJson<T>(text: string): T | undefined {
   return valueOr(() => JSON.parse(text) as T, undefined);
 }

@@ -7,18 +7,18 @@ import { messageOf } from '../support/errors.ts';
  * @returns undefined if the settings can't be read; the reason is then written to stderr
  */
 export function readProgramSpec<T>(program: string, [first, name = '']: readonly string[]): T | undefined {
-  const from = first === '--variable' ? name : first;
-  if (!from) {
+  const source = first === '--variable' ? name : first;
+  if (!source) {
     process.stderr.write(`usage: ${program} FILE | --variable NAME (devcluster starts it)\n`);
     return undefined;
   }
   try {
-    const text = first === '--variable' ? process.env[from] : readFileSync(from, 'utf8');
+    const text = first === '--variable' ? process.env[source] : readFileSync(source, 'utf8');
     // Child processes don't need the variable.
-    if (first === '--variable') delete process.env[from];
+    if (first === '--variable') delete process.env[source];
     return JSON.parse(text ?? '') as T;
   } catch (error) {
-    process.stderr.write(`${from}: ${messageOf(error)}\n`);
+    process.stderr.write(`${source}: ${messageOf(error)}\n`);
     return undefined;
   }
 }

@@ -1,9 +1,9 @@
-import type { Cancel, Clock } from '../support/clock.ts';
+import { withResolvers } from '../support/async/promises.ts';
+import type { Scope } from '../support/async/scope.ts';
 import { messageOf } from '../support/errors.ts';
-import type { Logger } from '../support/logger.ts';
-import type { Network } from '../support/network.ts';
-import type { Scope } from '../support/scope.ts';
-import { withResolvers } from '../support/settle.ts';
+import type { Logger } from '../support/logging/logger.ts';
+import type { Network } from '../support/net/network.ts';
+import type { Cancel, Clock } from '../support/time/clock.ts';
 
 /**
  * What the node host passes to an embedded service. `argv` and `env` are those that the upstream program would get. The

@@ -1,5 +1,5 @@
-import { type Build, describeBuild, thisBuild } from '../support/build.ts';
 import { adaptCommands } from '../support/command-lines.ts';
+import { type Build, describeBuild, thisBuild } from '../support/package/build-info.ts';
 
 /**
  * Describes the program of a running node that was started by another build of devcluster.
@@ -26,7 +26,7 @@ export function programOfUnitFile(settings: object): OtherProgram | undefined {
 }
 
 /** Formats the warning that `status` shows for a node of another build. */
-export function describeOther({ age, build }: OtherProgram): string {
+export function describeOtherProgram({ age, build }: OtherProgram): string {
   const program = build ? adaptCommands`devcluster ${describeBuild(build)}` : 'an earlier devcluster';
   if (age === 'newer') return `it runs ${program}, which is newer than this one`;
   return adaptCommands`it runs ${program}; \`devcluster up\` replaces it by ${describeBuild(thisBuild())}`;

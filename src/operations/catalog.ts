@@ -1,17 +1,21 @@
 /** Adds entries of the catalog, such as postgres, to a cluster or a target. */
 
+import {
+  describeClusterDestination,
+  describeTargetDestination,
+  type EntryDestination,
+} from '../apps/catalog/destination.ts';
 import { withEntry } from '../apps/catalog/find.ts';
-import { entryId, installedAs } from '../apps/catalog/installed.ts';
-import { type EntryPlace, placeAt, placeIn } from '../apps/catalog/place.ts';
-import { type EntryWish, type PreparedEntry, prepareEntry } from '../apps/catalog/prepare.ts';
-import { changesOf } from '../apps/deployments/defined-changes.ts';
+import { entryId, findInstalledEntry } from '../apps/catalog/installed.ts';
+import { type EntryChoices, type PreparedEntry, prepareEntry } from '../apps/catalog/prepare.ts';
+import { splitIntoChanges } from '../apps/deployments/defined-changes.ts';
 import { isFailedDeployment } from '../apps/deployments/deployment.ts';
 import { isInRepository } from '../config/entry-names.ts';
 import type { AppInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { inTurn } from './app-lock.ts';
+import { withAppLock } from './app-lock.ts';
 import type { OperationContext } from './context.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
 import type { Destination } from './destination.ts';
@@ -25,8 +29,14 @@ export const entryTimeoutSeconds = 600;
  * Returns what an entry needs to know about its destination.
  * @param apps the apps that run there
  */
-export function entryPlace({ env }: OperationContext, destination: Destination, apps: readonly AppInfo[]): EntryPlace {
-  return destination.cluster ? placeIn(destination.cluster.plan, env, apps) : placeAt(destination, env, apps);
+export function describeEntryDestination(
+  { env }: OperationContext,
+  destination: Destination,
+  apps: readonly AppInfo[],
+): EntryDestination {
+  return destination.cluster
+    ? describeClusterDestination(destination.cluster.plan, env, apps)
+    : describeTargetDestination(destination, env, apps);
 }
 
 /**
@@ -54,18 +64,18 @@ async function findEntry(
   context: OperationContext,
   destination: Destination,
   text: string,
-  wish: EntryWish = {},
+  wish: EntryChoices = {},
 ): Promise<PreparedEntry> {
   const apps = await destination.marathon.apps();
   const { cwd, signal, env } = context;
   // Temporary files go into the cluster's folder, so that `down` removes them.
-  const finding = {
+  const lookup = {
     cwd,
     signal,
     ...(destination.cluster && { scratch: statePaths(env).cluster(destination.name).folder }),
   };
-  const prepared = await withEntry(text, finding, (entry) =>
-    prepareEntry(entry, entryPlace(context, destination, apps), wish),
+  const prepared = await withEntry(text, lookup, (entry) =>
+    prepareEntry(entry, describeEntryDestination(context, destination, apps), wish),
   );
   await checkSecrets(context, destination, [prepared.definitions]);
   for (const note of prepared.notes) context.progress.note(note);
@@ -80,11 +90,11 @@ async function deployEntry(
   options: DeployOptions,
 ): Promise<Deployed> {
   const { marathon } = destination;
-  const [defined] = changesOf(marathon, definitions);
+  const [defined] = splitIntoChanges(marathon, definitions);
   const deployment = { title: `add ${id}`, apps: [id], change: defined!.change };
   await noteEarlierData(context, destination, [definitions]);
   try {
-    return await runDeployment(context, destination, deployment, { ...options, notesInstances: false });
+    return await runDeployment(context, destination, deployment, { ...options, logsInstanceChanges: false });
   } catch (error) {
     if (!(error instanceof DevclusterError) || error.code !== 'DEPLOYMENT_FAILED') throw error;
     const isApp = definitions.apps.length > 0;
@@ -111,18 +121,23 @@ export async function addEntry(
     wish,
     confirm,
     ...options
-  }: DeployOptions & { wish?: EntryWish; confirm?: (entry: PreparedEntry) => Promise<void> },
+  }: DeployOptions & { wish?: EntryChoices; confirm?: (entry: PreparedEntry) => Promise<void> },
 ): Promise<{ id: string; deployed: Deployed }> {
   const found = await findEntry(context, destination, text, wish);
   await confirm?.(found);
   const { id, isNew } = found;
-  return inTurn(context, destination, { ...options, id, doing: verbatim('devcluster catalog add') }, async () => {
-    // While this command waited for the lock, another may have added or removed the entry, so it is prepared again
-    // then.
-    const isThere = installedAs(await destination.marathon.apps(), id) !== undefined;
-    if (!isThere && !isNew)
-      context.progress.note(`${id} was removed meanwhile, so it begins anew, without earlier data`);
-    const entry = isThere === isNew ? await findEntry(context, destination, text, wish) : found;
-    return { id, deployed: await deployEntry(context, destination, entry, options) };
-  });
+  return withAppLock(
+    context,
+    destination,
+    { ...options, id, command: verbatim('devcluster catalog add') },
+    async () => {
+      // While this command waited for the lock, another may have added or removed the entry, so it is prepared again
+      // then.
+      const isInstalled = findInstalledEntry(await destination.marathon.apps(), id) !== undefined;
+      if (!isInstalled && !isNew)
+        context.progress.note(`${id} was removed meanwhile, so it begins anew, without earlier data`);
+      const entry = isInstalled === isNew ? await findEntry(context, destination, text, wish) : found;
+      return { id, deployed: await deployEntry(context, destination, entry, options) };
+    },
+  );
 }

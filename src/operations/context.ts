@@ -1,4 +1,4 @@
-import type { Progress } from '../support/progress.ts';
+import type { Progress } from '../support/logging/progress.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -11,5 +11,5 @@ export interface OperationContext {
   /** For a command, aborted by the first SIGINT, SIGTERM or SIGHUP, with an error of kind `interrupted`. */
   signal: AbortSignal;
   /** Messages that the command prints if Ctrl-C ends it at once. An operation adds one while its work is unfinished. */
-  lastWords?: Set<string>;
+  interruptMessages?: Set<string>;
 }

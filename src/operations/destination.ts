@@ -1,25 +1,25 @@
 import { join, resolve } from 'node:path';
 import type { LocalPatches } from '../apps/definitions/patches.ts';
+import type { Evidence } from '../apps/diagnosis/diagnose.ts';
+import { createEvidence } from '../apps/diagnosis/fetch.ts';
 import type { SecretSources } from '../apps/secrets/configured.ts';
 import { type AppTarget, isThisMachine } from '../apps/targets.ts';
-import { evidenceOf } from '../apps/troubles/ask.ts';
-import type { Evidence } from '../apps/troubles/trouble.ts';
-import type { Endpoint } from '../clients/http.ts';
+import type { ServiceEndpoint } from '../clients/http.ts';
 import { createMarathonClient, type MarathonClient } from '../clients/marathon.ts';
 import { createMesosClient, type MesosClient } from '../clients/mesos.ts';
 import { createSharedTimeout, type SharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
-import { clientsOf } from '../cluster/clients.ts';
+import { createClusterClients } from '../cluster/access/clients.ts';
 import type { OpenCluster } from '../cluster/context.ts';
-import { askLostNodes } from '../cluster/status.ts';
+import { createLostNodesQuery } from '../cluster/status.ts';
 import type { ClusterPlan } from '../plan/types.ts';
 import type { MarathonInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';
-import { readCertificates } from '../support/certificates.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
-import { hideUriCredentials } from '../support/uri-credentials.ts';
+import { readCertificates } from '../support/secrets/certificates.ts';
+import { hideUriCredentials } from '../support/secrets/uri-credentials.ts';
 import type { OperationContext } from './context.ts';
-import { type OwnDeployments, ownDeployments } from './deploy/own-deployments.ts';
+import { type OwnDeployments, trackOwnDeployments } from './deploy/own-deployments.ts';
 
 /** The Marathon that an operation acts on: that of the user's own cluster, or a target, which is any other Marathon. */
 export interface Destination {
@@ -29,7 +29,7 @@ export interface Destination {
   marathon: MarathonClient;
   /** Returns the client of Marathon's Mesos, for sandboxes, or undefined if Marathon doesn't report its address. */
   mesos(): Promise<MesosClient | undefined>;
-  own: OwnDeployments;
+  ownDeployments: OwnDeployments;
   /** Undefined for a target. */
   cluster?: OpenCluster & { plan: ClusterPlan };
   /** Returns the sources from which secrets are reread before a check. If it is undefined, the store is up to date. */
@@ -45,19 +45,19 @@ export interface Destination {
 export type ClusterDestination = Destination & Required<Pick<Destination, 'cluster'>>;
 
 /** Creates the destination for an existing cluster. */
-export function clusterApps(
+export function createClusterDestination(
   { env }: Pick<OperationContext, 'env'>,
   { record, runtime }: OpenCluster,
   secretSources?: Destination['secretSources'],
 ): ClusterDestination {
   const { name, plan } = record;
-  const { marathon, mesos } = clientsOf(plan);
+  const { marathon, mesos } = createClusterClients(plan);
   return {
     name,
     url: plan.endpoints.marathon[0] ?? '',
     marathon,
     mesos: async () => mesos,
-    own: ownDeployments(join(statePaths(env).cluster(name).folder, 'deployments'), false),
+    ownDeployments: trackOwnDeployments(join(statePaths(env).cluster(name).folder, 'deployments'), false),
     cluster: { plan, record, runtime },
     secretSources,
     remote: false,
@@ -73,12 +73,12 @@ export function withTimeout<D extends Destination>(destination: D, seconds: numb
 }
 
 /** Returns the sources of information about nodes and tasks that a diagnosis uses. */
-export function evidenceAt({ mesos, cluster }: Destination): Evidence {
-  return evidenceOf(mesos, cluster?.plan, cluster && askLostNodes(cluster));
+export function createDestinationEvidence({ mesos, cluster }: Destination): Evidence {
+  return createEvidence(mesos, cluster?.plan, cluster && createLostNodesQuery(cluster));
 }
 
 /** @throws DevclusterError missing / NO_MESOS */
-export async function mesosAt(destination: Destination, hint: string): Promise<MesosClient> {
+export async function requireMesos(destination: Destination, hint: string): Promise<MesosClient> {
   const mesos = await destination.mesos();
   if (mesos) return mesos;
   throw new DevclusterError('missing', 'NO_MESOS', `${destination.name} doesn't say where its Mesos is`, { hint });
@@ -88,7 +88,7 @@ export async function mesosAt(destination: Destination, hint: string): Promise<M
  * Builds the connection settings for a target.
  * @throws DevclusterError for certificates that can't be read
  */
-export async function targetEndpoint(context: OperationContext, target: AppTarget): Promise<Endpoint> {
+export async function targetEndpoint(context: OperationContext, target: AppTarget): Promise<ServiceEndpoint> {
   const { url, credentials, caFile, proxy } = target;
   const aboutProxy = proxy
     ? `It is reached through the proxy ${hideUriCredentials(proxy)}.`
@@ -98,7 +98,7 @@ export async function targetEndpoint(context: OperationContext, target: AppTarge
     hint: adaptCommands`Is ${url} right, and can this machine reach it (VPN, certificate)? \`devcluster target list\` shows what is set. ${aboutProxy}`,
     proxy,
     credentials,
-    ca: caFile && (await certificatesIn(resolve(context.cwd, caFile))),
+    ca: caFile && (await readTargetCertificates(resolve(context.cwd, caFile))),
   };
 }
 
@@ -115,20 +115,20 @@ export async function openTarget(
     url,
     marathon,
     mesos: async () => {
-      const mesosUrl = masterOf(await marathon.info());
+      const mesosUrl = readMesosUrl(await marathon.info());
       return mesosUrl ? createMesosClient({ ...endpoint, urls: [mesosUrl] }) : undefined;
     },
-    own: ownDeployments(join(statePaths(context.env).root, '.deployments'), true),
+    ownDeployments: trackOwnDeployments(join(statePaths(context.env).root, '.deployments'), true),
     remote: !isThisMachine(url) || target.proxy !== undefined,
   };
 }
 
-function masterOf(info: MarathonInfo): string | undefined {
+function readMesosUrl(info: MarathonInfo): string | undefined {
   const { mesos_leader_ui_url: url } = info.marathon_config as { mesos_leader_ui_url?: unknown };
   return typeof url === 'string' && /^https?:\/\//.test(url) ? url.replace(/\/+$/, '') : undefined;
 }
 
-async function certificatesIn(file: string): Promise<string> {
+async function readTargetCertificates(file: string): Promise<string> {
   return readCertificates(file).catch((error: unknown) => {
     throw new DevclusterError('usage', 'FILE_NOT_READABLE', `Can't read the certificates: ${messageOf(error)}`, {
       cause: error,

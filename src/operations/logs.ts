@@ -1,9 +1,9 @@
-import { checkThere, createTaskFinder, findTask, liveTasks } from '../apps/tasks/app-tasks.ts';
+import { assertAppExists, createTaskFinder, findTask, liveTasks } from '../apps/tasks/app-tasks.ts';
 import { readTaskLogs, type TaskLogOptions } from '../apps/tasks/logs.ts';
 import type { OnLines } from '../apps/tasks/stream-reader.ts';
 import type { MesosClient } from '../clients/mesos.ts';
 import type { LogQuery } from '../runtime/types.ts';
-import { type Destination, mesosAt } from './destination.ts';
+import { type Destination, requireMesos } from './destination.ts';
 
 /**
  * The tasks whose output to read. For an app or a group, `latest` selects the running tasks or, if there are none, the
@@ -15,7 +15,7 @@ export type TaskSelection = { task: string } | { app: string; tasks: 'running' |
  * Parses `app:ID` or `task:ID`. Returns undefined for a service or a node.
  * @param idOf makes an app's id absolute
  */
-export function selectionOf(
+export function parseTaskSelection(
   part: string | undefined,
   idOf: (app: string) => string,
   tasks: Extract<TaskSelection, { app: string }>['tasks'],
@@ -25,14 +25,14 @@ export function selectionOf(
 }
 
 /** @throws DevclusterError notFound */
-export async function readOutput(
+export async function readSelectedOutput(
   destination: Destination,
   selection: TaskSelection,
   query: LogQuery & Pick<TaskLogOptions, 'onUnreachable' | 'showsUnfinished'> & { stderrOnly?: boolean | undefined },
   onLines: OnLines,
 ): Promise<void> {
-  const mesos = await mesosAt(destination, 'Read the output in its web interface.');
-  const tasks = await finderOf(destination, mesos, selection);
+  const mesos = await requireMesos(destination, 'Read the output in its web interface.');
+  const tasks = await createSelectionFinder(destination, mesos, selection);
   await readTaskLogs(
     mesos,
     { ...query, streams: query.stderrOnly ? ['stderr'] : ['stdout', 'stderr'], tasks },
@@ -40,7 +40,7 @@ export async function readOutput(
   );
 }
 
-async function finderOf(
+async function createSelectionFinder(
   { marathon }: Destination,
   mesos: MesosClient,
   selection: TaskSelection,
@@ -53,6 +53,6 @@ async function finderOf(
   }
   const { app, tasks } = selection;
   if (tasks !== 'running') return createTaskFinder(marathon, mesos, app, { finished: tasks === 'all' });
-  await checkThere(marathon, app);
+  await assertAppExists(marathon, app);
   return async () => (await liveTasks(marathon)).filter(({ appId }) => appId === app);
 }

@@ -6,10 +6,15 @@ import { adaptCommands } from '../support/command-lines.ts';
 import { addEntry, checkEntries, entryTimeoutSeconds } from './catalog.ts';
 import type { OperationContext } from './context.ts';
 import { checkDefinitions } from './definitions/check.ts';
-import { type ClusterValues, configuredValues, placeholderEndpoints, valuesAt } from './definitions/cluster-values.ts';
+import {
+  type ClusterValues,
+  clusterValuesOf,
+  configuredValues,
+  placeholderEndpoints,
+} from './definitions/cluster-values.ts';
 import { loadDefinitions } from './definitions/load.ts';
 import { patchObjects } from './definitions/local-patches.ts';
-import { fromObjects } from './definitions/objects.ts';
+import { loadDefinitionObjects } from './definitions/objects.ts';
 import type { Deployed, DeployOptions } from './deploy/deploy.ts';
 import { deployDefinitions } from './deploy/deploy-definitions.ts';
 import type { Destination } from './destination.ts';
@@ -44,7 +49,7 @@ export async function loadProject(
   const objects = apps.filter((app) => typeof app !== 'string');
   const loadObjects = (values: ClusterValues, warn: (text: string) => void) => {
     const patch = (document: Json) => patchObjects(context, document, local, { cluster: values, usage: local.usage });
-    return objects.length > 0 ? [fromObjects(warn, objects, options.containers, patch)] : [];
+    return objects.length > 0 ? [loadDefinitionObjects(warn, objects, options.containers, patch)] : [];
   };
   loadObjects(cluster, context.progress.warn);
   const { fillIn } = await loadDefinitions(context, {
@@ -88,7 +93,7 @@ export async function checkProject(
   destination: Destination,
   { catalog, definitionsFor }: Project,
 ): Promise<CheckedProject> {
-  const definitions = await definitionsFor(valuesAt(destination));
+  const definitions = await definitionsFor(clusterValuesOf(destination));
   if (definitions.length > 0) await checkDefinitions(context, destination, definitions);
   return { catalog, definitions };
 }
@@ -100,12 +105,12 @@ export async function deployCheckedProject(
   { catalog, definitions }: CheckedProject,
   { together, ...options }: ProjectDeployOptions,
 ): Promise<Deployed[]> {
-  const slow = {
+  const entryOptions = {
     ...options,
     timeoutSeconds: entryTimeoutSeconds,
     timeoutSetting: adaptCommands('only `devcluster catalog add --timeout`, on a cluster of your own,'),
   };
-  const add = async (entry: string) => (await addEntry(context, destination, entry, slow)).deployed;
+  const add = async (entry: string) => (await addEntry(context, destination, entry, entryOptions)).deployed;
   const added: Deployed[] = [];
   if (together) added.push(...(await Promise.all(catalog.map(add))));
   else for (const entry of catalog) added.push(await add(entry));

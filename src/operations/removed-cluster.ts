@@ -1,11 +1,11 @@
-import { createRecords, type PlannedRecord } from '../cluster/record.ts';
+import { createRecordStore, type PlannedRecord } from '../cluster/state/record.ts';
+import { sleep } from '../support/async/retry.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { sleep } from '../support/retry.ts';
 import type { OperationContext } from './context.ts';
 
-const lookAgainMs = 500;
+const pollIntervalMs = 500;
 
-export function removedError(name: string, cause?: unknown): DevclusterError {
+export function clusterRemovedError(name: string, cause?: unknown): DevclusterError {
   return new DevclusterError('notFound', 'CLUSTER_REMOVED', `The cluster '${name}' was removed`, { cause });
 }
 
@@ -15,31 +15,31 @@ export function removedError(name: string, cause?: unknown): DevclusterError {
  * @param cluster undefined for a target
  * @throws DevclusterError notFound / CLUSTER_REMOVED; errors of `act`
  */
-export async function whileItExists<T>(
+export async function failIfClusterRemoved<T>(
   context: OperationContext,
   cluster: { record: PlannedRecord } | undefined,
   act: () => Promise<T>,
 ): Promise<T> {
   if (!cluster) return act();
   const { name, id } = cluster.record;
-  const records = createRecords(context.env);
-  const checkThere = async (cause?: unknown) => {
+  const records = createRecordStore(context.env);
+  const assertExists = async (cause?: unknown) => {
     // If the record can't be read at the moment, the cluster is assumed to exist.
     const now = await records.read(name).catch(() => cluster.record);
     if (now?.id === id && now.phase !== 'kept') return;
-    throw removedError(name, cause);
+    throw clusterRemovedError(name, cause);
   };
   const done = new AbortController();
-  const removal = async (): Promise<never> => {
+  const pollForRemoval = async (): Promise<never> => {
     for (;;) {
-      await sleep(lookAgainMs, done.signal);
-      await checkThere();
+      await sleep(pollIntervalMs, done.signal);
+      await assertExists();
     }
   };
   try {
-    return await Promise.race([act(), removal()]);
+    return await Promise.race([act(), pollForRemoval()]);
   } catch (error) {
-    if (!context.signal.aborted) await checkThere(error);
+    if (!context.signal.aborted) await assertExists(error);
     throw error;
   } finally {
     done.abort();

@@ -3,27 +3,30 @@ import { basename, dirname, join } from 'node:path';
 import { sampleDefinitions, samplesGroup } from '../apps/definitions/samples.ts';
 import type { GroupInput, MarathonClient } from '../clients/marathon.ts';
 import type { OpenCluster } from '../cluster/context.ts';
-import type { PlannedRecord } from '../cluster/record.ts';
+import type { PlannedRecord } from '../cluster/state/record.ts';
 import { componentsIn, servicesOf } from '../plan/services.ts';
-import type { Site } from '../plan/types.ts';
-import { packageRoot } from '../support/package-root.ts';
+import type { Allocation } from '../plan/types.ts';
+import { packageRoot } from '../support/package/package-root.ts';
 import type { Deployment } from './deploy/deploy.ts';
 
 /** The package's templates. */
 export const templatesDir = join(packageRoot(), 'templates');
 
 /** The group of the sample apps, filled in for a cluster. */
-export async function samplesFor({ record: { plan, site, config }, runtime }: OpenCluster): Promise<GroupInput> {
-  const realAgents = plan.nodes.some((node) =>
+export async function renderSampleGroup({
+  record: { plan, allocation, config },
+  runtime,
+}: OpenCluster): Promise<GroupInput> {
+  const hasUpstreamAgents = plan.nodes.some((node) =>
     servicesOf(node).some(({ component, engine }) => component === 'mesos-agent' && engine === 'mesos'),
   );
-  const image = realAgents ? await runtime.samplesImage?.() : undefined;
+  const image = hasUpstreamAgents ? await runtime.samplesImage?.() : undefined;
   // The cluster may have been started by a devcluster or Node.js that was moved since.
-  const orOwn = (path: string, own: string) => (plan.runtime === 'process' && !existsSync(path) ? own : path);
+  const existingOr = (path: string, own: string) => (plan.runtime === 'process' && !existsSync(path) ? own : path);
   return sampleDefinitions(templatesDir, {
     cluster: { name: plan.name, domain: plan.domain },
-    node: orOwn(site.nodeBinary, process.execPath),
-    samplesDir: orOwn(site.samplesDir, join(templatesDir, 'samples')),
+    node: existingOr(allocation.nodeBinary, process.execPath),
+    samplesDir: existingOr(allocation.samplesDir, join(templatesDir, 'samples')),
     nodes: plan.nodes.length,
     leastMem: Math.min(...config.nodes.map(({ mem }) => mem)),
     image,
@@ -35,15 +38,15 @@ export async function samplesFor({ record: { plan, site, config }, runtime }: Op
  * devcluster's files; paths that no longer exist are replaced by the current ones, and everything else is kept.
  * @returns undefined if there is nothing to repair
  */
-export async function repairOfSamples(
+export async function planSampleRepair(
   marathon: MarathonClient,
-  { plan, site }: PlannedRecord,
+  { plan, allocation }: PlannedRecord,
 ): Promise<Deployment | undefined> {
   if (plan.runtime !== 'process' || !componentsIn(plan).includes('marathon')) return undefined;
   // The cluster is ready even without its samples, so a failed request is ignored.
   const apps = await marathon.apps().catch(() => []);
   const broken = apps.flatMap(({ id, version, args }) => {
-    const repaired = id.startsWith(`${samplesGroup}/`) ? repairedArgs(args ?? [], site) : undefined;
+    const repaired = id.startsWith(`${samplesGroup}/`) ? repairedArgs(args ?? [], allocation) : undefined;
     return repaired ? [{ id, version, args: repaired }] : [];
   });
   if (broken.length === 0) return undefined;
@@ -61,7 +64,7 @@ export async function repairOfSamples(
 }
 
 /** @returns undefined unless these are a sample's arguments, with a file that is gone */
-function repairedArgs(args: readonly string[], { nodeBinary, samplesDir }: Site): string[] | undefined {
+function repairedArgs(args: readonly string[], { nodeBinary, samplesDir }: Allocation): string[] | undefined {
   const [node = '', program = '', ...rest] = args;
   const present = join(samplesDir, basename(program));
   if (!dirname(program).endsWith('/templates/samples') || !existsSync(present)) return undefined;

@@ -7,7 +7,7 @@ import { secretVariables } from '../apps/definitions/secret-references.ts';
 import { type SecretSources, storeConfiguredSecrets } from '../apps/secrets/configured.ts';
 import { createSecretStore, type SecretStore, secretPath } from '../apps/secrets/store.ts';
 import type { OpenCluster } from '../cluster/context.ts';
-import { refuseOthersFolder } from '../cluster/record.ts';
+import { assertOwnStateFolder } from '../cluster/state/record.ts';
 import { servicesOf } from '../plan/services.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { adaptCommands } from '../support/command-lines.ts';
@@ -19,13 +19,13 @@ import type { Destination } from './destination.ts';
  * The store of a cluster's secrets. Root can't add secrets to another user's cluster, since that user couldn't read
  * them.
  */
-export function secretStore({ env }: Pick<OperationContext, 'env'>, cluster: string): SecretStore {
+export function openSecretStore({ env }: Pick<OperationContext, 'env'>, cluster: string): SecretStore {
   const paths = statePaths(env);
   const store = createSecretStore(paths.cluster(cluster).secretsDir);
   return {
     ...store,
     async set(name, value) {
-      await refuseOthersFolder(paths);
+      await assertOwnStateFolder(paths);
       await store.set(name, value);
     },
   };
@@ -37,7 +37,7 @@ export async function storeSecrets(
   { record, runtime }: OpenCluster,
   { sources: named, folder }: SecretSources,
 ): Promise<Pick<SecretSources, 'sources'> & { store: SecretStore; problems: string[] }> {
-  const store = secretStore(context, record.name);
+  const store = openSecretStore(context, record.name);
   const sources = Object.fromEntries(Object.entries(named).map(([name, source]) => [secretPath(name), source]));
   const { changed, problems } = await storeConfiguredSecrets(store, sources, { env: context.env, folder });
   if (changed.length > 0) await runtime.refreshSecrets?.(record.plan, []);
@@ -77,7 +77,7 @@ export async function checkSecrets(
       if (!missing.has(name) && !(await store.has(name)))
         missing.set(name, `${source}, at ${at}: there is no secret '${name}'`);
   const names = [...missing.keys()];
-  if (names.length === 0) return refuseBinaryVariables(store, definitions);
+  if (names.length === 0) return assertVariablesAreText(store, definitions);
   const commands = names.map((name) => adaptCommands`\`devcluster secret set ${name}\``).join(', ');
   // `run` and the library have no `secretSources`; `secret set` would change another cluster than their temporary one.
   const advice = destination.secretSources ? `Set it with ${commands}, or name` : 'Name';
@@ -88,18 +88,22 @@ export async function checkSecrets(
 }
 
 /** @throws DevclusterError usage / SECRET_NOT_TEXT for a variable whose secret has other bytes than text */
-export async function refuseBinaryVariables(
+export async function assertVariablesAreText(
   store: Pick<SecretStore, 'read'>,
   definitions: readonly Definitions[],
 ): Promise<void> {
   for (const each of definitions)
     for (const { id, definition } of allApps(each))
       for (const { variable, secret } of secretVariables(definition))
-        textOf(secret, await store.read(secret), `${each.source}: ${id} can't have it as the variable ${variable}`);
+        decodeSecretText(
+          secret,
+          await store.read(secret),
+          `${each.source}: ${id} can't have it as the variable ${variable}`,
+        );
 }
 
 /** @param consequence what can't be done if it isn't text */
-function textOf(name: string, value: Buffer, consequence: string): string {
+function decodeSecretText(name: string, value: Buffer, consequence: string): string {
   if (isUtf8(value) && !value.includes(0)) return value.toString('utf8');
   throw new DevclusterError('usage', 'SECRET_NOT_TEXT', `The secret '${name}' is not text in UTF-8. ${consequence}`, {
     hint: `Use it as a file: "container": {"type": "MESOS", "volumes": [{"containerPath": "secrets/x", "secret": "{{secret.${name}}}"}]}.`,
@@ -116,16 +120,16 @@ async function resolvesSecrets({ cluster, marathon }: Destination): Promise<bool
 }
 
 /** Reads values for --plain-secrets from the cluster's store, and keeps them so that they can be hidden in outputs. */
-export function plainSecrets(
+export function createPlainSecretReader(
   context: OperationContext,
   cluster: string,
 ): { read: (name: string) => Promise<string>; values: string[] } {
-  const store = secretStore(context, cluster);
+  const store = openSecretStore(context, cluster);
   const values: string[] = [];
   return {
     values,
     async read(name) {
-      const value = textOf(name, await store.read(name), "It can't be put into a definition");
+      const value = decodeSecretText(name, await store.read(name), "It can't be put into a definition");
       values.push(value);
       return value;
     },

@@ -6,22 +6,22 @@
 import { dirname } from 'node:path';
 import type { Force } from '../clients/marathon.ts';
 import { createSharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
-import { chooseRuntimeAndEngine } from '../cluster/choose.ts';
 import { type ClusterContext, createClusterContext } from '../cluster/context.ts';
-import { undoUp } from '../cluster/undo-up.ts';
+import { chooseRuntimeAndEngine } from '../cluster/up/choose-runtime.ts';
+import { undoUp } from '../cluster/up/undo.ts';
 import { type UpOptions, type UpResult, up } from '../cluster/up.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import type { ClusterConfig } from '../config/types.ts';
 import { componentsIn } from '../plan/services.ts';
-import { componentTable, forApps } from '../protocols/components.ts';
-import { trace } from '../support/trace.ts';
+import { appComponents, componentTable } from '../protocols/components.ts';
+import { trace } from '../support/logging/trace.ts';
 import type { OperationContext } from './context.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
-import { clusterApps, type Destination } from './destination.ts';
+import { createClusterDestination, type Destination } from './destination.ts';
 import type { Project } from './project.ts';
-import { repairOfSamples, samplesFor } from './samples.ts';
+import { planSampleRepair, renderSampleGroup } from './samples.ts';
 
-export type BringUpOptions = UpOptions & Pick<DeployOptions, 'notesInstances'>;
+export type BringUpOptions = UpOptions & Pick<DeployOptions, 'logsInstanceChanges'>;
 
 export type BringUpResult = UpResult & { deployed: Deployed[] };
 
@@ -30,7 +30,7 @@ interface UpRun {
   context: OperationContext;
   cluster: UpResult;
   loaded: LoadedConfig;
-  notesInstances: boolean;
+  logsInstanceChanges: boolean;
 }
 
 /**
@@ -40,13 +40,13 @@ interface UpRun {
  */
 export async function bringUp(
   context: OperationContext,
-  { notesInstances = false, ...options }: BringUpOptions,
+  { logsInstanceChanges = false, ...options }: BringUpOptions,
 ): Promise<BringUpResult> {
   const { loaded } = options;
   const clusters = createClusterContext(context);
   const project = await loadConfiguredProject(context, clusters, loaded);
   const cluster = await up(clusters, options);
-  const run: UpRun = { context, cluster, loaded, notesInstances };
+  const run: UpRun = { context, cluster, loaded, logsInstanceChanges };
   try {
     await storeSecretsOrWarn(run);
     const deployed = await deploySamplesAndProject(run, project);
@@ -68,23 +68,23 @@ async function loadConfiguredProject(
   if (config.apps.length + config.catalog.length === 0) return undefined;
   const { loadProject } = await import('./project.ts');
   const containers =
-    config.apps.length > 0 && chooseRuntimeAndEngine(config, await clusters.survey(config)).runtime !== 'process';
+    config.apps.length > 0 && chooseRuntimeAndEngine(config, await clusters.detectDocker(config)).runtime !== 'process';
   return loadProject(context, config, { apps: config.apps, configFile: file, containers });
 }
 
 async function storeSecretsOrWarn({ context, cluster, loaded }: UpRun): Promise<void> {
-  for (const problem of await storeSecretsOf(context, cluster, loaded)) context.progress.warn(problem);
+  for (const problem of await storeLoadedSecrets(context, cluster, loaded)) context.progress.warn(problem);
 }
 
 /** The samples are deployed after the project has been checked, so that an invalid project changes no app. */
 async function deploySamplesAndProject(run: UpRun, project: Project | undefined): Promise<Deployed[]> {
-  const { context, cluster, loaded, notesInstances } = run;
-  const destination = clusterApps(context, cluster, async () => secretSourcesOf(context, loaded));
+  const { context, cluster, loaded, logsInstanceChanges } = run;
+  const destination = createClusterDestination(context, cluster, async () => secretSourcesOf(context, loaded));
   if (!project) return ensureSamples(run, destination);
   const { checkProject, deployCheckedProject } = await import('./project.ts');
   const checked = await checkProject(context, destination, project);
   const samples = await ensureSamples(run, destination);
-  const options: DeployOptions = { ...configuredTimeout(loaded.config), notesInstances };
+  const options: DeployOptions = { ...configuredTimeout(loaded.config), logsInstanceChanges };
   return [...samples, ...(await deployCheckedProject(context, destination, checked, options))];
 }
 
@@ -99,19 +99,19 @@ async function ensureSamples(run: UpRun, destination: Destination): Promise<Depl
 async function repairSamples({ context, cluster }: UpRun, destination: Destination): Promise<Deployed[]> {
   const { record, seconds } = cluster;
   const remainingTime = createSharedTimeout((record.config.timeouts.up - seconds) * 1000);
-  const repair = await repairOfSamples(withSharedTimeout(destination.marathon, remainingTime), record);
+  const repair = await planSampleRepair(withSharedTimeout(destination.marathon, remainingTime), record);
   return repair ? [await runDeployment(context, destination, repair, sampleOptions(record.config))] : [];
 }
 
 async function deploySamples({ context, cluster }: UpRun, destination: Destination): Promise<Deployed[]> {
   const { plan, config } = cluster.record;
-  const missing = forApps.filter((component) => !componentsIn(plan).includes(component));
+  const missing = appComponents.filter((component) => !componentsIn(plan).includes(component));
   if (missing.length > 0) {
     const titles = missing.map((component) => componentTable[component].title);
     context.progress.note(`no sample apps: the cluster has no ${titles.join(' and no ')}`);
     return [];
   }
-  const group = await samplesFor(cluster);
+  const group = await renderSampleGroup(cluster);
   const change = (force: Force) => destination.marathon.putGroup(group, force);
   const deployment = { title: 'Sample apps', apps: [group.id], change };
   const deployed = await runDeployment(context, destination, deployment, sampleOptions(config));
@@ -147,7 +147,7 @@ export function configuredTimeout({ timeouts }: ClusterConfig): DeployOptions {
  * Copies the configured secrets into the cluster's store.
  * @returns a message for each secret that can't be read
  */
-export async function storeSecretsOf(
+export async function storeLoadedSecrets(
   context: OperationContext,
   cluster: UpResult,
   loaded: LoadedConfig,

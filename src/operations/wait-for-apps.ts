@@ -1,24 +1,24 @@
+import type { MarathonResponses } from '../apps/diagnosis/cause.ts';
+import { type Diagnosis, diagnoseApps } from '../apps/diagnosis/diagnose.ts';
+import { fetchMarathonState } from '../apps/diagnosis/fetch.ts';
 import { listServingInstances, listServingTasks } from '../apps/tasks/serving.ts';
-import { askMarathon } from '../apps/troubles/ask.ts';
-import type { MarathonAnswers } from '../apps/troubles/cause.ts';
-import { findTroubles, type Trouble } from '../apps/troubles/trouble.ts';
+import { fetchLiveTaskIds } from '../cluster/access/live-tasks.ts';
 import type { OpenCluster } from '../cluster/context.ts';
-import { fetchLiveTaskIds } from '../cluster/live-tasks.ts';
-import { timeLimit } from '../cluster/readiness/wait.ts';
+import { computeStartTimeout } from '../cluster/readiness/wait.ts';
 import { outageOf } from '../cluster/status.ts';
 import type { AppInfo } from '../protocols/marathon/types.ts';
-import { contention } from '../support/contention.ts';
-import { byDeadline, graceMs } from '../support/deadline.ts';
-import type { Step } from '../support/progress.ts';
-import { sleep } from '../support/retry.ts';
-import { untilAborted } from '../support/settle.ts';
+import { graceMs, withDeadline } from '../support/async/deadline.ts';
+import { untilAborted } from '../support/async/promises.ts';
+import { sleep } from '../support/async/retry.ts';
+import type { Step } from '../support/logging/progress.ts';
+import { readCpuContention } from '../support/time/cpu-contention.ts';
 import type { OperationContext } from './context.ts';
-import { type ClusterDestination, clusterApps, evidenceAt } from './destination.ts';
+import { type ClusterDestination, createClusterDestination, createDestinationEvidence } from './destination.ts';
 
 /** An app or pod that lacks instances. */
 interface MissingApp {
   id: string;
-  trouble: Trouble | undefined;
+  diagnosis: Diagnosis | undefined;
   /** How long to keep waiting for an app in a state that waiting may not change. It is undefined in other states. */
   stuckLimitMs: number | undefined;
 }
@@ -50,13 +50,13 @@ const maxUnhealthyMs = 15_000;
 export async function waitForApps(
   context: OperationContext,
   cluster: OpenCluster & { seconds: number },
-  timeoutSeconds = timeLimit(cluster.record.config, cluster.record.plan) * contention(),
+  timeoutSeconds = computeStartTimeout(cluster.record.config, cluster.record.plan) * readCpuContention(),
 ): Promise<number> {
   if (cluster.record.plan.endpoints.marathon.length === 0) return 0;
   const startedAt = performance.now();
   const missing = await pollApps(context, cluster, startedAt + (timeoutSeconds - cluster.seconds) * 1000);
-  for (const { id, trouble } of missing)
-    context.progress.warn(`${id} is not back: ${trouble?.sentence ?? 'its tasks have not started again yet'}`);
+  for (const { id, diagnosis } of missing)
+    context.progress.warn(`${id} is not back: ${diagnosis?.sentence ?? 'its tasks have not started again yet'}`);
   return (performance.now() - startedAt) / 1000;
 }
 
@@ -67,11 +67,11 @@ async function pollApps(
   deadline: number,
 ): Promise<MissingApp[]> {
   const { progress, signal } = context;
-  const destination = clusterApps(context, cluster);
-  const late = () => new Error('Marathon did not answer in time');
+  const destination = createClusterDestination(context, cluster);
+  const timeoutError = () => new Error('Marathon did not answer in time');
   const commandStartedAt = Date.now() - cluster.seconds * 1000;
   const fetchInTime = () =>
-    byDeadline(untilAborted(fetchAppsState(destination, commandStartedAt), signal), deadline + graceMs, late);
+    withDeadline(untilAborted(fetchAppsState(destination, commandStartedAt), signal), deadline + graceMs, timeoutError);
   const isWorthWaiting = createWaitFilter(deadline);
   let state: AppsState | undefined;
   let step: Step | undefined;
@@ -98,7 +98,7 @@ async function pollApps(
 /** Returns a test of whether an app may still come back. It remembers since when each one is stuck. */
 function createWaitFilter(deadline: number): (app: MissingApp) => boolean {
   const stuckSince = new Map<string, number>();
-  return ({ id, trouble, stuckLimitMs }) => {
+  return ({ id, diagnosis, stuckLimitMs }) => {
     const now = performance.now();
     const since = stuckSince.get(id) ?? now;
     if (stuckLimitMs !== undefined) {
@@ -106,7 +106,7 @@ function createWaitFilter(deadline: number): (app: MissingApp) => boolean {
       return now - since < stuckLimitMs;
     }
     stuckSince.delete(id);
-    return trouble?.kind !== 'ended' || !(trouble.hopeless || now + trouble.nextTrySeconds * 1000 > deadline);
+    return diagnosis?.kind !== 'ended' || !(diagnosis.hopeless || now + diagnosis.nextTrySeconds * 1000 > deadline);
   };
 }
 
@@ -117,12 +117,12 @@ async function isLeaderless({ record: { plan }, runtime }: OpenCluster): Promise
 }
 
 async function fetchAppsState(destination: ClusterDestination, commandStartedAt: number): Promise<AppsState> {
-  const answers = await askMarathon(destination.marathon);
-  const { apps, pods, deployments } = answers;
+  const responses = await fetchMarathonState(destination.marathon);
+  const { apps, pods, deployments } = responses;
   if (apps.length + pods.length === 0) return { missing: [], stayUpMs: 0 };
-  const [liveIds, troubles] = await Promise.all([
+  const [liveIds, diagnoses] = await Promise.all([
     fetchLiveTaskIds(destination.cluster),
-    findTroubles(answers, evidenceAt(destination)),
+    diagnoseApps(responses, createDestinationEvidence(destination)),
   ]);
   const incomplete = [
     ...apps.filter((app) => listServingTasks(app, liveIds).length < app.instances),
@@ -131,15 +131,16 @@ async function fetchAppsState(destination: ClusterDestination, commandStartedAt:
   const deploying = new Set(
     deployments.flatMap(({ affectedApps, affectedPods = [] }) => [...affectedApps, ...affectedPods]),
   );
-  const ids = new Set([...incomplete.map(({ id }) => id), ...troubles.map(({ app }) => app)]);
+  const ids = new Set([...incomplete.map(({ id }) => id), ...diagnoses.map(({ app }) => app)]);
   const missing = [...ids].map((id) => {
-    const trouble = troubles.find(({ app }) => app === id);
+    const diagnosis = diagnoses.find(({ app }) => app === id);
     // An app that no node takes, or whose deployment is unfinished, may not have run before either.
-    if (trouble?.kind === 'unplaced' || deploying.has(id)) return { id, trouble, stuckLimitMs: stuckMs * contention() };
+    if (diagnosis?.kind === 'unplaced' || deploying.has(id))
+      return { id, diagnosis, stuckLimitMs: stuckMs * readCpuContention() };
     const app = apps.find((each) => each.id === id);
-    return { id, trouble, stuckLimitMs: app && computeUnhealthyLimitMs(app, liveIds, commandStartedAt) };
+    return { id, diagnosis, stuckLimitMs: app && computeUnhealthyLimitMs(app, liveIds, commandStartedAt) };
   });
-  return { missing, stayUpMs: computeStayUpMs(answers) };
+  return { missing, stayUpMs: computeStayUpMs(responses) };
 }
 
 /** How long to wait for an app whose tasks all run and have had their time to become healthy; undefined for others. */
@@ -155,10 +156,10 @@ function computeUnhealthyLimitMs(
   const due = tasks.filter(({ id, startedAt = '' }) => liveIds.has(id) && Date.parse(startedAt) < dueIfStartedBy);
   if (due.length < instances) return undefined;
   const intervalMs = 1000 * Math.max(...checks.map(({ intervalSeconds }) => intervalSeconds));
-  return Math.min(retriedChecks * intervalMs * contention(), maxUnhealthyMs);
+  return Math.min(retriedChecks * intervalMs * readCpuContention(), maxUnhealthyMs);
 }
 
-function computeStayUpMs({ apps, pods }: MarathonAnswers): number {
+function computeStayUpMs({ apps, pods }: MarathonResponses): number {
   const starts = [
     ...apps.flatMap(({ healthChecks = [], tasks = [] }) =>
       healthChecks.length > 0 ? [] : tasks.map((task) => task.startedAt),

@@ -1,7 +1,7 @@
 import { clusterEngine, publishedAddress } from '../components/context.ts';
-import { engineOf } from '../components/image-sets.ts';
-import { definitions } from '../components/index.ts';
-import { presentIn } from '../config/present.ts';
+import { chooseComponentEngine } from '../components/image-sets.ts';
+import { componentDefinitions } from '../components/index.ts';
+import { listEnabledComponents } from '../config/enabled-components.ts';
 import type { ClusterConfig, Engine, NodeConfig, RuntimeKind } from '../config/types.ts';
 import {
   type Component,
@@ -12,37 +12,37 @@ import {
   portTable,
 } from '../protocols/components.ts';
 import { servicesOf } from './services.ts';
-import type { ClusterPlan, Endpoints, NodePlan, NodeSite, ServicePlan, Site, UnitPlan } from './types.ts';
+import type { Allocation, ClusterPlan, Endpoints, NodeAllocation, NodePlan, ServicePlan, UnitPlan } from './types.ts';
 
 export interface PlanInput {
   config: ClusterConfig;
-  site: Site;
+  allocation: Allocation;
   runtime: RuntimeKind;
   /** The engine of all components that aren't configured otherwise. */
   engine: Engine;
 }
 
 /** Plans everything that will run. Pure: the same input gives the same plan. */
-export function makePlan({ config, site, runtime, engine }: PlanInput): ClusterPlan {
-  const places = new Map(site.nodes.map((place) => [place.name, place]));
-  const placeOf = (node: NodeConfig): NodeSite => {
-    const place = places.get(node.name);
-    if (!place) throw new Error(`the site has no place for ${node.name}`);
-    return place;
+export function makePlan({ config, allocation, runtime, engine }: PlanInput): ClusterPlan {
+  const nodeAllocations = new Map(allocation.nodes.map((nodeAllocation) => [nodeAllocation.name, nodeAllocation]));
+  const allocationOf = (node: NodeConfig): NodeAllocation => {
+    const nodeAllocation = nodeAllocations.get(node.name);
+    if (!nodeAllocation) throw new Error(`the site has no place for ${node.name}`);
+    return nodeAllocation;
   };
-  const control = config.nodes.filter((node) => node.control).map(placeOf);
+  const control = config.nodes.filter((node) => node.control).map(allocationOf);
   const engines = Object.fromEntries(
-    components.map((component) => [component, engineOf(config, engine, component, site.imageSet)]),
+    components.map((component) => [component, chooseComponentEngine(config, engine, component, allocation.imageSet)]),
   ) as Record<Component, Engine>;
   const nodes = config.nodes.map((node): NodePlan => {
-    const place = placeOf(node);
-    const services = componentsOf(node, presentIn(config)).map((component) =>
-      definitions[component].plan({
+    const nodeAllocation = allocationOf(node);
+    const services = componentsOf(node, listEnabledComponents(config)).map((component) =>
+      componentDefinitions[component].plan({
         config,
         runtime,
-        site,
+        allocation,
         node,
-        place,
+        nodeAllocation,
         control,
         engine: engines[component],
         engines,
@@ -51,12 +51,12 @@ export function makePlan({ config, site, runtime, engine }: PlanInput): ClusterP
     return {
       name: node.name,
       control: node.control,
-      site: place,
+      allocation: nodeAllocation,
       resources: { cpus: node.cpus, mem: node.mem, disk: node.disk, gpus: node.gpus },
       attributes: { node: node.name, ...node.attributes },
-      units: unitsOf(node.name, services, {
+      units: groupIntoUnits(node.name, services, {
         ...(config.network.share ? { shared: true } : {}),
-        ...(site.credentials ? { credentials: site.credentials } : {}),
+        ...(allocation.credentials ? { credentials: allocation.credentials } : {}),
       }),
     };
   });
@@ -66,20 +66,20 @@ export function makePlan({ config, site, runtime, engine }: PlanInput): ClusterP
     engine: clusterEngine(config, engines),
     domain: config.network.domain,
     nodes,
-    endpoints: endpointsOf(nodes),
-    ...(site.forwarded && site.subnet !== undefined
-      ? { portForwarder: { subnet: site.subnet, shared: config.network.share } }
+    endpoints: collectEndpoints(nodes),
+    ...(allocation.forwarded && allocation.subnet !== undefined
+      ? { portForwarder: { subnet: allocation.subnet, shared: config.network.share } }
       : {}),
     seed: config.seed,
   };
 }
 
-function endpointsOf(nodes: readonly NodePlan[]): Endpoints {
+function collectEndpoints(nodes: readonly NodePlan[]): Endpoints {
   const lists = Object.fromEntries(
     portNames.flatMap((port) => {
       const { endpoint } = portTable[port];
       const having = nodes.filter((node) => servicesOf(node).some((service) => service.ports.includes(port)));
-      return endpoint ? [[endpoint, having.map(({ site }) => publishedAddress(site, port))]] : [];
+      return endpoint ? [[endpoint, having.map(({ allocation }) => publishedAddress(allocation, port))]] : [];
     }),
   ) as Record<EndpointName, string[]>;
   return { ...lists, zookeeper: lists.zookeeper.join(',') };
@@ -89,7 +89,7 @@ function endpointsOf(nodes: readonly NodePlan[]): Endpoints {
  * Embedded servers and upstream programs that run as local processes share one unit, the node host. An upstream program
  * in a container is a separate unit.
  */
-function unitsOf(
+function groupIntoUnits(
   node: string,
   services: readonly ServicePlan[],
   access: Pick<UnitPlan, 'shared' | 'credentials'>,

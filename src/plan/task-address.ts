@@ -1,17 +1,17 @@
 import { parseRanges } from '../protocols/mesos/ranges.ts';
 import { servicesOf } from './services.ts';
-import type { ClusterPlan, NodePlan, NodeSite, PortRange } from './types.ts';
+import type { ClusterPlan, NodeAllocation, NodePlan, PortRange } from './types.ts';
 
 /** The address at which Docker publishes a node's task ports. Nodes can share it, since their task ports differ. */
-export function tasksAt({ published }: NodeSite): string {
+export function publishedTaskHost({ published }: NodeAllocation): string {
   const { host } = published['mesos-agent'];
   return host.startsWith('127.') ? '127.0.0.1' : host;
 }
 
 /** Translates a task's host in the cluster to the address at which the host machine reaches the task's ports. */
 export function taskHost({ runtime, nodes }: Pick<ClusterPlan, 'runtime' | 'nodes'>, host: string): string {
-  const node = runtime === 'docker' && nodes.find(({ site }) => site.address === host);
-  return node ? tasksAt(node.site) : host;
+  const node = runtime === 'docker' && nodes.find(({ allocation }) => allocation.address === host);
+  return node ? publishedTaskHost(node.allocation) : host;
 }
 
 /**
@@ -24,14 +24,14 @@ export function nodeOfTask(
   host: string,
   [port = 0]: readonly number[],
 ): NodePlan | undefined {
-  const there = nodes.filter(({ site }) => site.address === host);
-  return there.length > 1 ? there.find((node) => offersPort(node, port)) : there[0];
+  const atAddress = nodes.filter(({ allocation }) => allocation.address === host);
+  return atAddress.length > 1 ? atAddress.find((node) => offersPort(node, port)) : atAddress[0];
 }
 
 /** Whether a port is in the node's own range, or among the others that its agent is configured with. */
 export function offersPort(node: NodePlan, port: number): boolean {
   const holds = ({ begin, end }: PortRange) => begin <= port && port <= end;
-  if (holds(node.site.taskPorts)) return true;
+  if (holds(node.allocation.taskPorts)) return true;
   const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
   const resources = agent?.args.find((arg) => arg.startsWith('--resources=')) ?? agent?.env.MESOS_RESOURCES ?? '';
   const [, ranges = ''] = /\bports(?:\([^)]*\))?:\s*(\[[^\]]*\])/.exec(resources) ?? [];

@@ -1,15 +1,15 @@
-import type { NodeSite, ServicePlan } from '../components/types.ts';
+import type { NodeAllocation, ServicePlan } from '../components/types.ts';
 import type { Engine, ImageSetName, RuntimeKind } from '../config/types.ts';
 import type { EndpointName } from '../protocols/components.ts';
-import type { Credentials } from '../support/credentials.ts';
+import type { Credentials } from '../support/secrets/credentials.ts';
 
 export type {
+  Allocation,
   ContainerPlan,
-  NodeSite,
+  NodeAllocation,
   PortRange,
   Program,
   ServicePlan,
-  Site,
 } from '../components/types.ts';
 export { type PortName, standardPorts } from '../protocols/components.ts';
 export type { ImageSetName, RuntimeKind };
@@ -30,7 +30,7 @@ export interface NodePlan {
   name: string;
   /** Whether it runs ZooKeeper, a master and Marathon. */
   control: boolean;
-  site: NodeSite;
+  allocation: NodeAllocation;
   resources: { cpus: number; mem: number; disk: number; gpus: number };
   attributes: Readonly<Record<string, string>>;
   units: readonly UnitPlan[];

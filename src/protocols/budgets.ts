@@ -36,7 +36,7 @@ export function isJobTask({ labels }: TaskInfo): boolean {
 }
 
 /** How many bytes of a task's `stdout` or `stderr` are kept. A job's may be as large as an ended sandbox. */
-export function outputBytesOf(task: TaskInfo, { output, endedSandboxes }: Budgets): number {
+export function getOutputLimitBytes(task: TaskInfo, { output, endedSandboxes }: Budgets): number {
   return (isJobTask(task) ? Math.max(output, endedSandboxes) : output) * megabyte;
 }
 

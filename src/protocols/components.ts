@@ -48,7 +48,7 @@ export interface ComponentRow {
 const mesosVersion = '1.11.0';
 
 /** The rows are in start order: dependencies come first. */
-const rows = {
+const componentRows = {
   zookeeper: {
     title: 'ZooKeeper',
     label: 'ZooKeeper',
@@ -135,7 +135,7 @@ const rows = {
   },
 } as const;
 
-type Rows = typeof rows;
+type Rows = typeof componentRows;
 /** A kind of service, on any node and with any engine. */
 export type Component = keyof Rows;
 type PortsOf<C extends Component> = Rows[C]['ports'];
@@ -147,30 +147,31 @@ type EndpointOf<Ports> = { [P in keyof Ports]: Ports[P] extends { endpoint: infe
 export type EndpointName = { [C in Component]: EndpointOf<PortsOf<C>> }[Component];
 
 /** The components of a cluster. Their configuration and readiness checks are in src/components. */
-export const componentTable: Readonly<Record<Component, ComponentRow>> = rows;
-export const components = Object.keys(rows) as Component[];
+export const componentTable: Readonly<Record<Component, ComponentRow>> = componentRows;
+export const components = Object.keys(componentRows) as Component[];
 
 /** The ports of all components. */
-export const portTable = Object.assign({}, ...components.map((component) => rows[component].ports)) as Readonly<
-  Record<PortName, PortRow>
->;
+export const portTable = Object.assign(
+  {},
+  ...components.map((component) => componentRows[component].ports),
+) as Readonly<Record<PortName, PortRow>>;
 export const portNames = Object.keys(portTable) as PortName[];
 export const standardPorts = Object.fromEntries(portNames.map((name) => [name, portTable[name].number])) as Readonly<
   Record<PortName, number>
 >;
 
 /** Control services that depend on others: their leaders are elected through ZooKeeper. */
-export const elected = components.filter(
+export const electedComponents = components.filter(
   (component) => componentTable[component].placement === 'control' && componentTable[component].needs.length > 0,
 );
 
 /** The endpoints that are web pages. */
-export const pages = portNames.flatMap((name) =>
+export const pageEndpoints = portNames.flatMap((name) =>
   portTable[name].http === 'pages' ? (portTable[name].endpoint ?? []) : [],
 );
 
 /** The components that run apps. */
-export const forApps: readonly Component[] = ['marathon', 'mesos-agent'];
+export const appComponents: readonly Component[] = ['marathon', 'mesos-agent'];
 
 /** The components on a node. */
 export function componentsOf(
@@ -182,5 +183,5 @@ export function componentsOf(
 
 /** The ports that a component listens on, the main one first. */
 export function portsOf(component: Component): PortName[] {
-  return Object.keys(rows[component].ports) as PortName[];
+  return Object.keys(componentRows[component].ports) as PortName[];
 }

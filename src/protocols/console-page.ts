@@ -1,5 +1,5 @@
-import type { HttpAnswer, HttpRequest } from '../support/http-server.ts';
-import { readSettings } from './server-settings.ts';
+import type { HttpRequest, HttpResult } from '../support/http/server.ts';
+import { readServerSettings } from './server-settings.ts';
 
 /**
  * Redirects browsers that open a service's own web page to the console, if the cluster has one. Other clients get the
@@ -7,11 +7,11 @@ import { readSettings } from './server-settings.ts';
  * @param paths matches the paths of the upstream page
  * @returns a function that returns the redirect for such a request, and undefined for any other
  */
-export function toConsole(
+export function createConsoleRedirect(
   env: Readonly<Record<string, string>>,
   paths: RegExp,
-): (request: Pick<HttpRequest, 'method' | 'path' | 'headers'>) => HttpAnswer | undefined {
-  const url = readSettings(env).consolePage;
+): (request: Pick<HttpRequest, 'method' | 'path' | 'headers'>) => HttpResult | undefined {
+  const url = readServerSettings(env).consolePage;
   return ({ method, path, headers }) =>
     url !== undefined && method === 'GET' && paths.test(path) && /\btext\/html\b/.test(headers.accept ?? '')
       ? { status: 302, headers: { Location: `${url}/`, Vary: 'Accept', 'Cache-Control': 'no-store' } }

@@ -84,7 +84,7 @@ export interface ConsoleSettings {
 /** The variable with a console's settings, as JSON. */
 const settingsVariable = 'DEVCLUSTER_CONSOLE';
 
-export function settingsForConsole(settings: ConsoleSettings): Record<string, string> {
+export function encodeConsoleSettings(settings: ConsoleSettings): Record<string, string> {
   return { [settingsVariable]: JSON.stringify(settings) };
 }
 

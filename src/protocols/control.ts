@@ -1,9 +1,9 @@
 import { Agent } from 'node:http';
-import type { Build } from '../support/build.ts';
-import type { Credentials } from '../support/credentials.ts';
 import { messageOf, systemCode } from '../support/errors.ts';
-import { httpJson, httpStream } from '../support/http-client.ts';
-import type { ProcessIdentity } from '../support/process.ts';
+import { httpJson, httpStream } from '../support/http/client.ts';
+import type { Build } from '../support/package/build-info.ts';
+import type { ProcessIdentity } from '../support/processes/process.ts';
+import type { Credentials } from '../support/secrets/credentials.ts';
 import { type Component, components } from './components.ts';
 
 /**
@@ -216,7 +216,7 @@ export function createControlClient(socketPath: string, timeoutMs = 15_000): Con
   const call = async <T>(method: string, path: string, json?: unknown): Promise<T> => {
     const reply = await httpJson<T>(`http://localhost${path}`, { method, socketPath, agent, timeoutMs, json }).catch(
       (error: unknown) => {
-        throw unreachable(socketPath, error);
+        throw createUnreachableError(socketPath, error);
       },
     );
     if (reply.status >= 300) throw new ControlError(reply.status, `${method} ${path}: ${reply.text}`);
@@ -230,7 +230,7 @@ export function createControlClient(socketPath: string, timeoutMs = 15_000): Con
     async events(onEvent, signal) {
       const stream = await httpStream('http://localhost/events', { socketPath, agent, signal }).catch(
         (error: unknown) => {
-          throw unreachable(socketPath, error);
+          throw createUnreachableError(socketPath, error);
         },
       );
       let rest = '';
@@ -239,24 +239,24 @@ export function createControlClient(socketPath: string, timeoutMs = 15_000): Con
           const lines = (rest + String(chunk)).split('\n');
           rest = lines.pop() ?? '';
           for (const line of lines) {
-            const event = parseEvent(line);
+            const event = parseControlEvent(line);
             if (event) onEvent(event);
           }
         }
       } catch (error) {
         // A host that is killed resets the connection, which also ends the stream.
-        if (systemCode(error) !== 'ECONNRESET' && !signal.aborted) throw unreachable(socketPath, error);
+        if (systemCode(error) !== 'ECONNRESET' && !signal.aborted) throw createUnreachableError(socketPath, error);
       }
     },
   };
 }
 
-function unreachable(socketPath: string, error: unknown): ControlError {
+function createUnreachableError(socketPath: string, error: unknown): ControlError {
   return new ControlError(0, `no answer at ${socketPath}: ${messageOf(error)}`, error);
 }
 
 /** Parses a line of `/events`; undefined for lines and kinds of events that this version doesn't know. */
-export function parseEvent(line: string): ControlEvent | undefined {
+export function parseControlEvent(line: string): ControlEvent | undefined {
   let event: Partial<Record<keyof ControlEvent | 'code' | 'reason', unknown>>;
   try {
     event = JSON.parse(line);

@@ -6,10 +6,10 @@ export type Mangle = (text: string) => string;
 /**
  * RFC 1123: lower case, `-` for `-`, `.` and `_`, all other characters except letters and digits removed, at most 63.
  */
-export const rfc1123: Mangle = (text) => mangle(text, 63, /^-+/);
+export const mangleRfc1123: Mangle = (text) => mangle(text, 63, /^-+/);
 
 /** RFC 952: at most 24, and no leading digit. */
-export const rfc952: Mangle = (text) => mangle(text, 24, /^[-\d]+/);
+export const mangleRfc952: Mangle = (text) => mangle(text, 24, /^[-\d]+/);
 
 function mangle(text: string, max: number, leading: RegExp): string {
   const clean = text

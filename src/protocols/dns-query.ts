@@ -3,10 +3,10 @@ import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
 import type { Answer, RecordType } from 'dns-packet';
+import { withResolvers } from '../support/async/promises.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../support/errors.ts';
-import { connectToServer } from '../support/known-servers.ts';
-import { withResolvers } from '../support/settle.ts';
+import { connectToServer } from '../support/net/known-servers.ts';
 
 export interface DnsReply {
   /** `NOERROR`, `NXDOMAIN`, … */

@@ -35,7 +35,7 @@ export async function hasLostNetwork(
     // The request fails if the container has just ended, or if the Docker engine's machine has a different `ps`.
     [joined, holder].map(({ id, pid }) =>
       top(id).then(
-        (processes) => networkOf(processes, pid),
+        (processes) => findNetworkNamespace(processes, pid),
         () => undefined,
       ),
     ),
@@ -44,7 +44,7 @@ export async function hasLostNetwork(
 }
 
 /** The network namespace of a container's first process, which needn't be the first in the list. */
-function networkOf({ Titles, Processes }: ContainerProcesses, pid: number): string | undefined {
+function findNetworkNamespace({ Titles, Processes }: ContainerProcesses, pid: number): string | undefined {
   const column = (title: string) => Titles?.indexOf(title) ?? -1;
   return Processes?.find((row) => row[column('PID')] === String(pid))?.[column('NETNS')];
 }

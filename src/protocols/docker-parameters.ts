@@ -2,7 +2,7 @@
  * Translates the `parameters` of a task's container, which are options of `docker run` without the dashes, into fields
  * of the Docker Engine API's request. The embedded agent applies them, and the preflight check lists their problems.
  */
-import { type ContainerRequest, type HostConfig, RequestError } from './docker-request.ts';
+import { type ContainerRequest, ContainerRequestError, type HostConfig } from './docker-request.ts';
 
 interface Parameter {
   key: string;
@@ -27,7 +27,7 @@ export function findParameterProblems(parameters: readonly Parameter[], hasHostN
   const network = findNetworkParameter(parameters);
   const HostConfig = { NetworkMode: '', Binds: [], Mounts: [], Privileged: false };
   const isOnNodeNetwork = network === undefined ? hasHostNetwork : network === 'host';
-  return applyParameters({ Image: '', Env: [], Labels: {}, HostConfig }, parameters, isOnNodeNetwork);
+  return applyDockerParameters({ Image: '', Env: [], Labels: {}, HostConfig }, parameters, isOnNodeNetwork);
 }
 
 export function findNetworkParameter(parameters: readonly Parameter[]): string | undefined {
@@ -40,7 +40,7 @@ export function findNetworkParameter(parameters: readonly Parameter[]): string |
  * @param isOnNodeNetwork whether a node's container stands in for the host network
  * @returns the parameters that weren't applied
  */
-export function applyParameters(
+export function applyDockerParameters(
   request: ContainerRequest,
   parameters: readonly Parameter[],
   isOnNodeNetwork: boolean,
@@ -52,10 +52,10 @@ export function applyParameters(
     // All ports of a host network are open anyway, and Docker rejects the option for another container's network.
     if (isOnNodeNetwork && key === 'expose') return [];
     try {
-      options[key]?.(request, value);
+      parameterSetters[key]?.(request, value);
       return [];
     } catch (error) {
-      if (!(error instanceof RequestError)) throw error;
+      if (!(error instanceof ContainerRequestError)) throw error;
       return [{ key, value, effect: 'rejected', reason: error.message }];
     }
   });
@@ -64,10 +64,10 @@ export function applyParameters(
 type Problem = Pick<ParameterProblem, 'effect' | 'reason'>;
 
 function findProblem(key: string, value: string): Problem | undefined {
-  if (Object.hasOwn(refused, key)) return { effect: 'rejected', reason: refused[key]! };
-  const skipped = withoutEffect.find(({ keys }) => keys.test(key));
+  if (Object.hasOwn(rejectedParameters, key)) return { effect: 'rejected', reason: rejectedParameters[key]! };
+  const skipped = ignoredParameters.find(({ keys }) => keys.test(key));
   if (skipped) return { effect: 'ignored', reason: skipped.reason };
-  if (!Object.hasOwn(options, key)) return { effect: 'rejected', reason: "this agent doesn't support it" };
+  if (!Object.hasOwn(parameterSetters, key)) return { effect: 'rejected', reason: "this agent doesn't support it" };
   if (['label', 'l'].includes(key) && value.startsWith(reservedLabels))
     return { effect: 'rejected', reason: `labels that begin with '${reservedLabels}' are the agent's own` };
   return undefined;
@@ -83,7 +83,7 @@ function findNodeNetworkProblem(key: string, value: string): Problem | undefined
 }
 
 /** These parameters are ignored, because a task still does its work without them. */
-const withoutEffect: readonly { keys: RegExp; reason: string }[] = [
+const ignoredParameters: readonly { keys: RegExp; reason: string }[] = [
   {
     keys: /^health-(cmd|interval|retries|start-interval|start-period|timeout)$/,
     reason: "Mesos doesn't read the results of Docker's health checks; use healthChecks",
@@ -97,7 +97,7 @@ const withoutEffect: readonly { keys: RegExp; reason: string }[] = [
 ];
 
 /** These parameters are rejected, each with its reason. */
-const refused: Readonly<Record<string, string>> = {
+const rejectedParameters: Readonly<Record<string, string>> = {
   name: 'the agent identifies its containers by their names',
   rm: 'the agent needs the container after its end, and removes it after docker_remove_delay',
   restart: 'frameworks restart their tasks',
@@ -110,10 +110,10 @@ const refused: Readonly<Record<string, string>> = {
   P: 'use the port mappings of the container, which its framework can see',
 };
 
-type Apply = (request: ContainerRequest, value: string) => void;
+type Setter = (request: ContainerRequest, value: string) => void;
 
 /** The names of the members of HostConfig that have the type T. */
-type Key<T> = {
+type HostConfigKey<T> = {
   [K in keyof HostConfig]-?: Exclude<HostConfig[K], undefined> extends T
     ? T extends Exclude<HostConfig[K], undefined>
       ? K
@@ -121,84 +121,84 @@ type Key<T> = {
     : never;
 }[keyof HostConfig];
 
-const toList =
-  (key: Key<string[]>): Apply =>
+const appendToList =
+  (key: HostConfigKey<string[]>): Setter =>
   ({ HostConfig }, value) => {
     HostConfig[key] = [...(HostConfig[key] ?? []), value];
   };
-const toText =
-  (key: Key<string>): Apply =>
+const setText =
+  (key: HostConfigKey<string>): Setter =>
   ({ HostConfig }, value) => {
     HostConfig[key] = value;
   };
-const toNumber =
-  (key: Key<number>): Apply =>
+const setNumber =
+  (key: HostConfigKey<number>): Setter =>
   ({ HostConfig }, value) => {
-    HostConfig[key] = number(value);
+    HostConfig[key] = parseNumber(value);
   };
-const toSize =
-  (key: Key<number>): Apply =>
+const setSize =
+  (key: HostConfigKey<number>): Setter =>
   ({ HostConfig }, value) => {
-    HostConfig[key] = bytes(value);
+    HostConfig[key] = parseBytes(value);
   };
-const toSwitch =
-  (key: Key<boolean>): Apply =>
+const setBoolean =
+  (key: HostConfigKey<boolean>): Setter =>
   ({ HostConfig }, value) => {
-    HostConfig[key] = truth(value);
+    HostConfig[key] = parseBoolean(value);
   };
-const toMap =
-  (key: Key<Record<string, string>>, separator = '='): Apply =>
+const addToMap =
+  (key: HostConfigKey<Record<string, string>>, separator = '='): Setter =>
   ({ HostConfig }, value) => {
-    const [name, text] = cut(value, separator);
+    const [name, text] = splitOnce(value, separator);
     HostConfig[key] = { ...HostConfig[key], [name]: text };
   };
 /** This setter and the next one write members of the request itself, not of its HostConfig. */
-const ownText =
-  (key: 'Domainname' | 'Hostname' | 'StopSignal' | 'User' | 'WorkingDir'): Apply =>
+const setRequestText =
+  (key: 'Domainname' | 'Hostname' | 'StopSignal' | 'User' | 'WorkingDir'): Setter =>
   (request, value) => {
     request[key] = value;
   };
-const ownSwitch =
-  (key: 'OpenStdin' | 'Tty'): Apply =>
+const setRequestBoolean =
+  (key: 'OpenStdin' | 'Tty'): Setter =>
   (request, value) => {
-    request[key] = truth(value);
+    request[key] = parseBoolean(value);
   };
-const env: Apply = (request, value) => {
+const env: Setter = (request, value) => {
   // A name without a value would mean one of the agent's own variables, which tasks never get.
   if (value.includes('=')) request.Env.push(value);
 };
-const label: Apply = (request, value) => {
-  const [name, text] = cut(value, '=');
+const label: Setter = (request, value) => {
+  const [name, text] = splitOnce(value, '=');
   request.Labels[name] = text;
 };
-const volume: Apply = (request, value) => {
+const volume: Setter = (request, value) => {
   if (value.includes(':')) request.HostConfig.Binds.push(value);
   else request.Volumes = { ...request.Volumes, [value]: {} };
 };
-const ignored: Apply = () => {};
-const alias: Apply = (request, value) => {
-  const endpoint = endpointOf(request);
+const ignored: Setter = () => {};
+const alias: Setter = (request, value) => {
+  const endpoint = ensureEndpoint(request);
   endpoint.Aliases = [...(endpoint.Aliases ?? []), value];
 };
 
-const options: Readonly<Record<string, Apply>> = {
-  'add-host': toList('ExtraHosts'),
-  'blkio-weight': toNumber('BlkioWeight'),
-  'cap-add': toList('CapAdd'),
-  'cap-drop': toList('CapDrop'),
-  'cgroup-parent': toText('CgroupParent'),
-  cgroupns: toText('CgroupnsMode'),
-  'cpu-period': toNumber('CpuPeriod'),
-  'cpu-quota': toNumber('CpuQuota'),
-  'cpu-shares': toNumber('CpuShares'),
-  c: toNumber('CpuShares'),
+const parameterSetters: Readonly<Record<string, Setter>> = {
+  'add-host': appendToList('ExtraHosts'),
+  'blkio-weight': setNumber('BlkioWeight'),
+  'cap-add': appendToList('CapAdd'),
+  'cap-drop': appendToList('CapDrop'),
+  'cgroup-parent': setText('CgroupParent'),
+  cgroupns: setText('CgroupnsMode'),
+  'cpu-period': setNumber('CpuPeriod'),
+  'cpu-quota': setNumber('CpuQuota'),
+  'cpu-shares': setNumber('CpuShares'),
+  c: setNumber('CpuShares'),
   cpus: ({ HostConfig }, value) => {
-    HostConfig.NanoCpus = Math.round(number(value) * 1e9);
+    HostConfig.NanoCpus = Math.round(parseNumber(value) * 1e9);
     // The engine accepts only one of the two.
     delete HostConfig.CpuQuota;
   },
-  'cpuset-cpus': toText('CpusetCpus'),
-  'cpuset-mems': toText('CpusetMems'),
+  'cpuset-cpus': setText('CpusetCpus'),
+  'cpuset-mems': setText('CpusetMems'),
   detach: ignored,
   d: ignored,
   'disable-content-trust': ignored,
@@ -214,12 +214,12 @@ const options: Readonly<Record<string, Apply>> = {
       },
     ];
   },
-  'device-cgroup-rule': toList('DeviceCgroupRules'),
-  dns: toList('Dns'),
-  'dns-opt': toList('DnsOptions'),
-  'dns-option': toList('DnsOptions'),
-  'dns-search': toList('DnsSearch'),
-  domainname: ownText('Domainname'),
+  'device-cgroup-rule': appendToList('DeviceCgroupRules'),
+  dns: appendToList('Dns'),
+  'dns-opt': appendToList('DnsOptions'),
+  'dns-option': appendToList('DnsOptions'),
+  'dns-search': appendToList('DnsSearch'),
+  domainname: setRequestText('Domainname'),
   entrypoint: (request, value) => {
     // As with `docker run`, the image's command is dropped with its entrypoint.
     request.Entrypoint = value === '' ? [''] : [value];
@@ -229,26 +229,26 @@ const options: Readonly<Record<string, Apply>> = {
   expose: (request, value) => {
     request.ExposedPorts = { ...request.ExposedPorts, [value.includes('/') ? value : `${value}/tcp`]: {} };
   },
-  'group-add': toList('GroupAdd'),
-  hostname: ownText('Hostname'),
-  h: ownText('Hostname'),
-  init: toSwitch('Init'),
-  interactive: ownSwitch('OpenStdin'),
-  i: ownSwitch('OpenStdin'),
+  'group-add': appendToList('GroupAdd'),
+  hostname: setRequestText('Hostname'),
+  h: setRequestText('Hostname'),
+  init: setBoolean('Init'),
+  interactive: setRequestBoolean('OpenStdin'),
+  i: setRequestBoolean('OpenStdin'),
   ip: (request, value) => {
-    const endpoint = endpointOf(request);
+    const endpoint = ensureEndpoint(request);
     endpoint.IPAMConfig = { IPv4Address: value };
   },
-  ipc: toText('IpcMode'),
-  isolation: toText('Isolation'),
+  ipc: setText('IpcMode'),
+  isolation: setText('Isolation'),
   label,
   l: label,
-  link: toList('Links'),
+  link: appendToList('Links'),
   'log-driver': ({ HostConfig }, value) => {
     HostConfig.LogConfig = { ...HostConfig.LogConfig, Type: value };
   },
   'log-opt': ({ HostConfig }, value) => {
-    const [name, text] = cut(value, '=');
+    const [name, text] = splitOnce(value, '=');
     HostConfig.LogConfig = {
       // The engine only accepts options with a named driver; this is its usual default.
       Type: HostConfig.LogConfig?.Type ?? 'json-file',
@@ -258,27 +258,27 @@ const options: Readonly<Record<string, Apply>> = {
   'mac-address': (request, value) => {
     // Before API 1.44, Docker reads only the request's field. From 1.52 on, it reads only the endpoint's.
     request.MacAddress = value;
-    endpointOf(request).MacAddress = value;
+    ensureEndpoint(request).MacAddress = value;
   },
-  memory: toSize('Memory'),
-  m: toSize('Memory'),
-  'memory-reservation': toSize('MemoryReservation'),
-  'memory-swap': toSize('MemorySwap'),
-  'memory-swappiness': toNumber('MemorySwappiness'),
+  memory: setSize('Memory'),
+  m: setSize('Memory'),
+  'memory-reservation': setSize('MemoryReservation'),
+  'memory-swap': setSize('MemorySwap'),
+  'memory-swappiness': setNumber('MemorySwappiness'),
   mount: ({ HostConfig }, value) => {
-    const entries = value.split(',').map((part) => cut(part, '='));
+    const entries = value.split(',').map((part) => splitOnce(part, '='));
     const get = (...names: string[]) => entries.find(([name]) => names.includes(name))?.[1];
     const type = get('type') ?? 'volume';
     const target = get('target', 'dst', 'destination');
     if ((type !== 'bind' && type !== 'volume' && type !== 'tmpfs') || !target)
-      throw new RequestError("a mount has a type of 'bind', 'volume' or 'tmpfs' and a target");
+      throw new ContainerRequestError("a mount has a type of 'bind', 'volume' or 'tmpfs' and a target");
     const source = get('source', 'src');
     const readOnly = get('readonly', 'ro');
     HostConfig.Mounts.push({
       Type: type,
       ...(source === undefined ? {} : { Source: source }),
       Target: target,
-      ReadOnly: readOnly !== undefined && truth(readOnly),
+      ReadOnly: readOnly !== undefined && parseBoolean(readOnly),
     });
   },
   // The caller has already applied the network, since other settings depend on it.
@@ -287,73 +287,76 @@ const options: Readonly<Record<string, Apply>> = {
   'net-alias': alias,
   'network-alias': alias,
   'no-healthcheck': (request, value) => {
-    if (truth(value)) request.Healthcheck = { Test: ['NONE'] };
+    if (parseBoolean(value)) request.Healthcheck = { Test: ['NONE'] };
   },
-  'oom-kill-disable': toSwitch('OomKillDisable'),
-  'oom-score-adj': toNumber('OomScoreAdj'),
-  pid: toText('PidMode'),
-  'pids-limit': toNumber('PidsLimit'),
-  privileged: toSwitch('Privileged'),
+  'oom-kill-disable': setBoolean('OomKillDisable'),
+  'oom-score-adj': setNumber('OomScoreAdj'),
+  pid: setText('PidMode'),
+  'pids-limit': setNumber('PidsLimit'),
+  privileged: setBoolean('Privileged'),
   quiet: ignored,
-  'read-only': toSwitch('ReadonlyRootfs'),
-  runtime: toText('Runtime'),
-  'security-opt': toList('SecurityOpt'),
-  'shm-size': toSize('ShmSize'),
+  'read-only': setBoolean('ReadonlyRootfs'),
+  runtime: setText('Runtime'),
+  'security-opt': appendToList('SecurityOpt'),
+  'shm-size': setSize('ShmSize'),
   'sig-proxy': ignored,
-  'stop-signal': ownText('StopSignal'),
+  'stop-signal': setRequestText('StopSignal'),
   'stop-timeout': (request, value) => {
-    request.StopTimeout = number(value);
+    request.StopTimeout = parseNumber(value);
   },
-  'storage-opt': toMap('StorageOpt'),
-  sysctl: toMap('Sysctls'),
-  tmpfs: toMap('Tmpfs', ':'),
-  tty: ownSwitch('Tty'),
-  t: ownSwitch('Tty'),
+  'storage-opt': addToMap('StorageOpt'),
+  sysctl: addToMap('Sysctls'),
+  tmpfs: addToMap('Tmpfs', ':'),
+  tty: setRequestBoolean('Tty'),
+  t: setRequestBoolean('Tty'),
   ulimit: ({ HostConfig }, value) => {
-    const [name, limits] = cut(value, '=');
+    const [name, limits] = splitOnce(value, '=');
     const [soft = '', hard = soft] = limits.split(':');
-    HostConfig.Ulimits = [...(HostConfig.Ulimits ?? []), { Name: name, Soft: number(soft), Hard: number(hard) }];
+    HostConfig.Ulimits = [
+      ...(HostConfig.Ulimits ?? []),
+      { Name: name, Soft: parseNumber(soft), Hard: parseNumber(hard) },
+    ];
   },
-  user: ownText('User'),
-  u: ownText('User'),
-  userns: toText('UsernsMode'),
-  uts: toText('UTSMode'),
+  user: setRequestText('User'),
+  u: setRequestText('User'),
+  userns: setText('UsernsMode'),
+  uts: setText('UTSMode'),
   volume,
   v: volume,
-  'volume-driver': toText('VolumeDriver'),
-  'volumes-from': toList('VolumesFrom'),
-  workdir: ownText('WorkingDir'),
-  w: ownText('WorkingDir'),
+  'volume-driver': setText('VolumeDriver'),
+  'volumes-from': appendToList('VolumesFrom'),
+  workdir: setRequestText('WorkingDir'),
+  w: setRequestText('WorkingDir'),
 };
 
 /** The container's settings in its network, which the engine's API keys by the network's name. */
-function endpointOf(request: ContainerRequest) {
+function ensureEndpoint(request: ContainerRequest) {
   const mode = request.HostConfig.NetworkMode;
   const endpoints = (request.NetworkingConfig ??= { EndpointsConfig: {} }).EndpointsConfig;
   return (endpoints[mode] ??= {});
 }
 
-function cut(text: string, separator: string): [string, string] {
+function splitOnce(text: string, separator: string): [string, string] {
   const at = text.indexOf(separator);
   return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + separator.length)];
 }
 
-function number(text: string): number {
+function parseNumber(text: string): number {
   const value = Number(text);
-  if (text.trim() === '' || !Number.isFinite(value)) throw new RequestError(`'${text}' is not a number`);
+  if (text.trim() === '' || !Number.isFinite(value)) throw new ContainerRequestError(`'${text}' is not a number`);
   return value;
 }
 
-function truth(text: string): boolean {
+function parseBoolean(text: string): boolean {
   if (['', '1', 't', 'true'].includes(text.toLowerCase())) return true;
   if (['0', 'f', 'false'].includes(text.toLowerCase())) return false;
-  throw new RequestError(`'${text}' is neither 'true' nor 'false'`);
+  throw new ContainerRequestError(`'${text}' is neither 'true' nor 'false'`);
 }
 
 /** Parses a size such as `-1`, `1048576`, `64m` or `1.5GB` into bytes. */
-function bytes(text: string): number {
+function parseBytes(text: string): number {
   const match = /^(-1|\d+(?:\.\d+)?)\s*([bkmgt]?)(?:i?b)?$/i.exec(text.trim());
-  if (!match) throw new RequestError(`'${text}' is not a size such as '64m'`);
+  if (!match) throw new ContainerRequestError(`'${text}' is not a size such as '64m'`);
   const factor = 1024 ** ['', 'k', 'm', 'g', 't'].indexOf(match[2]!.toLowerCase().replace('b', ''));
   return Math.floor(Number(match[1]) * factor);
 }

@@ -87,4 +87,4 @@ export interface HostConfig {
 }
 
 /** The task can't be turned into a container. The message goes into the task's status. */
-export class RequestError extends Error {}
+export class ContainerRequestError extends Error {}

@@ -1,5 +1,5 @@
 /** Yields the data of each event in a text/event-stream. Source: WHATWG HTML, "server-sent events". */
-export async function* eventData(stream: AsyncIterable<Buffer>): AsyncGenerator<string> {
+export async function* readEventData(stream: AsyncIterable<Buffer>): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   let pending = '';
   let data: string[] = [];

@@ -1,4 +1,4 @@
-import { canonical, isRoot, pathErrors } from './marathon/definition/path-id.ts';
+import { isRoot, toAbsoluteId, validatePathId } from './marathon/definition/path-id.ts';
 import { dcosDomain } from './vips.ts';
 
 /** The names that devcluster's Mesos-DNS serves in addition to those of the upstream one. */
@@ -16,7 +16,7 @@ type AliasTarget = { name: string } | { ids: readonly string[] };
 
 /** @param domain the domain of Mesos-DNS */
 export function parseAliasTarget(target: string, domain: string): AliasTarget {
-  if (target.includes('/')) return { ids: [canonical(target)] };
+  if (target.includes('/')) return { ids: [toAbsoluteId(target)] };
   const name = normalizeName(target);
   if (name.endsWith(`.${domain}`) || isDcosName(name)) return { name };
   return { ids: [`/catalog/${target}`, `/${target}`] };
@@ -32,15 +32,15 @@ export function validateAlias(name: string, target: string, domain: string): str
   const isValid =
     'name' in parsed
       ? /^[\w.-]{1,253}$/.test(parsed.name)
-      : !/^[\d.]+$/.test(target) && parsed.ids.every((id) => !isRoot(id) && pathErrors(id).length === 0);
+      : !/^[\d.]+$/.test(target) && parsed.ids.every((id) => !isRoot(id) && validatePathId(id).length === 0);
   if (isValid) return undefined;
   return `must be an app's id such as /shop/db, the name of a catalog entry, or a name that ends in .${domain}, without a port`;
 }
 
 /** Whether the cluster has the authority over a name, so that no query for it may be forwarded. */
-export function isExtraName(asked: string, names: ExtraNames | undefined): boolean {
+export function isExtraName(queriedName: string, names: ExtraNames | undefined): boolean {
   if (!names) return false;
-  const name = normalizeName(asked);
+  const name = normalizeName(queriedName);
   return Object.hasOwn(names.aliases, name) || (names.dcos !== undefined && isDcosName(name));
 }
 

@@ -37,56 +37,57 @@ export function findOutage(nodes: readonly NodeAvailability[]): Outage | undefin
     .filter(({ state }) => state === 'running')
     .flatMap(({ name, services }) => services.flatMap((each) => (each.isStopped ? `${name}/${each.component}` : [])));
   if (lost.length + stopped.length === 0) return undefined;
-  const leaderless = whyLeaderless(nodes);
-  const noAgent = lacksAll(nodes, 'mesos-agent') ? 'No Mesos agent runs, so no task can start' : undefined;
+  const leaderless = explainMissingLeader(nodes);
+  const noAgent = areAllDown(nodes, 'mesos-agent') ? 'No Mesos agent runs, so no task can start' : undefined;
   const sentences = [
-    lost.length > 0 && `${lost.length} of ${nodes.length} nodes ${isOrAre(lost)} down: ${listed(lost.map(withState))}`,
-    stopped.length > 0 && `${listed(stopped)} ${isOrAre(stopped)} down`,
+    lost.length > 0 &&
+      `${lost.length} of ${nodes.length} nodes ${isOrAre(lost)} down: ${joinWithAnd(lost.map(formatNodeWithState))}`,
+    stopped.length > 0 && `${joinWithAnd(stopped)} ${isOrAre(stopped)} down`,
     leaderless ?? noAgent,
   ];
   return {
     down: [...lost.map(({ name }) => name), ...stopped],
     leaderless: leaderless !== undefined,
     message: sentences.filter(Boolean).join('. '),
-    hint: remedy(lost, stopped),
+    hint: buildRecoveryHint(lost, stopped),
   };
 }
 
-function countOf(nodes: readonly NodeAvailability[], wanted: Component): { all: number; up: number } {
+function countServices(nodes: readonly NodeAvailability[], kind: Component): { all: number; up: number } {
   const isUp = nodes.flatMap(({ state, services }) =>
-    services.filter(({ component }) => component === wanted).map(({ isStopped }) => state === 'running' && !isStopped),
+    services.filter(({ component }) => component === kind).map(({ isStopped }) => state === 'running' && !isStopped),
   );
   return { all: isUp.length, up: isUp.filter(Boolean).length };
 }
 
-function lacksAll(nodes: readonly NodeAvailability[], component: Component): boolean {
-  const { all, up } = countOf(nodes, component);
+function areAllDown(nodes: readonly NodeAvailability[], component: Component): boolean {
+  const { all, up } = countServices(nodes, component);
   return all > 0 && up === 0;
 }
 
-function whyLeaderless(nodes: readonly NodeAvailability[]): string | undefined {
-  const { all, up } = countOf(nodes, 'zookeeper');
+function explainMissingLeader(nodes: readonly NodeAvailability[]): string | undefined {
+  const { all, up } = countServices(nodes, 'zookeeper');
   const quorum = Math.floor(all / 2) + 1;
   if (all > 0 && up < quorum)
     return `ZooKeeper has no quorum (it needs ${quorum} of ${all} servers), so apps can't be listed or changed`;
-  const missing = (['mesos-master', 'marathon'] as const).find((component) => lacksAll(nodes, component));
+  const missing = (['mesos-master', 'marathon'] as const).find((component) => areAllDown(nodes, component));
   return missing && `No ${missing === 'marathon' ? 'Marathon' : 'Mesos master'} runs`;
 }
 
-function remedy(lost: readonly NodeAvailability[], stopped: readonly string[]): string {
+function buildRecoveryHint(lost: readonly NodeAvailability[], stopped: readonly string[]): string {
   // `start` also resumes a paused node, but doesn't end a partition.
   const toStart = [...lost.flatMap(({ name, state }) => (state === 'partitioned' ? [] : name)), ...stopped];
-  const toHeal = (wanted: NodeAvailability['state']) =>
-    lost.flatMap(({ name, state }) => (state === wanted ? adaptCommands`\`devcluster node heal ${name}\`` : []));
+  const listHealCommands = (lostState: NodeAvailability['state']) =>
+    lost.flatMap(({ name, state }) => (state === lostState ? adaptCommands`\`devcluster node heal ${name}\`` : []));
   const start =
     toStart.length > 1
       ? adaptCommands('`devcluster start`')
       : toStart.map((name) => adaptCommands`\`devcluster start ${name}\``);
-  const [sure, maybe] = [[start, toHeal('partitioned')].flat(), toHeal('unreachable')];
-  return `Run ${listed(sure)}${maybe.length > 0 ? `; after a partition, ${listed(maybe)}` : ''}.`;
+  const [sure, maybe] = [[start, listHealCommands('partitioned')].flat(), listHealCommands('unreachable')];
+  return `Run ${joinWithAnd(sure)}${maybe.length > 0 ? `; after a partition, ${joinWithAnd(maybe)}` : ''}.`;
 }
 
-function withState({ name, state }: NodeAvailability): string {
+function formatNodeWithState({ name, state }: NodeAvailability): string {
   return `${name} (${state})`;
 }
 
@@ -94,6 +95,6 @@ function isOrAre({ length }: readonly unknown[]): string {
   return length === 1 ? 'is' : 'are';
 }
 
-function listed(words: readonly string[]): string {
+function joinWithAnd(words: readonly string[]): string {
   return words.length > 1 ? `${words.slice(0, -1).join(', ')} and ${words.at(-1)}` : words.join('');
 }

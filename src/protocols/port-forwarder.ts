@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { Endpoint } from '../support/network.ts';
+import type { Endpoint } from '../support/net/network.ts';
 
 /**
  * The private protocol between a cluster's port forwarder and its node hosts, which run in containers. Only the
@@ -9,7 +9,7 @@ import type { Endpoint } from '../support/network.ts';
  * the `id` of its request. While a node host is connected, its node counts as running, and the ports of the node's
  * services are open.
  */
-export type ForwarderQuestion = { id: number; node: string } & (
+export type ForwarderRequest = { id: number; node: string } & (
   | {
       /** The current ports of the node's tasks, which replace earlier ones. The response comes when they are open. */
       taskPorts: readonly number[];
@@ -23,7 +23,7 @@ export type ForwarderQuestion = { id: number; node: string } & (
     }
 );
 
-export interface ForwarderAnswer {
+export interface ForwarderResponse {
   id: number;
   /** Why ports couldn't be opened, a sentence each. */
   problems?: readonly string[];

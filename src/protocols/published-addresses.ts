@@ -1,14 +1,14 @@
-import { readSettings } from './server-settings.ts';
+import { readServerSettings } from './server-settings.ts';
 
 /**
  * Translates a service's `host:port` in the cluster for a client. A client that has itself called an address published
  * on the host machine gets the published address; any other client gets the address unchanged.
  * @param host the `Host` header of the client's request
  */
-export type AddressForClient = (address: string, host: string | undefined) => string;
+export type AddressTranslator = (address: string, host: string | undefined) => string;
 
-export function readPublished(env: Readonly<Record<string, string>>): AddressForClient {
-  const published = new Map(Object.entries(readSettings(env).published ?? {}));
+export function createAddressTranslator(env: Readonly<Record<string, string>>): AddressTranslator {
+  const published = new Map(Object.entries(readServerSettings(env).published ?? {}));
   const outside = new Set(published.values());
   return (address, host = '') =>
     outside.has(host.replace(/^localhost:/, '127.0.0.1:')) ? (published.get(address) ?? address) : address;

@@ -41,16 +41,16 @@ export interface ServerSettings {
   budgets: Partial<Budgets>;
 }
 
-const words = (text: string) => text.split(' ');
+const splitWords = (text: string) => text.split(' ');
 
 /** Each setting's variable, and how to read it. */
 const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text: string) => ServerSettings[S]] } = {
   agentReturnMs: ['DEVCLUSTER_AGENT_RETURN_MS', Number],
   earlyHealthChecks: ['DEVCLUSTER_EARLY_HEALTH_CHECKS', (text) => text === 'true'],
-  jsonpPages: ['DEVCLUSTER_JSONP_PAGES', words],
+  jsonpPages: ['DEVCLUSTER_JSONP_PAGES', splitWords],
   consolePage: ['DEVCLUSTER_CONSOLE_PAGE', String],
   published: ['DEVCLUSTER_PUBLISHED', JSON.parse],
-  nameservers: ['DEVCLUSTER_NAMESERVERS', words],
+  nameservers: ['DEVCLUSTER_NAMESERVERS', splitWords],
   hostsFile: ['DEVCLUSTER_HOSTS_FILE', String],
   fallbackHosts: ['DEVCLUSTER_FALLBACK_HOSTS', String],
   extraNames: ['DEVCLUSTER_EXTRA_NAMES', JSON.parse],
@@ -58,7 +58,7 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   node: ['DEVCLUSTER_NODE', String],
   network: ['DEVCLUSTER_NETWORK', String],
   nodeContainer: ['DEVCLUSTER_NODE_CONTAINER', String],
-  fixedPorts: ['DEVCLUSTER_FIXED_PORTS', (text) => words(text).map(Number)],
+  fixedPorts: ['DEVCLUSTER_FIXED_PORTS', (text) => splitWords(text).map(Number)],
   budgets: ['DEVCLUSTER_AGENT_BUDGETS', JSON.parse],
 };
 const names = Object.keys(variables) as (keyof ServerSettings)[];
@@ -68,7 +68,7 @@ function formatSetting(value: unknown): string {
   return typeof value === 'object' ? JSON.stringify(value) : String(value);
 }
 
-export function toVariables(settings: Partial<ServerSettings>): Record<string, string> {
+export function encodeServerSettings(settings: Partial<ServerSettings>): Record<string, string> {
   return Object.fromEntries(
     names.flatMap((name) => {
       const value = settings[name];
@@ -77,7 +77,7 @@ export function toVariables(settings: Partial<ServerSettings>): Record<string, s
   );
 }
 
-export function readSettings(env: Readonly<Record<string, string>>): Partial<ServerSettings> {
+export function readServerSettings(env: Readonly<Record<string, string>>): Partial<ServerSettings> {
   return Object.fromEntries(
     names.flatMap((name) => {
       const [variable, read] = variables[name];

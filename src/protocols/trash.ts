@@ -57,7 +57,7 @@ export interface TrashContent {
   volumes: string[];
 }
 
-export interface Swap {
+export interface SwapRequest {
   /** The persistence id of a volume that no task uses. */
   volume: string;
   /** The note for the new entry that receives the volume's present data. */

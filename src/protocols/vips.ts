@@ -2,8 +2,8 @@
  * DC/OS' virtual IPs (VIPs): what the labels of ports declare, and how a cluster serves each of them. Source:
  * dcos_l4lb_mesos_poller.erl of dcos-net, and `domain_frag` of mesos_state.
  */
-import { groupBy } from '../support/group-by.ts';
-import { mangleDomain, rfc1123 } from './dns-labels.ts';
+import { groupBy } from '../support/values/group-by.ts';
+import { mangleDomain, mangleRfc1123 } from './dns-labels.ts';
 import { usesHostNetwork } from './marathon/definition/normalize.ts';
 import type { PodDefinition } from './marathon/pods.ts';
 import type { AppDefinition, Labels } from './marathon/types.ts';
@@ -77,8 +77,8 @@ export function parseVip(value: string, framework = 'marathon'): { host: string;
   const port = /^\d+$/.test(digits) ? Number(digits) : 0;
   if (port < 1 || port > 65_535) return undefined;
   if (/^(\d+(\.\d+){3}|\[?[\da-f]*(:[\da-f]*){2,7}\]?)$/i.test(name)) return { host: name, port };
-  const label = mangleDomain(name, rfc1123);
-  return label ? { host: `${label}.${mangleDomain(framework, rfc1123)}.l4lb.${dcosDomain}`, port } : undefined;
+  const label = mangleDomain(name, mangleRfc1123);
+  return label ? { host: `${label}.${mangleDomain(framework, mangleRfc1123)}.l4lb.${dcosDomain}`, port } : undefined;
 }
 
 /** The ports of a normalized definition. */

@@ -1,5 +1,5 @@
 import type { RuntimeKind } from '../config/types.ts';
-import type { Progress } from '../support/progress.ts';
+import type { Progress } from '../support/logging/progress.ts';
 import { statePaths } from './paths.ts';
 import type { Runtime } from './types.ts';
 

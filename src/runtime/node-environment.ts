@@ -1,25 +1,25 @@
 import { zkHosts } from '../components/context.ts';
-import { definitions } from '../components/index.ts';
+import { componentDefinitions } from '../components/index.ts';
 import { componentsIn, servicesOf } from '../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../plan/types.ts';
 import { portTable } from '../protocols/components.ts';
-import { pastProxy } from './past-proxy.ts';
+import { buildNoProxyVariables } from './no-proxy.ts';
 
 /** Variables for commands on a node: the addresses of the node's own services, as seen by the nodes. */
 export function nodeEnvironment(plan: ClusterPlan, node: NodePlan): Record<string, string> {
-  const { address, ports } = node.site;
-  const zookeeper = zkHosts(plan.nodes.filter(({ control }) => control).map(({ site }) => site));
+  const { address, ports } = node.allocation;
+  const zookeeper = zkHosts(plan.nodes.filter(({ control }) => control).map(({ allocation }) => allocation));
   const own = servicesOf(node).flatMap((service) =>
     service.ports.flatMap((port) => {
       const { variable, http } = portTable[port];
       return variable ? [[variable, `${http ? 'http://' : ''}${address}:${ports[port]}`]] : [];
     }),
   );
-  const others = componentsIn(plan).map((component) => definitions[component].variables?.(zookeeper));
-  const addresses = plan.nodes.map(({ site }) => site.address);
+  const others = componentsIn(plan).map((component) => componentDefinitions[component].variables?.(zookeeper));
+  const addresses = plan.nodes.map(({ allocation }) => allocation.address);
   return {
     // Outside of Docker a command inherits this process's variables, and with them its proxy.
-    ...(plan.runtime === 'process' ? pastProxy(process.env, { ...plan, addresses }) : {}),
+    ...(plan.runtime === 'process' ? buildNoProxyVariables(process.env, { ...plan, addresses }) : {}),
     DEVCLUSTER_NAME: plan.name,
     DEVCLUSTER_NODE: node.name,
     DEVCLUSTER_NODE_ADDRESS: address,

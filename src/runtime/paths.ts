@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { checkClusterName } from '../config/names.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { homeFolder } from '../support/user.ts';
+import { homeFolder } from '../support/processes/user.ts';
 
 /** The folders with clusters' files; everything in them is 0700 and owned by the user. */
 export interface StatePaths {

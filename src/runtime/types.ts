@@ -1,9 +1,17 @@
 import type { NeededImage } from '../components/image-sets.ts';
 import type { OtherProgram } from '../migrations/node-programs.ts';
-import type { ClusterPlan, NodePlan, NodeSite, PortName, RuntimeKind, Site, UnitPlan } from '../plan/types.ts';
+import type {
+  Allocation,
+  ClusterPlan,
+  NodeAllocation,
+  NodePlan,
+  PortName,
+  RuntimeKind,
+  UnitPlan,
+} from '../plan/types.ts';
 import type { Component } from '../protocols/components.ts';
 import type { Crash } from '../protocols/control.ts';
-import type { Progress } from '../support/progress.ts';
+import type { Progress } from '../support/logging/progress.ts';
 
 export type UnitState = 'running' | 'paused' | 'stopped' | 'failed';
 
@@ -63,12 +71,12 @@ export type UnitEvent =
   | { type: 'service-exited'; unit: string; component: Component; code: number; reason: string }
   | { type: 'unit-exited'; unit: string; reason: string };
 
-export interface SiteRequest {
+export interface AllocationRequest {
   cluster: string;
   /** In order; `control` nodes need the ports of ZooKeeper, master and Marathon. */
   nodes: readonly { name: string; control: boolean; taskPorts?: number }[];
   /** For a cluster that moves to other addresses or ports: the nodes that must keep their task ports. */
-  keptTaskPorts?: readonly Pick<NodeSite, 'name' | 'taskPorts'>[] | undefined;
+  keptTaskPorts?: readonly Pick<NodeAllocation, 'name' | 'taskPorts'>[] | undefined;
   /** The components that need ports; default: all. */
   components?: readonly Component[] | undefined;
   /** Ports that the user has configured; if one is taken, that is an error instead of moving it. */
@@ -146,7 +154,7 @@ export interface MissingParts {
 }
 
 /** A running task on a node. */
-export interface TaskPlace {
+export interface TaskSandbox {
   /** Its Mesos id. */
   id: string;
   /** The path of its sandbox, as its agent reports it. */
@@ -163,7 +171,7 @@ export interface Runtime {
   /** How many units to start in parallel; default: all. */
   readonly startsAtOnce?: number;
   /** Finds and reserves addresses, ports, task ports and folders. An existing cluster gets the same ones again. */
-  reserve(request: SiteRequest, known?: Site): Promise<Site>;
+  reserve(request: AllocationRequest, known?: Allocation): Promise<Allocation>;
   /** Parts that were removed by others; only for runtimes where that happens. */
   missingParts?(plan: ClusterPlan): Promise<MissingParts>;
   /** Whether tasks can have a folder of this machine as a volume; only for runtimes where they may not. */
@@ -227,7 +235,7 @@ export interface Runtime {
    * Runs a command on a node with the node's environment, or in one of its tasks with the task's; resolves with the
    * exit code.
    */
-  exec(plan: ClusterPlan, node: NodePlan, command: readonly string[], task?: TaskPlace): Promise<number>;
+  exec(plan: ClusterPlan, node: NodePlan, command: readonly string[], task?: TaskSandbox): Promise<number>;
   /**
    * Updates the cluster's secrets on running agents that don't read them from its folder.
    * @param removed names of secrets that were removed

@@ -1,5 +1,5 @@
 import type { KnownErrorCode } from './error-codes.ts';
-import { hideUriCredentials } from './uri-credentials.ts';
+import { hideUriCredentials } from './secrets/uri-credentials.ts';
 
 /**
  * The exit codes of the command line, by the kind of error.

@@ -14,7 +14,7 @@ const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '5' },
     clusters: { type: 'string', default: '6' },
-    real: { type: 'boolean', default: true },
+    realPath: { type: 'boolean', default: true },
     keep: { type: 'boolean', default: false },
   },
   allowNegative: true,
@@ -36,7 +36,7 @@ process.once('SIGINT', () => (ended = true));
 
 try {
   for (const name of names) await devcluster(environment(name), 'up');
-  real = values.real && hasRealZooKeeper() ? await startRealEnsemble(['forceSync=no']) : undefined;
+  real = values.realPath && hasRealZooKeeper() ? await startRealEnsemble(['forceSync=no']) : undefined;
   const clusters = await Promise.all(names.map(describe));
   // Elections of the start are none of the storm's.
   const before = clusters.map(({ name }) => countLosses(name));

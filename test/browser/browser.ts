@@ -6,7 +6,7 @@ import type Axe from 'axe-core';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { launch, program } from '../support/chromium.mjs';
 
-export const patienceMs = 60_000;
+export const pageTimeoutMs = 60_000;
 
 const artifacts =
   process.env.DEVCLUSTER_TEST_ARTIFACTS ?? fileURLToPath(new URL('../../test-artifacts', import.meta.url));
@@ -20,7 +20,7 @@ export async function newContext(browser: Browser): Promise<BrowserContext> {
   // Without a graphics card, an animation keeps a core busy.
   const context = await browser.newContext({ viewport: { width: 1100, height: 800 }, reducedMotion: 'reduce' });
   // A busy machine takes long for each page.
-  context.setDefaultTimeout(patienceMs);
+  context.setDefaultTimeout(pageTimeoutMs);
   await context.newPage();
   return context;
 }

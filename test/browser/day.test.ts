@@ -1,6 +1,6 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest';
-import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
+import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
 import { barriers, keepPicture, startBrowser, writeDefinition } from './browser.ts';
@@ -16,15 +16,15 @@ const checkout = {
 describe.skipIf(
   skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
 )('a day with the console', () => {
-  let place: Workplace;
+  let workspace: Workspace;
   let browser: Browser;
   let page: Page;
   const complaints: string[] = [];
 
   beforeAll(async () => {
-    place = await createWorkplace();
-    [browser] = await Promise.all([startBrowser(), place.spawn('up', '--no-samples', '--json').json()]);
-    const { endpoints } = await place.run('status', '--json').json<{ endpoints: { marathon: string } }>();
+    workspace = await createWorkspace();
+    [browser] = await Promise.all([startBrowser(), workspace.spawn('up', '--no-samples', '--json').json()]);
+    const { endpoints } = await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>();
     const headers = { 'Content-Type': 'application/json' };
     const made = await fetch(`${endpoints.marathon}/v2/apps`, {
       method: 'POST',
@@ -40,7 +40,7 @@ describe.skipIf(
   });
   afterAll(async () => {
     await browser?.close();
-    await place?.close();
+    await workspace?.close();
   });
 
   let failed: string | undefined;
@@ -57,7 +57,7 @@ describe.skipIf(
     });
 
   step('the first page shows which app is broken, and why', async () => {
-    const { url } = await place.run('open', '--json').json<{ url: string }>();
+    const { url } = await workspace.run('open', '--json').json<{ url: string }>();
     await page.goto(url);
     await page.getByRole('heading', { name: 'One app needs attention' }).waitFor();
     const reason = page.getByRole('listitem').filter({ hasText: '/shop/checkout' });
@@ -177,7 +177,7 @@ describe.skipIf(
     await page.getByRole('link', { name: 'Cluster', exact: true }).click();
     const nodes = page.getByRole('listitem', { name: /^node-/ }).filter({ hasNotText: hostname });
     const other = nodes.filter({ has: page.getByRole('button', { name: 'Kill' }), hasNotText: 'failed' });
-    await place.spawn('node', 'kill', (await other.getAttribute('aria-label'))!, '--json').json();
+    await workspace.spawn('node', 'kill', (await other.getAttribute('aria-label'))!, '--json').json();
     await page.getByRole('region', { name: 'Outage' }).getByText('quorum').waitFor();
     await page.getByRole('link', { name: 'Apps' }).click();
     await page.getByText('No Marathon leads').waitFor();

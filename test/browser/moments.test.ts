@@ -4,7 +4,7 @@ import type { Browser, BrowserContext, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startBusyCluster, taskIdOf } from '../conformance/console/busy-cluster.ts';
 import { cleanUp, startConsole } from '../conformance/console/harness.ts';
-import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
+import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
 import { freePorts } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
@@ -13,7 +13,7 @@ import {
   keepPicture,
   movesIn30Seconds,
   newContext,
-  patienceMs,
+  pageTimeoutMs,
   startBrowser,
   watchMoves,
   writeDefinition,
@@ -51,8 +51,8 @@ async function watchAndClose(pages: readonly Page[]): Promise<{ moves: string[];
 
 describe.skipIf(
   skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
-)('the console', { timeout: 5 * patienceMs }, () => {
-  let place: Workplace;
+)('the console', { timeout: 5 * pageTimeoutMs }, () => {
+  let workspace: Workspace;
   let browser: Browser;
   let context: BrowserContext;
   let marathon: string;
@@ -60,12 +60,12 @@ describe.skipIf(
   const open: Page[] = [];
 
   beforeAll(async () => {
-    place = await createWorkplace();
-    [browser] = await Promise.all([startBrowser(), place.spawn('up', '--no-samples', '--json').json()]);
-    ({ url } = await place.run('open', '--json').json<{ url: string }>());
-    marathon = (await place.run('status', '--json').json<{ endpoints: { marathon: string } }>()).endpoints.marathon;
+    workspace = await createWorkspace();
+    [browser] = await Promise.all([startBrowser(), workspace.spawn('up', '--no-samples', '--json').json()]);
+    ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
+    marathon = (await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>()).endpoints.marathon;
     context = await newContext(browser);
-  }, 5 * patienceMs);
+  }, 5 * pageTimeoutMs);
   afterEach(async ({ task }) => {
     for (const [i, page] of open.splice(0).entries()) {
       if (task.result?.state === 'fail') console.log(`the page then: ${await keepPicture(page, `${task.name} ${i}`)}`);
@@ -74,7 +74,7 @@ describe.skipIf(
   });
   afterAll(async () => {
     await browser?.close();
-    await place?.close();
+    await workspace?.close();
   });
 
   async function newPage(): Promise<Page> {
@@ -136,7 +136,7 @@ describe.skipIf(
       watching = watchAndClose(watched);
       // Its test reports a failure.
       watching.catch(() => {});
-    }, 5 * patienceMs);
+    }, 5 * pageTimeoutMs);
     // It keeps the cluster and every page busy.
     afterAll(() => ask('DELETE', 'apps/loop/crash?force=true'));
 
@@ -250,8 +250,8 @@ describe.skipIf(
     const [, ...command] = (await dialog.locator('code').innerText()).split(' ');
     await dialog.getByRole('button', { name: 'Remove' }).click();
     await dialog.waitFor({ state: 'hidden' });
-    await place.spawn(...command, '--json').json();
-    expect((await place.spawn('exec', '/kept/db', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
+    await workspace.spawn(...command, '--json').json();
+    expect((await workspace.spawn('exec', '/kept/db', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
   });
 
   describe('a definition', () => {
@@ -318,7 +318,7 @@ describe.skipIf(
       await page.route(/\/marathon\/v2\/apps$/, async (route) => void saving.push(route));
       await writeDefinition(page, { id: '/late', ...sleeper });
       await page.getByRole('button', { name: 'Create' }).click();
-      await expect.poll(() => saving.length, { timeout: patienceMs }).toBe(1);
+      await expect.poll(() => saving.length, { timeout: pageTimeoutMs }).toBe(1);
       await page.getByRole('link', { name: 'Cluster', exact: true }).click();
       await saving[0]!.continue();
       await page.getByRole('link', { name: '/late' }).waitFor();
@@ -328,7 +328,7 @@ describe.skipIf(
       await page.route(/\/v2\/apps\/late/, async (route) => void saving.push(route));
       await writeDefinition(page, { id: '/late', ...sleeper, labels: { by: 'me' } });
       await page.getByRole('button', { name: 'Save and deploy' }).click();
-      await expect.poll(() => saving.length, { timeout: patienceMs }).toBe(2);
+      await expect.poll(() => saving.length, { timeout: pageTimeoutMs }).toBe(2);
       await page.getByRole('link', { name: 'Cluster', exact: true }).click();
       await saving[1]!.abort();
       await seen(page, 'Your draft of /late isn’t saved');
@@ -353,7 +353,7 @@ describe.skipIf(
         await route.fulfill({ response, json: { queue: queue.map((item) => ({ ...item, processedOffersSummary })) } });
         asked += 1;
       });
-      await expect.poll(() => asked, { timeout: patienceMs }).toBeGreaterThan(2);
+      await expect.poll(() => asked, { timeout: pageTimeoutMs }).toBeGreaterThan(2);
       expect(await page.locator('header .condition').textContent()).toBe('waiting');
       await page.unroute(/\/v2\/queue$/);
       await page.getByRole('link', { name: 'Edit the definition' }).click();
@@ -383,16 +383,16 @@ describe.skipIf(
     });
 
     it('has the output of all its instances in one stream, whose search is in the address', async () => {
-      const more = join(place.folder, 'more');
+      const more = join(workspace.folder, 'more');
       const cmd = `echo "I am $MESOS_TASK_ID"; until [ -e '${more}' ]; do sleep 0.5; done; echo later >&2; exec sleep 1000`;
       await deploy({ id: '/many', ...sleeper, cmd, instances: 2 });
       const page = await visit('#/apps/%2Fmany/output');
       const lines = page.getByRole('region', { name: 'Output of all instances' }).getByText(/^[0-9a-f]{8} {2}I am/);
-      await expect.poll(() => lines.count(), { timeout: patienceMs }).toBe(2);
+      await expect.poll(() => lines.count(), { timeout: pageTimeoutMs }).toBe(2);
       // While nothing is written, only the sizes of the files are requested.
       const offsets: string[] = [];
       page.on('request', (request) => offsets.push(...(/stderr&offset=([-\d]+)/.exec(request.url())?.slice(1) ?? [])));
-      await expect.poll(() => offsets.slice(-4), { timeout: patienceMs }).toEqual(['-1', '-1', '-1', '-1']);
+      await expect.poll(() => offsets.slice(-4), { timeout: pageTimeoutMs }).toEqual(['-1', '-1', '-1', '-1']);
       await writeFile(more, '');
       await page
         .getByText(/^[0-9a-f]{8} {2}later/)
@@ -538,21 +538,21 @@ describe.skipIf(
       await page.keyboard.press('Tab');
       await page.keyboard.press('Home');
       await seen(page, 'Paused');
-      await expect.poll(() => stream.evaluate(({ scrollTop }) => scrollTop), { timeout: patienceMs }).toBe(0);
+      await expect.poll(() => stream.evaluate(({ scrollTop }) => scrollTop), { timeout: pageTimeoutMs }).toBe(0);
       const view = () => stream.evaluate(({ scrollTop, innerHTML }) => [scrollTop, innerHTML]);
       const before = await view();
       busy.stdout.set(taskIdOf('quiet', 7), 'hello from 7\nstill here\n');
       const hasRead = () => busy.agent.requests.findIndex(({ query }) => query.get('length') === '11');
       const roundsSince = () => busy.agent.requests.slice(hasRead()).filter(({ url }) => /noisy.*length/.test(url));
-      await expect.poll(() => hasRead() >= 0 && roundsSince().length > 1, { timeout: patienceMs }).toBe(true);
+      await expect.poll(() => hasRead() >= 0 && roundsSince().length > 1, { timeout: pageTimeoutMs }).toBe(true);
       expect(await view()).toEqual(before);
 
       const first = await stream.locator('.entry').first().elementHandle();
-      const place = await first!.boundingBox();
+      const workspace = await first!.boundingBox();
       await page.keyboard.press('Tab');
       await page.keyboard.press('Enter');
       await stream.locator('.entry').nth(399).waitFor();
-      expect((await first!.boundingBox())!.y).toBeCloseTo(place!.y, -1);
+      expect((await first!.boundingBox())!.y).toBeCloseTo(workspace!.y, -1);
 
       await page.keyboard.press('End');
       await page.getByRole('searchbox').fill('-noisy');
@@ -614,7 +614,7 @@ describe.skipIf(
     await page.getByRole('link', { name: 'Deployments' }).click();
     await seen(page, 'Nothing is being changed.');
     await page.goBack();
-    await expect.poll(top, { timeout: patienceMs }).toBe(before);
+    await expect.poll(top, { timeout: pageTimeoutMs }).toBe(before);
     await page.getByRole('link', { name: 'Deployments' }).click();
     await page.getByRole('link', { name: 'Cluster', exact: true }).click();
     await page.getByRole('listitem', { name: 'node-3' }).waitFor();
@@ -684,8 +684,8 @@ describe.skipIf(
     const page = await visit('#/nodes');
     const { hostname } = new URL(page.url());
     const name = (await page.getByRole('listitem').filter({ hasText: hostname }).getAttribute('aria-label'))!;
-    onTestFinished(async () => void (await place.spawn('node', 'heal', name)));
-    await place.spawn('node', 'partition', name);
+    onTestFinished(async () => void (await workspace.spawn('node', 'heal', name)));
+    await workspace.spawn('node', 'partition', name);
     await seen(page, `${name}, which serves this page, is cut off from the others.`);
     await page.waitForURL((to) => to.hostname !== hostname && to.hash === '#/nodes');
     await page.getByRole('region', { name: 'What happened' }).getByText(`${name} is cut off`).waitFor();
@@ -704,7 +704,7 @@ describe.skipIf(
     await list.getByRole('row', { name: new RegExp(`unchecked running 1 of 1 .* ${node}`) }).waitFor();
     // Marathon learns it later.
     await list.route(/\/marathon\//, (route) => route.abort());
-    await place.spawn('node', 'kill', node);
+    await workspace.spawn('node', 'kill', node);
     await list
       .getByRole('row', { name: new RegExp(`unchecked starting 0 of 1 .* rescheduled: ${node} is unreachable`) })
       .waitFor();
@@ -718,7 +718,7 @@ describe.skipIf(
     const refusals = page.getByRole('list', { name: 'Nodes that can’t take it' });
     await refusals.getByText(`${node} doesn’t answer`).waitFor();
     await page.getByRole('link', { name: 'Apps' }).click();
-    await place.spawn('stop');
+    await workspace.spawn('stop');
     await seen(page, 'The cluster doesn’t answer');
     await page.getByRole('link', { name: 'moved' }).first().click();
     await page.getByRole('heading', { name: 'moved' }).waitFor();

@@ -5,9 +5,9 @@ import { createDemultiplexer } from '../../src/protocols/docker-output.ts';
 import { openEngine } from '../../src/runtime/docker/engine/engine.ts';
 import { ensureEmbeddedImage } from '../../src/runtime/docker/images/ensure-embedded.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
-import { httpCall } from '../../src/support/http-client.ts';
-import { silentProgress } from '../../src/support/progress.ts';
-import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
+import { httpCall } from '../../src/support/http/client.ts';
+import { noProgress } from '../../src/support/logging/progress.ts';
+import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { socketPath, testEngine } from './test-engine.ts';
 
 /** The fields of `docker inspect` that tests use. */
@@ -28,7 +28,7 @@ export interface Inspected {
   };
 }
 
-export interface DockerWorkplace extends Workplace {
+export interface DockerWorkspace extends Workspace {
   /** A container of the cluster by the end of its name: `node-1`, `node-1-zookeeper`. */
   inspect(name: string): Promise<Inspected>;
   /** `POST /containers/<name>/<action>`, bypassing devcluster. */
@@ -52,28 +52,28 @@ async function logsOfNodes(cluster: string): Promise<string> {
  * The image of the nodes in the usual engine. The lock for building it is in a user's state folder, so without one that
  * all tests share, the first files would each build it at the same time.
  */
-export async function nodeImage({ environment }: Workplace): Promise<string> {
+export async function nodeImage({ environment }: Workspace): Promise<string> {
   const engine = openEngine(process.env);
   const locksDir = join(tmpdir(), `devcluster-test-image-${process.getuid?.()}`, 'locks');
-  const options = { paths: { ...statePaths(environment), locksDir }, progress: silentProgress };
-  return engine.with(async (docker) => ensureEmbeddedImage(docker, await engine.facts(), options));
+  const options = { paths: { ...statePaths(environment), locksDir }, progress: noProgress };
+  return engine.with(async (docker) => ensureEmbeddedImage(docker, await engine.version(), options));
 }
 
 /** The environment of a user whose clusters run in Docker. */
-export async function createDockerWorkplace(
+export async function createDockerWorkspace(
   env: Record<string, string> = {},
   prefix: readonly string[] = [],
-): Promise<DockerWorkplace> {
-  const place = await createWorkplace({
+): Promise<DockerWorkspace> {
+  const workspace = await createWorkspace({
     env: { DEVCLUSTER_RUNTIME: 'docker', DEVCLUSTER_ENGINE: 'embedded', ...env },
     prefix,
     // Tests with an engine of their own may run without the usual one.
     logs: (cluster) => logsOfNodes(cluster).catch(() => ''),
   });
-  if (prefix.length === 0) await nodeImage(place);
-  const path = (name: string) => `/containers/devcluster-${place.cluster}-${name}`;
+  if (prefix.length === 0) await nodeImage(workspace);
+  const path = (name: string) => `/containers/devcluster-${workspace.cluster}-${name}`;
   return {
-    ...place,
+    ...workspace,
     async inspect(name) {
       const { status, json } = await testEngine.call<Inspected>('GET', `${path(name)}/json`);
       if (status !== 200) throw new Error(`there is no container ${name}`);
@@ -84,7 +84,7 @@ export async function createDockerWorkplace(
       if (status >= 400) throw new Error(`${action} ${name}: ${json?.message}`);
     },
     async remains() {
-      const filters = encodeURIComponent(JSON.stringify({ label: [`devcluster.cluster=${place.cluster}`] }));
+      const filters = encodeURIComponent(JSON.stringify({ label: [`devcluster.cluster=${workspace.cluster}`] }));
       const [containers, networks, volumes] = await Promise.all([
         testEngine.call<{ Names: string[] }[]>('GET', `/containers/json?all=1&filters=${filters}`),
         testEngine.call<{ Name: string }[]>('GET', `/networks?filters=${filters}`),

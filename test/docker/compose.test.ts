@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
-import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers } from './test-engine.ts';
 
 const program = ['/usr/bin/docker-compose', 'docker-compose'].find(
@@ -31,22 +31,28 @@ interface ComposeFile {
 }
 
 describe.skipIf(none)('generate compose', () => {
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
   const compose = (...args: string[]) =>
-    promisify(execFile)(program!, ['-f', join(place.folder, 'docker-compose.yml'), '-p', place.cluster, ...args]);
+    promisify(execFile)(program!, [
+      '-f',
+      join(workspace.folder, 'docker-compose.yml'),
+      '-p',
+      workspace.cluster,
+      ...args,
+    ]);
 
   beforeAll(async () => {
-    place = await createDockerWorkplace();
+    workspace = await createDockerWorkspace();
   });
   afterAll(async () => {
-    if ((await place?.remains())?.length) await compose('down', '-v').catch(() => {});
-    await place?.close();
+    if ((await workspace?.remains())?.length) await compose('down', '-v').catch(() => {});
+    await workspace?.close();
   });
 
   it('writes a file with which docker-compose runs the same cluster without devcluster, for its owner alone', async () => {
-    const { code, stderr } = await place.spawn('generate', 'compose', '-o', 'docker-compose.yml');
+    const { code, stderr } = await workspace.spawn('generate', 'compose', '-o', 'docker-compose.yml');
     expect(code, stderr).toBe(0);
-    const file = parse(await readFile(join(place.folder, 'docker-compose.yml'), 'utf8')) as ComposeFile;
+    const file = parse(await readFile(join(workspace.folder, 'docker-compose.yml'), 'utf8')) as ComposeFile;
     expect(Object.keys(file.services)).toEqual(['node-1', 'node-2', 'node-3', 'port-forwarder']);
     await compose('up', '-d');
     const { environment } = file.services['port-forwarder']!;
@@ -64,15 +70,15 @@ describe.skipIf(none)('generate compose', () => {
         expect([page, await askAs(0, page), await askAs(65534, page)]).toEqual([page, 0, expect.toBeOneOf(refusals)]);
     }
     await compose('down', '-v');
-    expect(await place.remains()).toEqual([]);
+    expect(await workspace.remains()).toEqual([]);
   });
 
   it('connects several programs of a node to the network of its holder', async () => {
     await writeFile(
-      join(place.folder, 'devcluster.yml'),
+      join(workspace.folder, 'devcluster.yml'),
       "version: 1\ncomponents: { zookeeper: { engine: mesos, image: 'zookeeper:3.9' } }\n",
     );
-    const { services } = await place.spawn('generate', 'compose', '--json').json<ComposeFile>();
+    const { services } = await workspace.spawn('generate', 'compose', '--json').json<ComposeFile>();
     expect(services['node-1']).toMatchObject({ hostname: 'node-1', networks: { cluster: { aliases: ['node-1'] } } });
     expect(services['node-1-host']).toMatchObject({ network_mode: 'service:node-1', depends_on: ['node-1'] });
     expect(services['node-1-zookeeper']).toMatchObject({ network_mode: 'service:node-1', image: 'zookeeper:3.9' });

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { ContainerInfo, NetworkInfo, Resource, TaskInfo } from '../../src/protocols/mesos/types.ts';
-import { httpCall } from '../../src/support/http-client.ts';
+import { httpCall } from '../../src/support/http/client.ts';
 import {
   commandTask,
   type FakeMaster,

@@ -2,13 +2,13 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { PlannedRecord } from '../../src/cluster/record.ts';
+import type { PlannedRecord } from '../../src/cluster/state/record.ts';
+import { fromStoredNames } from '../../src/cluster/state/stored-names.ts';
 import type { StatusDocument } from '../../src/cluster/status.ts';
-import { fromStoredNames } from '../../src/cluster/stored-names.ts';
 import { openEngine } from '../../src/runtime/docker/engine/engine.ts';
-import { seesFolder } from '../../src/runtime/docker/own-folder.ts';
+import { canMountFolder } from '../../src/runtime/docker/mount-check.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 
@@ -17,44 +17,44 @@ const none = skipped((await engineAnswers()) && program, "a developer's day in D
 const planted = 'pl4nted-in-docker';
 
 describe.skipIf(none)("a developer's day in Docker", () => {
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
   const git = (...args: string[]) =>
-    execFileSync('git', ['-C', place.folder, '-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args], {
+    execFileSync('git', ['-C', workspace.folder, '-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args], {
       encoding: 'utf8',
     }).trim();
-  const write = (name: string, content: string) => writeFile(join(place.folder, name), content);
+  const write = (name: string, content: string) => writeFile(join(workspace.folder, name), content);
   /** Of its own for each run, since images are shared by all of the engine's users. */
-  const image = () => `devcluster-test/${place.cluster}`;
-  const deploy = (...args: string[]) => place.spawn('deploy', '--image', image(), ...args);
+  const image = () => `devcluster-test/${workspace.cluster}`;
+  const deploy = (...args: string[]) => workspace.spawn('deploy', '--image', image(), ...args);
 
   beforeAll(async () => {
-    place = await createDockerWorkplace();
+    workspace = await createDockerWorkspace();
     await makeTinyImage(testEngine);
-    await place.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+    await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
   });
 
   afterAll(async () => {
-    await place?.close();
-    if (place)
+    await workspace?.close();
+    if (workspace)
       for (const tag of execFileSync('docker', ['images', '--format', '{{.Repository}}:{{.Tag}}', image()], {
         encoding: 'utf8',
       })
         .split('\n')
         .filter(Boolean))
         spawnSync('docker', ['rmi', '--force', tag]);
-    expect((await place?.remains()) ?? []).toEqual([]);
+    expect((await workspace?.remains()) ?? []).toEqual([]);
   });
 
   it('says that an inventory runs tasks on this machine, unless it connects to the nodes', async () => {
-    const local = await place.spawn('generate', 'inventory');
+    const local = await workspace.spawn('generate', 'inventory');
     expect(local.stdout).toContain('ansible_connection: local');
     expect(local.stderr).toContain('runs tasks on this machine');
-    const inNodes = await place.spawn('generate', 'inventory', '--in-nodes');
+    const inNodes = await workspace.spawn('generate', 'inventory', '--in-nodes');
     expect([inNodes.stdout, inNodes.stderr]).toEqual([expect.stringContaining('community.docker.docker'), '']);
   });
 
   it('builds the source into an image named by the commit, and deploys it with its secrets', async () => {
-    const { ended } = place.with({ input: planted }).spawn('secret', 'set', '/team/db');
+    const { ended } = workspace.with({ input: planted }).spawn('secret', 'set', '/team/db');
     expect((await ended).code).toBe(0);
     git('init', '-q');
     await write('.gitignore', 'state\nconfig\n');
@@ -83,10 +83,12 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect(code, stdout + stderr).toBe(0);
     const commit = git('rev-parse', 'HEAD');
     expect(stderr).toContain(`image ${image()}:${commit} built`);
-    expect(await place.run('history', '/shop/web', '--json').json()).toMatchObject([{ commit, image: `${image()}:${commit}` }]);
-    const inside = await place.spawn('exec', 'app:/shop/web', '--', 'sh', '-c', `echo \${#DB}; cat /word /keys/db`);
+    expect(await workspace.run('history', '/shop/web', '--json').json()).toMatchObject([
+      { commit, image: `${image()}:${commit}` },
+    ]);
+    const inside = await workspace.spawn('exec', 'app:/shop/web', '--', 'sh', '-c', `echo \${#DB}; cat /word /keys/db`);
     expect(inside.stdout).toBe(`${planted.length}\nfirst\n${planted}`);
-    const { endpoints } = await place.run('status', '--json').json<StatusDocument>();
+    const { endpoints } = await workspace.run('status', '--json').json<StatusDocument>();
     for (const path of ['/v2/apps', '/v2/tasks'])
       expect(await (await fetch(endpoints!.marathon + path)).text()).not.toContain(planted);
   });
@@ -95,13 +97,13 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect((await deploy()).stderr).toContain('already exists');
     await write('word', 'second\n');
     expect((await deploy()).stderr).toMatch(/image \S+-dirty\.[0-9a-f]{12} built/);
-    const inside = await place.spawn('exec', 'app:/shop/web', '--', 'cat', '/word');
+    const inside = await workspace.spawn('exec', 'app:/shop/web', '--', 'cat', '/word');
     expect(inside.stdout).toBe('second\n');
   });
 
   it('restarts nothing when what runs is committed, but builds an image with that name', async () => {
     const tasks = async () =>
-      (await place.run('apps', '--tasks', '--json').json<{ tasks: { id: string }[] }[]>()).flatMap((app) =>
+      (await workspace.run('apps', '--tasks', '--json').json<{ tasks: { id: string }[] }[]>()).flatMap((app) =>
         app.tasks.map(({ id }) => id),
       );
     const before = await tasks();
@@ -111,7 +113,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect(code, stdout + stderr).toBe(0);
     expect(stderr).toContain(`image ${image()}:${commit} built`);
     expect(await tasks()).toEqual(before);
-    expect(await place.spawn('diff', '--image', image(), '--json').json()).toMatchObject({
+    expect(await workspace.spawn('diff', '--image', image(), '--json').json()).toMatchObject({
       changes: [{ id: '/shop/web', change: 'none' }],
     });
     await write('word', 'third\n');
@@ -120,7 +122,8 @@ describe.skipIf(none)("a developer's day in Docker", () => {
   });
 
   it('shows the last lines of a Dockerfile that fails, and deploys nothing', async () => {
-    const versions = async () => (await place.run('apps', '--json').json<{ version: string }[]>()).map(({ version }) => version);
+    const versions = async () =>
+      (await workspace.run('apps', '--json').json<{ version: string }[]>()).map(({ version }) => version);
     const before = await versions();
     await write('Dockerfile', `FROM ${tinyImage}\nCOPY no-such-file /x\n`);
     const { code, stderr } = await deploy();
@@ -147,14 +150,16 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     const { code, stderr } = await deploy('mounted.json');
     expect(code, stderr).toBe(0);
     expect(stderr).not.toContain("can't see");
-    expect((await place.spawn('exec', 'app:/mounted', '--', 'cat', '/app/greeting')).stdout).toBe('from my folder\n');
-    await place.spawn('remove', '/mounted', '--json').json();
+    expect((await workspace.spawn('exec', 'app:/mounted', '--', 'cat', '/app/greeting')).stdout).toBe(
+      'from my folder\n',
+    );
+    await workspace.spawn('remove', '/mounted', '--json').json();
     // For the engine, this is a folder of its own process.
     const here = `/proc/self/task/${process.pid}`;
-    const record = await readFile(join(place.stateHome, 'devcluster', place.cluster, 'cluster.json'), 'utf8');
+    const record = await readFile(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'), 'utf8');
     const { plan } = fromStoredNames(JSON.parse(record)) as PlannedRecord;
-    const engine = openEngine(place.environment);
-    expect(await engine.with((docker) => seesFolder(docker, plan, here))).toBe(false);
-    expect(await engine.with((docker) => seesFolder(docker, plan, place.folder))).toBe(true);
+    const engine = openEngine(workspace.environment);
+    expect(await engine.with((docker) => canMountFolder(docker, plan, here))).toBe(false);
+    expect(await engine.with((docker) => canMountFolder(docker, plan, workspace.folder))).toBe(true);
   });
 });

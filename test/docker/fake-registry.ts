@@ -78,7 +78,7 @@ export async function startFakeRegistry({
   const asked: string[] = [];
   const sent: FakeRegistry['sent'] = [];
 
-  const answer: RequestListener = (request, response) => {
+  const response: RequestListener = (request, response) => {
     const send = (status: number, headers: Record<string, string>, body: Buffer | string = '') => {
       response.writeHead(status, { 'content-length': String(Buffer.byteLength(body)), ...headers });
       response.end(request.method === 'HEAD' ? undefined : body);
@@ -137,7 +137,7 @@ export async function startFakeRegistry({
     send(from > 0 ? 206 : 200, headers, body.subarray(from));
   };
 
-  const server = tls ? createTlsServer(tls, answer) : createServer(answer);
+  const server = tls ? createTlsServer(tls, response) : createServer(response);
   // Engines that do not trust the certificate hang up.
   server.on('tlsClientError', () => {});
   await new Promise<void>((resolve) => server.listen(0, address, resolve));

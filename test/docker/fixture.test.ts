@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../src/fixture/index.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkplace, type DockerWorkplace, nodeImage } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 
 const run = promisify(execFile);
@@ -19,25 +19,25 @@ const hasClient = await run('docker', ['version']).then(
 );
 const noClient = none || skipped(hasClient, 'the image for CI', 'there is no program `docker`');
 
-let place: DockerWorkplace;
+let workspace: DockerWorkspace;
 beforeAll(async () => {
   if (none) return;
-  place = await createDockerWorkplace();
-  await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\nnodes: [{ ports: 4 }]\n');
+  workspace = await createDockerWorkspace();
+  await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\nnodes: [{ ports: 4 }]\n');
 });
-afterAll(() => place?.close());
+afterAll(() => workspace?.close());
 
 describe.skipIf(none)('a throw-away cluster in Docker', () => {
   it('is removed when its owner is killed', async () => {
     // Ends with its parent, which can't hand a SIGKILL on.
     const stays = 'echo running; while kill -0 $PPID; do sleep 0.1; done 2>/dev/null';
-    const { child, ended } = place.spawn('run', '-c', place.cluster, '--', 'sh', '-c', stays);
+    const { child, ended } = workspace.spawn('run', '-c', workspace.cluster, '--', 'sh', '-c', stays);
     await new Promise((resolve) => child.stdout?.once('data', resolve));
-    expect(await place.remains()).not.toEqual([]);
+    expect(await workspace.remains()).not.toEqual([]);
     child.kill('SIGKILL');
     await ended;
-    await vi.waitFor(async () => expect(await place.remains()).toEqual([]), { timeout: 60_000, interval: 100 });
-    const records = () => readdir(join(place.stateHome, 'devcluster')).catch(() => []);
+    await vi.waitFor(async () => expect(await workspace.remains()).toEqual([]), { timeout: 60_000, interval: 100 });
+    const records = () => readdir(join(workspace.stateHome, 'devcluster')).catch(() => []);
     await vi.waitFor(async () => expect(await records()).toEqual([]), { timeout: 60_000, interval: 50 });
   });
 
@@ -45,7 +45,7 @@ describe.skipIf(none)('a throw-away cluster in Docker', () => {
     const cluster: Cluster = await startCluster({
       runtime: 'docker',
       nodes: [{ ports: 4 }],
-      stateHome: place.stateHome,
+      stateHome: workspace.stateHome,
     });
     try {
       const job = { id: 'job', cmd: 'sleep 1000', cpus: 0.1, mem: 16 };
@@ -80,7 +80,7 @@ describe.skipIf(noClient)('the image for teams without Node.js', () => {
     for (const part of ['bin', 'dist', 'templates', 'package.json', 'LICENSE'])
       await cp(join(packageFolder, part), join(context, part), { recursive: true });
     // No registry is needed for the test: the runtime's own image has Node.js too.
-    const base = await nodeImage(place);
+    const base = await nodeImage(workspace);
     const build = ['build', '-q', '-f', join(context, 'templates/ci/Dockerfile'), '--build-arg', `BASE=${base}`];
     await run('docker', [...build, '-t', name, context]);
     await run('docker', ['network', 'create', name]);

@@ -4,13 +4,13 @@ import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { ensureImages, type WantedImage } from '../../src/runtime/docker/images/ensure.ts';
+import { ensureImages, type RequiredImage } from '../../src/runtime/docker/images/ensure.ts';
 import { pruneImages } from '../../src/runtime/docker/images/prune.ts';
 import { pullImage } from '../../src/runtime/docker/images/pull.ts';
 import type { PullPolicy } from '../../src/runtime/types.ts';
 import type { DevclusterError } from '../../src/support/errors.ts';
-import { type Progress, silentProgress } from '../../src/support/progress.ts';
-import { bin, createWorkplace, type Workplace } from '../integration/devcluster.ts';
+import { noProgress, type Progress } from '../../src/support/logging/progress.ts';
+import { bin, createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { type Behaviour, type FakeRegistry, startFakeRegistry } from './fake-registry.ts';
@@ -69,7 +69,7 @@ describe.skipIf(none)('images of real programs', () => {
   });
 
   const ensure = (
-    images: readonly (string | WantedImage)[],
+    images: readonly (string | RequiredImage)[],
     options: {
       policy?: PullPolicy;
       update?: boolean;
@@ -85,7 +85,7 @@ describe.skipIf(none)('images of real programs', () => {
       policy: options.policy ?? 'missing',
       pinsFile: join(folder, 'devcluster.lock'),
       update: options.update ?? false,
-      progress: options.progress ?? silentProgress,
+      progress: options.progress ?? noProgress,
       ...(options.platform === undefined ? {} : { platform: options.platform }),
       signal: new AbortController().signal,
       env: { HOME: folder, ...options.env },
@@ -105,7 +105,7 @@ describe.skipIf(none)('images of real programs', () => {
     const references = [`${registry.host}/${unique}/one:1`, `${registry.host}/${unique}/two:1`];
     const shown: string[] = [];
     const progress: Progress = {
-      ...silentProgress,
+      ...noProgress,
       steps: (titles) =>
         titles.map((title) => ({
           update() {},
@@ -179,7 +179,7 @@ describe.skipIf(none)('images of real programs', () => {
     await registry.put(`${unique}/broken-off`, '1', 'x', { kind: 'breaks off', times: 1 }, { layers: [400_000] });
     const shown: string[] = [];
     const step = { update: (text: string) => void shown.push(text), done() {}, fail() {} };
-    const progress: Progress = { ...silentProgress, steps: (titles) => titles.map(() => step) };
+    const progress: Progress = { ...noProgress, steps: (titles) => titles.map(() => step) };
     expect(await ensure([`${registry.host}/${unique}/broken-off:1`], { progress })).toMatchObject([{ pulled: true }]);
     // Some engines wait before they retry, and say so.
     const parts = registry.sent.filter(({ name }) => name === `${unique}/broken-off`);
@@ -263,7 +263,7 @@ describe.skipIf(none)('images of real programs', () => {
     const architecture = process.arch === 'arm64' ? 'amd64' : 'arm64';
     await registry.put(`${unique}/arm`, '1', 'x', { kind: 'serves' }, { architecture });
     const warnings: string[] = [];
-    const progress: Progress = { ...silentProgress, warn: (text) => void warnings.push(text) };
+    const progress: Progress = { ...noProgress, warn: (text) => void warnings.push(text) };
     expect(await ensure([reference], { progress })).toMatchObject([{ platform: `linux/${architecture}` }]);
     expect(warnings).toEqual([expect.stringContaining(`is for linux/${architecture}, but the Docker host is`)]);
     const own = `linux/${process.arch === 'arm64' ? 'arm64' : 'amd64'}`;
@@ -386,33 +386,35 @@ describe.skipIf(none)('images of real programs', () => {
   });
 
   describe('with the command', () => {
-    let place: Workplace;
+    let workspace: Workspace;
     const configure = async (references: readonly string[]) => {
       const [zookeeper, dns = zookeeper] = references;
       const components = {
         zookeeper: { engine: 'mesos', image: zookeeper },
         'mesos-dns': { engine: 'mesos', image: dns },
       };
-      await writeFile(join(place.folder, 'devcluster.yml'), JSON.stringify({ engine: 'embedded', components }));
+      await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ engine: 'embedded', components }));
     };
     beforeEach(async () => {
-      place = await createWorkplace({ env: { DEVCLUSTER_RUNTIME: 'auto' } });
+      workspace = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'auto' } });
     });
-    afterEach(() => rm(place.folder, { recursive: true, force: true }));
+    afterEach(() => rm(workspace.folder, { recursive: true, force: true }));
 
     it('are listed, pulled in parallel and then listed as available', async () => {
       const names = ['command-a', 'command-b'].map((name) => `${unique}/${name}`);
       for (const name of names) await registry.put(name, '1', name);
       const references = names.map((name) => `${registry.host}/${name}:1`);
       await configure(references);
-      const before = await place.spawn('images', 'list');
+      const before = await workspace.spawn('images', 'list');
       expect(before.code).toBe(0);
       expect(before.stdout).toMatch(/COMPONENT +IMAGE +HERE +PINNED/);
       for (const reference of references) expect(before.stdout).toMatch(new RegExp(`${reference} +no +–`));
-      const { code, stdout, stderr } = await place.spawn('images', 'pull');
+      const { code, stdout, stderr } = await workspace.spawn('images', 'pull');
       expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('2 of 2 images were pulled') });
       for (const reference of references) expect(stderr).toContain(`✔ Pulling ${reference}`);
-      const after = await place.spawn('images', 'list', '--json').json<{ images: { here: boolean; digest: string; pinned: string }[] }>();
+      const after = await workspace
+        .spawn('images', 'list', '--json')
+        .json<{ images: { here: boolean; digest: string; pinned: string }[] }>();
       for (const { here, digest, pinned } of after.images) expect([here, pinned]).toEqual([true, digest]);
     });
 
@@ -421,12 +423,12 @@ describe.skipIf(none)('images of real programs', () => {
       await registry.put(name, '1', 'x', { kind: 'stalls' }, { layers: [400_000] });
       await configure([`${registry.host}/${name}:1`]);
       const command = [process.execPath, bin, 'images', 'pull'];
-      const terminal = openTerminal(command, { cwd: place.folder, env: place.environment });
+      const terminal = openTerminal(command, { cwd: workspace.folder, env: workspace.environment });
       await terminal.sees(/\d of 2 layers/);
       terminal.type('\x03');
       expect(await terminal.ended).toBe(130);
       registry.behave(name, { kind: 'serves' });
-      expect(await place.spawn('images', 'pull', '--json').json()).toMatchObject({ images: [{ pulled: true }] });
+      expect(await workspace.spawn('images', 'pull', '--json').json()).toMatchObject({ images: [{ pulled: true }] });
     });
   });
 });

@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { httpCall } from '../../src/support/http-client.ts';
+import { httpCall } from '../../src/support/http/client.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { type NewerApi, startNewerApi } from './newer-api.ts';
 import { engineAnswers, socketPath, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
@@ -12,24 +12,24 @@ const none = skipped(await engineAnswers(), 'clusters by the API of Docker 29', 
 
 describe.skipIf(none)('a cluster by the API as Docker 29 has it', () => {
   let api: NewerApi;
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
 
   beforeAll(async () => {
     await makeTinyImage(testEngine);
     api = await startNewerApi(socketPath);
-    place = await createDockerWorkplace({ DOCKER_HOST: `unix://${api.socketPath}` });
-    await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\nnodes: 1\n');
+    workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${api.socketPath}` });
+    await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\nnodes: 1\n');
   });
   afterAll(async () => {
-    await place?.close();
+    await workspace?.close();
     await api?.close();
   });
 
   it('starts, runs Docker tasks, and stops, without using a version that is refused', async () => {
-    await place.spawn('up', '--no-samples', '--json').json();
-    const [bound] = (await place.inspect('node-1')).Mounts.filter(({ Type }) => Type === 'bind');
+    await workspace.spawn('up', '--no-samples', '--json').json();
+    const [bound] = (await workspace.inspect('node-1')).Mounts.filter(({ Type }) => Type === 'bind');
     expect(bound?.Source).toBe(api.socketPath);
-    const file = join(place.folder, 'web.json');
+    const file = join(workspace.folder, 'web.json');
     const web = {
       id: '/web',
       cmd: httpServer(8080, 'served'),
@@ -44,15 +44,15 @@ describe.skipIf(none)('a cluster by the API as Docker 29 has it', () => {
       healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', portIndex: 0, delaySeconds: 0, intervalSeconds: 1 }],
     };
     await writeFile(file, JSON.stringify(web));
-    await place.spawn('deploy', file, '--json').json();
-    const [app] = await place.run('apps', '--json').json<{ tasks: { ports: number[] }[] }[]>();
+    await workspace.spawn('deploy', file, '--json').json();
+    const [app] = await workspace.run('apps', '--json').json<{ tasks: { ports: number[] }[] }[]>();
     const reply = await httpCall(`http://127.0.0.1:${app!.tasks[0]!.ports[0]}/`, { timeoutMs: 10_000 });
     expect(reply.body.toString()).toBe('served');
-    expect((await place.spawn('exec', 'app:/web', '--', 'cat', '/proc/self/comm')).stdout).toBe('cat\n');
-    expect((await place.spawn('logs', 'app:/web')).stdout).toContain('listening');
-    expect((await place.spawn('doctor')).stdout).toContain('Docker 29.0.0 (API 1.52');
-    expect((await place.spawn('down')).code).toBe(0);
-    expect(await place.remains()).toEqual([]);
+    expect((await workspace.spawn('exec', 'app:/web', '--', 'cat', '/proc/self/comm')).stdout).toBe('cat\n');
+    expect((await workspace.spawn('logs', 'app:/web')).stdout).toContain('listening');
+    expect((await workspace.spawn('doctor')).stdout).toContain('Docker 29.0.0 (API 1.52');
+    expect((await workspace.spawn('down')).code).toBe(0);
+    expect(await workspace.remains()).toEqual([]);
     expect({ refused: api.refused, versions: [...api.versions].sort() }).toEqual({
       refused: [],
       versions: ['1.44', 'newest'],

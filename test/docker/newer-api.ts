@@ -60,10 +60,10 @@ export async function startNewerApi(
     const isChanged = onCreate && way.path.startsWith('/containers/create');
     if (isChanged) delete asked.headers['content-length'];
     const call = request({ socketPath: engineSocket, method: asked.method, path: way.path, headers: asked.headers });
-    call.once('response', (answer) => {
+    call.once('response', (response) => {
       // One side goes away while the other is still at it: streams of events and logs end so.
-      answer.once('error', () => reply.destroy());
-      hand(answer, reply, way, more);
+      response.once('error', () => reply.destroy());
+      hand(response, reply, way, more);
     });
     call.once('error', () => reply.destroy());
     reply.once('close', () => call.destroy());
@@ -110,26 +110,26 @@ export async function startNewerApi(
 }
 
 function hand(
-  answer: IncomingMessage,
+  response: IncomingMessage,
   reply: ServerResponse,
   { path, minor }: { path: string; minor: number },
   more: (route: string, message: Json) => void,
 ): void {
   // Clients find out by it which version they can use.
-  if (answer.headers['api-version'] !== undefined) answer.headers['api-version'] = `1.${newest}`;
-  const { 'content-length': _, 'transfer-encoding': __, ...headers } = answer.headers;
+  if (response.headers['api-version'] !== undefined) response.headers['api-version'] = `1.${newest}`;
+  const { 'content-length': _, 'transfer-encoding': __, ...headers } = response.headers;
   const route = path.replace(/\?.*$/, '');
   const change = changes.find(([pattern, since]) => pattern.test(route) && minor >= since)?.[2];
-  if (!change || answer.statusCode !== 200) {
-    reply.writeHead(answer.statusCode ?? 502, answer.headers);
+  if (!change || response.statusCode !== 200) {
+    reply.writeHead(response.statusCode ?? 502, response.headers);
     reply.flushHeaders();
-    answer.pipe(reply);
+    response.pipe(reply);
     return;
   }
   reply.writeHead(200, headers);
   reply.flushHeaders();
   // Streams have a message in each line, and all other answers are one line.
-  const lines = createInterface({ input: answer, crlfDelay: Number.POSITIVE_INFINITY });
+  const lines = createInterface({ input: response, crlfDelay: Number.POSITIVE_INFINITY });
   lines.on('line', (line) => {
     if (line.trim() === '') return;
     const message = JSON.parse(line);

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
-import { inContainer } from '../../src/runtime/docker/containers.ts';
-import { inImage } from '../../src/runtime/docker/images/embedded-image.ts';
-import { httpCall } from '../../src/support/http-client.ts';
-import { bin } from '../integration/devcluster.ts';
+import { containerPaths } from '../../src/runtime/docker/container-specs.ts';
+import { imagePaths } from '../../src/runtime/docker/images/embedded-image.ts';
+import { httpCall } from '../../src/support/http/client.ts';
+import { bin } from '../integration/workspace.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
-import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { makeTinyImage, tinyImage } from './tiny-image.ts';
 import { startVmEngine } from './vm-engine.ts';
@@ -27,26 +27,26 @@ interface App {
 }
 
 describe.skipIf(none)('a single node in Docker', () => {
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
   let made: StatusDocument;
 
   beforeAll(async () => {
-    place = await createDockerWorkplace();
-    made = await place.spawn('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
+    workspace = await createDockerWorkspace();
+    made = await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
   });
   afterAll(async () => {
-    await place?.close();
-    expect((await place?.remains()) ?? []).toEqual([]);
+    await workspace?.close();
+    expect((await workspace?.remains()) ?? []).toEqual([]);
   });
 
   /** Deploys a command task. @returns where the laptop reaches its port */
   const deploy = async (id: string, script: string): Promise<{ host: string; port: number }> => {
-    const file = join(place.folder, 'app.json');
+    const file = join(workspace.folder, 'app.json');
     const args = ['/usr/local/bin/node', '-e', script];
     await writeFile(file, JSON.stringify({ id, args, cpus: 0.1, mem: 32, portDefinitions: [{ port: 0 }] }));
-    await place.spawn('deploy', file, '--json').json();
+    await workspace.spawn('deploy', file, '--json').json();
     onTestFinished(async () => void (await fetch(`${made.endpoints?.marathon}/v2/apps${id}`, { method: 'DELETE' })));
-    const [task] = (await place.run('apps', '--json').json<App[]>()).find((app) => app.id === id)!.tasks;
+    const [task] = (await workspace.run('apps', '--json').json<App[]>()).find((app) => app.id === id)!.tasks;
     // On Linux, `apps` has the node's address, where the forwarder isn't asked.
     return { host: '127.0.0.1', port: task!.ports[0]! };
   };
@@ -57,19 +57,20 @@ describe.skipIf(none)('a single node in Docker', () => {
     );
 
   it('has a port forwarder, which alone opens ports on this machine, and is part of the status', async () => {
-    const { HostConfig, NetworkSettings } = await place.inspect('port-forwarder');
+    const { HostConfig, NetworkSettings } = await workspace.inspect('port-forwarder');
     expect([HostConfig.NetworkMode, HostConfig.RestartPolicy.Name]).toEqual(['host', 'always']);
     expect(NetworkSettings.Ports).toEqual({});
-    expect((await place.inspect('node-1')).NetworkSettings.Ports).toEqual({});
+    expect((await workspace.inspect('node-1')).NetworkSettings.Ports).toEqual({});
     expect(made.portForwarder).toEqual({
-      name: `devcluster-${place.cluster}-port-forwarder`,
+      name: `devcluster-${workspace.cluster}-port-forwarder`,
       state: 'running',
       problems: [],
     });
   });
 
   it.skipIf(notRoot)('only admits the owner, and so do the services at their own addresses', async () => {
-    const inside = (await place.inspect('node-1')).NetworkSettings.Networks[`devcluster-${place.cluster}`]?.IPAddress;
+    const inside = (await workspace.inspect('node-1')).NetworkSettings.Networks[`devcluster-${workspace.cluster}`]
+      ?.IPAddress;
     for (const url of [made.endpoints?.marathon, `http://${inside}:8080`, `http://${inside}:5051`]) {
       const page = url?.endsWith('5051') ? `${url}/state` : `${url}/v2/info`;
       expect([await askAs(0, page), await askAs(65534, page)]).toEqual([0, expect.toBeOneOf(refusals)]);
@@ -81,10 +82,10 @@ describe.skipIf(none)('a single node in Docker', () => {
       s.on('message', (data, from) => s.send('to ' + data, from.port, from.address)).bind(process.env.PORT0)`;
     const { host, port } = await deploy('/udp', script);
     const client = createSocket('udp4');
-    const answer = once(client, 'message');
+    const response = once(client, 'message');
     // The task may not be listening yet, and datagrams get lost.
     const again = setInterval(() => client.send('me', port, host), 100);
-    expect(String((await answer)[0])).toBe('to me');
+    expect(String((await response)[0])).toBe('to me');
     clearInterval(again);
     client.close();
   });
@@ -96,12 +97,12 @@ describe.skipIf(none)('a single node in Docker', () => {
     const { host, port } = await deploy('/late', script);
     const url = `http://${host}:${port}/`;
     expect(await get(url)).toBe('ECONNRESET');
-    await testEngine.exec(`devcluster-${place.cluster}-node-1`, ['touch', '/tmp/go']);
+    await testEngine.exec(`devcluster-${workspace.cluster}-node-1`, ['touch', '/tmp/go']);
     await expect.poll(() => get(url), { timeout: 20_000 }).toBe('late');
-    const before = (await place.inspect('port-forwarder')).State.StartedAt;
-    await testEngine.exec(`devcluster-${place.cluster}-port-forwarder`, ['sh', '-c', 'kill 1']);
+    const before = (await workspace.inspect('port-forwarder')).State.StartedAt;
+    await testEngine.exec(`devcluster-${workspace.cluster}-port-forwarder`, ['sh', '-c', 'kill 1']);
     await expect
-      .poll(async () => (await place.inspect('port-forwarder')).State.StartedAt, { timeout: 20_000 })
+      .poll(async () => (await workspace.inspect('port-forwarder')).State.StartedAt, { timeout: 20_000 })
       .not.toBe(before);
     await expect.poll(() => get(url), { timeout: 20_000 }).toBe('late');
   });
@@ -111,7 +112,7 @@ describe.skipIf(none)('a single node in Docker', () => {
     await makeTinyImage(testEngine);
     const docker = { image: tinyImage, parameters: Object.entries(parameters).map(([key, value]) => ({ key, value })) };
     const app = { id, cmd, cpus: 0.1, mem: 32, container: { type: 'DOCKER', docker }, ...more };
-    await writeFile(join(place.folder, 'app.json'), JSON.stringify(app));
+    await writeFile(join(workspace.folder, 'app.json'), JSON.stringify(app));
     const remove = () => fetch(`${made.endpoints?.marathon}/v2/apps${id}?force=true`, { method: 'DELETE' });
     onTestFinished(async () => void (await remove()));
     return 'app.json';
@@ -124,8 +125,14 @@ describe.skipIf(none)('a single node in Docker', () => {
       hostname: 'till',
       expose: '80',
     };
-    await place.spawn('deploy', await defineContainer('/names', 'cat /etc/hosts /etc/resolv.conf; exec sleep 999', parameters), '--json').json();
-    const output = async () => (await place.spawn('logs', '/names')).stdout;
+    await workspace
+      .spawn(
+        'deploy',
+        await defineContainer('/names', 'cat /etc/hosts /etc/resolv.conf; exec sleep 999', parameters),
+        '--json',
+      )
+      .json();
+    const output = async () => (await workspace.spawn('logs', '/names')).stdout;
     await expect
       .poll(output, { timeout: 20_000 })
       .toMatch(/localhost.*127\.0\.0\.9\tledger\.test.*nameserver .*search shop\.test/s);
@@ -135,8 +142,10 @@ describe.skipIf(none)('a single node in Docker', () => {
     const healthChecks = [
       { protocol: 'COMMAND', command: { value: 'curl localhost' }, intervalSeconds: 1, delaySeconds: 0 },
     ];
-    await place.spawn('deploy', await defineContainer('/checked', 'exec sleep 999', {}, { healthChecks }), '--no-wait', '--json').json();
-    const apps = async () => (await place.spawn('apps')).stdout;
+    await workspace
+      .spawn('deploy', await defineContainer('/checked', 'exec sleep 999', {}, { healthChecks }), '--no-wait', '--json')
+      .json();
+    const apps = async () => (await workspace.spawn('apps')).stdout;
     await expect.poll(apps, { timeout: 30_000 }).toMatch(/`curl localhost` exited with 127: .*curl: .*not found/);
   });
 
@@ -144,7 +153,12 @@ describe.skipIf(none)('a single node in Docker', () => {
     await makeTinyImage(testEngine);
     const script = 'print pack("C*", 0..255) x 40000; print STDERR "done\\n"';
     const args = [bin, 'job', 'run', '-q', '--image', tinyImage, '--', 'perl', '-e', script];
-    const options = { cwd: place.folder, env: place.environment, encoding: 'buffer', maxBuffer: 64 << 20 } as const;
+    const options = {
+      cwd: workspace.folder,
+      env: workspace.environment,
+      encoding: 'buffer',
+      maxBuffer: 64 << 20,
+    } as const;
     const { stdout, stderr } = await promisify(execFile)(process.execPath, args, options);
     const allBytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
     expect([stdout.length, stderr.toString()]).toEqual([10_240_000, 'done\n']);
@@ -157,39 +171,39 @@ describe.skipIf(none)('a single node in Docker', () => {
       { ...polite, id: '/process' },
       { ...polite, id: '/container', container: { type: 'MESOS' }, networks: [{ mode: 'container/bridge' }] },
     ];
-    await writeFile(join(place.folder, 'apps.json'), JSON.stringify(apps));
-    await place.spawn('deploy', 'apps.json', '--json').json();
-    await place.spawn('stop', '--json').json();
-    await place.spawn('start', '--json').json();
+    await writeFile(join(workspace.folder, 'apps.json'), JSON.stringify(apps));
+    await workspace.spawn('deploy', 'apps.json', '--json').json();
+    await workspace.spawn('stop', '--json').json();
+    await workspace.spawn('start', '--json').json();
 
     const states = async () => {
-      const answer = await fetch(`${made.endpoints?.mesos}/tasks`);
-      const { tasks } = (await answer.json()) as { tasks: { name: string; state: string }[] };
+      const response = await fetch(`${made.endpoints?.mesos}/tasks`);
+      const { tasks } = (await response.json()) as { tasks: { name: string; state: string }[] };
       return tasks.flatMap(({ name, state }) => (['process', 'container'].includes(name) ? state : [])).sort();
     };
     await expect
       .poll(states, { timeout: 30_000 })
       .toEqual(['TASK_KILLED', 'TASK_KILLED', 'TASK_RUNNING', 'TASK_RUNNING']);
-    expect((await place.spawn('apps')).stdout).not.toContain('exited with 0');
+    expect((await workspace.spawn('apps')).stdout).not.toContain('exited with 0');
   });
 
   it('shows in its status why it has ended', async () => {
-    const status = () => place.run('status', '--json').json<StatusDocument>();
-    const { Id } = await place.inspect('node-1');
+    const status = () => workspace.run('status', '--json').json<StatusDocument>();
+    const { Id } = await workspace.inspect('node-1');
     // From its next start on, this container's host has an unhandled error on SIGUSR2.
     const fault = `process.on('SIGUSR2', () => { throw new Error('a bug'); });`;
-    await testEngine.exec(Id, ['/bin/sh', '-c', 'printf "\\n%s\\n" "$0" >> "$1"', fault, inImage.host]);
-    const killed = await place.spawn('node', 'kill', 'node-1', '--json').json<StatusDocument>();
+    await testEngine.exec(Id, ['/bin/sh', '-c', 'printf "\\n%s\\n" "$0" >> "$1"', fault, imagePaths.host]);
+    const killed = await workspace.spawn('node', 'kill', 'node-1', '--json').json<StatusDocument>();
     expect(killed.nodes[0]?.failure).toMatchObject({ cause: 'killed', restart: 'none' });
-    expect((await place.spawn('start', '--json').json<StatusDocument>()).nodes[0]).not.toHaveProperty('failure');
+    expect((await workspace.spawn('start', '--json').json<StatusDocument>()).nodes[0]).not.toHaveProperty('failure');
 
-    const { pid } = JSON.parse(await testEngine.exec(Id, ['cat', inContainer.pidFile]));
+    const { pid } = JSON.parse(await testEngine.exec(Id, ['cat', containerPaths.pidFile]));
     await testEngine.exec(Id, ['/bin/sh', '-c', `kill -USR2 ${pid}`]);
     const back = await until(status, ({ state, nodes }) => state === 'running' && nodes[0]?.failure !== undefined);
     expect(back.nodes[0]?.failure).toMatchObject({ cause: 'internal-error', restart: 'done', error: 'a bug' });
-    expect(await place.takeUncaught()).toEqual([expect.stringContaining('a bug')]);
+    expect(await workspace.takeUncaught()).toEqual([expect.stringContaining('a bug')]);
 
-    await place.act('node-1', 'kill');
+    await workspace.act('node-1', 'kill');
     const down = await until(status, ({ nodes }) => nodes[0]?.failure?.restart === 'none');
     expect(down.nodes[0]?.failure?.message).toBe('it ended with exit code 137 (SIGKILL)');
   });
@@ -197,38 +211,40 @@ describe.skipIf(none)('a single node in Docker', () => {
 
 describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwards only TCP, late', () => {
   let engine: Awaited<ReturnType<typeof startVmEngine>>;
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
   let status: StatusDocument;
 
   beforeAll(async () => {
     engine = await startVmEngine();
-    place = await createDockerWorkplace({ DOCKER_HOST: `unix://${engine.socketPath}` });
-    status = await place.spawn('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
+    workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${engine.socketPath}` });
+    status = await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
   });
   afterAll(async () => {
-    await place?.close();
+    await workspace?.close();
     await engine?.close();
   });
 
   it('has few ports, which Docker publishes', async () => {
     expect(status.portForwarder).toBeUndefined();
     expect((await httpCall(`${status.endpoints?.marathon}/v2/info`)).status).toBe(200);
-    const { NetworkSettings } = await place.inspect('node-1');
+    const { NetworkSettings } = await workspace.inspect('node-1');
     const addresses = Object.values(NetworkSettings.Ports).flatMap((ports) => ports ?? []);
     expect(addresses).toHaveLength(19);
     for (const { HostIp } of addresses) expect(HostIp).toMatch(/^127\./);
   });
 
   it('resolves names, and says that other clients need TCP', async () => {
-    expect((await place.spawn('dns', 'leader.mesos')).stdout).toContain(status.nodes[0]?.address);
+    expect((await workspace.spawn('dns', 'leader.mesos')).stdout).toContain(status.nodes[0]?.address);
     for (const command of [['doctor'], ['env'], ['resolver', 'status']]) {
-      const { stdout, stderr } = await place.spawn(...command);
+      const { stdout, stderr } = await workspace.spawn(...command);
       expect(stdout + stderr, command[0]).toContain("Docker doesn't forward UDP");
     }
   });
 
   it('starts at the same ports right after it was stopped', async () => {
-    await place.spawn('stop', '--json').json();
-    expect((await place.spawn('up', '--no-samples', '--json').json<StatusDocument>()).endpoints).toEqual(status.endpoints);
+    await workspace.spawn('stop', '--json').json();
+    expect((await workspace.spawn('up', '--no-samples', '--json').json<StatusDocument>()).endpoints).toEqual(
+      status.endpoints,
+    );
   });
 });

@@ -3,12 +3,12 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { httpCall } from '../../src/support/http-client.ts';
+import { httpCall } from '../../src/support/http/client.ts';
 import { observe } from '../integration/observe.ts';
 import { until } from '../support/eventually.ts';
 import { canHaveOwnNetwork, openOwnNetwork } from '../support/own-network.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { startFakeRegistry } from './fake-registry.ts';
 import { type OwnEngine, startOwnEngine, whyNoOwnEngine } from './own-engine.ts';
 
@@ -27,21 +27,21 @@ beforeAll(async () => {
 afterAll(() => engine?.close());
 
 describe.skipIf(none)('an engine that fails', () => {
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
 
   beforeAll(async () => {
-    place = await createDockerWorkplace({ DOCKER_HOST: `unix://${engine.socketPath}` }, engine.prefix);
-    await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\nnodes: [{ ports: 4 }]\n');
+    workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${engine.socketPath}` }, engine.prefix);
+    await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\nnodes: [{ ports: 4 }]\n');
   });
 
   afterAll(async () => {
     engine?.thaw();
-    await place?.close();
+    await workspace?.close();
   });
 
   /** Runs a command that should fail. */
   const failing = async (...args: string[]) => {
-    const { code, stdout } = await place.spawn(...args, '--json');
+    const { code, stdout } = await workspace.spawn(...args, '--json');
     return { code, error: JSON.parse(stdout).error };
   };
   /**
@@ -49,7 +49,7 @@ describe.skipIf(none)('an engine that fails', () => {
    */
   const upUntilStarted = async (act: () => unknown) => {
     for (;;) {
-      const { child, ended } = place.spawn('up', '--no-samples', '--verbose', '--json');
+      const { child, ended } = workspace.spawn('up', '--no-samples', '--verbose', '--json');
       let said = '';
       const onSaid = (chunk: Buffer) => {
         said += chunk;
@@ -62,7 +62,7 @@ describe.skipIf(none)('an engine that fails', () => {
       if (code !== 0) return { code, error: JSON.parse(stdout).error };
       engine.thaw();
       await engine.start();
-      await place.spawn('down', '--json').json();
+      await workspace.spawn('down', '--json').json();
     }
   };
 
@@ -71,7 +71,7 @@ describe.skipIf(none)('an engine that fails', () => {
     const { code, error } = await failing('up', '--no-samples');
     expect({ code, error }).toMatchObject({ code: 3, error: { code: 'DISK_FULL' } });
     expect(error.hint).toContain('docker system df');
-    expect((await place.spawn('status', '--json')).code).toBe(5);
+    expect((await workspace.spawn('status', '--json')).code).toBe(5);
     engine.emptyDisk();
   });
 
@@ -81,13 +81,13 @@ describe.skipIf(none)('an engine that fails', () => {
       const host = await engine.forward(registry.host);
       await registry.put('big', '1', 'x', { kind: 'serves' }, { layers: [200_000, 6_000_000] });
       const components = { zookeeper: { engine: 'mesos', image: `${host}/big:1` } };
-      await writeFile(join(place.folder, 'images.yml'), JSON.stringify({ engine: 'embedded', components }));
+      await writeFile(join(workspace.folder, 'images.yml'), JSON.stringify({ engine: 'embedded', components }));
       await engine.fillDisk(4);
       const { code, error } = await failing('images', 'pull', '--config', 'images.yml');
       expect({ code, error }).toMatchObject({ code: 3, error: { code: 'DISK_FULL' } });
       expect(error.hint).toContain('not downloaded again');
       engine.emptyDisk();
-      expect(await place.spawn('images', 'pull', '--config', 'images.yml', '--json').json()).toMatchObject({
+      expect(await workspace.spawn('images', 'pull', '--config', 'images.yml', '--json').json()).toMatchObject({
         images: [{ pulled: true }],
       });
     } finally {
@@ -103,11 +103,11 @@ describe.skipIf(none)('an engine that fails', () => {
       await registry.put('empty', '1', 'x', { kind: 'serves' }, { config });
       const components = { zookeeper: { engine: 'mesos', image } };
       const nodes = [{ ports: 4 }];
-      await writeFile(join(place.folder, 'empty.yml'), JSON.stringify({ nodes, samples: false, components }));
+      await writeFile(join(workspace.folder, 'empty.yml'), JSON.stringify({ nodes, samples: false, components }));
       const { code, error } = await failing('up', '--config', 'empty.yml');
       expect({ code, error }).toMatchObject({ code: 3, error: { code: 'NO_SUCH_PROGRAM' } });
       expect(error.message).toContain(`node-1/zookeeper (${image}) can't be started`);
-      expect((await place.spawn('status', '--json')).code).toBe(5);
+      expect((await workspace.spawn('status', '--json')).code).toBe(5);
     } finally {
       await registry.close();
     }
@@ -118,9 +118,9 @@ describe.skipIf(none)('an engine that fails', () => {
     expect({ code, error }).toMatchObject({ code: 3, error: { code: 'NO_DOCKER' } });
     expect((await failing('status')).error.code).toBe('NO_DOCKER');
     await engine.start();
-    expect(await place.spawn('up', '--no-samples', '--json').json()).toMatchObject({ state: 'running' });
-    await place.spawn('down', '--json').json();
-    expect((await place.spawn('status', '--json')).code).toBe(5);
+    expect(await workspace.spawn('up', '--no-samples', '--json').json()).toMatchObject({ state: 'running' });
+    await workspace.spawn('down', '--json').json();
+    expect((await workspace.spawn('status', '--json')).code).toBe(5);
   });
 
   it("hangs while a cluster is created: 'up' ends anyway, and works when the engine does", async () => {
@@ -128,52 +128,52 @@ describe.skipIf(none)('an engine that fails', () => {
     expect({ code, error }).toMatchObject({ code: 3, error: { code: 'NO_DOCKER' } });
     expect(error.message).toContain('does not answer any more');
     engine.thaw();
-    expect(await place.spawn('up', '--no-samples', '--json').json()).toMatchObject({ state: 'running' });
+    expect(await workspace.spawn('up', '--no-samples', '--json').json()).toMatchObject({ state: 'running' });
   });
 
   it('has a full disk under a cluster: starting anything fails with the reason, and works with all apps when there is space', async () => {
-    await place.spawn('up', '--no-samples', '--json').json();
-    await writeFile(join(place.folder, 'nap.json'), '{"id":"/nap","cmd":"exec sleep 10000","cpus":0.1,"mem":32}');
-    await place.spawn('deploy', 'nap.json', '--json').json();
-    await place.spawn('stop', '--json').json();
+    await workspace.spawn('up', '--no-samples', '--json').json();
+    await writeFile(join(workspace.folder, 'nap.json'), '{"id":"/nap","cmd":"exec sleep 10000","cpus":0.1,"mem":32}');
+    await workspace.spawn('deploy', 'nap.json', '--json').json();
+    await workspace.spawn('stop', '--json').json();
     await engine.fillDisk(0);
     const { code, error } = await failing('start', '--timeout', '20');
     expect({ code, error }).toMatchObject({ code: 3, error: { code: 'DISK_FULL' } });
     engine.emptyDisk();
-    expect(await place.spawn('up', '--json').json()).toMatchObject({ state: 'running' });
-    await until(observe(place).apps, ([app]) => app?.tasksRunning === 1);
+    expect(await workspace.spawn('up', '--json').json()).toMatchObject({ state: 'running' });
+    await until(observe(workspace).apps, ([app]) => app?.tasksRunning === 1);
   });
 });
 
 it.skipIf(noNetwork)('starts offline, and takes new nameservers at the next `up`, keeping its data', async () => {
   const network = await openOwnNetwork(engine.prefix);
   onTestFinished(() => network.close());
-  const place = await createDockerWorkplace({ DOCKER_HOST: `unix://${engine.socketPath}` }, network.prefix);
-  onTestFinished(() => place.close());
-  const config = join(place.folder, 'devcluster.yml');
+  const workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${engine.socketPath}` }, network.prefix);
+  onTestFinished(() => workspace.close());
+  const config = join(workspace.folder, 'devcluster.yml');
   await writeFile(config, 'nodes: 1\n');
   const up = async () => {
-    const { code, stderr } = await place.spawn('up', '--no-samples', '--config', config);
+    const { code, stderr } = await workspace.spawn('up', '--no-samples', '--config', config);
     expect(code, stderr).toBe(0);
     return stderr;
   };
 
   await up();
-  await place.spawn('exec', 'node-1', '--', 'sh', '-c', 'echo kept >note');
-  expect((await place.spawn('dns', 'example.test')).stderr).toContain('no nameserver that containers can use');
+  await workspace.spawn('exec', 'node-1', '--', 'sh', '-c', 'echo kept >note');
+  expect((await workspace.spawn('dns', 'example.test')).stderr).toContain('no nameserver that containers can use');
 
   await network.serve({ '198.51.100.1': '192.0.2.1' });
   network.setNameservers('198.51.100.1');
   expect(await up()).toContain('Restarting node-1');
-  expect((await place.spawn('dns', 'example.test')).stdout).toContain('192.0.2.1');
-  expect((await place.spawn('exec', 'node-1', '--', 'cat', 'note')).stdout).toBe('kept\n');
+  expect((await workspace.spawn('dns', 'example.test')).stdout).toContain('192.0.2.1');
+  expect((await workspace.spawn('exec', 'node-1', '--', 'cat', 'note')).stdout).toBe('kept\n');
 
   network.setNameservers();
   expect(await up()).not.toContain('Restarting');
 });
 
 describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () => {
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
   let observed: ReturnType<typeof observe>;
   let said: string;
 
@@ -198,19 +198,19 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
   beforeAll(async () => {
     const ahead = fileURLToPath(new URL('../support/clock-ahead.mjs', import.meta.url));
     const env = { DOCKER_HOST: `unix://${engine.socketPath}`, NODE_OPTIONS: `--import=${ahead}` };
-    place = await createDockerWorkplace(env, engine.prefix);
-    observed = observe(place);
+    workspace = await createDockerWorkspace(env, engine.prefix);
+    observed = observe(workspace);
     routes('add');
-    const up = await place.spawn('up', '--no-samples');
+    const up = await workspace.spawn('up', '--no-samples');
     said = up.stderr;
     expect(up.code, said).toBe(0);
     const app = { id: '/naps', cmd: 'exec sleep 10000', cpus: 0.1, mem: 32, instances: 3 };
-    await writeFile(join(place.folder, 'naps.json'), JSON.stringify(app));
-    await place.spawn('deploy', 'naps.json', '--json').json();
+    await writeFile(join(workspace.folder, 'naps.json'), JSON.stringify(app));
+    await workspace.spawn('deploy', 'naps.json', '--json').json();
   });
 
   afterAll(async () => {
-    await place?.close();
+    await workspace?.close();
     routes('delete');
   });
 
@@ -221,7 +221,7 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
   });
 
   it("shows logs from the requested time, even if the engine's clock is an hour behind the laptop's", async () => {
-    const lines = async (since: string) => (await place.spawn('logs', 'node-1', '--since', since)).stdout;
+    const lines = async (since: string) => (await workspace.spawn('logs', 'node-1', '--since', since)).stdout;
     expect(await lines('30m')).toContain('services were started');
     expect(await lines('0s')).not.toContain('services were started');
   });
@@ -234,19 +234,21 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
     };
     const made = await images();
     expect(made).toHaveLength(1);
-    expect(await place.spawn('up', '--no-samples', '--json').json()).toMatchObject({ state: 'running' });
+    expect(await workspace.spawn('up', '--no-samples', '--json').json()).toMatchObject({ state: 'running' });
     const changes = encodeURIComponent('LABEL devcluster.image=embedded');
     const older = `images/create?fromSrc=-&repo=devcluster/node&tag=older&changes=${changes}`;
     expect((await post(older, Buffer.alloc(1024))).status).toBe(200);
     expect(await images()).toHaveLength(2);
-    const pruned = await place.spawn('images', 'prune', '--keep', '0', '--json').json<{ removed: { reference: string }[] }>();
+    const pruned = await workspace
+      .spawn('images', 'prune', '--keep', '0', '--json')
+      .json<{ removed: { reference: string }[] }>();
     expect(pruned.removed.map(({ reference }) => reference)).toEqual(['devcluster/node:older']);
     expect(await images()).toEqual(made);
   });
 
   it.each(['stop', 'kill'] as const)('is whole again without anybody’s help after a %s', async (end) => {
     await engine[end]();
-    const { code, stderr } = await place.spawn('status');
+    const { code, stderr } = await workspace.spawn('status');
     expect([code, stderr]).toEqual([3, expect.stringContaining('No Docker engine answers')]);
     await engine.start();
     await observed.statusUntil(({ state }) => state === 'running');
@@ -255,13 +257,13 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
 
   it('is recreated from its data when everything that did not run was pruned, even when another network has its subnet', async () => {
     const subnet = /own network in Docker is ([\d.]+\/24)/.exec(said)![1]!;
-    await place.spawn('stop', '--json').json();
+    await workspace.spawn('stop', '--json').json();
     for (const what of ['containers', 'networks', 'images']) {
       const filters = what === 'images' ? `?filters=${encodeURIComponent('{"dangling":["false"]}')}` : '';
       expect((await post(`${what}/prune${filters}`)).status).toBe(200);
     }
     expect((await post('networks/create', { Name: 'shop', IPAM: { Config: [{ Subnet: subnet }] } })).status).toBe(201);
-    const { code, stderr } = await place.spawn('start');
+    const { code, stderr } = await workspace.spawn('start');
     expect(code, stderr).toBe(0);
     expect(stderr).toContain('its network, its port forwarder, the containers of node-1, node-2, node-3');
     expect(stderr).toContain(`another network has ${subnet} now: the nodes get addresses in 10.`);
@@ -271,10 +273,10 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
   it('keeps running if the engine keeps its containers (live-restore)', async () => {
     await engine.enableLiveRestore();
     const host = ['sh', '-c', 'stat -c %Y /run/devcluster/pid.json'];
-    const before = await place.spawn('exec', 'node-1', '--', ...host);
+    const before = await workspace.spawn('exec', 'node-1', '--', ...host);
     await engine.stop();
     await engine.start();
     await observed.statusUntil(({ state }) => state === 'running');
-    expect((await place.spawn('exec', 'node-1', '--', ...host)).stdout).toBe(before.stdout);
+    expect((await workspace.spawn('exec', 'node-1', '--', ...host)).stdout).toBe(before.stdout);
   });
 });

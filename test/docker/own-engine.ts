@@ -4,8 +4,8 @@ import { mkdir, mkdtemp, readFile, rm, statfs, writeFile } from 'node:fs/promise
 import { connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { httpCall } from '../../src/support/http-client.ts';
-import { sleep } from '../../src/support/retry.ts';
+import { sleep } from '../../src/support/async/retry.ts';
+import { httpCall } from '../../src/support/http/client.ts';
 import { until } from '../support/eventually.ts';
 
 /** An engine of a test's own, which it may restart: with its own folders, and in a network and on a disk of its own. */

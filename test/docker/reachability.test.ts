@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { httpCall } from '../../src/support/http-client.ts';
-import { retry } from '../../src/support/retry.ts';
+import { retry } from '../../src/support/async/retry.ts';
+import { httpCall } from '../../src/support/http/client.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
-import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { containerOf, engineAnswers, freePort, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 
@@ -30,7 +30,7 @@ interface Answer {
  * the task's own protocol, since a forwarder takes connections before anybody listens.
  */
 describe.skipIf(none)('in a cluster in Docker', () => {
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
   let image: string;
   /** The address of node-1, which has the tasks. */
   let agent: string;
@@ -48,7 +48,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
 
   /** A privileged port and the console's. Tests use them only inside the nodes, so this machine needn't have them free. */
   const fixedPorts = [80, 8090];
-  const namedNetworks = () => [`${place.cluster}-one`, `${place.cluster}-two`];
+  const namedNetworks = () => [`${workspace.cluster}-one`, `${workspace.cluster}-two`];
 
   const onNode = (name: string) => [['node', 'LIKE', name]];
   /** The cluster has loopback addresses of its own, so these ports are free on this machine too. */
@@ -178,21 +178,23 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   });
 
   beforeAll(async () => {
-    place = await createDockerWorkplace({ DEVCLUSTER_RUNTIME: 'process' });
+    workspace = await createDockerWorkspace({ DEVCLUSTER_RUNTIME: 'process' });
     await makeTinyImage(testEngine);
     const aliases = Object.fromEntries(rows.map((row) => [`the-${row}`, `/reach/${row}`]));
     const network = { fixedPorts, dockerNetworks: namedNetworks(), aliases };
     const config = { platform: 'dcos', loadBalancer: true, ports: { console: await freePort() }, network };
-    await writeFile(join(place.folder, 'devcluster.yml'), JSON.stringify(config));
-    await place.spawn('up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '2', '--no-samples', '--json').json();
-    const node = await place.inspect('node-1');
+    await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));
+    await workspace
+      .spawn('up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '2', '--no-samples', '--json')
+      .json();
+    const node = await workspace.inspect('node-1');
     image = node.Config.Image;
-    agent = node.NetworkSettings.Networks[`devcluster-${place.cluster}`]!.IPAddress;
-    const file = join(place.folder, 'reach.json');
+    agent = node.NetworkSettings.Networks[`devcluster-${workspace.cluster}`]!.IPAddress;
+    const file = join(workspace.folder, 'reach.json');
     await writeFile(file, JSON.stringify(definitions()));
-    await place.spawn('deploy', file, '--json').json();
-    for (const app of await place.run('apps', '--json').json<App[]>()) apps.set(app.id.replace('/reach/', ''), app);
-    const client = (await containerOf(`devcluster.cluster=${place.cluster}`, taskOf('client').id)).id;
+    await workspace.spawn('deploy', file, '--json').json();
+    for (const app of await workspace.run('apps', '--json').json<App[]>()) apps.set(app.id.replace('/reach/', ''), app);
+    const client = (await containerOf(`devcluster.cluster=${workspace.cluster}`, taskOf('client').id)).id;
     const services = [
       ...withAgentService.map(agentService),
       ...rows.map(ownService),
@@ -205,7 +207,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
       for (const service of services) if (!all[service]?.address) throw new Error(`${service} is not known yet`);
       return all;
     };
-    const stranger = (await containerOf(`devcluster.cluster=${place.cluster}`, taskOf('stranger').id)).id;
+    const stranger = (await containerOf(`devcluster.cluster=${workspace.cluster}`, taskOf('stranger').id)).id;
     const places = [client, nodeContainer(2), stranger];
     answers = await Promise.all(places.map((from) => retry(() => found(from), { delayMs: 500, timeoutMs: 60_000 })));
     // What is at the tasks' own addresses.
@@ -214,12 +216,12 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   });
 
   afterAll(async () => {
-    await place?.close();
-    expect(await testEngine.withLabel(`devcluster.cluster=${place.cluster}`)).toEqual([]);
+    await workspace?.close();
+    expect(await testEngine.withLabel(`devcluster.cluster=${workspace.cluster}`)).toEqual([]);
     for (const name of namedNetworks()) expect((await testEngine.call('GET', `/networks/${name}`)).status).toBe(404);
   });
 
-  const nodeContainer = (number: number) => `devcluster-${place.cluster}-node-${number}`;
+  const nodeContainer = (number: number) => `devcluster-${workspace.cluster}-node-${number}`;
   const taskOf = (name: string) => {
     const [task] = apps.get(name)?.tasks ?? [];
     if (!task) throw new Error(`${name} has no task`);
@@ -247,25 +249,25 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   describe.each(rows)("a task of the kind '%s'", (row) => {
     test("is reached from another node, and another task, by its agent's host name and its host port", () => {
       const { host, port } = taskOf(row);
-      for (const answer of answers) expect(answer[`${host}:${port}`]).toEqual({ answer: row });
+      for (const response of answers) expect(response[`${host}:${port}`]).toEqual({ answer: row });
     });
 
     test.runIf(withAgentService.includes(row))(
       'is reached by the name and port that Mesos-DNS has for its agent',
       () => {
         const { host: address, port } = taskOf(row);
-        for (const answer of answers) expect(answer[agentService(row)]).toEqual({ address, port, answer: row });
+        for (const response of answers) expect(response[agentService(row)]).toEqual({ address, port, answer: row });
       },
     );
 
     test("is reached by an alias and by DC/OS' names", () => {
       const expected = Object.fromEntries(extraAddresses(row).map((address) => [address, { answer: row }]));
-      for (const answer of answers) expect(answer).toMatchObject(expected);
+      for (const response of answers) expect(response).toMatchObject(expected);
     });
 
     test("is reached by its alias's SRV record", () => {
       const { host: address, port } = taskOf(row);
-      for (const answer of answers) expect(answer[`the-${row}`]).toEqual({ address, port, answer: row });
+      for (const response of answers) expect(response[`the-${row}`]).toEqual({ address, port, answer: row });
     });
 
     test('is reached from the laptop by 127.0.0.1 and its host port', async () => {
@@ -279,7 +281,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     for (const row of withOwnAddress) {
       const { address } = answers[0]?.[ownService(row)] ?? {};
       expect(answers[0]?.[ownService(row)]).toEqual({ address, port: taskOf(row).port, answer: 'ECONNREFUSED' });
-      for (const answer of ownPorts) expect(answer[`${address}:8080`]).toEqual({ answer: row });
+      for (const response of ownPorts) expect(response[`${address}:8080`]).toEqual({ answer: row });
     }
   });
 
@@ -290,7 +292,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
 
   describe('the load balancer', () => {
     const balancer = 'marathon-lb.marathon.mesos';
-    const expectAnswers = (from: string, expected: [address: string, answer: string][]) =>
+    const expectAnswers = (from: string, expected: [address: string, response: string][]) =>
       expect
         .poll(() =>
           askFrom(
@@ -299,10 +301,10 @@ describe.skipIf(none)('in a cluster in Docker', () => {
             expected.map(([address]) => address),
           ),
         )
-        .toMatchObject(Object.fromEntries(expected.map(([address, answer]) => [address, { answer }])));
+        .toMatchObject(Object.fromEntries(expected.map(([address, response]) => [address, { answer: response }])));
 
     test("serves each kind of task at its service port and at a VIP's port, by name and at an agent's address", async () => {
-      const client = (await containerOf(`devcluster.cluster=${place.cluster}`, taskOf('client').id)).id;
+      const client = (await containerOf(`devcluster.cluster=${workspace.cluster}`, taskOf('client').id)).id;
       const hosts = [balancer, 'marathon-lb-internal.marathon.mesos', agent];
       await expectAnswers(client, [
         ...withAgentService.flatMap((row) =>
@@ -323,7 +325,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     });
 
     test("serves this machine at the nodes' loopback addresses, but no foreign host name", async () => {
-      const { endpoints } = await place.run('status', '--json').json<{ endpoints: { marathon: string } }>();
+      const { endpoints } = await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>();
       const url = `http://${new URL(endpoints.marathon).hostname}:${servicePort('bridge')}`;
       expect(String((await httpCall(url)).body)).toBe('bridge');
       expect((await httpCall(url, { headers: { Host: 'foreign.test' } })).status).toBe(503);
@@ -332,25 +334,25 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   });
 
   test('the leader is found by its name from every task', () => {
-    for (const answer of answers) expect(answer['leader.mesos']?.address).toMatch(/^\d+\.\d+\.\d+\.11$/);
+    for (const response of answers) expect(response['leader.mesos']?.address).toMatch(/^\d+\.\d+\.\d+\.11$/);
   });
 
   test('its output is shown, and commands run beside it', async () => {
-    const { stdout } = await place.spawn('logs', 'app:/reach/bridge');
+    const { stdout } = await workspace.spawn('logs', 'app:/reach/bridge');
     expect(stdout).toContain('listening');
     const { id } = taskOf('pod');
-    expect((await place.spawn('logs', `task:${id}`)).stdout).toContain('listening');
-    const { stdout: shown } = await place.spawn('exec', `task:${id}`, '--', 'sh', '-c', 'cat /box/side; pwd');
+    expect((await workspace.spawn('logs', `task:${id}`)).stdout).toContain('listening');
+    const { stdout: shown } = await workspace.spawn('exec', `task:${id}`, '--', 'sh', '-c', 'cat /box/side; pwd');
     expect(shown).toBe('side\n/mnt/mesos/sandbox\n');
   });
 
   test('a pod without one of its images says which container lacks it', async () => {
-    const file = join(place.folder, 'lost.json');
+    const file = join(workspace.folder, 'lost.json');
     const broken = { ...podContainer('broken', 'true'), image: { kind: 'DOCKER', id: 'localhost:1/no/such' } };
     const pod = { id: 'pair', volumes: [{ name: 'box' }], containers: [podContainer('fine', 'sleep 1000'), broken] };
     await writeFile(file, JSON.stringify({ id: '/lost', pods: [pod] }));
-    const { code, stderr } = await place.spawn('deploy', file);
+    const { code, stderr } = await workspace.spawn('deploy', file);
     expect([code, stderr]).toEqual([7, expect.stringMatching(/\/lost\/pair: broken .*localhost:1\/no\/such/)]);
-    await place.spawn('remove', '/lost');
+    await workspace.spawn('remove', '/lost');
   });
 });

@@ -2,8 +2,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { httpCall } from '../../src/support/http-client.ts';
-import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
+import { httpCall } from '../../src/support/http/client.ts';
+import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { skipped } from '../support/skipped.ts';
 import { nodeImage } from './cluster.ts';
 import { buildTestImages } from './images/build.ts';
@@ -38,13 +38,13 @@ const soon = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 60_000
  */
 describe.skipIf(none)('real agents on one engine', () => {
   const docker = new Docker();
-  let place: Workplace;
+  let workspace: Workspace;
   let addresses: string[];
   let ports: number[];
   let network: string;
   const other = `devcluster-test-other-${process.pid}`;
 
-  const agent = (node: number) => `devcluster-${place.cluster}-node-${node}-mesos-agent`;
+  const agent = (node: number) => `devcluster-${workspace.cluster}-node-${node}-mesos-agent`;
   const inAgent = (node: number, command: readonly string[]) => testEngine.exec(agent(node), command);
   const byWrapper = (node: number, ...command: string[]) => inAgent(node, [...wrapper, ...command]);
   /** As an executor does, which then waits for its end. */
@@ -53,7 +53,7 @@ describe.skipIf(none)('real agents on one engine', () => {
     await exec.start({ Detach: true });
     return exec;
   };
-  const nameOf = (kind: string) => `mesos-${place.cluster}-${kind}`;
+  const nameOf = (kind: string) => `mesos-${workspace.cluster}-${kind}`;
   /** As Mesos 1.11 writes it for a task with a shell command. */
   const run = (kind: string, { net, words = [], program }: { net: string; words?: string[]; program: string }) =>
     start([
@@ -63,8 +63,8 @@ describe.skipIf(none)('real agents on one engine', () => {
       ...['-c', `exec node -e '${program}'`],
     ]);
   const dns = () => ['--dns', addresses[0]!, '--dns', addresses[1]!];
-  const server = (port: number | string, answer: string) =>
-    `require("http").createServer((q, s) => s.end("${answer}")).listen(${port})`;
+  const server = (port: number | string, response: string) =>
+    `require("http").createServer((q, s) => s.end("${response}")).listen(${port})`;
   /** What a program on a node is answered at each of these. */
   const fromNode = async (node: number, ...urls: string[]) => {
     const one = 'fetch(url).then((r) => r.text(), (e) => e.cause.code)';
@@ -80,25 +80,25 @@ describe.skipIf(none)('real agents on one engine', () => {
 
   beforeAll(async () => {
     await buildTestImages(docker, [testImages.mesosBare, testImages.dockerCli]);
-    place = await createWorkplace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
-    await nodeImage(place);
+    workspace = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
+    await nodeImage(workspace);
     const real = (image: string) => ({ engine: 'mesos', image });
     const components = { 'mesos-master': real(testImages.mesosBare), 'mesos-agent': real(testImages.mesosBare) };
     await writeFile(
-      join(place.folder, 'devcluster.yml'),
+      join(workspace.folder, 'devcluster.yml'),
       JSON.stringify({ nodes: 2, samples: false, components, images: { dockerCli: testImages.dockerCli } }),
     );
-    addresses = (await place.spawn('up', '--json').json<Status>()).nodes.map(({ address }) => address);
+    addresses = (await workspace.spawn('up', '--json').json<Status>()).nodes.map(({ address }) => address);
     const { Config } = await docker.getContainer(agent(1)).inspect();
     const [, begin] = /ports:\[(\d+)-/.exec(Config.Cmd?.join(' ') ?? '') ?? [];
     ports = Array.from({ length: 8 }, (_, i) => Number(begin) + i);
-    network = `devcluster-${place.cluster}`;
-    await docker.createNetwork({ Name: other, Labels: { 'devcluster.test': place.cluster } });
+    network = `devcluster-${workspace.cluster}`;
+    await docker.createNetwork({ Name: other, Labels: { 'devcluster.test': workspace.cluster } });
     // Some two hundred megabytes go into the engine before that.
   }, 600_000);
 
   afterAll(async () => {
-    await place?.close();
+    await workspace?.close();
     await docker
       .getNetwork(other)
       .remove()
@@ -112,8 +112,10 @@ describe.skipIf(none)('real agents on one engine', () => {
     const mount = Mounts.find(({ Destination }) => Destination === '/opt/devcluster');
     expect(mount).toMatchObject({ Type: 'volume', RW: false });
     const volume = await docker.getVolume(mount?.Name ?? '').inspect();
-    expect(volume.Labels).toMatchObject({ 'devcluster.cluster': place.cluster });
-    const { images } = await place.run('images', 'list', '--json').json<{ images: { component: string; reference: string }[] }>();
+    expect(volume.Labels).toMatchObject({ 'devcluster.cluster': workspace.cluster });
+    const { images } = await workspace
+      .run('images', 'list', '--json')
+      .json<{ images: { component: string; reference: string }[] }>();
     expect(images.at(-1)).toMatchObject({ component: 'docker-cli', reference: testImages.dockerCli, here: true });
   });
 
@@ -208,7 +210,7 @@ describe.skipIf(none)('real agents on one engine', () => {
   });
 
   it('keep forwarding ports while the process of their agent restarts', async () => {
-    await place.spawn('restart', 'node-1/mesos-agent', '--json').json();
+    await workspace.spawn('restart', 'node-1/mesos-agent', '--json').json();
     expect(await fromNode(2, `http://${addresses[0]}:${ports[2]}/`)).toEqual(['bridge']);
   });
 
@@ -237,11 +239,11 @@ describe.skipIf(none)('real agents on one engine', () => {
   });
 
   it('leave nothing behind after down', async () => {
-    await place.spawn('down', '--json').json();
-    const filters = { label: [`devcluster.cluster=${place.cluster}`] };
+    await workspace.spawn('down', '--json').json();
+    const filters = { label: [`devcluster.cluster=${workspace.cluster}`] };
     expect(await docker.listContainers({ all: true, filters })).toEqual([]);
     expect(await docker.listNetworks({ filters })).toEqual([]);
     expect((await docker.listVolumes({ filters })).Volumes ?? []).toEqual([]);
-    expect(place.leftovers()).toEqual([]);
+    expect(workspace.leftovers()).toEqual([]);
   });
 });

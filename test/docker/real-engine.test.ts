@@ -5,9 +5,9 @@ import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { type Component, components, componentTable } from '../../src/protocols/components.ts';
-import { httpCall } from '../../src/support/http-client.ts';
-import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
+import { httpCall } from '../../src/support/http/client.ts';
 import type { Result } from '../integration/shell.ts';
+import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { skipped } from '../support/skipped.ts';
 import { nodeImage } from './cluster.ts';
 import { layersOf } from './images/build.ts';
@@ -87,7 +87,7 @@ const withoutUpgrade = skipped(
 describe.skipIf(none)('a cluster of real programs', () => {
   const docker = new Docker();
   let registry: Registry | undefined;
-  let place: Workplace;
+  let workspace: Workspace;
   let references: References;
   let made: Result;
 
@@ -98,7 +98,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
       return [[component, image === undefined ? { engine: 'embedded', flags } : { image, flags }]];
     });
     await writeFile(
-      join(place.folder, 'devcluster.yml'),
+      join(workspace.folder, 'devcluster.yml'),
       // Every published port costs the engine time, and few are used here.
       JSON.stringify({
         engine: 'mesos',
@@ -110,22 +110,23 @@ describe.skipIf(none)('a cluster of real programs', () => {
     );
   };
   const container = (node: string, component: Component) =>
-    docker.getContainer(`devcluster-${place.cluster}-${node}-${component}`);
+    docker.getContainer(`devcluster-${workspace.cluster}-${node}-${component}`);
   const servicesOf = (status: Status, component: Component) =>
     status.nodes.flatMap(({ services }) => services.filter((service) => service.component === component));
-  const app = (id: string) => slowly(async () => (await place.run('apps', '--json').json<App[]>()).find((each) => each.id === id));
+  const app = (id: string) =>
+    slowly(async () => (await workspace.run('apps', '--json').json<App[]>()).find((each) => each.id === id));
   const deploy = async (id: string) => {
     const definition = { id, cmd: 'echo begins; exec sleep 3600', instances: 3, cpus: 0.1, mem: 32 };
     await writeFile(
-      join(place.folder, `${id.slice(1)}.json`),
+      join(workspace.folder, `${id.slice(1)}.json`),
       JSON.stringify({ ...definition, constraints: [['node', 'UNIQUE']] }),
     );
-    return place.spawn('deploy', `${id.slice(1)}.json`, '--json').json<{ deployments: { state: string }[] }>();
+    return workspace.spawn('deploy', `${id.slice(1)}.json`, '--json').json<{ deployments: { state: string }[] }>();
   };
 
   beforeAll(async () => {
-    place = await createWorkplace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
-    await nodeImage(place);
+    workspace = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
+    await nodeImage(workspace);
     if (given) references = given;
     else {
       registry = await startRegistry();
@@ -142,13 +143,13 @@ describe.skipIf(none)('a cluster of real programs', () => {
       };
     }
     await configure();
-    made = await place.spawn('up', '--json', '--verbose');
+    made = await workspace.spawn('up', '--json', '--verbose');
     expect(made.code, made.stdout + made.stderr).toBe(0);
     // Some four hundred megabytes go into the registry and out again before that.
   }, 600_000);
 
   afterAll(async () => {
-    await place?.close();
+    await workspace?.close();
     if (registry) {
       for (const { tag } of images)
         await docker
@@ -160,7 +161,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
   });
 
   it('runs from the pulled images, which are pinned, and has leaders', async () => {
-    const status = await place.run('status', '--json').json<Status>();
+    const status = await workspace.run('status', '--json').json<Status>();
     const engine = components.every((each) => isReal(each) || componentTable[each].own) ? 'mesos' : 'mixed';
     expect(status).toMatchObject({ state: 'running', engine, mesos: { agents: 3 } });
     for (const component of components) {
@@ -176,9 +177,11 @@ describe.skipIf(none)('a cluster of real programs', () => {
     for (const component of ['zookeeper', 'mesos-master', 'marathon'] as const)
       expect(servicesOf(status, component).filter(({ leader }) => leader)).toHaveLength(1);
     // An image that was built on this machine has no digest to be pinned by.
-    const lock = await readFile(join(place.folder, 'devcluster.lock'), 'utf8').catch(() => '{"images":{}}');
+    const lock = await readFile(join(workspace.folder, 'devcluster.lock'), 'utf8').catch(() => '{"images":{}}');
     const { images: pinned } = JSON.parse(lock);
-    const listed = await place.run('images', 'list', '--json').json<{ images: { reference: string; digest: string; pinned: string }[] }>();
+    const listed = await workspace
+      .run('images', 'list', '--json')
+      .json<{ images: { reference: string; digest: string; pinned: string }[] }>();
     for (const { reference, digest } of listed.images) expect(pinned[reference] ?? digest).toBe(digest);
     if (!given)
       expect(Object.keys(pinned).sort()).toEqual([...new Set(components.flatMap((c) => references[c] ?? []))].sort());
@@ -219,7 +222,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     const ofContainer = async () =>
       realMesos ? (await container('node-2', 'mesos-agent').inspect()).State.Pid : undefined;
     const pid = await ofContainer();
-    await place.spawn('restart', 'node-2/mesos-agent', '--json').json();
+    await workspace.spawn('restart', 'node-2/mesos-agent', '--json').json();
     expect(await ofContainer()).toBe(pid);
     const after = await app('/steady');
     expect(after?.tasks.map(({ id }) => id).sort()).toEqual(before?.tasks.map(({ id }) => id).sort());
@@ -228,20 +231,20 @@ describe.skipIf(none)('a cluster of real programs', () => {
 
   it("keeps a stopped agent and its tasks down until 'up' starts it again", async () => {
     await deploy('/patient');
-    await place.spawn('stop', 'node-3/mesos-agent', '--json').json();
+    await workspace.spawn('stop', 'node-3/mesos-agent', '--json').json();
     const agents = async () => {
-      const status = await place.run('status', '--json').json<Status>();
+      const status = await workspace.run('status', '--json').json<Status>();
       return servicesOf(status, 'mesos-agent').map(({ ready }) => ready);
     };
     expect(await agents()).toEqual([true, true, false]);
     const before = (await app('/patient'))?.tasks.map(({ id }) => id).sort();
-    await place.spawn('up', '--json').json();
+    await workspace.spawn('up', '--json').json();
     expect(await agents()).toEqual([true, true, true]);
     expect((await app('/patient'))?.tasks.map(({ id }) => id).sort()).toEqual(before);
   });
 
   it.skipIf(withoutMesos)('elects another leader when one ends, and restarts the program', async () => {
-    const before = await place.run('status', '--json').json<Status>();
+    const before = await workspace.run('status', '--json').json<Status>();
     const leader = before.nodes.find(({ services }) =>
       services.some((s) => s.component === 'mesos-master' && s.leader),
     );
@@ -251,7 +254,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     await kill.start({ Detach: true });
     await slowly(async () => {
       expect((await container(leader!.name, 'mesos-master').inspect()).State.StartedAt).not.toBe(startedAt);
-      const after = await place.run('status', '--json').json<Status>();
+      const after = await workspace.run('status', '--json').json<Status>();
       expect(after).toMatchObject({ state: 'running', mesos: { agents: 3 } });
       const masters = servicesOf(after, 'mesos-master');
       expect(masters.map(({ ready }) => ready)).toEqual([true, true, true]);
@@ -276,8 +279,8 @@ describe.skipIf(none)('a cluster of real programs', () => {
       networks: [{ mode: 'container/bridge' }],
       healthChecks: [{ protocol: 'MESOS_TCP', portIndex: 0, intervalSeconds: 1, gracePeriodSeconds: 60 }],
     };
-    await writeFile(join(place.folder, 'boxed.json'), JSON.stringify(definition));
-    await place.spawn('deploy', 'boxed.json', '--json').json();
+    await writeFile(join(workspace.folder, 'boxed.json'), JSON.stringify(definition));
+    await workspace.spawn('deploy', 'boxed.json', '--json').json();
     const boxed = await app('/boxed');
     expect(boxed?.tasks).toHaveLength(2);
     for (const { host, ports } of boxed?.tasks ?? [])
@@ -287,10 +290,10 @@ describe.skipIf(none)('a cluster of real programs', () => {
           expect(reply.body.toString()).toBe('from perl');
         });
     await slowly(async () => {
-      const { answers } = await place.spawn('dns', 'boxed.marathon.mesos', '--json').json<{ answers: unknown[] }>();
+      const { answers } = await workspace.spawn('dns', 'boxed.marathon.mesos', '--json').json<{ answers: unknown[] }>();
       expect(answers).toHaveLength(2);
     });
-    await place.spawn('remove', '/boxed', '--json').json();
+    await workspace.spawn('remove', '/boxed', '--json').json();
   });
 
   it.skipIf(withoutMesos)("keeps a Docker app's persistent volume when its task restarts", async () => {
@@ -312,21 +315,21 @@ describe.skipIf(none)('a cluster of real programs', () => {
       },
       upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
     };
-    await writeFile(join(place.folder, 'stateful.json'), JSON.stringify(definition));
-    const logs = async () => (await place.spawn('logs', '/data/stateful')).stdout;
-    await place.spawn('deploy', 'stateful.json', '--json').json();
+    await writeFile(join(workspace.folder, 'stateful.json'), JSON.stringify(definition));
+    const logs = async () => (await workspace.spawn('logs', '/data/stateful')).stdout;
+    await workspace.spawn('deploy', 'stateful.json', '--json').json();
     await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
-    await place.spawn('restart-app', '/data/stateful', '--json').json();
+    await workspace.spawn('restart-app', '/data/stateful', '--json').json();
     await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
-    await place.spawn('remove', '/data/stateful', '--json').json();
+    await workspace.spawn('remove', '/data/stateful', '--json').json();
   });
 
   it.skipIf(withoutGiven)("changes a group with subgroups, and removes apps that aren't listed any more", async () => {
     const app = (id: string, more = {}) => ({ id, cmd: 'exec sleep 3600', cpus: 0.1, mem: 32, ...more });
     const deployTree = async (groups: object[]) => {
-      await writeFile(join(place.folder, 'tree.json'), JSON.stringify({ id: '/tree', groups }));
-      await place.spawn('deploy', 'tree.json', '--json').json();
-      const apps = await place.spawn('apps', '--json').json<(App & { instances: number })[]>();
+      await writeFile(join(workspace.folder, 'tree.json'), JSON.stringify({ id: '/tree', groups }));
+      await workspace.spawn('deploy', 'tree.json', '--json').json();
+      const apps = await workspace.spawn('apps', '--json').json<(App & { instances: number })[]>();
       return apps.filter(({ id }) => id.startsWith('/tree/')).map(({ id, instances }) => `${id} ${instances}`);
     };
     await deployTree([
@@ -335,11 +338,11 @@ describe.skipIf(none)('a cluster of real programs', () => {
     ]);
     const apps = await deployTree([{ id: 'a', apps: [app('one', { instances: 2 }), app('four')] }]);
     expect(apps.sort()).toEqual(['/tree/a/four 1', '/tree/a/one 2']);
-    await place.spawn('remove', '/tree', '--json').json();
+    await workspace.spawn('remove', '/tree', '--json').json();
   });
 
   it.skipIf(withoutStandIns)("connects Docker tasks of a real agent to the cluster's network", async () => {
-    const status = await place.run('status', '--json').json<Status>();
+    const status = await workspace.run('status', '--json').json<Status>();
     const node = status.nodes[0]!;
     const agent = container(node.name, 'mesos-agent');
     const { Config } = await agent.inspect();
@@ -393,8 +396,8 @@ describe.skipIf(none)('a cluster of real programs', () => {
     const upgrade = references.upgrade ?? {};
     await deploy('/kept');
     await configure(upgrade);
-    await place.spawn('up', '--json').json();
-    const status = await place.run('status', '--json').json<Status>();
+    await workspace.spawn('up', '--json').json();
+    const status = await workspace.run('status', '--json').json<Status>();
     for (const [component, image] of Object.entries(upgrade))
       expect(servicesOf(status, component as Component).map((service) => service.image)).toEqual(
         servicesOf(status, component as Component).map(() => image),
@@ -403,16 +406,16 @@ describe.skipIf(none)('a cluster of real programs', () => {
   });
 
   it('leaves nothing behind', async () => {
-    await place.spawn('down', '--json').json();
-    const filters = { label: [`devcluster.cluster=${place.cluster}`] };
+    await workspace.spawn('down', '--json').json();
+    const filters = { label: [`devcluster.cluster=${workspace.cluster}`] };
     expect(await docker.listContainers({ all: true, filters })).toEqual([]);
     expect(await docker.listNetworks({ filters })).toEqual([]);
     expect((await docker.listVolumes({ filters })).Volumes ?? []).toEqual([]);
-    expect(existsSync(join(place.stateHome, 'devcluster', place.cluster))).toBe(false);
+    expect(existsSync(join(workspace.stateHome, 'devcluster', workspace.cluster))).toBe(false);
   });
 
   it.skipIf(withoutStandIns)('says what is missing if the image of agents has no docker command', async () => {
-    const other = await createWorkplace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
+    const other = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
     try {
       const at = (name: string) => `${registry!.host}/${name}`;
       await writeFile(
@@ -443,8 +446,8 @@ describe.skipIf(none)('a cluster of real programs', () => {
   it.skipIf(withoutStandIns)(
     'mixes with embedded servers, and waits for a Marathon that starts slowly and starts again when it ends',
     async () => {
-      const other = await createWorkplace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
-      let up: ReturnType<Workplace['spawn']> | undefined;
+      const other = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
+      let up: ReturnType<Workspace['spawn']> | undefined;
       try {
         const mesos = { engine: 'mesos', image: references['mesos-agent']! };
         const env = { HOLD_UNTIL: '/tmp/go', JAVA_OPTS: '-Xmx256m' };
@@ -514,7 +517,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
   );
 
   it("isn't created if images are missing and may not be pulled", async () => {
-    const other = await createWorkplace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
+    const other = await createWorkspace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
     try {
       const image = 'devcluster-test/that-nobody-has:1';
       await writeFile(

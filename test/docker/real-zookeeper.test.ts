@@ -6,7 +6,7 @@ import type { StatusDocument } from '../../src/cluster/status.ts';
 import { observe, type Status } from '../integration/observe.ts';
 import { realZooKeeperMissing } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkplace, type DockerWorkplace, type Inspected } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace, type Inspected } from './cluster.ts';
 import { buildTestImages } from './images/build.ts';
 import { testImages } from './images/definitions.ts';
 import { startNewerApi } from './newer-api.ts';
@@ -18,30 +18,30 @@ const none = skipped(reason === undefined, 'the real ZooKeeper in Docker', reaso
 const zookeeper = `components: { zookeeper: { engine: mesos, image: '${testImages.zookeeper}' } }\n`;
 
 describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedded servers', () => {
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
   let made: StatusDocument;
   let observed: ReturnType<typeof observe>;
 
   beforeAll(async () => {
     await buildTestImages(new Docker(), [testImages.zookeeper]);
-    place = await createDockerWorkplace();
-    observed = observe(place);
-    await writeFile(join(place.folder, 'devcluster.yml'), `version: 1\n${zookeeper}`);
-    made = await place.spawn('up', '--no-samples', '--pull', 'never', '--json').json<StatusDocument>();
+    workspace = await createDockerWorkspace();
+    observed = observe(workspace);
+    await writeFile(join(workspace.folder, 'devcluster.yml'), `version: 1\n${zookeeper}`);
+    made = await workspace.spawn('up', '--no-samples', '--pull', 'never', '--json').json<StatusDocument>();
   });
 
   afterAll(async () => {
-    await place?.close();
-    expect((await place?.remains()) ?? []).toEqual([]);
+    await workspace?.close();
+    expect((await workspace?.remains()) ?? []).toEqual([]);
   });
 
   it('has a container for each program, in the network of a holder', async () => {
     expect(made).toMatchObject({ state: 'running', engine: 'mixed' });
-    const holder = await place.inspect('node-1');
+    const holder = await workspace.inspect('node-1');
     expect(holder.Config.Labels['devcluster.kind']).toBe('holder');
     expect(holder.Config.Hostname).toBe('node-1');
     for (const name of ['node-1-host', 'node-1-zookeeper']) {
-      const { HostConfig, Config } = await place.inspect(name);
+      const { HostConfig, Config } = await workspace.inspect(name);
       expect(Config.Labels['devcluster.kind']).toBe('service');
       expect([`container:${holder.Id}`, `container:${holder.Name.slice(1)}`]).toContain(HostConfig.NetworkMode);
     }
@@ -49,24 +49,24 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
   });
 
   it('recovers after a node was killed and started', async () => {
-    await place.spawn('node', 'kill', 'node-2');
+    await workspace.spawn('node', 'kill', 'node-2');
     expect(stateOf(await observed.status(), 'node-2')).toBe('failed');
-    const { code, stderr } = await place.spawn('start', 'node-2');
+    const { code, stderr } = await workspace.spawn('start', 'node-2');
     expect(code, stderr).toBe(0);
     await observed.statusUntil(({ state }) => state === 'running');
   });
 
   it('recovers a disconnected node with all of its programs', async () => {
-    await place.spawn('node', 'partition', 'node-3');
+    await workspace.spawn('node', 'partition', 'node-3');
     expect(stateOf(await observed.status(), 'node-3')).toBe('partitioned');
-    await place.spawn('node', 'heal', 'node-3');
+    await workspace.spawn('node', 'heal', 'node-3');
     await observed.statusUntil(({ state }) => state === 'running');
   });
 
   it('is degraded while programs have lost their network, and up repairs it', async () => {
-    await place.act('node-1', 'restart?t=1');
+    await workspace.act('node-1', 'restart?t=1');
     expect(stateOf(await observed.status(), 'node-1')).toBe('failed');
-    const { code, stdout, stderr } = await place.spawn('up', '--no-samples', '--pull', 'never');
+    const { code, stdout, stderr } = await workspace.spawn('up', '--no-samples', '--pull', 'never');
     expect(code, stderr).toBe(0);
     expect(stdout).toContain('(repaired)');
     await observed.statusUntil(({ state }) => state === 'running');
@@ -78,7 +78,9 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
       if (Labels?.['devcluster.kind'] === 'holder') (State as Inspected['State']).StartedAt = '2101-01-01T00:00:00Z';
     });
     try {
-      const { stdout } = await place.with({ env: { DOCKER_HOST: `unix://${api.socketPath}` } }).spawn('status', '--json');
+      const { stdout } = await workspace
+        .with({ env: { DOCKER_HOST: `unix://${api.socketPath}` } })
+        .spawn('status', '--json');
       const { nodes } = JSON.parse(stdout) as Status;
       expect(nodes.map(({ state }) => state)).toEqual(['running', 'running', 'running']);
     } finally {
@@ -87,36 +89,36 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
   });
 
   it('stops and starts only ZooKeeper', async () => {
-    await place.spawn('stop', 'node-1/zookeeper');
+    await workspace.spawn('stop', 'node-1/zookeeper');
     const stopped = serviceOf(await observed.status(), 'node-1', 'zookeeper');
     expect(stopped).toMatchObject({ state: 'stopped', ready: false });
-    expect((await place.spawn('start', 'node-1/zookeeper')).code).toBe(0);
+    expect((await workspace.spawn('start', 'node-1/zookeeper')).code).toBe(0);
     await observed.statusUntil(({ state }) => state === 'running');
   });
 
   it('keeps its data when it is stopped and started', async () => {
-    const file = join(place.folder, 'app.json');
+    const file = join(workspace.folder, 'app.json');
     await writeFile(file, JSON.stringify({ id: '/kept', cmd: 'sleep 1000', cpus: 0.1, mem: 32 }));
-    expect((await place.spawn('deploy', file)).code).toBe(0);
-    await place.spawn('stop');
-    expect((await place.spawn('start')).code).toBe(0);
+    expect((await workspace.spawn('deploy', file)).code).toBe(0);
+    await workspace.spawn('stop');
+    expect((await workspace.spawn('start')).code).toBe(0);
     expect((await observed.apps()).map(({ id }) => id)).toEqual(['/kept']);
   });
 });
 
 describe.skipIf(none)('a program whose container ends at once', () => {
   it('reports its last lines, and leaves nothing behind', async () => {
-    const place = await createDockerWorkplace();
+    const workspace = await createDockerWorkspace();
     try {
       const wrong = `components: { zookeeper: { engine: mesos, image: '${testImages.zookeeper}', env: { ZOO_TICK_TIME: never } } }\n`;
-      await writeFile(join(place.folder, 'devcluster.yml'), `version: 1\nnodes: 1\n${wrong}`);
-      const { code, stdout } = await place.spawn('up', '--no-samples', '--pull', 'never', '--json');
+      await writeFile(join(workspace.folder, 'devcluster.yml'), `version: 1\nnodes: 1\n${wrong}`);
+      const { code, stdout } = await workspace.spawn('up', '--no-samples', '--pull', 'never', '--json');
       const { error } = JSON.parse(stdout) as { error: { code: string; message: string } };
       expect([code, error.code]).toEqual([3, 'CONFIG_REJECTED']);
       expect(error.message).toMatch(/\/zookeeper keeps exiting[\s\S]*never/);
-      expect(await place.remains()).toEqual([]);
+      expect(await workspace.remains()).toEqual([]);
     } finally {
-      await place.close();
+      await workspace.close();
     }
   });
 });

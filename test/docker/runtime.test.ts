@@ -8,7 +8,7 @@ import type { ConsoleCluster } from '../../src/protocols/console.ts';
 import { observe } from '../integration/observe.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { makeTinyImage, tinyImage } from './tiny-image.ts';
 
@@ -16,19 +16,19 @@ const none = skipped(await engineAnswers(), 'the Docker runtime', 'no Docker eng
 const nodes = ['node-1', 'node-2', 'node-3'];
 
 describe.skipIf(none)('a cluster in Docker', () => {
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
   let made: StatusDocument;
   let observed: ReturnType<typeof observe>;
 
   beforeAll(async () => {
-    place = await createDockerWorkplace();
-    observed = observe(place);
-    made = await place.spawn('up', '--no-samples', '--json').json<StatusDocument>();
+    workspace = await createDockerWorkspace();
+    observed = observe(workspace);
+    made = await workspace.spawn('up', '--no-samples', '--json').json<StatusDocument>();
   });
 
   afterAll(async () => {
-    await place?.close();
-    expect((await place?.remains()) ?? []).toEqual([]);
+    await workspace?.close();
+    expect((await workspace?.remains()) ?? []).toEqual([]);
   });
 
   it('has a container for each node, and all services are ready', async () => {
@@ -43,16 +43,16 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it('changes nothing at a second up', async () => {
-    const before = await place.inspect('node-1');
-    expect((await place.spawn('up', '--no-samples')).stdout).toContain('nothing had to be changed');
-    expect((await place.inspect('node-1')).State).toEqual(before.State);
+    const before = await workspace.inspect('node-1');
+    expect((await workspace.spawn('up', '--no-samples')).stdout).toContain('nothing had to be changed');
+    expect((await workspace.inspect('node-1')).State).toEqual(before.State);
   });
 
   it('is labelled; its containers restart with the engine, and their logs stay small', async () => {
-    const { Config, HostConfig } = await place.inspect('node-2');
+    const { Config, HostConfig } = await workspace.inspect('node-2');
     expect(Config.Hostname).toBe('node-2');
     expect(Config.Labels).toMatchObject({
-      'devcluster.cluster': place.cluster,
+      'devcluster.cluster': workspace.cluster,
       'devcluster.node': 'node-2',
       'devcluster.kind': 'node',
       'devcluster.component': 'zookeeper,mesos-master,mesos-agent,marathon,mesos-dns,console',
@@ -70,7 +70,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it("has a console, which reaches services that the laptop can't", async () => {
-    const { url } = await place.spawn('open', '--json').json<{ url: string }>();
+    const { url } = await workspace.spawn('open', '--json').json<{ url: string }>();
     const look = async () => ((await (await fetch(`${url}/api/cluster`)).json()) as ConsoleCluster).nodes;
     const states = async () => (await look()).flatMap(({ services }) => services.map(({ state }) => state));
     await expect.poll(states).toEqual(Array(18).fill('running'));
@@ -79,17 +79,24 @@ describe.skipIf(none)('a cluster in Docker', () => {
 
   it('has its own network, in which every node has a fixed address and knows the names of all', async () => {
     for (const [i, name] of nodes.entries()) {
-      const { NetworkSettings } = await place.inspect(name);
-      expect(NetworkSettings.Networks[`devcluster-${place.cluster}`]?.IPAddress).toBe(made.nodes[i]!.address);
+      const { NetworkSettings } = await workspace.inspect(name);
+      expect(NetworkSettings.Networks[`devcluster-${workspace.cluster}`]?.IPAddress).toBe(made.nodes[i]!.address);
     }
     const hosts = await onNode('node-1', 'cat', '/etc/hosts');
     for (const { name, address } of made.nodes) expect(hosts).toContain(`${address}\t${name}`);
   });
 
   it('runs commands on a node, with its environment, and returns their exit code', async () => {
-    const { stdout } = await place.spawn('exec', 'node-2', '--', 'sh', '-c', 'echo $DEVCLUSTER_NODE $MESOS_AGENT_URL; hostname');
+    const { stdout } = await workspace.spawn(
+      'exec',
+      'node-2',
+      '--',
+      'sh',
+      '-c',
+      'echo $DEVCLUSTER_NODE $MESOS_AGENT_URL; hostname',
+    );
     expect(stdout).toBe(`node-2 http://${made.nodes[1]!.address}:5051\nnode-2\n`);
-    expect((await place.spawn('exec', 'node-2', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
+    expect((await workspace.spawn('exec', 'node-2', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
   });
 
   it('finds its names in the cluster by Mesos-DNS', async () => {
@@ -100,16 +107,16 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it('shows logs of nodes and of one service', async () => {
-    const all = (await place.spawn('logs', 'node-1')).stdout;
+    const all = (await workspace.spawn('logs', 'node-1')).stdout;
     expect(all).toContain('node-1/zookeeper ');
     expect(all).toContain('node-1 ');
-    const lines = (await place.spawn('logs', 'node-1/mesos-agent', '--tail', '2')).stdout.trim().split('\n');
+    const lines = (await workspace.spawn('logs', 'node-1/mesos-agent', '--tail', '2')).stdout.trim().split('\n');
     expect(lines).toHaveLength(2);
     for (const line of lines) expect(line).toMatch(/^node-1\/mesos-agent \d{4}-\d\d-\d\dT/);
   });
 
   it('runs command tasks, which the laptop can reach at 127.0.0.1', async () => {
-    await deploy(place, {
+    await deploy(workspace, {
       id: '/web',
       args: [
         '/usr/local/bin/node',
@@ -126,13 +133,20 @@ describe.skipIf(none)('a cluster in Docker', () => {
     const tasks = await webTasks();
     expect(tasks).toHaveLength(3);
     for (const { host, ports } of tasks) expect(await get(`http://${host}:${ports[0]}/`)).toBe('here');
-    const inside = await place.spawn('exec', 'app:/web', '--', 'sh', '-c', 'curl -s $HOST:$PORT0; echo " $MARATHON_APP_ID"');
+    const inside = await workspace.spawn(
+      'exec',
+      'app:/web',
+      '--',
+      'sh',
+      '-c',
+      'curl -s $HOST:$PORT0; echo " $MARATHON_APP_ID"',
+    );
     expect(inside.stdout).toBe('here /web\n');
   });
 
   it('runs commands in a task as its user, with its environment', async () => {
-    await deploy(place, { id: '/users', cmd: 'sleep 1000', user: 'nobody', cpus: 0.1, mem: 32 });
-    const inside = await place.spawn('exec', '/users', '--', 'sh', '-c', 'id -un; echo $MARATHON_APP_ID');
+    await deploy(workspace, { id: '/users', cmd: 'sleep 1000', user: 'nobody', cpus: 0.1, mem: 32 });
+    const inside = await workspace.spawn('exec', '/users', '--', 'sh', '-c', 'id -un; echo $MARATHON_APP_ID');
     expect(inside.stdout).toBe('nobody\n/users\n');
 
     // An agent does the same for operators, by its own API.
@@ -152,19 +166,19 @@ describe.skipIf(none)('a cluster in Docker', () => {
     });
     const said = [...(await session.text()).matchAll(/"data":"([^"]*)"/g)].map(([, data = '']) => atob(data));
     expect(said.join('')).toBe('nobody\n/users\n');
-    await place.spawn('remove', '/users', '--json').json();
+    await workspace.spawn('remove', '/users', '--json').json();
   });
 
   it('is degraded while a node is down, and recovers when it is started', async () => {
-    await place.spawn('node', 'kill', 'node-2');
+    await workspace.spawn('node', 'kill', 'node-2');
     expect(nodeOf(await observed.status(), 'node-2').state).toBe('failed');
-    expect((await place.spawn('start', 'node-2')).code).toBe(0);
+    expect((await workspace.spawn('start', 'node-2')).code).toBe(0);
     await whole();
     await healthyAgain();
   });
 
   it('stops and starts a single service, and only copies the status file of nodes with a silent one', async () => {
-    await place.spawn('stop', 'node-1/mesos-dns');
+    await workspace.spawn('stop', 'node-1/mesos-dns');
     const copies: string[] = [];
     const note = (message: unknown) => {
       const { path } = (message as { request: ClientRequest }).request;
@@ -177,75 +191,75 @@ describe.skipIf(none)('a cluster in Docker', () => {
     const unready = found.nodes.filter(({ services }) => services.some(({ ready }) => !ready));
     expect(copies).not.toEqual([]);
     expect(copies.length).toBeLessThanOrEqual(unready.length);
-    expect((await place.spawn('start', 'node-1/mesos-dns')).code).toBe(0);
+    expect((await workspace.spawn('start', 'node-1/mesos-dns')).code).toBe(0);
     await observed.statusUntil((found) => serviceOf(found, 'node-1', 'mesos-dns')?.ready === true);
   });
 
   it('recovers from a paused node', async () => {
-    await place.spawn('node', 'pause', 'node-3');
-    expect((await place.inspect('node-3')).State.Status).toBe('paused');
+    await workspace.spawn('node', 'pause', 'node-3');
+    expect((await workspace.inspect('node-3')).State.Status).toBe('paused');
     expect(nodeOf(await observed.status(), 'node-3').state).toBe('paused');
-    await place.spawn('node', 'resume', 'node-3');
+    await workspace.spawn('node', 'resume', 'node-3');
     await whole();
   });
 
   it('recovers from a disconnected node, which gets its address and its ports back', async () => {
-    const before = await place.inspect('node-1');
-    await place.spawn('node', 'partition', 'node-1');
-    expect((await place.inspect('node-1')).NetworkSettings.Networks).toEqual({});
+    const before = await workspace.inspect('node-1');
+    await workspace.spawn('node', 'partition', 'node-1');
+    expect((await workspace.inspect('node-1')).NetworkSettings.Networks).toEqual({});
     expect(nodeOf(await observed.status(), 'node-1').state).toBe('partitioned');
-    await place.spawn('node', 'heal', 'node-1');
-    const after = await place.inspect('node-1');
-    expect(after.NetworkSettings.Networks[`devcluster-${place.cluster}`]?.IPAddress).toBe(made.nodes[0]!.address);
+    await workspace.spawn('node', 'heal', 'node-1');
+    const after = await workspace.inspect('node-1');
+    expect(after.NetworkSettings.Networks[`devcluster-${workspace.cluster}`]?.IPAddress).toBe(made.nodes[0]!.address);
     expect(after.State).toEqual(before.State);
     await whole();
   });
 
   it('starts a node that was stopped while disconnected', async () => {
     for (const command of [['node', 'partition'], ['stop'], ['start']])
-      expect((await place.spawn(...command, 'node-1')).code).toBe(0);
+      expect((await workspace.spawn(...command, 'node-1')).code).toBe(0);
     await whole();
   });
 
   it('is repaired by up after an interrupted restart, whatever that was doing', async () => {
     for (const ms of [300, 1500]) {
-      const { child, ended } = place.spawn('restart');
+      const { child, ended } = workspace.spawn('restart');
       await new Promise((resolve) => setTimeout(resolve, ms));
       child.kill('SIGINT');
       expect((await ended).code).toBe(130);
-      expect(await place.spawn('up', '--no-samples')).toMatchObject({ code: 0 });
+      expect(await workspace.spawn('up', '--no-samples')).toMatchObject({ code: 0 });
     }
     await whole();
   });
 
   it('is repaired by up when a container was removed without devcluster; the data is kept', async () => {
-    const { Id } = await place.inspect('node-3');
+    const { Id } = await workspace.inspect('node-3');
     await testEngine.call('DELETE', `/containers/${Id}?force=1`);
     expect(nodeOf(await observed.status(), 'node-3').state).toBe('failed');
-    const { code, stdout, stderr } = await place.spawn('up', '--no-samples');
+    const { code, stdout, stderr } = await workspace.spawn('up', '--no-samples');
     expect(code, stderr).toBe(0);
     expect(stdout).toContain('(repaired)');
     await whole();
   });
 
   it('keeps its apps when all of its containers were stopped, as by a reboot', async () => {
-    await Promise.all(nodes.map((name) => place.act(name, 'stop?t=10')));
-    expect((await place.spawn('up', '--no-samples')).code).toBe(0);
+    await Promise.all(nodes.map((name) => workspace.act(name, 'stop?t=10')));
+    expect((await workspace.spawn('up', '--no-samples')).code).toBe(0);
     await healthyAgain();
   });
 
   it('keeps its apps when it is stopped and started', async () => {
-    expect((await place.spawn('stop')).code).toBe(0);
+    expect((await workspace.spawn('stop')).code).toBe(0);
     expect((await observed.status()).state).toBe('stopped');
-    const restart = async () => (await place.inspect('node-1')).HostConfig.RestartPolicy.Name;
+    const restart = async () => (await workspace.inspect('node-1')).HostConfig.RestartPolicy.Name;
     expect(await restart(), 'with the engine').toBe('no');
-    expect((await place.spawn('start')).code).toBe(0);
+    expect((await workspace.spawn('start')).code).toBe(0);
     expect(await restart()).toBe('always');
     await healthyAgain();
   });
 
   it("isn't affected by up and down for another cluster with the same name", async () => {
-    const other = await createDockerWorkplace({ DEVCLUSTER_NAME: place.cluster });
+    const other = await createDockerWorkspace({ DEVCLUSTER_NAME: workspace.cluster });
     try {
       const { code, stdout } = await other.spawn('up', '--no-samples', '--json');
       expect([code, JSON.parse(stdout).error.code]).toEqual([6, 'NAME_IN_USE']);
@@ -256,7 +270,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   const onNode = (name: string, ...command: string[]) =>
-    testEngine.exec(`devcluster-${place.cluster}-${name}`, command);
+    testEngine.exec(`devcluster-${workspace.cluster}-${name}`, command);
 
   /** A busy machine may keep a service from answering in time now and then. */
   const whole = () => observed.statusUntil(({ state }) => state === 'running');
@@ -270,19 +284,19 @@ describe.skipIf(none)('a cluster in Docker', () => {
 });
 
 describe.skipIf(none)("a cluster in Docker that can't be created", () => {
-  let place: DockerWorkplace;
+  let workspace: DockerWorkspace;
 
   beforeAll(async () => {
-    place = await createDockerWorkplace();
+    workspace = await createDockerWorkspace();
   });
-  afterAll(() => place?.close());
+  afterAll(() => workspace?.close());
 
   const refused = async (config: string, env: Record<string, string> = {}) => {
-    await writeFile(join(place.folder, 'devcluster.yml'), `version: 1\n${config}`);
-    const { ended } = place.with({ env }).spawn('up', '--no-samples', '--json');
+    await writeFile(join(workspace.folder, 'devcluster.yml'), `version: 1\n${config}`);
+    const { ended } = workspace.with({ env }).spawn('up', '--no-samples', '--json');
     const { code, stdout } = await ended;
     const { error } = JSON.parse(stdout) as { error: { code: string; message: string; hint: string } };
-    expect(await place.remains()).toEqual([]);
+    expect(await workspace.remains()).toEqual([]);
     return { exit: code, ...error };
   };
 
@@ -301,20 +315,20 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
 
   it('is refused if its subnet belongs to another network', async () => {
     const { json } = await testEngine.call<{ Id: string }>('POST', '/networks/create', {
-      Name: `other-${place.cluster}`,
+      Name: `other-${workspace.cluster}`,
       IPAM: { Config: [{ Subnet: '10.209.77.0/24' }] },
     });
     try {
       const error = await refused('network: { subnet: 10.209.77.0/25 }\n');
       expect(error).toMatchObject({ exit: 6, code: 'SUBNET_IN_USE' });
-      expect(error.message).toContain(`the network 'other-${place.cluster}' has it`);
+      expect(error.message).toContain(`the network 'other-${workspace.cluster}' has it`);
     } finally {
       await testEngine.call('DELETE', `/networks/${json.Id}`);
     }
   });
 
   it("is refused if other containers, volumes or networks have its names; they aren't changed", async () => {
-    const name = `devcluster-${place.cluster}`;
+    const name = `devcluster-${workspace.cluster}`;
     await testEngine.call('POST', '/networks/create', { Name: name });
     expect(await refused('')).toMatchObject({ exit: 6, code: 'NAME_IN_USE' });
     expect((await testEngine.call('DELETE', `/networks/${name}`)).status).toBe(204);
@@ -334,48 +348,53 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
   });
 
   it('leaves nothing behind when it is interrupted', async () => {
-    await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\n');
-    const { child, ended } = place.spawn('up', '--no-samples');
-    await vi.waitUntil(async () => (await place.remains()).length > 3, { timeout: 60_000, interval: 20 });
+    await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\n');
+    const { child, ended } = workspace.spawn('up', '--no-samples');
+    await vi.waitUntil(async () => (await workspace.remains()).length > 3, { timeout: 60_000, interval: 20 });
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
-    expect(await place.remains()).toEqual([]);
+    expect(await workspace.remains()).toEqual([]);
   });
 
   it('is created once by two simultaneous commands', async () => {
-    const both = await Promise.all([1, 2].map(() => place.spawn('up', '--nodes', '1', '--no-samples')));
+    const both = await Promise.all([1, 2].map(() => workspace.spawn('up', '--nodes', '1', '--no-samples')));
     expect(both.map(({ code }) => code).sort()).toEqual([0, 6]);
   });
 
   it("is removed by prune if its record was lost, unlike another user's", async () => {
-    await rm(join(place.stateHome, 'devcluster'), { recursive: true });
-    const elsewhere = await place.with({ env: { XDG_STATE_HOME: join(place.folder, 'other') } }).spawn('prune', '--yes', '--json');
+    await rm(join(workspace.stateHome, 'devcluster'), { recursive: true });
+    const elsewhere = await workspace
+      .with({ env: { XDG_STATE_HOME: join(workspace.folder, 'other') } })
+      .spawn('prune', '--yes', '--json');
     expect(JSON.parse(elsewhere.stdout)).toEqual({ removed: [], failed: [] });
-    expect(await place.remains()).not.toEqual([]);
-    const { code, stderr } = await place.spawn('prune');
+    expect(await workspace.remains()).not.toEqual([]);
+    const { code, stderr } = await workspace.spawn('prune');
     expect(code).toBe(2);
     expect(stderr).toContain(
-      `${place.cluster}: its record is gone, but not 2 running containers, 1 network, 2 volumes`,
+      `${workspace.cluster}: its record is gone, but not 2 running containers, 1 network, 2 volumes`,
     );
     const guest = {
       Image: tinyImage,
       Cmd: ['/bin/sleep', '1000'],
-      HostConfig: { NetworkMode: `devcluster-${place.cluster}` },
+      HostConfig: { NetworkMode: `devcluster-${workspace.cluster}` },
     };
     const { json } = await testEngine.call<{ Id: string }>('POST', '/containers/create', guest);
     await testEngine.call('POST', `/containers/${json.Id}/start`);
-    expect(await place.spawn('prune', '--yes', '--json').json()).toEqual({ removed: [place.cluster], failed: [] });
-    expect(await place.remains()).toEqual([]);
+    expect(await workspace.spawn('prune', '--yes', '--json').json()).toEqual({
+      removed: [workspace.cluster],
+      failed: [],
+    });
+    expect(await workspace.remains()).toEqual([]);
     expect((await testEngine.call('DELETE', `/containers/${json.Id}?force=1`)).status, 'a guest in its network').toBe(
       204,
     );
   });
 });
 
-async function deploy(place: DockerWorkplace, app: object): Promise<void> {
-  const file = join(place.folder, 'app.json');
+async function deploy(workspace: DockerWorkspace, app: object): Promise<void> {
+  const file = join(workspace.folder, 'app.json');
   await writeFile(file, JSON.stringify(app));
-  const { code, stdout, stderr } = await place.spawn('deploy', file);
+  const { code, stdout, stderr } = await workspace.spawn('deploy', file);
   expect(code, stdout + stderr).toBe(0);
 }
 

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createDemultiplexer } from '../../src/protocols/docker-output.ts';
-import { httpCall } from '../../src/support/http-client.ts';
+import { httpCall } from '../../src/support/http/client.ts';
 
 /** Of the engine that the suite runs on: this machine's, or the one that DOCKER_HOST names. */
 export const socketPath = engineSocket();

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { type ControlServer, createControlServer } from '../../src/embedded/node-host/control-server.ts';
 import { createControlClient } from '../../src/protocols/control.ts';
-import { createLogger } from '../../src/support/logger.ts';
+import { createLogger } from '../../src/support/logging/logger.ts';
 import { damaged } from './damage.ts';
 import { fuzz } from './fuzz.ts';
 import { jsonOf } from './json.ts';

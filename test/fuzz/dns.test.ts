@@ -4,21 +4,21 @@ import dnsPacket from 'dns-packet';
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import type { Zone } from '../../src/embedded/mesos-dns/answer.ts';
-import { parseConfig } from '../../src/embedded/mesos-dns/config.ts';
-import { respond } from '../../src/embedded/mesos-dns/dns-server.ts';
+import { parseDnsConfig } from '../../src/embedded/mesos-dns/config.ts';
+import { respondToQuery } from '../../src/embedded/mesos-dns/dns-server.ts';
 import { generateRecords } from '../../src/embedded/mesos-dns/generator.ts';
-import { parseState } from '../../src/embedded/mesos-dns/state.ts';
+import { parseMasterState } from '../../src/embedded/mesos-dns/state.ts';
 import { createStreamSplitter } from '../../src/embedded/mesos-dns/stream.ts';
 import { damaged } from './damage.ts';
 import { fuzz } from './fuzz.ts';
 import { jsonOf } from './json.ts';
 
 const golden = (name: string) => readFileSync(new URL(`../fixtures/golden/mesos-dns/${name}`, import.meta.url), 'utf8');
-const config = parseConfig(golden('v1-config.json'), '/config.json');
+const config = parseDnsConfig(golden('v1-config.json'), '/config.json');
 const sources = { masters: config.Masters, resolve: () => [], interfaces: () => ['172.31.77.11'] };
 const zone: Zone = {
   config,
-  records: generateRecords(parseState(golden('master-state.json'))!, config, sources),
+  records: generateRecords(parseMasterState(golden('master-state.json'))!, config, sources),
   serial: 1,
 };
 const options = { zone: () => zone, forward: async () => undefined, random: () => 0.5 };
@@ -47,7 +47,7 @@ fuzz('dns', 'any message is answered with a whole one, or not at all', {
   }),
   runs: 800,
   async check({ message, transport, cut }) {
-    const answer = await respond(message, transport, options);
+    const answer = await respondToQuery(message, transport, options);
     if (answer && answer.length > 12) dnsPacket.decode(answer);
     if (answer) expect(answer.subarray(0, 2)).toEqual(message.subarray(0, 2));
     const split = createStreamSplitter(() => {});
@@ -60,11 +60,15 @@ fuzz('dns', 'any state of a master makes records that can be served', {
   values: jsonOf(fc.constant(JSON.parse(golden('master-state.json')))),
   runs: 40,
   async check(text) {
-    const state = parseState(text);
+    const state = parseMasterState(text);
     if (!state) return;
     const served = { ...options, zone: () => ({ ...zone, records: generateRecords(state, config, sources) }) };
     for (const type of ['A', 'SRV', 'ANY'] as const)
       for (const asked of ['api.web.mesos', 'leader.mesos', '_http._api._tcp.web.mesos'])
-        await respond(dnsPacket.encode({ type: 'query', questions: [{ name: asked, type }] as never }), 'udp', served);
+        await respondToQuery(
+          dnsPacket.encode({ type: 'query', questions: [{ name: asked, type }] as never }),
+          'udp',
+          served,
+        );
   },
 });

@@ -4,18 +4,18 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { encodePeerMessage, peerProtocol } from '../../src/embedded/zookeeper/peers/wire.ts';
 import {
-  applicable,
+  lastApplicableIndex,
   noteSaved,
   peerConnected,
   step,
   takeOutput,
   tick,
 } from '../../src/embedded/zookeeper/raft/core.ts';
-import { propose } from '../../src/embedded/zookeeper/raft/leader.ts';
+import { proposeEntry } from '../../src/embedded/zookeeper/raft/leader.ts';
 import { createRaftLog } from '../../src/embedded/zookeeper/raft/log.ts';
 import { createRaft } from '../../src/embedded/zookeeper/raft/state.ts';
-import { encodeFrameOf } from '../../src/embedded/zookeeper/storage/frames.ts';
-import { createLogger } from '../../src/support/logger.ts';
+import { encodeLogFrame } from '../../src/embedded/zookeeper/storage/frames.ts';
+import { createLogger } from '../../src/support/logging/logger.ts';
 import { type EmbeddedEnsemble, startEmbeddedZooKeeper } from '../support/embedded-zookeeper.ts';
 import { openAcl, openRaw, type RawClient } from '../support/raw-zookeeper-client.ts';
 import { damaged } from './damage.ts';
@@ -85,9 +85,10 @@ fuzz('quorum', 'the consensus core takes any message of a peer, and what it give
         for (const { message } of [...output.send, ...output.afterSave]) encodePeerMessage({ kind: 'raft', message });
         const { save } = output;
         if (!save) continue;
-        if (save.state) encodeFrameOf([{ kind: 'state', ...save.state }]);
-        if (save.entries) encodeFrameOf([{ kind: 'entries', ...save.entries }]);
-        if (save.snapshot) encodeFrameOf([{ kind: 'reset', index: save.snapshot.index, term: save.snapshot.lastTerm }]);
+        if (save.state) encodeLogFrame([{ kind: 'state', ...save.state }]);
+        if (save.entries) encodeLogFrame([{ kind: 'entries', ...save.entries }]);
+        if (save.snapshot)
+          encodeLogFrame([{ kind: 'reset', index: save.snapshot.index, term: save.snapshot.lastTerm }]);
         noteSaved(raft, save, now);
       }
     };
@@ -101,11 +102,11 @@ fuzz('quorum', 'the consensus core takes any message of a peer, and what it give
         step(raft, 2, { type: 'preVoteReply', term: raft.term + 1, granted: true }, now);
         work();
         step(raft, 2, { type: 'voteReply', term: raft.term, granted: true }, now);
-        propose(raft, Buffer.from('x'));
+        proposeEntry(raft, Buffer.from('x'));
       }
       step(raft, from, message, now);
       work();
-      expect(applicable(raft)).toBeLessThanOrEqual(raft.commit);
+      expect(lastApplicableIndex(raft)).toBeLessThanOrEqual(raft.commit);
     }
   },
 });

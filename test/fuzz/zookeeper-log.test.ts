@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import { type Command, decodeCommand, encodeCommand } from '../../src/embedded/zookeeper/state/commands.ts';
-import { Machine } from '../../src/embedded/zookeeper/state/machine.ts';
+import { StateMachine } from '../../src/embedded/zookeeper/state/machine.ts';
 import { decodeState, encodeState } from '../../src/embedded/zookeeper/state/snapshot.ts';
 import { damaged } from './damage.ts';
 import { fuzz } from './fuzz.ts';
@@ -43,7 +43,7 @@ const entry = fc.oneof(
 );
 
 /** Everything that clients could see, now or later. */
-function view({ state }: Machine) {
+function view({ state }: StateMachine) {
   return {
     counters: [state.epoch, state.counter, state.tree.dataSize, state.ensemble],
     sessions: [...state.sessions.values()].map((one) => ({ ...one, ephemerals: [...one.ephemerals] })),
@@ -55,19 +55,19 @@ fuzz('zookeeper', 'servers with the same log have the same state, one that start
   values: fc.tuple(fc.array(entry, { maxLength: 60 }), fc.nat(60)),
   runs: 200,
   check([entries, cut]) {
-    const first = new Machine(options);
-    let second = new Machine(options);
+    const first = new StateMachine(options);
+    let second = new StateMachine(options);
     for (const machine of [first, second])
       for (const id of [1n, 2n])
         machine.apply(1, encodeCommand(origin, { kind: 'openSession', sessionId: id, timeoutMs: 1, password }));
     for (const [i, data] of entries.entries()) {
-      if (i === cut) second = new Machine(options, decodeState(encodeState(second.state)));
+      if (i === cut) second = new StateMachine(options, decodeState(encodeState(second.state)));
       const applied = first.apply(2, data);
       expect(second.apply(2, data)).toEqual(applied);
       // Only invalid commands may be skipped.
       if (applied.fault !== undefined) expect(() => decodeCommand(data)).toThrow();
     }
     expect(view(second)).toEqual(view(first));
-    expect(view(new Machine(options, decodeState(encodeState(first.state))))).toEqual(view(first));
+    expect(view(new StateMachine(options, decodeState(encodeState(first.state))))).toEqual(view(first));
   },
 });

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeFrame } from '../../src/protocols/zookeeper/framing.ts';
 import { ConnectRequest } from '../../src/protocols/zookeeper/records.ts';
-import { createLogger } from '../../src/support/logger.ts';
+import { createLogger } from '../../src/support/logging/logger.ts';
 import { type EmbeddedEnsemble, startEmbeddedZooKeeper } from '../support/embedded-zookeeper.ts';
 import { openAcl, openRaw, type RawClient } from '../support/raw-zookeeper-client.ts';
 import { damaged } from './damage.ts';

@@ -4,17 +4,17 @@ import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { PlannedRecord } from '../../src/cluster/record.ts';
-import { fromStoredNames } from '../../src/cluster/stored-names.ts';
+import type { PlannedRecord } from '../../src/cluster/state/record.ts';
+import { fromStoredNames } from '../../src/cluster/state/stored-names.ts';
 import { createZooKeeperClient } from '../../src/protocols/zookeeper/client.ts';
-import { systemClock } from '../../src/support/clock.ts';
-import { readTextIfExists } from '../../src/support/files.ts';
-import { httpCall } from '../../src/support/http-client.ts';
-import { silentLogger } from '../../src/support/logger.ts';
-import { createNetwork } from '../../src/support/network.ts';
+import { readTextIfExists } from '../../src/support/files/file-io.ts';
+import { httpCall } from '../../src/support/http/client.ts';
+import { noLogger } from '../../src/support/logging/logger.ts';
+import { createNetwork } from '../../src/support/net/network.ts';
+import { systemClock } from '../../src/support/time/clock.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 /** Users of the machine who don't own the cluster. */
 const nobody = 65534;
@@ -42,25 +42,25 @@ const askPorts = `
 describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))(
   'a cluster on a machine with other users',
   () => {
-    let place: Workplace;
+    let workspace: Workspace;
     let address: string;
     let marathon: string;
     let ports: string[];
 
     beforeAll(async () => {
-      place = await createWorkplace();
-      await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\n');
-      await place.run('up', '--json').json();
-      const record = await readTextIfExists(join(place.stateHome, 'devcluster', place.cluster, 'cluster.json'));
+      workspace = await createWorkspace();
+      await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\n');
+      await workspace.run('up', '--json').json();
+      const record = await readTextIfExists(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'));
       const [node] = (fromStoredNames(JSON.parse(record ?? '')) as PlannedRecord).plan.nodes;
-      address = node!.site.address;
-      marathon = `http://${address}:${node!.site.ports.marathon}`;
-      const { zookeeper, marathon: api, ...rest } = node!.site.ports;
+      address = node!.allocation.address;
+      marathon = `http://${address}:${node!.allocation.ports.marathon}`;
+      const { zookeeper, marathon: api, ...rest } = node!.allocation.ports;
       ports = [zookeeper, api, rest['mesos-master'], rest['mesos-agent'], rest['mesos-dns-http']].map(String);
     });
-    afterAll(() => place.close());
+    afterAll(() => workspace.close());
 
-    const apps = async () => (await place.run('apps', '--json').json<{ id: string }[]>()).map(({ id }) => id);
+    const apps = async () => (await workspace.run('apps', '--json').json<{ id: string }[]>()).map(({ id }) => id);
 
     it('serves its owner on all ports, and nobody else on any', async () => {
       expect((await runAs(0, askPorts, address, ...ports)).split('\n').filter(Boolean).sort()).toEqual(
@@ -90,7 +90,7 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))
     it('serves its tasks, whichever user they run as, but not other processes of these users', async () => {
       const ask = `fetch('${marathon}/v2/info').then((r) => console.log('answer', r.status), () => console.log('no answer'))`;
       await writeFile(
-        join(place.folder, 'app.json'),
+        join(workspace.folder, 'app.json'),
         JSON.stringify({
           id: '/asks',
           user: 'nobody',
@@ -102,24 +102,24 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))
           container: { type: 'MESOS', volumes: [{ containerPath: 'keys/one', secret: '{{secret.ONE}}' }] },
         }),
       );
-      await writeFile(join(place.folder, '.env'), 'ONE=the-secret\n');
-      await place.run('secret', 'import', '.env', '--json').json();
-      await place.run('deploy', 'app.json', '--json').json();
+      await writeFile(join(workspace.folder, '.env'), 'ONE=the-secret\n');
+      await workspace.run('secret', 'import', '.env', '--json').json();
+      await workspace.run('deploy', 'app.json', '--json').json();
       const { stdout: said } = await until(
-        () => place.spawn('logs', 'app:/asks', '--no-color'),
+        () => workspace.spawn('logs', 'app:/asks', '--no-color'),
         ({ stdout }) => stdout.includes('answer'),
       );
       expect(said).toContain(String(nobody));
       expect(said).toContain('the-secret');
       expect(said).toContain('answer 200');
       expect(await runAs(nobody, ask)).toBe('no answer\n');
-      const inside = await place.spawn('exec', '/asks', '--', 'sh', '-c', 'id -u; echo $MARATHON_APP_ID');
+      const inside = await workspace.spawn('exec', '/asks', '--', 'sh', '-c', 'id -u; echo $MARATHON_APP_ID');
       expect(inside.stdout).toBe(`${nobody}\n/asks\n`);
     });
 
     it('serves everybody once it is shared', async () => {
-      await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\nnetwork: { share: true }\n');
-      const { stdout } = await place.run('up');
+      await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\nnetwork: { share: true }\n');
+      const { stdout } = await workspace.run('up');
       expect(stdout).toContain('Everybody who reaches its ports may use this cluster');
       expect(await runAs(somebody, askPorts, address, ...ports)).not.toBe('');
     });
@@ -128,16 +128,19 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))
 
 // Its commands are processes: after one had run in this process, requests from here would have the credentials.
 describe('a cluster that requires credentials', () => {
-  let place: Workplace;
+  let workspace: Workspace;
   let env: Record<string, string>;
 
   beforeAll(async () => {
-    place = await createWorkplace();
-    await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 3\nsamples: false\nnetwork: { credentials: true }\n');
-    await place.spawn('up', '--json').json();
-    env = await place.spawn('env', '--json').json<Record<string, string>>();
+    workspace = await createWorkspace();
+    await writeFile(
+      join(workspace.folder, 'devcluster.yml'),
+      'nodes: 3\nsamples: false\nnetwork: { credentials: true }\n',
+    );
+    await workspace.spawn('up', '--json').json();
+    env = await workspace.spawn('env', '--json').json<Record<string, string>>();
   });
-  afterAll(() => place.close());
+  afterAll(() => workspace.close());
 
   it.each(['MARATHON_URL', 'MESOS_MASTER_URL', 'MESOS_DNS_URL'])(
     'serves %s of `env`, but not without credentials',
@@ -158,7 +161,7 @@ describe('a cluster that requires credentials', () => {
         sessionTimeoutMs: 5000,
         network,
         clock: systemClock,
-        log: silentLogger,
+        log: noLogger,
         auth,
       });
       try {
@@ -175,31 +178,33 @@ describe('a cluster that requires credentials', () => {
 
   it("works with devcluster's commands as usual, which don't reveal the credentials", async () => {
     await writeFile(
-      join(place.folder, 'app.json'),
+      join(workspace.folder, 'app.json'),
       '{"id":"/a","cmd":"echo out; exec sleep 1000","cpus":0.01,"mem":8}',
     );
-    await place.spawn('deploy', 'app.json', '--json').json();
-    await vi.waitFor(async () => expect((await place.spawn('logs', 'app:/a')).stdout).toContain('out'), {
+    await workspace.spawn('deploy', 'app.json', '--json').json();
+    await vi.waitFor(async () => expect((await workspace.spawn('logs', 'app:/a')).stdout).toContain('out'), {
       timeout: 30_000,
     });
-    const { stdout, stderr } = await place.spawn('status');
+    const { stdout, stderr } = await workspace.spawn('status');
     expect(stdout).toContain('Clients need a user and a password');
     expect(stdout + stderr).not.toContain(new URL(env.MARATHON_URL ?? '').password);
   });
 
   it('sends nothing to a program that listens in place of a stopped node', async () => {
-    const { nodes } = await place.spawn('status', '--json').json<{ nodes: { name: string; services: { component: string; url?: string }[] }[] }>();
+    const { nodes } = await workspace
+      .spawn('status', '--json')
+      .json<{ nodes: { name: string; services: { component: string; url?: string }[] }[] }>();
     // The one that commands ask first.
     const [{ name, services }] = nodes as [(typeof nodes)[0]];
     const { hostname, port } = new URL(services.find(({ component }) => component === 'marathon')?.url ?? '');
-    await place.spawn('node', 'kill', name, '--json').json();
+    await workspace.spawn('node', 'kill', name, '--json').json();
     const heard: string[] = [];
     const impostor = createServer((socket) => {
       socket.on('error', () => {}).once('data', (data) => heard.push(String(data)));
     }).listen(Number(port), hostname);
     onTestFinished(() => void impostor.close());
     await once(impostor, 'listening');
-    expect(await place.spawn('apps', '--json').json()).toMatchObject([{ id: '/a' }]);
+    expect(await workspace.spawn('apps', '--json').json()).toMatchObject([{ id: '/a' }]);
     expect(heard).toEqual([]);
   });
 });

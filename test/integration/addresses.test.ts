@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { ClusterPlan, PortName } from '../../src/plan/types.ts';
-import { fileError } from '../../src/runtime/places/file-error.ts';
-import { overlaps } from '../../src/runtime/places/places.ts';
+import { overlaps } from '../../src/runtime/allocation/candidates.ts';
+import { fileError } from '../../src/runtime/allocation/file-error.ts';
 import { systemCode } from '../../src/support/errors.ts';
 import { skipped } from '../support/skipped.ts';
-import { freePorts } from '../unit/runtime/sites.ts';
+import { freePorts } from '../unit/runtime/allocations.ts';
 import { bundle, contextOf, urlOf } from './fake-host/index.ts';
 
 /** A user without root's permissions: if the tests run as root, `nobody`; else their user. */
@@ -111,9 +111,9 @@ describe('another program on 0.0.0.0 at a standard port', () => {
     await occupy(standardPorts.marathon);
     const plan = await up('shifted', plain);
     await expectWorking(plan);
-    for (const { site } of plan.nodes) {
-      expect(site.ports.marathon).toBe(standardPorts.marathon + 10_000);
-      expect(site.ports.zookeeper).toBe(standardPorts.zookeeper);
+    for (const { allocation } of plan.nodes) {
+      expect(allocation.ports.marathon).toBe(standardPorts.marathon + 10_000);
+      expect(allocation.ports.zookeeper).toBe(standardPorts.zookeeper);
     }
     expect(plan.remarks[0]).toContain(`Port ${standardPorts.marathon} (marathon) is in use by`);
   });
@@ -126,8 +126,8 @@ describe.skipIf(notRoot)('clusters of two users', () => {
     await expectWorking(one);
     await expectWorking(two);
     const nodes = [...one.nodes, ...two.nodes];
-    expect(new Set(nodes.map(({ site }) => site.address)).size).toBe(6);
-    const ranges = nodes.map(({ site }) => site.taskPorts);
+    expect(new Set(nodes.map(({ allocation }) => allocation.address)).size).toBe(6);
+    const ranges = nodes.map(({ allocation }) => allocation.taskPorts);
     for (const [i, range] of ranges.entries())
       for (const other of ranges.slice(i + 1)) expect(overlaps(range, other)).toBe(false);
     expect(await run('down', 'both', plain)).toEqual({});
@@ -141,7 +141,7 @@ describe('nodes that share 127.0.0.1', () => {
     const two = await up('blocks-2', plain, { addresses: 'port-blocks' });
     await expectWorking(one);
     await expectWorking(two);
-    for (const { site } of [...one.nodes, ...two.nodes]) expect(site.address).toBe('127.0.0.1');
+    for (const { allocation } of [...one.nodes, ...two.nodes]) expect(allocation.address).toBe('127.0.0.1');
     expect(urlOf(one, 'node-1', 'marathon')).not.toBe(urlOf(two, 'node-1', 'marathon'));
   });
 });

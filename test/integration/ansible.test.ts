@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { block } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 const playbook = block('playbook');
 const isThere = spawnSync('ansible-playbook', ['--version']).status === 0;
@@ -12,17 +12,17 @@ const isThere = spawnSync('ansible-playbook', ['--version']).status === 0;
 describe.skipIf(skipped(isThere, 'the playbook of docs/apps.md', 'there is no ansible-playbook'))(
   'the playbook of docs/apps.md',
   () => {
-    let place: Workplace;
+    let workspace: Workspace;
     beforeAll(async () => {
-      place = await createWorkplace();
-      await place.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
-      await place.spawn('generate', 'inventory', '--output', 'inventory.yml', '--json').json();
+      workspace = await createWorkspace();
+      await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+      await workspace.spawn('generate', 'inventory', '--output', 'inventory.yml', '--json').json();
     });
-    afterAll(() => place.close());
+    afterAll(() => workspace.close());
 
-    const deploy = async (answer: number, retries = 60) => {
-      await writeFile(join(place.folder, 'deploy.yml'), playbook.replace('retries: 60', `retries: ${retries}`));
-      const server = `require("http").createServer((q, s) => s.writeHead(${answer}).end()).listen(process.env.PORT0, process.env.HOST)`;
+    const deploy = async (response: number, retries = 60) => {
+      await writeFile(join(workspace.folder, 'deploy.yml'), playbook.replace('retries: 60', `retries: ${retries}`));
+      const server = `require("http").createServer((q, s) => s.writeHead(${response}).end()).listen(process.env.PORT0, process.env.HOST)`;
       const app = {
         id: '/shop/web',
         cmd: `exec node -e '${server}'`,
@@ -30,8 +30,8 @@ describe.skipIf(skipped(isThere, 'the playbook of docs/apps.md', 'there is no an
         mem: 64,
         healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 60 }],
       };
-      await writeFile(join(place.folder, 'marathon.json'), JSON.stringify(app));
-      const options = { cwd: place.folder, env: place.environment as NodeJS.ProcessEnv };
+      await writeFile(join(workspace.folder, 'marathon.json'), JSON.stringify(app));
+      const options = { cwd: workspace.folder, env: workspace.environment as NodeJS.ProcessEnv };
       return new Promise<{ code: unknown; output: string }>((resolve) =>
         execFile('ansible-playbook', ['-i', 'inventory.yml', 'deploy.yml'], options, (error, stdout, stderr) =>
           resolve({ code: error?.code ?? 0, output: stdout + stderr }),
@@ -41,7 +41,8 @@ describe.skipIf(skipped(isThere, 'the playbook of docs/apps.md', 'there is no an
     it('deploys an app, and rolls back one that does not get healthy', async () => {
       const { code, output } = await deploy(200);
       expect(code, output).toBe(0);
-      const changes = async () => (await place.spawn('diff', 'marathon.json', '--json').json<{ changes: unknown[] }>()).changes;
+      const changes = async () =>
+        (await workspace.spawn('diff', 'marathon.json', '--json').json<{ changes: unknown[] }>()).changes;
       expect(await changes()).toMatchObject([{ id: '/shop/web', change: 'none' }]);
       const failed = await deploy(500, 2);
       expect(failed.output).toContain('/shop/web did not get healthy');

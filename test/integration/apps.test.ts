@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { skippedWithout } from '../support/skipped.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface AppDocument {
   id: string;
@@ -17,30 +17,31 @@ interface AppDocument {
   tasks: { id: string; host: string; ports: number[]; healthy?: boolean }[];
 }
 
-let place: Workplace;
-const app = async (id: string) => (await place.run('apps', '--json').json<AppDocument[]>()).find((candidate) => candidate.id === id);
-const definition = (name: string, content: unknown) => writeFile(join(place.folder, name), JSON.stringify(content));
+let workspace: Workspace;
+const app = async (id: string) =>
+  (await workspace.run('apps', '--json').json<AppDocument[]>()).find((candidate) => candidate.id === id);
+const definition = (name: string, content: unknown) => writeFile(join(workspace.folder, name), JSON.stringify(content));
 
 beforeAll(async () => {
-  place = await createWorkplace();
-  await place.run('up', '--nodes', '1', '--no-samples', '--json').json();
+  workspace = await createWorkspace();
+  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 
 describe('a crash that nobody saw', () => {
   it('is in `events --since` and among the restarts in `apps`', async () => {
-    const cmd = `cd ${place.folder}; test -e crashed && exec sleep 1000; touch crashed; echo out of luck; exit 3`;
+    const cmd = `cd ${workspace.folder}; test -e crashed && exec sleep 1000; touch crashed; echo out of luck; exit 3`;
     await definition('once.json', { id: '/once', cmd, cpus: 0.1, mem: 16, backoffSeconds: 0 });
-    await place.run('deploy', 'once.json', '--json').json();
-    expect((await place.run('apps')).stdout).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
-    const { stdout } = await place.spawn('events', '--since', '1h', '--app', 'once');
+    await workspace.run('deploy', 'once.json', '--json').json();
+    expect((await workspace.run('apps')).stdout).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
+    const { stdout } = await workspace.spawn('events', '--since', '1h', '--app', 'once');
     expect(stdout).toMatch(/^.* \/once deployment: done\n.* \/once exited with 3: `out of luck`\n$/);
 
-    const { child, ended } = place.spawn('events', '--since', '1h', '--app', 'once', '-f', '--json');
+    const { child, ended } = workspace.spawn('events', '--since', '1h', '--app', 'once', '-f', '--json');
     let followed = '';
     child.stdout?.on('data', (text) => (followed += text));
     await expect.poll(() => followed).toContain('"exitCode":3');
-    await place.run('remove', '/once', '--json').json();
+    await workspace.run('remove', '/once', '--json').json();
     await expect.poll(() => followed).toContain('"type":"removal"');
     child.kill('SIGINT');
     await ended;
@@ -60,7 +61,9 @@ describe("an app's life", () => {
       mem: 32,
       healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 10 }],
     });
-    const { deployments } = await place.run('deploy', 'my-app.json', '--json').json<{ deployments: { state: string; apps: string[] }[] }>();
+    const { deployments } = await workspace
+      .run('deploy', 'my-app.json', '--json')
+      .json<{ deployments: { state: string; apps: string[] }[] }>();
     expect(deployments).toMatchObject([{ state: 'success', apps: ['/my-app'] }]);
     const first = await app('/my-app');
     expect(first).toMatchObject({ instances: 1, tasksRunning: 1, tasksHealthy: 1 });
@@ -70,21 +73,21 @@ describe("an app's life", () => {
     };
     expect(await word()).toBe('first');
 
-    await place.run('scale', '/my-app', '3', '--json').json();
+    await workspace.run('scale', '/my-app', '3', '--json').json();
     expect(await app('/my-app')).toMatchObject({ instances: 3, tasksRunning: 3 });
 
-    await place.run('update', 'my-app', '--set', 'env.WORD=second', '--json').json();
+    await workspace.run('update', 'my-app', '--set', 'env.WORD=second', '--json').json();
     expect(await word()).toBe('second');
 
-    await place.run('rollback', '/my-app', '--to', first!.version, '--json').json();
+    await workspace.run('rollback', '/my-app', '--to', first!.version, '--json').json();
     expect(await word()).toBe('first');
     expect((await app('/my-app'))?.instances).toBe(1);
 
     const before = (await app('/my-app'))!.tasks[0]!.id;
-    await place.run('restart-app', '/my-app', '--json').json();
+    await workspace.run('restart-app', '/my-app', '--json').json();
     expect((await app('/my-app'))!.tasks[0]!.id).not.toBe(before);
 
-    await place.run('remove', '/my-app', '--json').json();
+    await workspace.run('remove', '/my-app', '--json').json();
     expect(await app('/my-app')).toBeUndefined();
   });
 
@@ -101,26 +104,26 @@ describe("an app's life", () => {
       scaling: { kind: 'fixed', instances: 2 },
     };
     await definition('duo.json', { ...pod, id: '/duo/pair' });
-    await place.run('deploy', 'duo.json', '--json').json();
+    await workspace.run('deploy', 'duo.json', '--json').json();
     const listed = await app('/duo/pair');
     expect(listed).toMatchObject({ pod: true, instances: 2, tasksRunning: 4, deployments: [] });
     expect(listed!.tasks.map(({ id, ports }) => [/\.([ab])\.1$/.exec(id)?.[1], ports.length])).toEqual(
       [...'abab'].map((name) => [name, 1]),
     );
-    expect((await place.run('apps')).stdout).toMatch(/^\/duo\/pair +2\/2 .* pod$/m);
+    expect((await workspace.run('apps')).stdout).toMatch(/^\/duo\/pair +2\/2 .* pod$/m);
     const instances = async () => (await app('/duo/pair'))!.tasks.map(({ id }) => id);
     const before = await instances();
-    expect((await place.run('deploy', 'duo.json')).stdout).toContain('nothing to change');
+    expect((await workspace.run('deploy', 'duo.json')).stdout).toContain('nothing to change');
     expect(await instances()).toEqual(before);
     await definition('duo.json', { ...pod, id: '/duo/pair', environment: { WORD: 'changed' } });
-    expect((await place.run('diff', 'duo.json')).stdout).toMatch(/~ \/duo\/pair changes\n.*environment.*changed/);
-    await place.run('deploy', 'duo.json', '--json').json();
-    await place.run('scale', '/duo/pair', '1', '--json').json();
+    expect((await workspace.run('diff', 'duo.json')).stdout).toMatch(/~ \/duo\/pair changes\n.*environment.*changed/);
+    await workspace.run('deploy', 'duo.json', '--json').json();
+    await workspace.run('scale', '/duo/pair', '1', '--json').json();
     const [first] = await instances();
-    await place.run('restart-app', '/duo/pair', '--json').json();
+    await workspace.run('restart-app', '/duo/pair', '--json').json();
     expect(await instances()).not.toContain(first);
-    expect((await place.spawn('exec', '/duo/pair', '--', 'sh', '-c', 'echo $WORD')).stdout).toBe('changed\n');
-    await place.run('remove', '/duo/pair', '--json').json();
+    expect((await workspace.spawn('exec', '/duo/pair', '--', 'sh', '-c', 'echo $WORD')).stdout).toBe('changed\n');
+    await workspace.run('remove', '/duo/pair', '--json').json();
     expect(await app('/duo/pair')).toBeUndefined();
   });
 
@@ -131,8 +134,8 @@ describe("an app's life", () => {
       cpus: 0.1,
       mem: 16,
     });
-    await place.run('deploy', 'talker.json', '--json').json();
-    const { ended, child } = place.spawn('logs', 'app:/talker', '-f');
+    await workspace.run('deploy', 'talker.json', '--json').json();
+    const { ended, child } = workspace.spawn('logs', 'app:/talker', '-f');
     let seen = '';
     await new Promise<void>((resolve) => {
       child.stdout?.on('data', (chunk) => {
@@ -143,23 +146,23 @@ describe("an app's life", () => {
     child.kill('SIGINT');
     await ended;
     expect(seen).toContain('to-stdout');
-    await place.run('remove', '/talker', '--json').json();
+    await workspace.run('remove', '/talker', '--json').json();
   });
 });
 
 describe('a folder of production definitions', () => {
   it('runs with the patches and in the order of its dependencies, but is unpatched elsewhere', async () => {
     const small = { cpus: 0.1, mem: 16 };
-    const started = join(place.folder, 'store-started');
+    const started = join(workspace.folder, 'store-started');
     const api = { id: '/till/api', dependencies: ['/till/store'], cmd: `test -e ${started} && exec sleep 1000` };
-    await mkdir(join(place.folder, 'till'));
+    await mkdir(join(workspace.folder, 'till'));
     await definition('till/api.json', { ...api, ...small, constraints: [['rack', 'CLUSTER', 'production']] });
     await definition('till/store.json', { id: '/till/store', cmd: `touch ${started}; exec sleep 1000`, ...small });
     const patch = (word: string) =>
       definition('till.yml', {
         patches: [{ app: '/till/api', set: { 'env.WORD': word }, remove: ['constraints[rack]'] }],
       });
-    const run = (...args: string[]) => place.run(...args, '--config', 'till.yml');
+    const run = (...args: string[]) => workspace.run(...args, '--config', 'till.yml');
 
     await patch('local-word');
     expect((await run('deploy', 'till')).stdout).toBe('deployed: /till/store\ndeployed: /till/api\n');
@@ -168,15 +171,15 @@ describe('a folder of production definitions', () => {
     expect((await run('deploy', 'till')).stdout).toBe('deployed: /till/api\nunchanged: /till/store\n');
     expect((await run('diff', 'till/store.json')).stderr).not.toContain('matches');
 
-    const { MARATHON_URL: url = '' } = await place.run('env', '--json').json<Record<string, string>>();
+    const { MARATHON_URL: url = '' } = await workspace.run('env', '--json').json<Record<string, string>>();
     const { stdout: onTarget } = await run('diff', 'till', '--target', url);
     expect(onTarget).toMatch(/- env.*edited-word/);
     expect(onTarget).toMatch(/\+ constraints.*production/);
     await definition('till/api.json', { ...api, ...small, container: { docker: { image: 'api:1' } } });
-    const manifests = await run('generate', 'kubernetes', join(place.folder, 'till/api.json'));
+    const manifests = await run('generate', 'kubernetes', join(workspace.folder, 'till/api.json'));
     expect(manifests.stdout).toContain('api:1');
     expect(manifests.stdout).not.toContain('WORD');
-    await place.run('remove', '/till', '--json').json();
+    await workspace.run('remove', '/till', '--json').json();
   });
 });
 
@@ -190,7 +193,7 @@ describe('the catalog', () => {
   it('adds your own entry, shows its address, keeps its settings, and asks before it deletes data', async () => {
     const serve =
       "require('http').createServer((q, s) => s.end(process.env.WORD)).listen(process.env.PORT0, process.env.HOST)";
-    await mkdir(join(place.folder, 'greeter'));
+    await mkdir(join(workspace.folder, 'greeter'));
     await definition('greeter/marathon.json', {
       id: 'x',
       cmd: `exec "${process.execPath}" -e "$SERVE"`,
@@ -203,28 +206,30 @@ describe('the catalog', () => {
       healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
     });
     await writeFile(
-      join(place.folder, 'greeter', 'README.md'),
+      join(workspace.folder, 'greeter', 'README.md'),
       '---\nsummary: greets\nurl: http://{{host}}:80/\noptions: { word: hello, mem: 32 }\n---\n',
     );
-    const added = await place.spawn('catalog', 'add', './greeter', '--set', 'word=moin', '--json').json<Added>();
+    const added = await workspace.spawn('catalog', 'add', './greeter', '--set', 'word=moin', '--json').json<Added>();
     expect(added.id).toBe('/catalog/greeter');
     expect(await textAt(added.urls.here)).toBe('moin');
-    expect(await textAt((await place.run('catalog', 'add', './greeter', '--json').json<Added>()).urls.here)).toBe('moin');
-    expect((await place.run('env', '--json').json<{ GREETER_URL: string }>()).GREETER_URL).toBe(added.urls.here);
-    const listed = await place.run('catalog', '--json').json<{ name: string; added: Added[] }[]>();
+    expect(await textAt((await workspace.run('catalog', 'add', './greeter', '--json').json<Added>()).urls.here)).toBe(
+      'moin',
+    );
+    expect((await workspace.run('env', '--json').json<{ GREETER_URL: string }>()).GREETER_URL).toBe(added.urls.here);
+    const listed = await workspace.run('catalog', '--json').json<{ name: string; added: Added[] }[]>();
     expect(listed.find(({ name }) => name === 'greeter')?.added).toMatchObject([{ id: '/catalog/greeter' }]);
-    expect((await place.spawn('catalog')).stdout).toMatch(/^greeter .*runs http:/m);
+    expect((await workspace.spawn('catalog')).stdout).toMatch(/^greeter .*runs http:/m);
 
-    const unasked = await place.run('catalog', 'remove', 'greeter');
+    const unasked = await workspace.run('catalog', 'remove', 'greeter');
     expect([unasked.code, unasked.stderr]).toEqual([2, expect.stringContaining('move its data to the trash')]);
-    await place.run('catalog', 'remove', 'greeter', '--yes', '--json').json();
+    await workspace.run('catalog', 'remove', 'greeter', '--yes', '--json').json();
     expect(await app('/catalog/greeter')).toBeUndefined();
-    expect((await place.run('catalog', 'remove', 'greeter')).code).toBe(5);
+    expect((await workspace.run('catalog', 'remove', 'greeter')).code).toBe(5);
   });
 
   it('is changed by one command after the other', async () => {
-    await mkdir(join(place.folder, 'slow'));
-    const mayEnd = join(place.folder, 'may-end');
+    await mkdir(join(workspace.folder, 'slow'));
+    const mayEnd = join(workspace.folder, 'may-end');
     await definition('slow/marathon.json', {
       id: 'x',
       cmd: `trap 'until [ -e ${mayEnd} ]; do sleep 0.05; done; exit' TERM; sleep 1000 & wait`,
@@ -232,25 +237,25 @@ describe('the catalog', () => {
       mem: 32,
       taskKillGracePeriodSeconds: 60,
     });
-    expect((await place.run('catalog', 'add', './slow')).code).toBe(0);
-    const removal = place.spawn('catalog', 'remove', 'slow');
+    expect((await workspace.run('catalog', 'add', './slow')).code).toBe(0);
+    const removal = workspace.spawn('catalog', 'remove', 'slow');
     await until(
       () => app('/catalog/slow'),
       (slow) => slow === undefined || slow.deployments.length > 0,
     );
-    const addition = place.spawn('catalog', 'add', './slow');
+    const addition = workspace.spawn('catalog', 'add', './slow');
     const [words] = await once(addition.child.stderr!, 'data');
     expect(String(words)).toMatch(/slow: waits for another command \(.*catalog remove, pid \d+\)/);
     await writeFile(mayEnd, '');
     expect((await removal.ended).code).toBe(0);
     expect((await addition.ended).code).toBe(0);
-    expect((await place.run('catalog', 'remove', 'slow')).code).toBe(0);
+    expect((await workspace.run('catalog', 'remove', 'slow')).code).toBe(0);
   });
 
   it("leaves nothing behind for an entry that can't run", async () => {
-    await mkdir(join(place.folder, 'giant'));
+    await mkdir(join(workspace.folder, 'giant'));
     await definition('giant/marathon.json', { id: 'x', cmd: 'sleep 1000', mem: 999_999 });
-    const result = await place.run('catalog', 'add', './giant');
+    const result = await workspace.run('catalog', 'add', './giant');
     expect([result.code, result.stderr]).toEqual([7, expect.stringContaining('needs 999999 MB of memory')]);
     expect(await app('/catalog/giant')).toBeUndefined();
   });
@@ -259,15 +264,15 @@ describe('the catalog', () => {
 describe('what cannot run', () => {
   it('a definition that fails Marathon’s validation is refused with the paths', async () => {
     await definition('bad.json', { id: '/bad', cmd: 'sleep 1', instances: -1 });
-    const result = await place.run('deploy', 'bad.json');
+    const result = await workspace.run('deploy', 'bad.json');
     expect(result.code).toBe(2);
     expect(result.stderr).toContain('/instances: ');
     expect(await app('/bad')).toBeUndefined();
   });
 
   it("a file that isn't JSON is refused with the line of the error", async () => {
-    await writeFile(join(place.folder, 'broken.json'), '{\n "id": "/x",,\n}');
-    const result = await place.run('deploy', 'broken.json', '--json');
+    await writeFile(join(workspace.folder, 'broken.json'), '{\n "id": "/x",,\n}');
+    const result = await workspace.run('deploy', 'broken.json', '--json');
     expect(result.code).toBe(2);
     expect(JSON.parse(result.stdout).error).toMatchObject({
       code: 'NOT_A_DEFINITION',
@@ -277,7 +282,7 @@ describe('what cannot run', () => {
 
   it('a Docker-image app is refused at once with an alternative', async () => {
     await definition('image.json', { id: '/image', container: { type: 'DOCKER', docker: { image: 'nginx:1' } } });
-    const result = await place.run('deploy', 'image.json', '--json');
+    const result = await workspace.run('deploy', 'image.json', '--json');
     expect(result.code).toBe(3);
     expect(JSON.parse(result.stdout).error).toMatchObject({
       code: 'NO_CONTAINERS',
@@ -291,8 +296,8 @@ describe('what cannot run', () => {
       ['remove', '/none'],
       ['rollback', '/none'],
     ])
-      expect((await place.run(...args)).code, args.join(' ')).toBe(5);
-    expect((await place.spawn('logs', 'app:/none')).code).toBe(5);
+      expect((await workspace.run(...args)).code, args.join(' ')).toBe(5);
+    expect((await workspace.spawn('logs', 'app:/none')).code).toBe(5);
   });
 });
 
@@ -300,7 +305,7 @@ describe.skipIf(skippedWithout('git', "git's failures"))('an app that runs from 
   const taskOf = async (id: string) => (await app(id))?.tasks[0]?.id;
 
   async function writeApp(name: string): Promise<string> {
-    await mkdir(join(place.folder, name));
+    await mkdir(join(workspace.folder, name));
     const file = join(name, 'marathon.json');
     await definition(file, { id: `/${name}`, cmd: 'cd {{folder}} && exec sleep 1000', cpus: 0.01, mem: 16 });
     return file;
@@ -311,7 +316,7 @@ describe.skipIf(skippedWithout('git', "git's failures"))('an app that runs from 
     const git = (...args: string[]) =>
       execFileSync('git', [
         '-C',
-        join(place.folder, 'owned'),
+        join(workspace.folder, 'owned'),
         '-c',
         'user.name=t',
         '-c',
@@ -323,21 +328,21 @@ describe.skipIf(skippedWithout('git', "git's failures"))('an app that runs from 
     git('commit', '-qm', 'one');
     // With this variable of git's own tests, no second user is needed.
     const env = { GIT_TEST_ASSUME_DIFFERENT_OWNER: '1', GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1' };
-    const deploy = () => place.with({ env }).spawn('deploy', file, '-q');
+    const deploy = () => workspace.with({ env }).spawn('deploy', file, '-q');
     await deploy();
     const before = await taskOf('/owned');
     expect(await deploy()).toMatchObject({ code: 0, stderr: expect.stringContaining('safe.directory') });
     expect(await taskOf('/owned')).not.toBe(before);
-    await place.run('remove', '/owned', '--yes', '--json').json();
+    await workspace.run('remove', '/owned', '--yes', '--json').json();
   });
 
   it('stays outside git, with a warning that -q does not hide', async () => {
     const file = await writeApp('unversioned');
-    await place.run('deploy', file, '--json').json();
+    await workspace.run('deploy', file, '--json').json();
     const before = await taskOf('/unversioned');
-    const { stderr } = await place.run('deploy', file, '-q');
+    const { stderr } = await workspace.run('deploy', file, '-q');
     expect(stderr).toMatch(/^warning: If you changed files.*restart-app \/unversioned/);
     expect(await taskOf('/unversioned')).toBe(before);
-    await place.run('remove', '/unversioned', '--yes', '--json').json();
+    await workspace.run('remove', '/unversioned', '--yes', '--json').json();
   });
 });

@@ -3,22 +3,22 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { skipped, skippedWithout } from '../support/skipped.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
-let place: Workplace;
-afterEach(() => place.close());
+let workspace: Workspace;
+afterEach(() => workspace.close());
 
 async function writeProgram(path: string, text: string): Promise<void> {
-  await mkdir(dirname(join(place.folder, path)), { recursive: true });
-  await writeFile(join(place.folder, path), text, { mode: 0o755 });
+  await mkdir(dirname(join(workspace.folder, path)), { recursive: true });
+  await writeFile(join(workspace.folder, path), text, { mode: 0o755 });
 }
 
 it('`onboard` uses the configuration that is named, and writes no other', async () => {
-  place = await createWorkplace();
-  await writeFile(join(place.folder, 'other.yml'), 'version: 1\nnodes: 1\nsamples: false\n');
-  const { code, stderr } = await place.spawn('onboard', '--config', 'other.yml');
+  workspace = await createWorkspace();
+  await writeFile(join(workspace.folder, 'other.yml'), 'version: 1\nnodes: 1\nsamples: false\n');
+  const { code, stderr } = await workspace.spawn('onboard', '--config', 'other.yml');
   expect([code, stderr]).toEqual([0, expect.stringContaining('other.yml already exists.')]);
-  expect(existsSync(join(place.folder, 'devcluster.yml'))).toBe(false);
+  expect(existsSync(join(workspace.folder, 'devcluster.yml'))).toBe(false);
 });
 
 /** Like OpenSearch, it refuses root, and checks with access(2) that it may write its data. */
@@ -36,13 +36,13 @@ it.skipIf(
     skippedWithout('setpriv', asRoot),
 )("root's postgres and opensearch run where user namespaces are refused, as in a default container", async () => {
   const capabilities = '-all,+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+net_bind_service';
-  place = await createWorkplace({ prefix: ['setpriv', `--bounding-set=${capabilities}`] });
+  workspace = await createWorkspace({ prefix: ['setpriv', `--bounding-set=${capabilities}`] });
   await writeProgram('bin/unshare', '#!/bin/sh\necho "unshare failed: Operation not permitted" >&2; exit 1');
   await writeProgram('bin/opensearch', fakeOpenSearch);
-  await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\nnodes: 1\ncatalog: [postgres, opensearch]\n');
+  await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\nnodes: 1\ncatalog: [postgres, opensearch]\n');
   const query = 'psql "$POSTGRES_URL" -Atqc "create table t as select 42; select * from t"';
-  const env = { PATH: `${join(place.folder, 'bin')}:${process.env.PATH}` };
-  const { code, stdout, stderr } = await place.with({ env }).spawn('run', '--', 'sh', '-c', query);
+  const env = { PATH: `${join(workspace.folder, 'bin')}:${process.env.PATH}` };
+  const { code, stdout, stderr } = await workspace.with({ env }).spawn('run', '--', 'sh', '-c', query);
   expect([code, stdout], stderr).toEqual([0, '42\n']);
-  expect(place.leftovers()).toEqual([]);
+  expect(workspace.leftovers()).toEqual([]);
 });

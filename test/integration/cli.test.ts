@@ -3,15 +3,15 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
-import { identify } from '../../src/support/process.ts';
-import { bin, createWorkplace, type Workplace } from './devcluster.ts';
+import { identifyProcess } from '../../src/support/processes/process.ts';
 import type { Result } from './shell.ts';
+import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
-let place: Workplace;
+let workspace: Workspace;
 beforeAll(async () => {
-  place = await createWorkplace();
+  workspace = await createWorkspace();
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 
 interface Failure {
   error: { code: string; message: string; hint: string; details: unknown };
@@ -22,28 +22,28 @@ function failure({ stdout }: Result): Failure['error'] {
   return (JSON.parse(stdout) as Failure).error;
 }
 
-const withVariables = (env: Record<string, string>) => place.with({ env });
+const withVariables = (env: Record<string, string>) => workspace.with({ env });
 
 describe('before there is a cluster', () => {
   it('the version is printed, as text and as JSON', async () => {
-    const { stdout } = await place.spawn('version');
+    const { stdout } = await workspace.spawn('version');
     expect(stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
-    expect((await place.spawn('--version')).stdout).toBe(stdout);
-    expect(await place.spawn('version', '--json').json()).toMatchObject({ version: stdout.trim() });
-    expect(await place.spawn('-v', 'version', '--json').json()).toMatchObject({ version: stdout.trim() });
+    expect((await workspace.spawn('--version')).stdout).toBe(stdout);
+    expect(await workspace.spawn('version', '--json').json()).toMatchObject({ version: stdout.trim() });
+    expect(await workspace.spawn('-v', 'version', '--json').json()).toMatchObject({ version: stdout.trim() });
   });
 
   it('help goes to stdout', async () => {
-    const { code, stdout, stderr } = await place.spawn('help');
+    const { code, stdout, stderr } = await workspace.spawn('help');
     expect([code, stderr]).toEqual([0, '']);
     expect(stdout).toMatch(/Usage: .*devcluster.* <command>/);
-    expect((await place.spawn('up', '--help')).stdout).toContain('--keep-failed');
+    expect((await workspace.spawn('up', '--help')).stdout).toContain('--keep-failed');
   });
 
   it("hints can be copied, while users' text and what is generated stay as they are", async () => {
-    const run = (...args: string[]) => place.spawn('-c', 'shop', ...args);
+    const run = (...args: string[]) => workspace.spawn('-c', 'shop', ...args);
     const value = 'Run `devcluster up` as a devcluster job';
-    const file = join(place.folder, 'quoting.json');
+    const file = join(workspace.folder, 'quoting.json');
     await writeFile(
       file,
       JSON.stringify({ id: '/quoting', container: { docker: { image: 'web' } }, env: { NOTE: value } }),
@@ -53,7 +53,7 @@ describe('before there is a cluster', () => {
     const { stderr } = await run('generate', 'kubernetes', file);
     expect(stderr).toContain(`{ ${value}`);
     expect(stderr).toContain(`\`${bin} -c shop deploy\` takes`);
-    expect(failure(await place.spawn('delete', '--json')).hint).toBe(
+    expect(failure(await workspace.spawn('delete', '--json')).hint).toBe(
       `Here that is \`${bin} down\` (the cluster) or \`${bin} remove\`.`,
     );
     expect((await run('catalog', 'show', 'postgres')).stdout).toContain(`eval "$(${bin} -c shop env)"`);
@@ -62,7 +62,7 @@ describe('before there is a cluster', () => {
   });
 
   it('commands that run at once in one process each repeat their own -c in hints', async () => {
-    const results = await Promise.all([place.run('-c', 'one', 'apps'), place.run('-c', 'two', 'apps')]);
+    const results = await Promise.all([workspace.run('-c', 'one', 'apps'), workspace.run('-c', 'two', 'apps')]);
     expect(results[0].stderr).toContain('`devcluster -c one up`');
     expect(results[1].stderr).toContain('`devcluster -c two up`');
   });
@@ -73,39 +73,39 @@ describe('before there is a cluster', () => {
     ['a cluster that does not exist', 'bash -c ls', '-c'],
     ['an invalid cluster name', 'bash -c A_B', '-c'],
   ])('suggests -- when the command of exec is read as %s', async (_, command, option) => {
-    const { stderr } = await place.spawn('exec', '/web', ...command.split(' '));
+    const { stderr } = await workspace.spawn('exec', '/web', ...command.split(' '));
     expect(stderr).toContain(`${option} was read as an option of devcluster`);
     expect(stderr).toContain(`${bin} exec /web -- ${command}`);
   });
 
   it('wrong usage has exit code 2 and a suggestion', async () => {
-    const result = await place.spawn('upp', '--json');
+    const result = await workspace.spawn('upp', '--json');
     expect(result.code).toBe(2);
     expect(failure(result)).toMatchObject({ code: 'USAGE', hint: 'Did you mean up?' });
-    expect((await place.spawn('up', '--nodse', '3')).stderr).toContain('Did you mean --nodes?');
-    expect((await place.spawn('-c', 'Bad_Name', 'status')).code).toBe(2);
-    expect((await place.spawn('-c', 'other', 'apps')).stderr).toMatch(/devcluster\.js'? -c other up/);
+    expect((await workspace.spawn('up', '--nodse', '3')).stderr).toContain('Did you mean --nodes?');
+    expect((await workspace.spawn('-c', 'Bad_Name', 'status')).code).toBe(2);
+    expect((await workspace.spawn('-c', 'other', 'apps')).stderr).toMatch(/devcluster\.js'? -c other up/);
   });
 
   it('status prints its document and ends with 5', async () => {
-    const { code, stdout } = await place.spawn('status', '--json');
+    const { code, stdout } = await workspace.spawn('status', '--json');
     expect(code).toBe(5);
-    expect(JSON.parse(stdout)).toEqual({ name: place.cluster, state: 'absent', nodes: [] });
+    expect(JSON.parse(stdout)).toEqual({ name: workspace.cluster, state: 'absent', nodes: [] });
   });
 
   it.each([['apps'], ['stop'], ['logs'], ['env'], ['dns', 'leader.mesos'], ['exec', 'node-1', '--', 'true']])(
     '%s reports that there is no cluster',
     async (...args) => {
-      const result = await place.spawn('--json', ...args);
+      const result = await workspace.spawn('--json', ...args);
       expect([result.code, failure(result).code]).toEqual([5, 'NO_SUCH_CLUSTER']);
       expect(failure(result).hint).toMatch(/\/bin\/devcluster\.js'? up/);
     },
   );
 
   it('list is empty, and down has nothing to do', async () => {
-    expect(await place.run('list', '--json').json()).toEqual([]);
-    expect(await place.run('down', '--json').json()).toEqual({ name: place.cluster, removed: false });
-    expect(await place.run('down', '--all', '--json').json()).toEqual({ removed: [] });
+    expect(await workspace.run('list', '--json').json()).toEqual([]);
+    expect(await workspace.run('down', '--json').json()).toEqual({ name: workspace.cluster, removed: false });
+    expect(await workspace.run('down', '--all', '--json').json()).toEqual({ removed: [] });
   });
 
   it("what isn't possible here has exit code 3 and an alternative", async () => {
@@ -114,17 +114,17 @@ describe('before there is a cluster', () => {
       ['--engine', 'mesos'],
     ]) {
       // Nobody answers there, whether this machine has an engine or not.
-      const env = { DOCKER_HOST: `unix://${join(place.folder, 'no-engine.sock')}` };
-      const result = await place.with({ env }).spawn('up', ...args, '--json');
+      const env = { DOCKER_HOST: `unix://${join(workspace.folder, 'no-engine.sock')}` };
+      const result = await workspace.with({ env }).spawn('up', ...args, '--json');
       expect(result.code).toBe(3);
       expect(failure(result).hint).toMatch(/--runtime process|--engine embedded/);
     }
   });
 
   it('a wrong configuration reports every mistake with its line, and exit code 2', async () => {
-    const file = join(place.folder, 'devcluster.yml');
+    const file = join(workspace.folder, 'devcluster.yml');
     await writeFile(file, 'version: 1\nnodez: 3\nruntime: dokcer\n');
-    const result = await place.run('up');
+    const result = await workspace.run('up');
     await rm(file);
     expect(result.code).toBe(2);
     expect(result.stderr).toContain("devcluster.yml:2: nodez: unknown key 'nodez' (did you mean 'nodes'?)");
@@ -132,8 +132,8 @@ describe('before there is a cluster', () => {
   });
 
   it('a state folder that can not be written has exit code 3', async () => {
-    await writeFile(join(place.folder, 'no-folder'), '');
-    const env = { XDG_STATE_HOME: join(place.folder, 'no-folder') };
+    await writeFile(join(workspace.folder, 'no-folder'), '');
+    const env = { XDG_STATE_HOME: join(workspace.folder, 'no-folder') };
     const result = await withVariables(env).run('up', '--json');
     expect([result.code, failure(result).code]).toEqual([3, 'STATE_NOT_WRITABLE']);
     expect(failure(result).hint).toContain('XDG_STATE_HOME');
@@ -143,55 +143,59 @@ describe('before there is a cluster', () => {
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve));
     const { port } = server.address() as { port: number };
-    const file = join(place.folder, 'taken.yml');
+    const file = join(workspace.folder, 'taken.yml');
     await writeFile(file, `nodes: 1\nports: { marathon: ${port} }\n`);
-    const result = await place.spawn('up', '--config', 'taken.yml', '--json');
+    const result = await workspace.spawn('up', '--config', 'taken.yml', '--json');
     server.close();
     expect([result.code, failure(result).code]).toEqual([6, 'PORT_IN_USE']);
     expect(failure(result).message).toContain(`Port ${port} of marathon`);
     expect(failure(result).message).toContain(`(process ${process.pid})`);
-    expect(place.leftovers()).toEqual([]);
-    expect(await place.run('list', '--json').json()).toEqual([]);
+    expect(workspace.leftovers()).toEqual([]);
+    expect(await workspace.run('list', '--json').json()).toEqual([]);
   });
 
   it('an invalid app in the configuration stops up before anything is started', async () => {
-    await writeFile(join(place.folder, 'broken.json'), '{"id":');
-    await writeFile(join(place.folder, 'apps.yml'), 'nodes: 1\napps: [broken.json]\n');
-    const result = await place.run('up', '--config', 'apps.yml', '--json');
+    await writeFile(join(workspace.folder, 'broken.json'), '{"id":');
+    await writeFile(join(workspace.folder, 'apps.yml'), 'nodes: 1\napps: [broken.json]\n');
+    const result = await workspace.run('up', '--config', 'apps.yml', '--json');
     expect(result.code).toBe(2);
     expect(failure(result).message).toContain('broken.json is not JSON');
-    expect(await place.run('list', '--json').json()).toEqual([]);
+    expect(await workspace.run('list', '--json').json()).toEqual([]);
   });
 
   it('doctor checks the machine', async () => {
-    const { healthy, checks } = await place.spawn('doctor', '--json').json<{ healthy: boolean; checks: { name: string }[] }>();
+    const { healthy, checks } = await workspace
+      .spawn('doctor', '--json')
+      .json<{ healthy: boolean; checks: { name: string }[] }>();
     expect(healthy).toBe(true);
     expect(checks.map(({ name }) => name)).toEqual(expect.arrayContaining(['node', 'state', 'disk', 'docker']));
   });
 
   it('generate config writes a configuration that is accepted, once', async () => {
-    expect((await place.spawn('generate', 'config', '-o', 'made.yml')).code).toBe(0);
-    const again = await place.run('generate', 'config', '--config', 'made.yml', '--json').json<{ nodes: unknown[] }>();
+    expect((await workspace.spawn('generate', 'config', '-o', 'made.yml')).code).toBe(0);
+    const again = await workspace
+      .run('generate', 'config', '--config', 'made.yml', '--json')
+      .json<{ nodes: unknown[] }>();
     expect(again.nodes).toMatchObject([{ ports: 100 }, { ports: 100 }, { ports: 100 }]);
     const yaml = async (runtime: string) =>
       (await withVariables({ DEVCLUSTER_RUNTIME: runtime }).run('generate', 'config')).stdout;
     expect(await yaml('process')).toContain('ports: 100');
     // Docker may have a lower default, which the file would override.
     expect(await yaml('auto')).not.toContain('ports: 100');
-    expect((await place.run('generate', 'config', '-o', 'made.yml', '--json')).code).not.toBe(0);
+    expect((await workspace.run('generate', 'config', '-o', 'made.yml', '--json')).code).not.toBe(0);
   });
 
   it.each(['bash', 'zsh', 'fish'])('completion for %s names the commands', async (shell) => {
-    const { stdout } = await place.spawn('completion', shell);
+    const { stdout } = await workspace.spawn('completion', shell);
     for (const command of ['up', 'restart-app', 'doctor']) expect(stdout).toContain(command);
   });
 });
 
 describe('up', () => {
   it('prints results on stdout and progress on stderr', async () => {
-    const { code, stdout, stderr } = await place.spawn('up', '--no-samples');
+    const { code, stdout, stderr } = await workspace.spawn('up', '--no-samples');
     expect(code, stderr).toBe(0);
-    expect(stdout).toContain(`Cluster '${place.cluster}' is ready`);
+    expect(stdout).toContain(`Cluster '${workspace.cluster}' is ready`);
     expect(stdout).toContain('Try next:');
     expect(stdout).toMatch(/Marathon +http:\/\/127\.\d+\.\d+\.\d+:\d+ +led by node-\d/);
     expect(stderr).toMatch(/^Using the embedded servers/m);
@@ -200,9 +204,9 @@ describe('up', () => {
   });
 
   it('a second one changes nothing, and prints the status with --json', async () => {
-    const status = await place.run('up', '--no-samples', '--json').json<StatusDocument>();
+    const status = await workspace.run('up', '--no-samples', '--json').json<StatusDocument>();
     expect(status).toMatchObject({
-      name: place.cluster,
+      name: workspace.cluster,
       state: 'running',
       runtime: 'process',
       engine: 'embedded',
@@ -219,37 +223,41 @@ describe('up', () => {
       expect(services.map(({ ready }) => ready)).toEqual([true, true, true]);
       expect(services.filter(({ leader }) => leader)).toHaveLength(1);
     }
-    expect(await place.run('status', '--json').json<StatusDocument>()).toEqual(status);
+    expect(await workspace.run('status', '--json').json<StatusDocument>()).toEqual(status);
   });
 
   it('with --quiet prints only the result', async () => {
-    const { stderr, stdout } = await place.spawn('up', '--no-samples', '-q');
+    const { stderr, stdout } = await workspace.spawn('up', '--no-samples', '-q');
     expect(stderr).toBe('');
     expect(stdout).toContain('nothing had to be changed');
   });
 
   it('with other control nodes is refused, and with more agents adds them', async () => {
-    const refused = await place.run('up', '--nodes', '1', '--json');
+    const refused = await workspace.run('up', '--nodes', '1', '--json');
     expect([refused.code, failure(refused).code]).toEqual([6, 'CLUSTER_DIFFERS']);
-    const grown = await place.run('up', '--nodes', '4', '--no-samples', '--json').json<StatusDocument>();
+    const grown = await workspace.run('up', '--nodes', '4', '--no-samples', '--json').json<StatusDocument>();
     expect(grown.nodes).toHaveLength(4);
     expect(grown.nodes[3]?.services.map(({ component }) => component)).toEqual(['mesos-agent', 'mesos-dns']);
     expect(grown.mesos?.agents).toBe(4);
     // The flag still holds for a plain `up`; with another value, the agent is removed.
-    expect((await place.run('up', '--no-samples', '--json').json<StatusDocument>()).nodes).toHaveLength(4);
-    expect((await place.run('up', '--nodes', '3', '--no-samples', '--json').json<StatusDocument>()).nodes).toHaveLength(3);
+    expect((await workspace.run('up', '--no-samples', '--json').json<StatusDocument>()).nodes).toHaveLength(4);
+    expect(
+      (await workspace.run('up', '--nodes', '3', '--no-samples', '--json').json<StatusDocument>()).nodes,
+    ).toHaveLength(3);
   });
 });
 
 describe('a running cluster', () => {
-  beforeAll(() => place.run('up', '--no-samples', '--json').json());
+  beforeAll(() => workspace.run('up', '--no-samples', '--json').json());
 
   it('is listed', async () => {
-    expect(await place.run('list', '--json').json()).toMatchObject([{ name: place.cluster, state: 'running', nodes: 3 }]);
+    expect(await workspace.run('list', '--json').json()).toMatchObject([
+      { name: workspace.cluster, state: 'running', nodes: 3 },
+    ]);
   });
 
   it('prints its addresses for a shell', async () => {
-    const variables = await place.run('env', '--json').json<Record<string, string>>();
+    const variables = await workspace.run('env', '--json').json<Record<string, string>>();
     expect(Object.keys(variables)).toEqual([
       'DEVCLUSTER_NAME',
       'ZK_HOSTS',
@@ -263,26 +271,28 @@ describe('a running cluster', () => {
     expect(variables.MESOS_MASTER).toBe(`zk://${variables.ZK_HOSTS}/mesos`);
     expect((await fetch(`${variables.MARATHON_URL}/v2/info`)).status).toBe(200);
     expect((await fetch(`${variables.MESOS_MASTER_URL}/state-summary`, { redirect: 'manual' })).status).toBe(200);
-    expect((await place.spawn('env', '--shell', 'sh')).stdout).toContain(
+    expect((await workspace.spawn('env', '--shell', 'sh')).stdout).toContain(
       `export MARATHON_URL='${variables.MARATHON_URL}'`,
     );
-    expect((await place.run('env', '--shell', 'fish')).stdout).toContain('set -gx ZK_HOSTS');
+    expect((await workspace.run('env', '--shell', 'fish')).stdout).toContain('set -gx ZK_HOSTS');
   });
 
   it('answers DNS queries', async () => {
-    const { rcode, answers } = await place.run('dns', 'master.mesos', '--json').json<{ rcode: string; answers: { data: string }[] }>();
+    const { rcode, answers } = await workspace
+      .run('dns', 'master.mesos', '--json')
+      .json<{ rcode: string; answers: { data: string }[] }>();
     expect(rcode).toBe('NOERROR');
     // Nodes that share an address have one record together.
-    const { nodes } = await place.run('status', '--json').json<StatusDocument>();
+    const { nodes } = await workspace.run('status', '--json').json<StatusDocument>();
     const addresses = new Set(nodes.map(({ address }) => address));
     expect(answers.map(({ data }) => data).sort()).toEqual([...addresses].sort());
-    expect((await place.run('dns', 'nobody.mesos')).code).toBe(5);
-    expect((await place.run('dns', 'leader.mesos', 'NONSENSE')).code).toBe(2);
+    expect((await workspace.run('dns', 'nobody.mesos')).code).toBe(5);
+    expect((await workspace.run('dns', 'leader.mesos', 'NONSENSE')).code).toBe(2);
   });
 
   it('shows the logs of a service, a node and a component', async () => {
     const lines = async (...args: string[]) =>
-      (await place.run('logs', ...args, '--json')).stdout
+      (await workspace.run('logs', ...args, '--json')).stdout
         .trim()
         .split('\n')
         .map((line) => JSON.parse(line) as { source: string; text: string });
@@ -292,103 +302,105 @@ describe('a running cluster', () => {
     expect(new Set((await lines('zookeeper')).map(({ source }) => source))).toEqual(
       new Set(['node-1/zookeeper', 'node-2/zookeeper', 'node-3/zookeeper']),
     );
-    expect((await place.run('logs', 'node-9')).code).toBe(5);
-    expect((await place.spawn('logs', '--since', 'whenever')).code).toBe(2);
+    expect((await workspace.run('logs', 'node-9')).code).toBe(5);
+    expect((await workspace.spawn('logs', '--since', 'whenever')).code).toBe(2);
   });
 
   it('follows logs until Ctrl-C', async () => {
-    const { child, ended } = place.spawn('logs', '-f', 'node-1/marathon');
+    const { child, ended } = workspace.spawn('logs', '-f', 'node-1/marathon');
     await new Promise<void>((resolve) => child.stdout?.once('data', () => resolve()));
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
   });
 
   it("isn't disturbed by a reader that closes the pipe", async () => {
-    const { child, ended } = place.spawn('logs', '-f');
+    const { child, ended } = workspace.spawn('logs', '-f');
     await new Promise<void>((resolve) => child.stdout?.once('data', () => resolve()));
     child.stdout?.destroy();
     // Something has to be written once more before the command can notice.
-    const stopped = place.spawn('restart', 'node-3/mesos-dns');
+    const stopped = workspace.spawn('restart', 'node-3/mesos-dns');
     const result = await ended;
     expect([result.code, result.stderr]).toEqual([0, '']);
     expect((await stopped).code).toBe(0);
   });
 
   it("runs commands with a node's environment, and returns their exit codes", async () => {
-    const { stdout } = await place.spawn('exec', 'node-2', '--', 'sh', '-c', 'echo $DEVCLUSTER_NODE $MARATHON_URL');
+    const { stdout } = await workspace.spawn('exec', 'node-2', '--', 'sh', '-c', 'echo $DEVCLUSTER_NODE $MARATHON_URL');
     expect(stdout).toMatch(/^node-2 http:\/\//);
-    expect((await place.spawn('exec', 'node-2', '--', 'sh', '-c', 'exit 42')).code).toBe(42);
-    expect(await place.spawn('exec', 'node-2', '--', 'no-such-program-here')).toMatchObject({
+    expect((await workspace.spawn('exec', 'node-2', '--', 'sh', '-c', 'exit 42')).code).toBe(42);
+    expect(await workspace.spawn('exec', 'node-2', '--', 'no-such-program-here')).toMatchObject({
       code: 3,
       stderr: expect.stringContaining("There is no program 'no-such-program-here' on the PATH"),
     });
   });
 
   it('stops and starts single services and nodes', async () => {
-    expect((await place.run('stop', 'node-2/marathon')).code).toBe(0);
-    const stopped = await place.run('status', '--json').json<StatusDocument>();
+    expect((await workspace.run('stop', 'node-2/marathon')).code).toBe(0);
+    const stopped = await workspace.run('status', '--json').json<StatusDocument>();
     expect(stopped.state).toBe('degraded');
     const marathon = stopped.nodes[1]?.services.find(({ component }) => component === 'marathon');
     expect(marathon).toMatchObject({ state: 'stopped', ready: false });
-    expect((await place.run('start', 'node-2/marathon', '--json').json<StatusDocument>()).state).toBe('running');
-    expect((await place.run('stop', 'node-3', '--json').json<StatusDocument>()).nodes[2]?.state).toBe('stopped');
-    expect((await place.run('start', 'node-3', '--json').json<StatusDocument>()).nodes[2]?.state).toBe('running');
-    const unknown = await place.run('stop', 'node-2/maraton', '--json');
+    expect((await workspace.run('start', 'node-2/marathon', '--json').json<StatusDocument>()).state).toBe('running');
+    expect((await workspace.run('stop', 'node-3', '--json').json<StatusDocument>()).nodes[2]?.state).toBe('stopped');
+    expect((await workspace.run('start', 'node-3', '--json').json<StatusDocument>()).nodes[2]?.state).toBe('running');
+    const unknown = await workspace.run('stop', 'node-2/maraton', '--json');
     expect([unknown.code, failure(unknown).hint]).toEqual([5, 'Did you mean node-2/marathon?']);
   });
 
   it('is repaired by up after a node was killed', async () => {
-    const { nodes } = await place.run('status', '--json').json<StatusDocument>();
+    const { nodes } = await workspace.run('status', '--json').json<StatusDocument>();
     const pid = nodes[0]!.services[0]!.pid!;
     process.kill(pid, 'SIGKILL');
-    await expect.poll(() => identify(pid)).toBeUndefined();
-    const repaired = await place.run('up', '--no-samples', '--json').json<StatusDocument>();
+    await expect.poll(() => identifyProcess(pid)).toBeUndefined();
+    const repaired = await workspace.run('up', '--no-samples', '--json').json<StatusDocument>();
     expect(repaired.state).toBe('running');
   });
 
   it('is found by the configuration above the current folder', async () => {
-    await writeFile(join(place.folder, 'devcluster.yml'), `name: ${place.cluster}\n`);
-    const below = join(place.folder, 'a', 'b');
+    await writeFile(join(workspace.folder, 'devcluster.yml'), `name: ${workspace.cluster}\n`);
+    const below = join(workspace.folder, 'a', 'b');
     await mkdir(below, { recursive: true });
-    const there = place.with({ folder: below, env: { DEVCLUSTER_NAME: '' } });
-    expect(await there.run('status', '--json').json()).toMatchObject({ name: place.cluster, state: 'running' });
+    const there = workspace.with({ folder: below, env: { DEVCLUSTER_NAME: '' } });
+    expect(await there.run('status', '--json').json()).toMatchObject({ name: workspace.cluster, state: 'running' });
   });
 });
 
 describe('two clusters', () => {
   it('run at the same time, and down --all removes both', async () => {
-    const second = await place.run('up', '-c', 'second', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
+    const second = await workspace
+      .run('up', '-c', 'second', '--nodes', '1', '--no-samples', '--json')
+      .json<StatusDocument>();
     expect(second.state).toBe('running');
-    expect((await place.run('status', '--json').json<StatusDocument>()).state).toBe('running');
-    expect((await place.run('list', '--json').json<{ name: string }[]>()).map(({ name }) => name)).toEqual([
+    expect((await workspace.run('status', '--json').json<StatusDocument>()).state).toBe('running');
+    expect((await workspace.run('list', '--json').json<{ name: string }[]>()).map(({ name }) => name)).toEqual([
       'second',
-      place.cluster,
+      workspace.cluster,
     ]);
-    const { removed } = await place.spawn('down', '--all', '--json').json<{ removed: string[] }>();
-    expect(removed.sort()).toEqual(['second', place.cluster]);
-    expect(place.leftovers()).toEqual([]);
+    const { removed } = await workspace.spawn('down', '--all', '--json').json<{ removed: string[] }>();
+    expect(removed.sort()).toEqual(['second', workspace.cluster]);
+    expect(workspace.leftovers()).toEqual([]);
   });
 
   it('up deploys the apps of the configuration', async () => {
-    await writeFile(join(place.folder, 'sleeper.json'), '{"id":"/sleeper","cmd":"sleep 1000","cpus":0.1,"mem":16}');
-    await writeFile(join(place.folder, 'apps.yml'), 'nodes: 1\nsamples: false\napps: [sleeper.json]\n');
-    const status = await place.run('up', '--config', 'apps.yml', '--json').json<StatusDocument>();
+    await writeFile(join(workspace.folder, 'sleeper.json'), '{"id":"/sleeper","cmd":"sleep 1000","cpus":0.1,"mem":16}');
+    await writeFile(join(workspace.folder, 'apps.yml'), 'nodes: 1\nsamples: false\napps: [sleeper.json]\n');
+    const status = await workspace.run('up', '--config', 'apps.yml', '--json').json<StatusDocument>();
     expect(status).toMatchObject({ state: 'running', mesos: { tasksRunning: 1 }, marathon: { apps: 1 } });
-    expect((await place.run('down')).code).toBe(0);
-    expect(place.leftovers()).toEqual([]);
+    expect((await workspace.run('down')).code).toBe(0);
+    expect(workspace.leftovers()).toEqual([]);
   });
 
   it('down --keep-data keeps the apps for the next up', async () => {
-    const first = await place.run('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
+    const first = await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
     const app = { id: '/kept', cmd: 'sleep 1000', instances: 0 };
     const headers = { 'content-type': 'application/json' };
     const url = `${first.endpoints!.marathon}/v2/apps`;
     expect((await fetch(url, { method: 'POST', headers, body: JSON.stringify(app) })).status).toBe(201);
-    expect((await place.run('down', '--keep-data')).code).toBe(0);
-    expect((await place.run('status')).code).toBe(5);
-    const again = await place.run('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
+    expect((await workspace.run('down', '--keep-data')).code).toBe(0);
+    expect((await workspace.run('status')).code).toBe(5);
+    const again = await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
     expect(again.marathon?.apps).toBe(1);
     expect(again.endpoints).toEqual(first.endpoints);
-    expect(await place.run('down', '--json').json()).toEqual({ name: place.cluster, removed: true });
+    expect(await workspace.run('down', '--json').json()).toEqual({ name: workspace.cluster, removed: true });
   });
 });

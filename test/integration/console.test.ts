@@ -5,26 +5,26 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import type { ConsoleCluster } from '../../src/protocols/console.ts';
-import { eventData } from '../../src/protocols/event-stream.ts';
-import { httpCall, httpJson, httpStream } from '../../src/support/http-client.ts';
-import { sleep } from '../../src/support/retry.ts';
+import { readEventData } from '../../src/protocols/event-stream.ts';
+import { sleep } from '../../src/support/async/retry.ts';
+import { httpCall, httpJson, httpStream } from '../../src/support/http/client.ts';
 import { until } from '../support/eventually.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
-let place: Workplace;
+let workspace: Workspace;
 let url: string;
 
 beforeAll(async () => {
-  place = await createWorkplace();
-  await writeFile(join(place.folder, 'devcluster.yml'), 'loadBalancer: true\n');
-  const result = await place.spawn('up', '--no-samples');
+  workspace = await createWorkspace();
+  await writeFile(join(workspace.folder, 'devcluster.yml'), 'loadBalancer: true\n');
+  const result = await workspace.spawn('up', '--no-samples');
   expect(result.code, result.stderr).toBe(0);
-  ({ url } = await place.run('open', '--json').json<{ url: string }>());
+  ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 
 it("browsers get there from Marathon's and the master's old addresses", async () => {
-  const { endpoints } = await place.run('status', '--json').json<StatusDocument>();
+  const { endpoints } = await workspace.run('status', '--json').json<StatusDocument>();
   const { json } = await httpJson<ConsoleCluster>(`${url}/api/cluster`);
   for (const old of [`${endpoints?.marathon}/ui/`, `${endpoints?.mesos}/`]) {
     const { status, headers } = await httpCall(old, { headers: { Accept: 'text/html' } });
@@ -47,7 +47,7 @@ it('a killed node is shown as failed, others take over, and it can be started ag
   const without = await seen((cluster) => cluster.nodes[1]?.state === 'failed' && leaders(cluster).length === 3);
   expect(without.nodes[1]?.services.every(({ state }) => state === 'down')).toBe(true);
   // A page that only listens gets the event.
-  for await (const data of eventData(stream)) if (data.includes('"state":"failed"')) break;
+  for await (const data of readEventData(stream)) if (data.includes('"state":"failed"')) break;
   expect((await act('start')).status).toBe(202);
   await seen(({ nodes }) => nodes.every(({ services }) => services.every(({ state }) => state === 'running')));
 });
@@ -55,13 +55,13 @@ it('a killed node is shown as failed, others take over, and it can be started ag
 it('an app has its own host name for browsers, with its page', async () => {
   const program = "require('http').createServer((q, s) => s.end(q.headers.host)).listen(process.env.PORT0)";
   const app = { id: '/shop/web', cmd: `exec node -e "${program}"`, instances: 1, cpus: 0.1, mem: 32 };
-  await writeFile(join(place.folder, 'web.json'), JSON.stringify(app));
-  const deployed = await place.spawn('deploy', 'web.json');
+  await writeFile(join(workspace.folder, 'web.json'), JSON.stringify(app));
+  const deployed = await workspace.spawn('deploy', 'web.json');
   expect(deployed.code, deployed.stderr).toBe(0);
   const { json } = await httpJson<ConsoleCluster>(`${url}/api/cluster`);
   const host = `web.shop.${json?.appsAt}`;
-  expect(host).toMatch(new RegExp(`^web\\.shop\\.${place.cluster}\\.localhost:\\d+$`));
-  const opened = await place.spawn('open', '/shop/web', '--json').json<{ url: string; named: string }>();
+  expect(host).toMatch(new RegExp(`^web\\.shop\\.${workspace.cluster}\\.localhost:\\d+$`));
+  const opened = await workspace.spawn('open', '/shop/web', '--json').json<{ url: string; named: string }>();
   // Each node's console may have another port for apps.
   expect(new URL(opened.named).hostname).toBe(host.split(':')[0]);
   const known = await lookup(host.split(':')[0]!).catch(() => undefined);
@@ -76,25 +76,27 @@ it("apps and open show a virtual host's URL at a load balancer that runs", async
   const program = "require('http').createServer((q, s) => s.end(q.headers.host)).listen(process.env.PORT0)";
   const labels = { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'shop.example.com' };
   const app = { id: '/public', cmd: `exec node -e "${program}"`, cpus: 0.1, mem: 32, labels };
-  await writeFile(join(place.folder, 'public.json'), JSON.stringify(app));
-  await place.run('deploy', 'public.json', '--json').json();
+  await writeFile(join(workspace.folder, 'public.json'), JSON.stringify(app));
+  await workspace.run('deploy', 'public.json', '--json').json();
   const expectWorkingUrl = async () => {
-    const opened = await place.run('open', '/public', '--json').json<{ named: string; balancerUrl: string }>();
+    const opened = await workspace.run('open', '/public', '--json').json<{ named: string; balancerUrl: string }>();
     const { host, hostname, port } = new URL(opened.balancerUrl);
-    expect(hostname).toBe(`shop.example.com.${place.cluster}.localhost`);
-    expect(new URL(opened.named).hostname).toBe(`public.${place.cluster}.localhost`);
+    expect(hostname).toBe(`shop.example.com.${workspace.cluster}.localhost`);
+    expect(new URL(opened.named).hostname).toBe(`public.${workspace.cluster}.localhost`);
     const fetchPage = () => httpCall(`http://127.0.0.1:${port}/`, { headers: { Host: host } });
     await expect.poll(async () => (await fetchPage()).body.toString()).toBe('shop.example.com');
     return opened.balancerUrl;
   };
   const balancerUrl = await expectWorkingUrl();
-  expect(await place.run('apps', '--json').json()).toContainEqual(expect.objectContaining({ id: '/public', balancerUrl }));
-  expect((await place.run('apps')).stdout).toContain(balancerUrl);
-  await place.run('stop', 'node-1/load-balancer', '--json').json();
+  expect(await workspace.run('apps', '--json').json()).toContainEqual(
+    expect.objectContaining({ id: '/public', balancerUrl }),
+  );
+  expect((await workspace.run('apps')).stdout).toContain(balancerUrl);
+  await workspace.run('stop', 'node-1/load-balancer', '--json').json();
   try {
     await expectWorkingUrl();
   } finally {
-    await place.run('start', 'node-1/load-balancer', '--json').json();
+    await workspace.run('start', 'node-1/load-balancer', '--json').json();
   }
 });
 
@@ -115,8 +117,11 @@ it('an app answers at its host name during rolling upgrades, and when the leadin
     constraints,
   };
   const deploy = async (COLOR: string) => {
-    await writeFile(join(place.folder, 'steady.json'), JSON.stringify({ ...app, env: { PROGRAM: program, COLOR } }));
-    const { code, stderr } = await place.spawn('deploy', 'steady.json');
+    await writeFile(
+      join(workspace.folder, 'steady.json'),
+      JSON.stringify({ ...app, env: { PROGRAM: program, COLOR } }),
+    );
+    const { code, stderr } = await workspace.spawn('deploy', 'steady.json');
     expect(code, stderr).toBe(0);
   };
   await deploy('red');
@@ -141,16 +146,16 @@ it('an app answers at its host name during rolling upgrades, and when the leadin
     await ended;
   };
   await visit(deploy('green'));
-  await visit(place.spawn('node', 'kill', leader?.name ?? ''));
+  await visit(workspace.spawn('node', 'kill', leader?.name ?? ''));
   // Unlike the end of an instance, the change of the leader and the start of a node last for seconds.
-  await visit(place.spawn('apps'), 20);
-  await visit(place.spawn('start'), 20);
+  await visit(workspace.spawn('apps'), 20);
+  await visit(workspace.spawn('start'), 20);
   expect([...answers].sort()).toEqual(['200 green', '200 red']);
 });
 
 it('shows another Marathon for as long as the command runs', async () => {
-  const { endpoints } = await place.run('status', '--json').json<StatusDocument>();
-  const { child, ended } = place.spawn('open', '--target', endpoints?.marathon ?? '');
+  const { endpoints } = await workspace.run('status', '--json').json<StatusDocument>();
+  const { child, ended } = workspace.spawn('open', '--target', endpoints?.marathon ?? '');
   const [said] = (await once(child.stdout!, 'data')) as [Buffer];
   const own = said.toString().trim();
   expect((await httpJson(`${own}/api/marathon/v2/info`)).json).toMatchObject({ name: 'marathon' });

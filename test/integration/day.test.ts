@@ -9,25 +9,25 @@ import { until } from '../support/eventually.ts';
 import { noFileViews } from '../support/file-views.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal, type Terminal, withoutEscapes } from '../support/terminal.ts';
-import { bin, createWorkplace, type Workplace } from './devcluster.ts';
 import type { Result } from './shell.ts';
+import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 /** The day's secret: it may be known to the app, and be seen nowhere else. */
 const planted = `pl4nted-${process.pid}-jewel`;
 const piped = `p1ped-${process.pid}-jewel`;
 
 const missing = noTerminal();
-let place: Workplace;
+let workspace: Workspace;
 let project: string;
 /** All that was printed on this day. */
 const printed: string[] = [];
 
 beforeAll(async () => {
-  place = await createWorkplace();
-  project = join(place.folder, 'project');
+  workspace = await createWorkspace();
+  project = join(workspace.folder, 'project');
   await mkdir(project);
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 
 async function note(result: Promise<Result>): Promise<Result> {
   const { code, stdout, stderr } = await result;
@@ -36,14 +36,14 @@ async function note(result: Promise<Result>): Promise<Result> {
 }
 
 /** A command in the project's folder, run in this process. */
-const run = (...args: string[]) => note(place.with({ folder: project }).run(...args));
+const run = (...args: string[]) => note(workspace.with({ folder: project }).run(...args));
 
 /** The same as a process in a pipe. */
 const spawned = (...args: string[]) => note(withInput(undefined, args));
 async function withInput(input: string | undefined, args: readonly string[]): Promise<Result> {
   const child = spawn(process.execPath, [bin, ...args], {
     cwd: project,
-    env: place.environment as NodeJS.ProcessEnv,
+    env: workspace.environment as NodeJS.ProcessEnv,
     stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   });
   let stdout = '';
@@ -70,7 +70,7 @@ const failure = ({ stdout }: Result) =>
 
 /** A command on a terminal, as a user types it. */
 function terminal(args: readonly string[], columns = 80): Terminal {
-  const { NO_COLOR: _, ...env } = place.environment;
+  const { NO_COLOR: _, ...env } = workspace.environment;
   const opened = openTerminal([process.execPath, bin, ...args], { cwd: project, env, columns });
   void opened.ended.then(() => printed.push(opened.shown));
   return opened;
@@ -106,7 +106,7 @@ function definition(word: string, more: object = {}): string {
 
 const write = (name: string, content: string) => writeFile(join(project, name), content);
 
-async function answer(): Promise<string> {
+async function response(): Promise<string> {
   const [app] = await json<{ tasks: { host: string; ports: number[] }[] }[]>('apps');
   const { host, ports } = app!.tasks[0]!;
   return (await fetch(`http://${host}:${ports[0]}/`)).text();
@@ -123,13 +123,13 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     init.type('n\r');
     await init.sees('Wrote devcluster.yml.');
     expect(await init.ended).toBe(0);
-    expect(await json('generate', 'config')).toMatchObject({ name: place.cluster, samples: false });
+    expect(await json('generate', 'config')).toMatchObject({ name: workspace.cluster, samples: false });
     expect((await run('init', '--json')).code).toBe(6);
   });
 
   it('up starts the cluster, with progress on a terminal', async () => {
     const up = terminal(['up']);
-    await up.sees(`Cluster '${place.cluster}' is ready`);
+    await up.sees(`Cluster '${workspace.cluster}' is ready`);
     await up.sees('Try next:');
     expect(await up.ended).toBe(0);
     expect(withoutEscapes(up.shown)).toMatch(/✔ ZooKeeper led by node-\d/);
@@ -182,7 +182,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     const deploy = terminal(['deploy']);
     await deploy.sees('deployed: /shop/web');
     expect(await deploy.ended).toBe(0);
-    expect(await answer()).toBe(`first ${planted.length}:${piped.length}`);
+    expect(await response()).toBe(`first ${planted.length}:${piped.length}`);
     expect((await run('diff')).stdout).toContain('/shop/web stays as it is');
     expect(await json('diff')).toMatchObject({ changed: false });
     const [version] = await json<{ commit: string; branch: string }[]>('history', '/shop/web');
@@ -197,14 +197,14 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     expect(stdout).toContain('~ env.WORD: "first" → "second"');
     expect(stdout).toContain('~ instances: 1 → 2');
     expect(stdout).toMatch(/labels\.devcluster\.commit: "[0-9a-f]{7}" → "[0-9a-f]{7}-dirty\.[0-9a-f]{12}"/);
-    expect(await answer()).toContain('first');
+    expect(await response()).toContain('first');
     git('commit', '-qam', 'second');
     const deployed = await run('deploy');
     expect(deployed.code, deployed.stderr).toBe(0);
     expect(deployed.stderr).toMatch(/\/shop\/web [0-9a-f]{8} on node-\d: running/);
-    expect(await answer()).toContain('second');
+    expect(await response()).toContain('second');
     expect((await spawned('rollback', 'shop/web', '--to', first.slice(0, 8))).code).toBe(0);
-    expect(await answer()).toContain('first');
+    expect(await response()).toContain('first');
     const history = (await run('history', '/shop/web')).stdout.split('\n');
     expect(history[1]).toMatch(/^\* +\S+ +[0-9a-f]{7} +.*env\.WORD/);
     expect((await run('rollback', 'shop/web', '--to', 'ffffffff')).code).toBe(5);
@@ -217,7 +217,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     expect(result.code).toBe(7);
     expect(failure(result)).toMatchObject({ code: 'ROLLED_BACK' });
     expect(failure(result).message).toContain('last line: `cannot find my database`');
-    expect(await answer()).toContain('first');
+    expect(await response()).toContain('first');
     git('checkout', '-q', 'marathon.json');
   });
 
@@ -227,7 +227,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
       'big.json',
       JSON.stringify({ id: '/big', cmd: 'exec sleep 999', cpus: 0.1, healthChecks: [neverHealthy] }),
     );
-    const { child, ended } = place.spawn('deploy', join(project, 'big.json'));
+    const { child, ended } = workspace.spawn('deploy', join(project, 'big.json'));
     const waits = new Promise<void>((resolve) => {
       child.stderr?.on('data', (text) => `${text}`.includes(': running') && resolve());
     });
@@ -269,7 +269,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     const events = terminal(['events', '--app', '/shop']);
     const status = terminal(['status', '--watch']);
     await status.sees('1 task running');
-    const { child, ended } = place.spawn('events', '--json', '--type', 'deployment_success');
+    const { child, ended } = workspace.spawn('events', '--json', '--type', 'deployment_success');
     const heard = new Promise<string>((resolve) => child.stdout?.once('data', (chunk) => resolve(String(chunk))));
     // Events before a subscription are lost, so the change is repeated until every listener has got one.
     let over = false;
@@ -321,7 +321,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
   it('closed pipes and very narrow terminals cause no errors', async () => {
     const script = `"$0" "$1" logs marathon | head -1; echo "\${PIPESTATUS[*]}"`;
     const out = execFileSync('bash', ['-c', script, process.execPath, bin], {
-      env: place.environment as NodeJS.ProcessEnv,
+      env: workspace.environment as NodeJS.ProcessEnv,
       encoding: 'utf8',
     });
     expect(out.trimEnd().split('\n').at(-1)).toBe('0 0');
@@ -362,13 +362,13 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
       ['up', 'done'],
       ['deploy', 'done'],
     ]);
-    await mkdir(join(place.stateHome, 'devcluster', 'lost'));
+    await mkdir(join(workspace.stateHome, 'devcluster', 'lost'));
     const asked = await run('prune', '--json');
     expect([asked.code, failure(asked).code]).toEqual([2, 'NEEDS_CONSENT']);
     expect(failure(asked).message).toContain('lost: it has a folder, but no record');
     expect(await json('prune', '--yes')).toMatchObject({ removed: ['lost'], failed: [] });
     await json('up', '-c', 'moved', '--nodes', '1', '--no-samples');
-    await rename(join(place.stateHome, 'devcluster', 'moved'), join(place.folder, 'moved'));
+    await rename(join(workspace.stateHome, 'devcluster', 'moved'), join(workspace.folder, 'moved'));
     expect((await run('prune')).stderr).toMatch(/moved: its record is gone, but not \d+ process/);
     expect(await json('prune', '--yes')).toMatchObject({ removed: ['moved'], failed: [] });
   });
@@ -384,7 +384,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
       texts.push([path, await (await fetch(endpoints!.marathon + path)).text()]);
     for (const path of ['/state', '/flags', '/tasks'])
       texts.push([path, await (await fetch(endpoints!.mesos + path)).text()]);
-    for (const file of filesBelow(place.folder)) texts.push([file, contentOf(file)]);
+    for (const file of filesBelow(workspace.folder)) texts.push([file, contentOf(file)]);
     const secretFiles = `${sep}secrets${sep}`;
     const found = texts.filter(
       ([where, text]) => !where.includes(secretFiles) && (text.includes(planted) || text.includes(piped)),
@@ -397,7 +397,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
   it('down leaves nothing behind', async () => {
     expect((await run('remove', '/shop')).code).toBe(0);
     expect((await run('down')).stdout).toContain('is removed');
-    expect(place.leftovers()).toEqual([]);
+    expect(workspace.leftovers()).toEqual([]);
   });
 });
 
@@ -421,18 +421,18 @@ function contentOf(file: string): string {
 /** A proxy in front of a Marathon that lets in one user only. */
 async function openGate(to: string, user: string, password: string): Promise<{ port: number; close(): void }> {
   const expected = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
-  const server: Server = createServer((incoming, answer) => {
+  const server: Server = createServer((incoming, response) => {
     if (incoming.headers.authorization !== expected) {
-      answer.writeHead(401, { 'Content-Type': 'application/json' }).end('{"message":"who are you?"}');
+      response.writeHead(401, { 'Content-Type': 'application/json' }).end('{"message":"who are you?"}');
       return;
     }
     const { host: _, authorization: __, ...headers } = incoming.headers;
     const passed = request(to + incoming.url, { method: incoming.method, headers }, (reply) => {
-      answer.writeHead(reply.statusCode ?? 500, reply.headers);
-      reply.pipe(answer);
+      response.writeHead(reply.statusCode ?? 500, reply.headers);
+      reply.pipe(response);
     });
-    passed.on('error', () => answer.destroy());
-    answer.on('close', () => passed.destroy());
+    passed.on('error', () => response.destroy());
+    response.on('close', () => passed.destroy());
     incoming.pipe(passed);
   });
   await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve));

@@ -2,20 +2,23 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
-let place: Workplace;
+let workspace: Workspace;
 
 beforeAll(async () => {
-  place = await createWorkplace();
-  await place.run('up', '--nodes', '1', '--no-samples', '--json').json();
+  workspace = await createWorkspace();
+  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 
 /** Deploys an app of that name, and waits for it as CI does. */
 async function deploy(name: string, definition: object, ...options: string[]) {
-  await writeFile(join(place.folder, `${name}.json`), JSON.stringify({ id: name, cpus: 0.01, mem: 16, ...definition }));
-  return place.run('deploy', `${name}.json`, ...options);
+  await writeFile(
+    join(workspace.folder, `${name}.json`),
+    JSON.stringify({ id: name, cpus: 0.01, mem: 16, ...definition }),
+  );
+  return workspace.run('deploy', `${name}.json`, ...options);
 }
 
 const answering = (status: number) => ({
@@ -40,7 +43,7 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
   it('not when it dies after a moment', async () => {
     const result = await deploy('short-lived', { cmd: 'sleep 0.3; exit 1', backoffFactor: 1 });
     expect([result.code, result.stderr]).toEqual([7, expect.stringContaining('/short-lived: exited with 1')]);
-    await place.run('remove', '/short-lived', '--json').json();
+    await workspace.run('remove', '/short-lived', '--json').json();
   });
 
   it('not when its program is missing, which is reported at once, also when it is deployed again', async () => {
@@ -52,7 +55,7 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
     const unchanged = await deploy('missing', definition);
     expect(unchanged.code).toBe(7);
     expect(unchanged.stderr).toContain('/missing stays as it is');
-    for (const command of ['apps', 'status']) expect((await place.run(command)).stdout).toMatch(why);
+    for (const command of ['apps', 'status']) expect((await workspace.run(command)).stdout).toMatch(why);
   });
 
   it('not while it never becomes healthy; it can be corrected without force', async () => {
@@ -63,7 +66,7 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
     ]);
     const corrected = await deploy('ill', answering(200));
     expect(corrected.code, corrected.stderr).toBe(0);
-    await place.run('remove', '/ill', '--json').json();
+    await workspace.run('remove', '/ill', '--json').json();
   });
 
   it('not when a new app with a health check crashes; --rollback removes it again', async () => {
@@ -77,7 +80,7 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
     const large = { cmd: 'exec sleep 1000', cpus: 3, instances: 2 };
     const result = await deploy('large', large, '--timeout', '3');
     expect([result.code, result.stderr]).toEqual([7, expect.stringContaining('no node has 3 cpus free')]);
-    expect((await place.run('remove', '/large')).code).toBe(0);
+    expect((await workspace.run('remove', '/large')).code).toBe(0);
   });
 
   it('not when no node will ever have enough resources, which is reported at once', async () => {
@@ -86,60 +89,67 @@ describe.concurrent('a deployment is a success only when its app runs', () => {
       7,
       expect.stringContaining('/huge: needs 1000 cpus, no node has more than 4'),
     ]);
-    expect((await place.run('remove', '/huge')).code).toBe(0);
+    expect((await workspace.run('remove', '/huge')).code).toBe(0);
   });
 });
 
 describe('a job', () => {
   it('runs once, with its output and exit code', async () => {
     const script = 'echo for $WHO; echo aside >&2; exit 3';
-    const { code, stdout, stderr } = await place.spawn('job', 'run', '--env', 'WHO=you', '--', 'sh', '-c', script);
+    const { code, stdout, stderr } = await workspace.spawn('job', 'run', '--env', 'WHO=you', '--', 'sh', '-c', script);
     // On a busy machine, it may first say what it waits for.
     expect([code, stdout, stderr]).toEqual([3, 'for you\n', expect.stringMatching(/^aside\n$/m)]);
   });
 
   it('is cancelled by Ctrl-C', async () => {
-    const { child, ended } = place.spawn('job', 'run', '--', 'sh', '-c', "trap 'echo bye; exit' TERM; echo up; sleep 99 & wait");
+    const { child, ended } = workspace.spawn(
+      'job',
+      'run',
+      '--',
+      'sh',
+      '-c',
+      "trap 'echo bye; exit' TERM; echo up; sleep 99 & wait",
+    );
     child.stdout!.once('data', () => child.kill('SIGINT'));
     expect(await ended).toMatchObject({ code: 130, stdout: 'up\nbye\n' });
   });
 });
 
 it('without an agent, deployments and jobs name the one that is stopped, and the command that starts it', async () => {
-  expect((await place.run('stop', 'mesos-agent')).code).toBe(0);
+  expect((await workspace.run('stop', 'mesos-agent')).code).toBe(0);
   const why = /node-1\/mesos-agent is down: `\S*devcluster\S* start node-1\/mesos-agent` brings it back/;
   const failed = { code: 7, stderr: expect.stringMatching(why) };
   expect(await deploy('early', { cmd: 'sleep 1000' }, '--timeout', '3')).toMatchObject(failed);
-  expect(await place.spawn('job', 'run', '--timeout', '2', '--', 'true')).toMatchObject(failed);
-  expect((await place.run('start', 'node-1/mesos-agent')).code).toBe(0);
+  expect(await workspace.spawn('job', 'run', '--timeout', '2', '--', 'true')).toMatchObject(failed);
+  expect((await workspace.run('start', 'node-1/mesos-agent')).code).toBe(0);
   expect(await deploy('early', { cmd: 'sleep 1000' })).toMatchObject({ code: 0 });
 });
 
 it('an app that crashed until its database was there is well, also for the next `up`', async () => {
-  const starts = join(place.folder, 'starts');
+  const starts = join(workspace.folder, 'starts');
   await writeFile(starts, '');
   const cmd = `echo >> ${starts}; [ $(wc -l < ${starts}) -gt 5 ] || exit 1; exec sleep 1000`;
   const definition = { id: '/patient', cmd, cpus: 0.01, mem: 16, backoffFactor: 1 };
-  await writeFile(join(place.folder, 'patient.json'), JSON.stringify(definition));
-  expect((await place.run('deploy', 'patient.json', '--no-wait')).code).toBe(0);
-  const patient = async () => (await place.run('apps', '--json').json<App[]>()).find(({ id }) => id === '/patient');
+  await writeFile(join(workspace.folder, 'patient.json'), JSON.stringify(definition));
+  expect((await workspace.run('deploy', 'patient.json', '--no-wait')).code).toBe(0);
+  const patient = async () => (await workspace.run('apps', '--json').json<App[]>()).find(({ id }) => id === '/patient');
   type App = { id: string; tasksRunning: number; trouble?: object };
   await until(patient, (app) => app?.tasksRunning === 1 && app.trouble === undefined);
 
-  await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\napps: [patient.json]\n');
-  expect((await place.run('stop')).code).toBe(0);
-  const up = await place.run('up');
+  await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\napps: [patient.json]\n');
+  expect((await workspace.run('stop')).code).toBe(0);
+  const up = await workspace.run('up');
   expect(up.code, up.stderr).toBe(0);
   expect(await patient()).toMatchObject({ tasksRunning: 1 });
   expect((await patient())?.trouble).toBeUndefined();
 });
 
 it('apps are deployed again when their files are saved, and their output is shown', async () => {
-  const program = join(place.folder, 'greet.sh');
+  const program = join(workspace.folder, 'greet.sh');
   await writeFile(program, 'echo first; exec sleep 1000');
   const definition = { id: '/watched', cmd: 'exec sh {{folder}}/greet.sh', cpus: 0.01, mem: 16 };
-  await writeFile(join(place.folder, 'watched.json'), JSON.stringify(definition));
-  const { child, ended } = place.spawn('deploy', '--watch', 'watched.json');
+  await writeFile(join(workspace.folder, 'watched.json'), JSON.stringify(definition));
+  const { child, ended } = workspace.spawn('deploy', '--watch', 'watched.json');
   const seen = (text: string) =>
     new Promise<void>((resolve) => child.stdout!.on('data', (chunk) => `${chunk}`.includes(text) && resolve()));
   await Promise.race([seen('first'), ended]);
@@ -150,8 +160,8 @@ it('apps are deployed again when their files are saved, and their output is show
 });
 
 it('without a leading Marathon, commands say that the state of apps is unknown', async () => {
-  expect((await place.run('stop', 'node-1/marathon')).code).toBe(0);
-  const { stdout } = await place.run('status');
+  expect((await workspace.run('stop', 'node-1/marathon')).code).toBe(0);
+  const { stdout } = await workspace.run('status');
   expect(stdout).toContain('Marathon is not responding');
   expect(stdout).not.toContain(' 0 apps');
 });

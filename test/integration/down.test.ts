@@ -1,11 +1,10 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { Workplace } from './devcluster.ts';
 import { it } from './fixture.ts';
+import type { Workspace } from './workspace.ts';
 
-
-const up = (workspace: Workplace) => workspace.run('up', '--nodes', '1', '--only', 'zookeeper', '--json').json();
+const up = (workspace: Workspace) => workspace.run('up', '--nodes', '1', '--only', 'zookeeper', '--json').json();
 
 it('`down` says whether data is kept or removed', async ({ workspace }) => {
   await up(workspace);

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type DevclusterError, startCluster } from '../../src/fixture/index.ts';
 import { exitCodes } from '../../src/support/errors.ts';
 import { skippedWithout } from '../support/skipped.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface Outcome {
   code: number;
@@ -16,33 +16,35 @@ interface Outcome {
 }
 
 const noGit = skippedWithout('git', 'the same definition at every entry point');
-let place: Workplace;
+let workspace: Workspace;
 
 const git = (...args: string[]) =>
   execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args], {
-    cwd: place.folder,
+    cwd: workspace.folder,
     encoding: 'utf8',
   });
 const settingsFor = (deployment: number) => ({ nodes: 1, timeouts: { deployment } });
 const configure = (settings: object) =>
-  writeFile(join(place.folder, 'devcluster.yml'), JSON.stringify({ samples: false, ...settings }));
+  writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ samples: false, ...settings }));
 
 beforeAll(async () => {
   if (noGit) return;
-  place = await createWorkplace();
+  workspace = await createWorkspace();
   git('init', '-q');
   git('commit', '-qm', 'first', '--allow-empty');
   await configure(settingsFor(120));
-  await place.spawn('up', '--json').json();
+  await workspace.spawn('up', '--json').json();
 });
-afterAll(() => place?.close());
+afterAll(() => workspace?.close());
 
 const printSeen = 'echo "$ZK_HOSTS"; curl -fsS "$MARATHON_URL/v2/apps/$0"';
 
 async function onOwnCluster(id: string, ...args: string[]): Promise<Outcome> {
-  const { code, stderr: said } = await place.spawn(...args);
+  const { code, stderr: said } = await workspace.spawn(...args);
   if (code !== 0) return { code, said };
-  const { MARATHON_URL, ZK_HOSTS: zookeeper } = await place.run('env', '--json').json<{ MARATHON_URL: string; ZK_HOSTS: string }>();
+  const { MARATHON_URL, ZK_HOSTS: zookeeper } = await workspace
+    .run('env', '--json')
+    .json<{ MARATHON_URL: string; ZK_HOSTS: string }>();
   const { app } = (await (await fetch(`${MARATHON_URL}/v2/apps/${id}`)).json()) as {
     app: { env: Record<string, string> };
   };
@@ -56,15 +58,15 @@ const entryPoints: Record<
   deploy: (id, file) => onOwnCluster(id, 'deploy', file),
   up: (id) => onOwnCluster(id, 'up'),
   async run(id) {
-    const { code, stdout, stderr: said } = await place.spawn('run', '--', 'sh', '-c', printSeen, id);
+    const { code, stdout, stderr: said } = await workspace.spawn('run', '--', 'sh', '-c', printSeen, id);
     if (code !== 0) return { code, said };
-    const [zookeeper = '', answer = ''] = stdout.split('\n');
-    return { code, said, seen: { env: JSON.parse(answer).app.env, zookeeper } };
+    const [zookeeper = '', response = ''] = stdout.split('\n');
+    return { code, said, seen: { env: JSON.parse(response).app.env, zookeeper } };
   },
   async library(id, file, settings) {
     const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     try {
-      const cluster = await startCluster({ ...settings, apps: [file], stateHome: place.stateHome });
+      const cluster = await startCluster({ ...settings, apps: [file], stateHome: workspace.stateHome });
       const app = await cluster.marathon.app(`/${id}`).finally(cluster.stop);
       const seen = { env: app.env as Record<string, string>, zookeeper: cluster.endpoints.zookeeper };
       return { code: 0, said: stderr.mock.calls.join(''), seen };
@@ -79,7 +81,7 @@ const entryPoints: Record<
 describe.skipIf(noGit).each(Object.entries(entryPoints))('a definition in a file, by %s', (name, enter) => {
   async function deploy(app: string, fields: object, timeout = 120): Promise<Outcome> {
     const id = `${name}-${app}`;
-    const file = join(place.folder, `${id}.json`);
+    const file = join(workspace.folder, `${id}.json`);
     await writeFile(file, JSON.stringify({ id, cmd: 'sleep 1000', cpus: 0.1, mem: 16, ...fields }, undefined, 2));
     await configure({ ...settingsFor(timeout), apps: [file] });
     return enter(id, file, settingsFor(timeout));

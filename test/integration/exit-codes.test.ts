@@ -5,19 +5,19 @@ import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { valueOr } from '../../src/support/errors.ts';
-import { shellWord } from '../../src/support/shell-word.ts';
+import { quoteShellWord } from '../../src/support/processes/shell-quoting.ts';
 import { skippedWithout } from '../support/skipped.ts';
-import { bin, createWorkplace, type Workplace } from './devcluster.ts';
+import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
-let place: Workplace;
+let workspace: Workspace;
 beforeAll(async () => {
-  place = await createWorkplace();
+  workspace = await createWorkspace();
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 
 describe('when nobody reads stdout', () => {
   async function withoutReader(...args: string[]): Promise<[code: number, stderr: string]> {
-    const { child, ended } = place.spawn(...args);
+    const { child, ended } = workspace.spawn(...args);
     child.stdout?.destroy();
     const { code, stderr } = await ended;
     return [code, stderr];
@@ -60,13 +60,13 @@ describe('when nobody reads stdout', () => {
 
 describe('`run`', () => {
   const script = (text: string, ...options: string[]) => ['run', '--nodes', '1', ...options, '--', 'sh', '-c', text];
-  const untilNothingIsLeft = () => vi.waitFor(() => expect(place.leftovers()).toEqual([]), { timeout: 30_000 });
+  const untilNothingIsLeft = () => vi.waitFor(() => expect(workspace.leftovers()).toEqual([]), { timeout: 30_000 });
 
   it("keeps the code, the summary and the cluster when the report can't be written", async () => {
-    await writeFile(join(place.folder, 'file'), '');
+    await writeFile(join(workspace.folder, 'file'), '');
     const args = script('exit 7', '--artifacts', 'file/x', '-c', 'kept');
-    const { code, stderr } = await place.with({ env: { DEVCLUSTER_KEEP: '1' } }).spawn(...args);
-    const removed = await place.spawn('down', '-c', 'kept');
+    const { code, stderr } = await workspace.with({ env: { DEVCLUSTER_KEEP: '1' } }).spawn(...args);
+    const removed = await workspace.spawn('down', '-c', 'kept');
     expect(code).toBe(7);
     expect(stderr).toContain("warning: the report can't be written: ENOTDIR");
     expect(stderr).toContain("the cluster 'kept' when 'sh' failed");
@@ -76,17 +76,17 @@ describe('`run`', () => {
   });
 
   it("warns with --quiet that the report can't be written", async () => {
-    const { code, stderr } = await place.spawn(...script('exit 7', '--quiet', '--artifacts', '/dev/null/x'));
+    const { code, stderr } = await workspace.spawn(...script('exit 7', '--quiet', '--artifacts', '/dev/null/x'));
     expect([code, stderr]).toEqual([7, expect.stringMatching(/^warning: the report can't be written: ENOTDIR.*\n$/)]);
   });
 
   it.skipIf(skippedWithout('script', 'Ctrl-C in a terminal'))('leaves detached processes at Ctrl-C', async () => {
     const command = 'sleep 1000 & setsid sh -c "echo detached \\$\\$.; exec sleep 1000" & wait';
-    const line = [process.execPath, bin, ...script(command, '--quiet')].map(shellWord).join(' ');
+    const line = [process.execPath, bin, ...script(command, '--quiet')].map(quoteShellWord).join(' ');
     // With a shell that stays, since the end of the terminal would end the first `sleep` too.
     const terminal = spawn('script', ['-qec', `trap : INT; ${line}; echo "exit $?."; read -r _`, '/dev/null'], {
-      cwd: place.folder,
-      env: { ...place.environment, SHELL: '/bin/sh' },
+      cwd: workspace.folder,
+      env: { ...workspace.environment, SHELL: '/bin/sh' },
     });
     let screen = '';
     terminal.stdout.on('data', (text) => (screen += text));
@@ -95,7 +95,7 @@ describe('`run`', () => {
     try {
       terminal.stdin.write('\x03');
       expect(await shown(/exit (\d+)\./)).toBe(130);
-      const sleeping = place.leftovers().filter((pid) => readFileSync(`/proc/${pid}/comm`, 'utf8') === 'sleep\n');
+      const sleeping = workspace.leftovers().filter((pid) => readFileSync(`/proc/${pid}/comm`, 'utf8') === 'sleep\n');
       expect(sleeping).toEqual([detached]);
     } finally {
       terminal.stdin.end('\n');
@@ -105,22 +105,22 @@ describe('`run`', () => {
   });
 
   it("keeps the code of a failed command when the cluster can't be removed", async () => {
-    const locks = join(place.stateHome, 'devcluster', '.locks');
-    const { code, stderr } = await place.spawn(...script(`rm -rf ${locks}; touch ${locks}; exit 7`));
+    const locks = join(workspace.stateHome, 'devcluster', '.locks');
+    const { code, stderr } = await workspace.spawn(...script(`rm -rf ${locks}; touch ${locks}; exit 7`));
     await rm(locks);
-    await place.spawn('prune', '--test');
+    await workspace.spawn('prune', '--test');
     expect([code, stderr]).toEqual([7, expect.stringMatching(/warning: 'run-\w+' was not removed: /)]);
     await untilNothingIsLeft();
   });
 
   it('saves a report at SIGTERM, even a repeated one, and ends all that the command has started', async () => {
-    const { child, ended } = place.spawn(...script('sleep 1000 & env -i sleep 1000 & echo ready; wait'));
+    const { child, ended } = workspace.spawn(...script('sleep 1000 & env -i sleep 1000 & echo ready; wait'));
     await once(child.stdout!, 'data');
     child.stderr?.on('data', (text) => String(text).includes('interrupted') && child.kill('SIGTERM'));
     child.kill('SIGTERM');
     // Each `sleep` has the pipes open until it ends.
     expect(await ended).toMatchObject({ code: 143, stderr: expect.stringContaining("when 'sh' failed") });
-    expect(await readdir(join(place.folder, 'test-results/devcluster/devcluster-run/sh'))).toContain('node-1.log');
+    expect(await readdir(join(workspace.folder, 'test-results/devcluster/devcluster-run/sh'))).toContain('node-1.log');
     await untilNothingIsLeft();
   });
 });

@@ -2,23 +2,23 @@ import { rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { httpJson } from '../../src/support/http-client.ts';
-import { signalPid } from '../../src/support/process.ts';
+import { httpJson } from '../../src/support/http/client.ts';
+import { signalPid } from '../../src/support/processes/process.ts';
 import { until } from '../support/eventually.ts';
 import { processesBelow } from '../support/task-processes.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
 import { type AppDocument, observe, type Status } from './observe.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
-let place: Workplace;
+let workspace: Workspace;
 let observed: ReturnType<typeof observe>;
 
 beforeAll(async () => {
-  place = await createWorkplace();
-  observed = observe(place);
-  const result = await place.spawn('up');
+  workspace = await createWorkspace();
+  observed = observe(workspace);
+  const result = await workspace.spawn('up');
   expect(result.code, result.stderr).toBe(0);
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 
 /** Its tasks may run anywhere; those of the sample app need a node each. */
 const movable = { id: '/movable', cmd: 'sleep 1000000', instances: 8, cpus: 0.01, mem: 16 };
@@ -31,7 +31,7 @@ async function failLeader(fault: string): Promise<Status> {
   const { nodes } = await observed.statusUntil((status) => status.nodes.some(leads('mesos-master')));
   const victim = nodes.find(leads('mesos-master'))!;
   const left = (await observed.hello())!.tasks.filter(({ node }) => node !== victim.name).map(({ id }) => id);
-  expect((await place.spawn('node', fault, victim.name)).code).toBe(0);
+  expect((await workspace.spawn('node', fault, victim.name)).code).toBe(0);
   const elsewhere = (app: AppDocument) =>
     app.tasks.filter(({ node, state }) => state === 'TASK_RUNNING' && node !== victim.name);
   const runningOf = (apps: readonly AppDocument[], name: string) =>
@@ -45,7 +45,7 @@ async function failLeader(fault: string): Promise<Status> {
   );
   // Nothing has happened to the tasks of other nodes.
   const now = runningOf(apps, '/samples/hello').sort();
-  const logs = now.join() === left.sort().join() ? undefined : (await place.spawn('logs', '--tail', '40')).stdout;
+  const logs = now.join() === left.sort().join() ? undefined : (await workspace.spawn('logs', '--tail', '40')).stdout;
   expect(now, logs).toEqual(left);
   const found = await observed.statusUntil((status) =>
     (['zookeeper', 'mesos-master', 'marathon'] as const).every((component) =>
@@ -70,7 +70,7 @@ describe('a laptop that was suspended', () => {
   it('has a working cluster again by itself, with the same tasks', async () => {
     await untilHelloRuns();
     const before = (await observed.hello())!.tasks.map(({ id }) => id).sort();
-    const pids = [...(await observed.hosts()), ...(await processesBelow(place.stateHome)).map(({ pid }) => pid)];
+    const pids = [...(await observed.hosts()), ...(await processesBelow(workspace.stateHome)).map(({ pid }) => pid)];
     // Health checks may have ended since.
     for (const pid of pids) signalPid(pid, 'SIGSTOP');
     // Longer than every session and ping in the development timing, since this test is about being suspended.
@@ -83,21 +83,21 @@ describe('a laptop that was suspended', () => {
 
 describe('when the node with the leading master fails, its apps run elsewhere', () => {
   beforeAll(async () => {
-    await writeFile(join(place.folder, 'movable.json'), JSON.stringify(movable));
-    expect((await place.spawn('deploy', 'movable.json')).code).toBe(0);
+    await writeFile(join(workspace.folder, 'movable.json'), JSON.stringify(movable));
+    expect((await workspace.spawn('deploy', 'movable.json')).code).toBe(0);
   });
 
   it('after it was killed, and up repairs it', async () => {
     const { nodes } = await failLeader('kill');
     expect(nodes[0]!.state).not.toBe('running');
-    expect((await place.spawn('up', '--no-samples')).code).toBe(0);
+    expect((await workspace.spawn('up', '--no-samples')).code).toBe(0);
     await untilWhole();
   });
 
   it('while it is paused, and the cluster recovers by itself', async () => {
     const { nodes } = await failLeader('pause');
     expect(nodes[0]!.state).toBe('paused');
-    expect((await place.spawn('node', 'resume', nodes[0]!.name)).code).toBe(0);
+    expect((await workspace.spawn('node', 'resume', nodes[0]!.name)).code).toBe(0);
     await untilWhole();
   });
 
@@ -105,14 +105,14 @@ describe('when the node with the leading master fails, its apps run elsewhere', 
     const before = (await observed.hosts()).sort();
     const { nodes } = await failLeader('partition');
     expect(nodes[0]!.state).toBe('partitioned');
-    expect((await place.spawn('node', 'heal', nodes[0]!.name)).code).toBe(0);
+    expect((await workspace.spawn('node', 'heal', nodes[0]!.name)).code).toBe(0);
     await untilWhole();
     expect((await observed.hosts()).sort()).toEqual(before);
   });
 });
 
 it('a fault of an unknown node is refused with exit code 5', async () => {
-  expect((await place.spawn('node', 'kill', 'node-9')).code).toBe(5);
+  expect((await workspace.spawn('node', 'kill', 'node-9')).code).toBe(5);
 });
 
 it('an agent stays deactivated when only the leading master knew it, and its node dies', async () => {
@@ -132,43 +132,43 @@ it('an agent stays deactivated when only the leading master knew it, and its nod
     const json = { type: type.toUpperCase(), [type]: { agent_id: { value: id } } };
     expect((await httpJson(`${mesos}/api/v1`, { method: 'POST', json })).status).toBe(200);
   };
-  for (const { name } of others) expect((await place.spawn('stop', `${name}/mesos-master`)).code).toBe(0);
+  for (const { name } of others) expect((await workspace.spawn('stop', `${name}/mesos-master`)).code).toBe(0);
   await order('deactivate_agent');
-  expect((await place.spawn('node', 'kill', leader.name)).code).toBe(0);
-  for (const { name } of others) expect((await place.spawn('start', `${name}/mesos-master`)).code).toBe(0);
+  expect((await workspace.spawn('node', 'kill', leader.name)).code).toBe(0);
+  for (const { name } of others) expect((await workspace.spawn('start', `${name}/mesos-master`)).code).toBe(0);
   const found = await until(agents, (list) => list.some((agent) => agent.id === id));
   expect(found).toContainEqual(expect.objectContaining({ id, deactivated: true }));
   // It still counts as ready.
-  expect((await place.spawn('up', '--no-samples')).code).toBe(0);
+  expect((await workspace.spawn('up', '--no-samples')).code).toBe(0);
   await order('reactivate_agent');
 });
 
 describe('stop and start', () => {
   it('keeps data and apps', async () => {
     const versions = (await observed.apps()).map(({ id }) => id).sort();
-    expect((await place.spawn('stop')).code).toBe(0);
+    expect((await workspace.spawn('stop')).code).toBe(0);
     expect((await observed.status()).state).toBe('stopped');
-    expect(await processesBelow(place.stateHome)).toEqual([]);
-    expect((await place.spawn('start')).code).toBe(0);
+    expect(await processesBelow(workspace.stateHome)).toEqual([]);
+    expect((await workspace.spawn('start')).code).toBe(0);
     expect((await observed.apps()).map(({ id }) => id).sort()).toEqual(versions);
     await untilHelloRuns();
   });
 
   it("records neither failed health checks nor crashes for a stopped node's tasks", async () => {
     const readFailures = async () => {
-      const { stdout } = await place.spawn('events', '--since', '1h', '--app', '/samples/hello');
+      const { stdout } = await workspace.spawn('events', '--since', '1h', '--app', '/samples/hello');
       return stdout.split('\n').filter((line) => /health/.test(line));
     };
     await untilHelloRuns();
     const before = await readFailures();
     const { nodes } = await observed.status();
     const { name } = nodes.find((node) => !leads('marathon')(node))!;
-    await place.spawn('stop', name, '--json').json();
+    await workspace.spawn('stop', name, '--json').json();
     await until(
       () => observed.hello().catch(() => undefined),
       (app) => app !== undefined && app.tasksHealthy < 3,
     );
-    await place.spawn('start', name, '--json').json();
+    await workspace.spawn('start', name, '--json').json();
     expect(await readFailures()).toEqual(before);
   });
 
@@ -178,11 +178,11 @@ describe('stop and start', () => {
     type SlowApp = { id: string; tasks: { host: string; node: string; ports: number[] }[] };
 
     beforeAll(async () => {
-      const cmd = `cd ${place.folder} && test ! -e broken || exit 127; until [ ! -e held ]; do sleep 0.1; done; exec '${process.execPath}' -e "${serve}"`;
+      const cmd = `cd ${workspace.folder} && test ! -e broken || exit 127; until [ ! -e held ]; do sleep 0.1; done; exec '${process.execPath}' -e "${serve}"`;
       const check = { protocol: 'HTTP', intervalSeconds: 1 };
       const app = { id: '/slow', cmd, cpus: 0.1, mem: 64, healthChecks: [check] };
-      await writeFile(join(place.folder, 'slow.json'), JSON.stringify(app));
-      await place.spawn('deploy', 'slow.json', '--json').json();
+      await writeFile(join(workspace.folder, 'slow.json'), JSON.stringify(app));
+      await workspace.spawn('deploy', 'slow.json', '--json').json();
     });
 
     it.each([['stop', 'start'], ['restart'], ['node kill NODE', 'up --no-samples']].map((commands) => ({ commands })))(
@@ -190,10 +190,10 @@ describe('stop and start', () => {
       async ({ commands }) => {
         const { node } = (await slow()).tasks[0]!;
         // The app only listens once a command says that it waits for it.
-        const held = join(place.folder, 'held');
+        const held = join(workspace.folder, 'held');
         await writeFile(held, '');
         for (const command of commands) {
-          const { child, ended } = place.spawn(...command.replace('NODE', node).split(' '), '--verbose');
+          const { child, ended } = workspace.spawn(...command.replace('NODE', node).split(' '), '--verbose');
           child.stderr?.on('data', (text) => {
             if (/Waiting for the apps: .*\/slow/.test(String(text))) rmSync(held, { force: true });
           });
@@ -205,27 +205,27 @@ describe('stop and start', () => {
     );
 
     it('does not wait out the timeout for a task that was unhealthy before', async () => {
-      const sick = join(place.folder, 'sick');
+      const sick = join(workspace.folder, 'sick');
       const command = { value: `test ! -e '${sick}'` };
       const check = { protocol: 'COMMAND', command, intervalSeconds: 1, delaySeconds: 0, maxConsecutiveFailures: 0 };
       const app = { id: '/sick', cmd: 'exec sleep 999', cpus: 0.1, mem: 32, healthChecks: [check] };
-      await writeFile(join(place.folder, 'sick.json'), JSON.stringify(app));
-      await place.spawn('deploy', 'sick.json', '--json').json();
+      await writeFile(join(workspace.folder, 'sick.json'), JSON.stringify(app));
+      await workspace.spawn('deploy', 'sick.json', '--json').json();
       await writeFile(sick, '');
-      await expect.poll(async () => (await place.spawn('apps')).stdout, { timeout: 30_000 }).toMatch(/\/sick: /);
-      const { code, stderr } = await place.spawn('start', '-q', '--timeout', '3600');
+      await expect.poll(async () => (await workspace.spawn('apps')).stdout, { timeout: 30_000 }).toMatch(/\/sick: /);
+      const { code, stderr } = await workspace.spawn('start', '-q', '--timeout', '3600');
       expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringMatching(/^warning: \/sick is not back/) });
-      await place.spawn('remove', '/sick', '--yes', '--json').json();
+      await workspace.spawn('remove', '/sick', '--yes', '--json').json();
     });
 
     it('warns about an app that does not return, and still exits with 0', async () => {
-      await writeFile(join(place.folder, 'broken'), '');
-      const { code, stderr } = await place.spawn('restart', '-q');
+      await writeFile(join(workspace.folder, 'broken'), '');
+      const { code, stderr } = await workspace.spawn('restart', '-q');
       expect({ code, stderr }).toEqual({
         code: 0,
         stderr: expect.stringMatching(/^warning: \/slow is not back: .*127/),
       });
-      await place.spawn('remove', '/slow', '--yes', '--json').json();
+      await workspace.spawn('remove', '/slow', '--yes', '--json').json();
     });
   });
 });
@@ -235,34 +235,34 @@ describe('clean-up', () => {
     // The later one of two is refused, unless the machine is so busy that it begins after the other's end.
     let refused: { code: number | null; stdout: string } | undefined;
     while (!refused) {
-      const both = await Promise.all([place.spawn('restart', '--json'), place.spawn('restart', '--json')]);
+      const both = await Promise.all([workspace.spawn('restart', '--json'), workspace.spawn('restart', '--json')]);
       expect(both.map(({ code }) => code)).toContain(0);
       refused = both.find(({ code }) => code !== 0);
     }
     expect([refused.code, JSON.parse(refused.stdout).error.code]).toEqual([6, 'CLUSTER_LOCKED']);
-    expect((await place.spawn('up', '--no-samples')).code).toBe(0);
+    expect((await workspace.spawn('up', '--no-samples')).code).toBe(0);
   });
 
   it('down removes everything after somebody killed some of the processes', async () => {
-    for (const fault of ['pause', 'kill']) expect((await place.spawn('node', fault, 'node-3')).code).toBe(0);
+    for (const fault of ['pause', 'kill']) expect((await workspace.spawn('node', fault, 'node-3')).code).toBe(0);
     const [first, second] = await observed.hosts();
     process.kill(first!, 'SIGKILL');
     process.kill(second!, 'SIGSTOP');
-    const [task] = await processesBelow(place.stateHome);
+    const [task] = await processesBelow(workspace.stateHome);
     if (task) signalPid(task.pid, 'SIGKILL');
-    expect((await place.spawn('down')).code).toBe(0);
-    expect(place.leftovers()).toEqual([]);
+    expect((await workspace.spawn('down')).code).toBe(0);
+    expect(workspace.leftovers()).toEqual([]);
   });
 
   it.each([50, 300, 700])('Ctrl-C %d ms into up leaves nothing behind', async (ms) => {
-    const { child, ended } = place.spawn('up');
+    const { child, ended } = workspace.spawn('up');
     await new Promise((resolve) => setTimeout(resolve, ms));
     child.kill('SIGINT');
     const result = await ended;
     expect([0, 130]).toContain(result.code);
     if (result.code === 130) {
-      expect(place.leftovers()).toEqual([]);
-      expect(JSON.parse((await place.spawn('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
-    } else expect((await place.spawn('down')).code).toBe(0);
+      expect(workspace.leftovers()).toEqual([]);
+      expect(JSON.parse((await workspace.spawn('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
+    } else expect((await workspace.spawn('down')).code).toBe(0);
   });
 });

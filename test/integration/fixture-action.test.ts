@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface Step {
   id?: string;
@@ -24,27 +24,28 @@ const action = parse(await readFile(join(checkout, 'action.yml'), 'utf8')) as {
   runs: { using: string; steps: Step[] };
 };
 
-let place: Workplace;
+let workspace: Workspace;
 let temp: string;
 /** Where GitHub's runner would have the action's files. */
 let actionPath: string;
 beforeAll(async () => {
-  place = await createWorkplace();
-  temp = join(place.folder, 'runner-temp');
+  workspace = await createWorkspace();
+  temp = join(workspace.folder, 'runner-temp');
   // Not the checkout: if that has no dist/types, the action runs `npm ci` there, under the tests that are running.
-  actionPath = join(place.folder, 'action');
+  actionPath = join(workspace.folder, 'action');
   await mkdir(join(actionPath, 'dist', 'types'), { recursive: true });
   await symlink(join(checkout, 'bin'), join(actionPath, 'bin'));
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 beforeEach(() => mkdir(temp));
 afterEach(async () => {
-  for (const folder of [temp, join(place.folder, 'node_modules')]) await rm(folder, { recursive: true, force: true });
+  for (const folder of [temp, join(workspace.folder, 'node_modules')])
+    await rm(folder, { recursive: true, force: true });
 });
 
 /** Gives the project a devcluster of its own, which runs this script. @returns its path */
 async function installOwn(script: string): Promise<string> {
-  const own = join(place.folder, 'node_modules', '.bin', 'devcluster');
+  const own = join(workspace.folder, 'node_modules', '.bin', 'devcluster');
   await mkdir(dirname(own), { recursive: true });
   await writeFile(own, `#!/bin/sh\n${script}`, { mode: 0o755 });
   return own;
@@ -69,11 +70,11 @@ async function runStep(
   const all = { ...Object.fromEntries(Object.entries(action.inputs).map(([k, v]) => [k, v.default])), ...inputs };
   const fill = (text: string) => text.replace(/\$\{\{ inputs\.([a-z-]+) \}\}/g, (_, name) => all[name] ?? '');
   const child = spawn('bash', ['--noprofile', '--norc', '-e', '-o', 'pipefail', '-c', step.run], {
-    cwd: place.folder,
+    cwd: workspace.folder,
     env: {
       ...process.env,
       DEVCLUSTER_NAME: '',
-      XDG_STATE_HOME: place.stateHome,
+      XDG_STATE_HOME: workspace.stateHome,
       DEVCLUSTER_RUNTIME: 'process',
       GITHUB_ACTION_PATH: actionPath,
       GITHUB_ENV: join(temp, 'env'),
@@ -95,32 +96,35 @@ async function runStep(
 
 describe("the action's steps", () => {
   it('start a cluster and export its address; commands find it; a report is collected; nothing is left behind', async () => {
-    const inputs = { name: place.cluster, options: '--nodes 1', run: 'curl -fsS "$MARATHON_URL/v2/info"\nexit 3' };
+    const inputs = { name: workspace.cluster, options: '--nodes 1', run: 'curl -fsS "$MARATHON_URL/v2/info"\nexit 3' };
     const started = await runStep('start', inputs);
     expect(started.code, started.output).toBe(0);
     const exported = await assignments(join(temp, 'env'));
-    expect(exported).toMatchObject({ DEVCLUSTER_NAME: place.cluster, MARATHON_URL: expect.stringMatching(/^http:/) });
+    expect(exported).toMatchObject({
+      DEVCLUSTER_NAME: workspace.cluster,
+      MARATHON_URL: expect.stringMatching(/^http:/),
+    });
     expect(await assignments(join(temp, 'output'))).toEqual({
       'marathon-url': exported.MARATHON_URL,
       'zk-hosts': exported.ZK_HOSTS,
     });
     const ran = await runStep('run', inputs);
     expect([ran.code, ran.output]).toEqual([3, expect.stringContaining('"name":"marathon"')]);
-    await mkdir(join(place.folder, 'test-results', 'devcluster'), { recursive: true });
-    await writeFile(join(place.folder, 'test-results', 'devcluster', 'x.log'), '');
+    await mkdir(join(workspace.folder, 'test-results', 'devcluster'), { recursive: true });
+    await writeFile(join(workspace.folder, 'test-results', 'devcluster', 'x.log'), '');
     const collected = await runStep('collect', inputs);
     expect(collected.code, collected.output).toBe(0);
     expect(existsSync(join(temp, 'devcluster', 'support-bundle.tar.gz')), collected.output).toBe(true);
     expect(existsSync(join(temp, 'devcluster', 'tests', 'x.log'))).toBe(true);
     const stopped = await runStep('stop', inputs);
     expect(stopped.code, stopped.output).toBe(0);
-    expect(place.leftovers()).toEqual([]);
+    expect(workspace.leftovers()).toEqual([]);
     expect((await runStep('stop', inputs)).code).toBe(0);
   });
 
   it('use the devcluster of the project if it has one', async () => {
     const own = await installOwn('echo "its own: $1"');
-    const { output } = await runStep('start', { name: place.cluster, version: '1.2.3' });
+    const { output } = await runStep('start', { name: workspace.cluster, version: '1.2.3' });
     expect(output).toContain('its own: up\n');
     expect(output).toMatch(/^::warning::The input 'version' is ignored/m);
     expect((await assignments(join(temp, 'env'))).DEVCLUSTER).toBe(own);
@@ -146,7 +150,7 @@ describe("the action's steps", () => {
     expect(await called('stop')).toEqual([['down', name]]);
 
     await rm(join(temp, 'env'));
-    const elsewhere = join(place.folder, 'other-temp');
+    const elsewhere = join(workspace.folder, 'other-temp');
     expect((await called('start', { RUNNER_TEMP: elsewhere }))[0]).not.toEqual(['down', name]);
   });
 

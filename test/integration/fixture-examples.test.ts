@@ -1,4 +1,3 @@
-import { createShell } from './shell.ts';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -11,7 +10,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { block } from '../support/manual.ts';
 import { installPacked } from '../support/packed-package.ts';
 import { watchUncaught } from '../support/uncaught.ts';
-import { processesNaming } from './devcluster.ts';
+import { createShell } from './shell.ts';
+import { processesNaming } from './workspace.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const examples = join(packageFolder, 'examples');

@@ -13,7 +13,7 @@ import { withZooKeeper } from '../../src/fixture/reset/state.ts';
 import { trashPath } from '../../src/protocols/trash.ts';
 import { skipped } from '../support/skipped.ts';
 import { watchUncaught } from '../support/uncaught.ts';
-import { processesNaming } from './devcluster.ts';
+import { processesNaming } from './workspace.ts';
 
 const run = promisify(execFile);
 let stateHome: string;
@@ -118,13 +118,13 @@ describe('a cluster of three nodes', () => {
       },
     };
     const abort = new AbortController();
-    const answer = await fetch(`http://${leader?.hostname}:${leader?.port}/api/v1/scheduler`, {
+    const response = await fetch(`http://${leader?.hostname}:${leader?.port}/api/v1/scheduler`, {
       method: 'POST',
       headers: { 'Content-Type': 'application/json', Accept: 'application/json' },
       body: JSON.stringify(subscribe),
       signal: abort.signal,
     });
-    expect(answer.status).toBe(200);
+    expect(response.status).toBe(200);
     await cluster.waitFor(async () => (await frameworks()).includes('left'));
     await cluster.reset();
     expect(await frameworks()).toEqual(['marathon']);

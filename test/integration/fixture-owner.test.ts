@@ -5,8 +5,8 @@ import { cp, mkdir, readdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { readStat } from '../../src/support/process.ts';
-import { createWorkplace, processesNaming, type Workplace } from './devcluster.ts';
+import { readStat } from '../../src/support/processes/process.ts';
+import { createWorkspace, processesNaming, type Workspace } from './workspace.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -19,12 +19,12 @@ console.log(JSON.stringify(clusters.map(({ name }) => name)));
 setInterval(() => {}, 1e6);
 `;
 
-let place: Workplace;
+let workspace: Workspace;
 let running: ChildProcess[] = [];
 beforeAll(async () => {
-  place = await createWorkplace();
+  workspace = await createWorkspace();
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 afterEach(() => {
   for (const child of running) if (child.exitCode === null && child.signalCode === null) child.kill('SIGKILL');
   running = [];
@@ -33,7 +33,7 @@ afterEach(() => {
 function startRunner(program = runner): { child: ChildProcess; line: Promise<string> } {
   const child = spawn(process.execPath, ['--input-type=module', '-e', program], {
     cwd: packageFolder,
-    env: { ...process.env, XDG_STATE_HOME: place.stateHome },
+    env: { ...process.env, XDG_STATE_HOME: workspace.stateHome },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   running.push(child);
@@ -55,20 +55,20 @@ async function kill(child: ChildProcess): Promise<void> {
   if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
 }
 
-const clusters = async () => (await readdir(join(place.stateHome, 'devcluster')).catch(() => [])).sort();
+const clusters = async () => (await readdir(join(workspace.stateHome, 'devcluster')).catch(() => [])).sort();
 /** Until no file and no process of any cluster is left, and no reaper. */
 const untilNothingIsLeft = () =>
   vi.waitFor(
     async () => {
       expect(await clusters()).toEqual([]);
-      expect(place.leftovers()).toEqual([]);
+      expect(workspace.leftovers()).toEqual([]);
     },
     { timeout: 60_000, interval: 100 },
   );
 const reapers = () =>
   readdirSync('/proc').flatMap((pid) => {
     try {
-      const isOurs = readFileSync(`/proc/${pid}/environ`, 'latin1').includes(place.stateHome);
+      const isOurs = readFileSync(`/proc/${pid}/environ`, 'latin1').includes(workspace.stateHome);
       return isOurs && readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('devcluster-reaper')
         ? [Number(pid)]
         : [];
@@ -92,50 +92,50 @@ describe('a test runner that is killed', () => {
     const [lost, living] = [startRunner(), startRunner()];
     const [gone, kept] = [JSON.parse(await lost.line), JSON.parse(await living.line)];
     expect([gone.length, kept.length]).toEqual([2, 2]);
-    expect(processesNaming(`${place.stateHome}/devcluster/`).length).toBeGreaterThanOrEqual(8);
+    expect(processesNaming(`${workspace.stateHome}/devcluster/`).length).toBeGreaterThanOrEqual(8);
     const reapersOf = ({ pid }: ChildProcess) => reapers().filter((each) => readStat(each)?.parent === pid);
     expect(reapersOf(living.child)).toHaveLength(1);
     const [reaper] = reapersOf(lost.child);
     process.kill(reaper!, 'SIGKILL');
     await kill(lost.child);
-    const pruned = await place.spawn('prune', '--test', '--json').json<{ removed: string[] }>();
+    const pruned = await workspace.spawn('prune', '--test', '--json').json<{ removed: string[] }>();
     expect(pruned.removed).toEqual([...gone].sort());
     expect(await clusters()).toEqual([...kept].sort());
-    expect(await place.run('prune', '--test', '--json').json()).toEqual({ removed: [], failed: [] });
+    expect(await workspace.run('prune', '--test', '--json').json()).toEqual({ removed: [], failed: [] });
     await kill(living.child);
     await untilNothingIsLeft();
   });
 
   it("doesn't take over or remove an existing cluster", async () => {
-    await place.spawn('up', '--no-samples', '--nodes', '1', '--json').json();
-    onTestFinished(() => place.run('down', '--json').json());
+    await workspace.spawn('up', '--no-samples', '--nodes', '1', '--json').json();
+    onTestFinished(() => workspace.run('down', '--json').json());
     const program = `
       import { startCluster } from 'devcluster';
-      const error = await startCluster({ name: '${place.cluster}', nodes: 1 }).catch((error) => error);
+      const error = await startCluster({ name: '${workspace.cluster}', nodes: 1 }).catch((error) => error);
       console.log(error.code);
     `;
     const { child, line } = startRunner(program);
     expect(await line).toBe('CLUSTER_EXISTS\n');
     if (child.exitCode === null) await once(child, 'exit');
-    expect(await place.run('list', '--json').json()).toMatchObject([{ name: place.cluster, state: 'running' }]);
+    expect(await workspace.run('list', '--json').json()).toMatchObject([{ name: workspace.cluster, state: 'running' }]);
   });
 });
 
 describe('devcluster run', () => {
   it('provides a cluster for the command, returns its exit code, and saves logs until the next time if it fails', async () => {
     const script = 'curl -fsS "$MARATHON_URL/v2/info" >/dev/null && echo "$DEVCLUSTER_NAME $ZK_HOSTS"; exit 7';
-    const result = await place.spawn('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
+    const result = await workspace.spawn('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
     expect(result).toMatchObject({ code: 7, stdout: expect.stringMatching(/^run-\w+ 127\.[\d.]+:\d+\n$/), stderr: '' });
     await untilNothingIsLeft();
-    const reports = join(place.folder, 'test-results', 'devcluster', 'devcluster-run');
+    const reports = join(workspace.folder, 'test-results', 'devcluster', 'devcluster-run');
     expect(await readdir(join(reports, 'sh'))).toContain('node-1.log');
-    expect((await place.spawn('run', '--nodes', '1', '--', 'true')).code).toBe(0);
+    expect((await workspace.spawn('run', '--nodes', '1', '--', 'true')).code).toBe(0);
     expect(existsSync(reports)).toBe(false);
     await untilNothingIsLeft();
   });
 
   it("names a program that doesn't exist", async () => {
-    const absent = await place.spawn('run', '--nodes', '1', '--json', '--', 'no-such-program');
+    const absent = await workspace.spawn('run', '--nodes', '1', '--json', '--', 'no-such-program');
     expect([absent.code, JSON.parse(absent.stdout).error.code]).toEqual([3, 'COMMAND_NOT_STARTED']);
     expect(JSON.parse(absent.stdout).error.message).toBe("There is no program 'no-such-program' on the PATH");
     await untilNothingIsLeft();
@@ -143,7 +143,7 @@ describe('devcluster run', () => {
 
   it('passes a signal on to the command, and cleans up afterwards', async () => {
     const script = 'trap "echo bye; exit 9" TERM; echo ready; while :; do sleep 0.1; done';
-    const { child, ended } = place.spawn('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
+    const { child, ended } = workspace.spawn('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
     await new Promise((resolve) => child.stdout?.once('data', resolve));
     child.kill('SIGTERM');
     expect(await ended).toMatchObject({ code: 9, stdout: 'ready\nbye\n' });
@@ -152,7 +152,7 @@ describe('devcluster run', () => {
 
   it('ends its command even if it is killed itself', async () => {
     const script = 'echo ready; sleep 1000; echo bye';
-    const { child, ended } = place.spawn('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
+    const { child, ended } = workspace.spawn('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
     await new Promise((resolve) => child.stdout?.once('data', resolve));
     child.kill('SIGKILL');
     // The command has the pipe open until it ends.
@@ -161,7 +161,7 @@ describe('devcluster run', () => {
   });
 
   it('leaves nothing behind when it is interrupted during the start', async () => {
-    const { child, ended } = place.spawn('run', '--', 'true');
+    const { child, ended } = workspace.spawn('run', '--', 'true');
     await vi.waitFor(async () => expect(await clusters()).not.toEqual([]), { timeout: 20_000, interval: 2 });
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
@@ -169,12 +169,12 @@ describe('devcluster run', () => {
   });
 
   it('lets test files of node:test share its cluster, each with its own namespace', async () => {
-    await cp(join(packageFolder, 'examples', 'node-test'), place.folder, { recursive: true });
-    await mkdir(join(place.folder, 'node_modules'));
-    await symlink(packageFolder, join(place.folder, 'node_modules', 'devcluster'));
-    await cp(join(place.folder, 'test/deploy.test.js'), join(place.folder, 'test/same.test.js'));
+    await cp(join(packageFolder, 'examples', 'node-test'), workspace.folder, { recursive: true });
+    await mkdir(join(workspace.folder, 'node_modules'));
+    await symlink(packageFolder, join(workspace.folder, 'node_modules', 'devcluster'));
+    await cp(join(workspace.folder, 'test/deploy.test.js'), join(workspace.folder, 'test/same.test.js'));
     const tests = [process.execPath, '--test', 'test/deploy.test.js', 'test/same.test.js'];
-    const { code, stdout, stderr } = await place.spawn('run', '--nodes', '1', '--quiet', '--', ...tests);
+    const { code, stdout, stderr } = await workspace.spawn('run', '--nodes', '1', '--quiet', '--', ...tests);
     expect(stdout).toMatch(/pass 4\n/);
     expect(code, stdout + stderr).toBe(0);
     await untilNothingIsLeft();
@@ -182,7 +182,7 @@ describe('devcluster run', () => {
 });
 
 it('a user without a home has the files of test clusters in the folder for temporary ones', async () => {
-  const plain = await createWorkplace(process.getuid?.() === 0 ? { uid: 54_321 } : {});
+  const plain = await createWorkspace(process.getuid?.() === 0 ? { uid: 54_321 } : {});
   const homeless = { HOME: '/', XDG_STATE_HOME: '', TMPDIR: plain.folder };
   const command = ['run', '--nodes', '1', '--', 'sh', '-c', 'echo "$XDG_STATE_HOME"'];
   const { code, stdout, stderr } = await plain.with({ env: homeless }).spawn(...command);

@@ -1,4 +1,3 @@
-import { createShell } from './shell.ts';
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
@@ -11,7 +10,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { installPacked } from '../support/packed-package.ts';
 import { skipped } from '../support/skipped.ts';
 import { pathsIn, watchUncaught } from '../support/uncaught.ts';
-import { processesNaming } from './devcluster.ts';
+import { createShell } from './shell.ts';
+import { processesNaming } from './workspace.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const others = join(packageFolder, 'test', 'runners', 'node_modules');
@@ -344,7 +344,7 @@ describe('mocks', () => {
 
   it.skipIf(without('nock') || without('msw'))("don't get the requests for Docker", async () => {
     const socket = join(folder, 'docker.sock');
-    const server = createServer((_, answer) => answer.end('{"Version":"1.13","ApiVersion":"1.26"}')).listen(socket);
+    const server = createServer((_, response) => response.end('{"Version":"1.13","ApiVersion":"1.26"}')).listen(socket);
     const start = `startCluster({ nodes: 1, runtime: 'docker' }).catch((error) => console.log(error.code));`;
     const files = {
       'start.mjs': `${withRequire} ${httpMocks} const { startCluster } = await import('devcluster'); ${start}`,

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { findTestRunner } from '../../src/operations/temporary/launchers.ts';
-import { guard } from '../../src/operations/temporary/reaper.ts';
-import { readStat } from '../../src/support/process.ts';
+import { acquireReaper } from '../../src/operations/temporary/reaper.ts';
+import { readStat } from '../../src/support/processes/process.ts';
 import { installPacked } from '../support/packed-package.ts';
-import { processesNaming } from './devcluster.ts';
+import { processesNaming } from './workspace.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -118,7 +118,7 @@ it.concurrent('a process that a test has forked and disconnected keeps its clust
 it.concurrent("a worker's reaper that is killed leaves no process that could signal a reused pid", async () => {
   expect(findTestRunner()).toBe(process.ppid);
   const root = join(folder, 'records');
-  guard(root, process.env);
+  acquireReaper(root, process.env);
   // The reaper, its loop, and that one's `sleep`.
   await eventually(() => expect(processesNaming(root)).toHaveLength(3));
   process.kill(processesNaming(root).find((pid) => readStat(pid)?.parent === process.pid)!, 'SIGKILL');

@@ -1,10 +1,10 @@
 import { test } from 'vitest';
 import type { Endpoints } from '../../src/plan/types.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface Fixtures {
   /** A workspace for this test alone. Its cluster and files are removed when the test ends. */
-  workspace: Workplace;
+  workspace: Workspace;
   /** A running cluster of one node, without sample apps, in the test's workspace. */
   cluster: { name: string; endpoints: Endpoints };
 }
@@ -13,7 +13,7 @@ interface Fixtures {
 export const it = test.extend<Fixtures>({
   // biome-ignore lint/correctness/noEmptyPattern: Vitest reads a fixture's dependencies from this pattern.
   workspace: async ({}, use) => {
-    const workspace = await createWorkplace();
+    const workspace = await createWorkspace();
     try {
       await use(workspace);
     } finally {

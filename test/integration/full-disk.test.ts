@@ -4,22 +4,22 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } 
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { until } from '../support/eventually.ts';
 import { noSmallDisk, openSmallDisk, type SmallDisk } from '../support/small-disk.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
   let disk: SmallDisk;
-  let place: Workplace;
+  let workspace: Workspace;
   let before: StatusDocument;
-  const status = () => place.spawn('status', '--json').json<StatusDocument>();
+  const status = () => workspace.spawn('status', '--json').json<StatusDocument>();
   const pidsOf = ({ nodes }: StatusDocument) => nodes.map(({ services }) => services[0]?.pid);
   const marathon = (path: string, init?: RequestInit) => fetch(`${before.endpoints?.marathon}${path}`, init);
   const appOf = (id: string) =>
     marathon(`/v2/apps/${id}`).then(
-      async (answer) => ((await answer.json()) as { app?: { tasksRunning: number; tasks: { id: string }[] } }).app,
+      async (response) => ((await response.json()) as { app?: { tasksRunning: number; tasks: { id: string }[] } }).app,
       () => undefined,
     );
   const definition = (id: string, more = {}) => {
-    const file = join(place.folder, `${id}.json`);
+    const file = join(workspace.folder, `${id}.json`);
     writeFileSync(file, JSON.stringify({ id, cmd: 'sleep 1000', cpus: 0.01, mem: 8, backoffSeconds: 0, ...more }));
     return file;
   };
@@ -35,13 +35,13 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
 
   beforeAll(async () => {
     disk = await openSmallDisk();
-    place = await createWorkplace({ prefix: disk.prefix, env: { XDG_STATE_HOME: disk.path } });
-    before = await place.spawn('up', '--no-samples', '--json').json<StatusDocument>();
-    await place.spawn('deploy', definition('old'), '--json').json();
+    workspace = await createWorkspace({ prefix: disk.prefix, env: { XDG_STATE_HOME: disk.path } });
+    before = await workspace.spawn('up', '--no-samples', '--json').json<StatusDocument>();
+    await workspace.spawn('deploy', definition('old'), '--json').json();
   });
   afterEach(() => disk.free());
   afterAll(async () => {
-    await place?.close();
+    await workspace?.close();
     await disk?.close();
   });
 
@@ -66,8 +66,10 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     asked.abort();
     const fullDisk = { path: join(disk.path, 'devcluster'), lacks: 'space' };
     expect(await status()).toMatchObject({ state: 'degraded', fullDisk });
-    expect((await place.spawn('status')).stdout).toContain(`The disk is full: no space is left for ${fullDisk.path}`);
-    const { error } = JSON.parse((await place.spawn('up', '--json')).stdout);
+    expect((await workspace.spawn('status')).stdout).toContain(
+      `The disk is full: no space is left for ${fullDisk.path}`,
+    );
+    const { error } = JSON.parse((await workspace.spawn('up', '--json')).stdout);
     expect(error).toMatchObject({ code: 'DISK_FULL', details: { fullDisk } });
     expect(error.hint).toContain('delete nothing in');
     clearInterval(refill);
@@ -78,10 +80,10 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
   it('without inodes, accepts a deployment, changes its leader, and completes the deployment later', async () => {
     await expect.poll(() => appOf('old'), slowly).toBeDefined();
     disk.fill('inodes');
-    expect(await place.spawn('deploy', definition('new'), '--no-wait', '--json').json()).toMatchObject({
+    expect(await workspace.spawn('deploy', definition('new'), '--no-wait', '--json').json()).toMatchObject({
       deployments: [{ state: 'submitted' }],
     });
-    const { stderr } = await place.spawn('update', 'new', '--set', 'env.A=1', '--timeout', '1');
+    const { stderr } = await workspace.spawn('update', 'new', '--set', 'env.A=1', '--timeout', '1');
     expect(stderr).toContain('error: The disk is full: no inodes are left');
     expect((await marathon('/v2/leader', { method: 'DELETE' })).status).toBe(200);
     await expect.poll(async () => (await status()).state, slowly).toBe('degraded');
@@ -92,17 +94,19 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
   it('a restore that fails names the size of the trash, and can be finished later', async () => {
     const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 1 } }] };
     const cmd = '[ -f data/id ] || echo $MESOS_TASK_ID > data/id; exec sleep 1000';
-    await place.spawn('deploy', definition('db', { id: '/data/db', role: 'data', cmd, container }), '--json').json();
-    const read = async () => (await place.spawn('exec', '/data/db', '--', 'cat', 'data/id')).stdout;
+    await workspace
+      .spawn('deploy', definition('db', { id: '/data/db', role: 'data', cmd, container }), '--json')
+      .json();
+    const read = async () => (await workspace.spawn('exec', '/data/db', '--', 'cat', 'data/id')).stdout;
     const id = await read();
     expect(id).toContain('data_db');
-    await place.spawn('remove', '/data/db', '--json').json();
-    await place.spawn('trash', '--json').json();
+    await workspace.spawn('remove', '/data/db', '--json').json();
+    await workspace.spawn('trash', '--json').json();
     disk.fill('inodes');
-    const { stderr } = await place.spawn('trash', 'restore', '/data/db');
+    const { stderr } = await workspace.spawn('trash', 'restore', '/data/db');
     expect(stderr).toMatch(/The disk is full.*The trash has \d+ \w+ .*trash empty APP`/s);
     disk.free();
-    await place.spawn('trash', 'restore', '/data/db', '--json').json();
+    await workspace.spawn('trash', 'restore', '/data/db', '--json').json();
     expect(await read()).toBe(id);
   });
 
@@ -111,23 +115,25 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     ['down', ['--keep-data'], 'kept'],
   ])('`%s` keeps the data of a cluster when no inode is left', async (command, options, phase) => {
     const other = ['-c', 'kept'];
-    await place.spawn('up', ...other, '--nodes', '1', '--only', 'zookeeper,mesos-master,mesos-agent', '--json').json();
+    await workspace
+      .spawn('up', ...other, '--nodes', '1', '--only', 'zookeeper,mesos-master,mesos-agent', '--json')
+      .json();
     disk.fill('inodes');
     // Another program takes each inode that becomes free.
     const refill = setInterval(() => disk.fill('inodes'), 1);
-    const { code, stderr } = await place.spawn(command, ...other, ...options).finally(() => clearInterval(refill));
+    const { code, stderr } = await workspace.spawn(command, ...other, ...options).finally(() => clearInterval(refill));
     const record = JSON.parse(readFileSync(join(disk.outside, 'devcluster/kept/cluster.json'), 'utf8'));
     disk.free();
-    await place.spawn('down', ...other, '--json').json();
+    await workspace.spawn('down', ...other, '--json').json();
     expect([code, record.phase], stderr).toEqual([0, phase]);
   });
 
   it('removes a cluster when there is no inode left for its lock', async () => {
     const other = ['-c', 'other'];
-    await place.spawn('up', ...other, '--nodes', '1', '--only', 'zookeeper', '--json').json();
+    await workspace.spawn('up', ...other, '--nodes', '1', '--only', 'zookeeper', '--json').json();
     disk.fill('inodes');
-    expect((await place.spawn('doctor')).stdout).toContain('The disk is full: no inodes are left');
-    expect(await place.spawn('down', ...other, '--json').json()).toEqual({ name: 'other', removed: true });
-    expect((await place.spawn('status', ...other)).code).toBe(5);
+    expect((await workspace.spawn('doctor')).stdout).toContain('The disk is full: no inodes are left');
+    expect(await workspace.spawn('down', ...other, '--json').json()).toEqual({ name: 'other', removed: true });
+    expect((await workspace.spawn('status', ...other)).code).toBe(5);
   });
 });

@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { commands } from '../../src/cli/commands.ts';
 import { parseArguments } from '../../src/cli/parse.ts';
 import { runCli } from '../../src/cli/run-cli.ts';
+import { withDeadline } from '../../src/support/async/deadline.ts';
 import { joinTemplate, setCommandAdapter, type TemplateTag } from '../../src/support/command-lines.ts';
-import { byDeadline } from '../../src/support/deadline.ts';
 import { DevclusterError, exitCodes, valueOr } from '../../src/support/errors.ts';
 import type { Result } from './shell.ts';
 
@@ -42,7 +42,7 @@ export async function interruptCommands(folder: string): Promise<void> {
   for (const { interrupt } of left) interrupt.abort(new DevclusterError('interrupted', 'INTERRUPTED', 'Interrupted'));
   // A command that ignores the signal ends with its cluster.
   const all = Promise.allSettled(left.map(({ ended }) => ended));
-  await byDeadline(all, performance.now() + 10_000, () => new Error('still running')).catch(() => {});
+  await withDeadline(all, performance.now() + 10_000, () => new Error('still running')).catch(() => {});
 }
 
 /** Their output would bypass the result, so that a test which expects none would pass. */

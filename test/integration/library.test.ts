@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { watchUncaught } from '../support/uncaught.ts';
-import { processesNaming } from './devcluster.ts';
+import { processesNaming } from './workspace.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 

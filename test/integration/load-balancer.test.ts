@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { PlannedRecord } from '../../src/cluster/record.ts';
-import { fromStoredNames } from '../../src/cluster/stored-names.ts';
-import type { Site } from '../../src/plan/types.ts';
+import type { PlannedRecord } from '../../src/cluster/state/record.ts';
+import { fromStoredNames } from '../../src/cluster/state/stored-names.ts';
+import type { Allocation } from '../../src/plan/types.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
-import { httpCall } from '../../src/support/http-client.ts';
+import { httpCall } from '../../src/support/http/client.ts';
 import { askAs, refusals } from '../docker/ask-as.ts';
 import { freePorts } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 const notLinux = skipped(process.platform === 'linux', "a node's memory", 'needs /proc');
 const notRoot = skipped(process.getuid?.() === 0, "the load balancer's check of users", 'needs root');
@@ -29,15 +29,15 @@ process.on('SIGTERM', () => server.close());
 `;
 
 describe('a cluster that gets a load balancer', () => {
-  let place: Workplace;
-  let site: Site;
+  let workspace: Workspace;
+  let allocation: Allocation;
   let servicePort: number;
 
-  const paths = () => statePaths(place.environment).cluster(place.cluster);
-  const serviceUrl = () => `http://${site.nodes[0]!.address}:${servicePort}`;
-  const browserUrl = (node = 0) => `http://127.0.0.1:${site.nodes[node]!.published['load-balancer-apps'].port}`;
+  const paths = () => statePaths(workspace.environment).cluster(workspace.cluster);
+  const serviceUrl = () => `http://${allocation.nodes[0]!.address}:${servicePort}`;
+  const browserUrl = (node = 0) => `http://127.0.0.1:${allocation.nodes[node]!.published['load-balancer-apps'].port}`;
   const fetchText = async (url: string, body?: string) => {
-    const headers = { Host: `shop.example.com.${place.cluster}.localhost` };
+    const headers = { Host: `shop.example.com.${workspace.cluster}.localhost` };
     const reply = await httpCall(url, {
       method: body ? 'POST' : 'GET',
       headers,
@@ -61,8 +61,8 @@ describe('a cluster that gets a load balancer', () => {
       healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', delaySeconds: 0, intervalSeconds: 1 }],
       labels: { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'shop.example.com' },
     };
-    writeFileSync(join(place.folder, 'shop.json'), JSON.stringify(app));
-    await place.spawn('deploy', 'shop.json', '--json').json();
+    writeFileSync(join(workspace.folder, 'shop.json'), JSON.stringify(app));
+    await workspace.spawn('deploy', 'shop.json', '--json').json();
   }
 
   /** Sends GETs and POSTs through two ports until the work is done. @returns the different responses */
@@ -80,16 +80,16 @@ describe('a cluster that gets a load balancer', () => {
   }
 
   beforeAll(async () => {
-    place = await createWorkplace();
+    workspace = await createWorkspace();
     [servicePort] = (await freePorts(1)) as [number];
-    await place.spawn('up', '--no-samples', '--json').json();
-    writeFileSync(join(place.folder, 'devcluster.yml'), 'samples: false\nloadBalancer: true\n');
-    await place.spawn('up', '--json').json();
+    await workspace.spawn('up', '--no-samples', '--json').json();
+    writeFileSync(join(workspace.folder, 'devcluster.yml'), 'samples: false\nloadBalancer: true\n');
+    await workspace.spawn('up', '--json').json();
     const stored = JSON.parse(readFileSync(join(paths().folder, 'cluster.json'), 'utf8'));
-    site = (fromStoredNames(stored) as PlannedRecord).site;
+    allocation = (fromStoredNames(stored) as PlannedRecord).allocation;
     await deploy('one');
   });
-  afterAll(() => place?.close());
+  afterAll(() => workspace?.close());
 
   it('serves browsers on every node, also with TLS, and the service port', async () => {
     for (const url of [serviceUrl(), ...[0, 1, 2].map(browserUrl), browserUrl().replace('http', 'https')])
@@ -121,13 +121,14 @@ describe('a cluster that gets a load balancer', () => {
   });
 
   it('fails no GET while a node with an instance is frozen, until Marathon has replaced that', async () => {
-    const listTasks = async () => (await place.run('apps', '--json').json<{ tasks: { id: string; node: string }[] }[]>())[0]!.tasks;
+    const listTasks = async () =>
+      (await workspace.run('apps', '--json').json<{ tasks: { id: string; node: string }[] }[]>())[0]!.tasks;
     const [{ node }] = (await listTasks()) as [{ id: string; node: string }];
     const responses = await underLoad(async () => {
-      await place.spawn('node', 'pause', node, '--json').json();
+      await workspace.spawn('node', 'pause', node, '--json').json();
       const countOthers = async () => (await listTasks()).filter((task) => task.node !== node).length;
       await expect.poll(countOthers, { interval: 500, timeout: 120_000 }).toBe(2);
-    }, [undefined]).finally(() => place.spawn('node', 'resume', node, '--json').json());
+    }, [undefined]).finally(() => workspace.spawn('node', 'resume', node, '--json').json());
     expect(responses).toEqual([expect.stringMatching(/^200 \w+ 0$/)]);
   });
 });

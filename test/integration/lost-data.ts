@@ -2,8 +2,8 @@ import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import type { Workplace } from './devcluster.ts';
 import type { Result } from './shell.ts';
+import type { Workspace } from './workspace.ts';
 
 /** The ways to lose a PostgreSQL's data by mistake, for clusters of processes and in Docker. */
 
@@ -15,19 +15,19 @@ export const postgres = existsSync(versions)
   : undefined;
 
 /** Runs the first command of devcluster in a text that matches. */
-export async function follow(place: Workplace, { stdout, stderr }: Result, command: RegExp): Promise<Result> {
+export async function follow(workspace: Workspace, { stdout, stderr }: Result, command: RegExp): Promise<Result> {
   const commands = [...`${stdout}${stderr}`.matchAll(/devcluster(?:\.js)? ([^`'\n]+)[`']/g)].map(
     ([, words = '']) => words,
   );
   const found = commands.find((words) => command.test(words));
   expect(found, `${stdout}${stderr}`).toBeDefined();
-  const result = await place.run(...found!.split(' '));
+  const result = await workspace.run(...found!.split(' '));
   expect(result.code, result.stderr).toBe(0);
   return result;
 }
 
 interface Setting {
-  place(): Workplace;
+  workspace(): Workspace;
   /** A command that sets `as` to the prefix for a user that PostgreSQL accepts. */
   prepare: string;
   /** The container with this persistent volume. */
@@ -50,18 +50,19 @@ function database({ prepare, container }: Setting, node: string) {
 
 /** The tests share one database, whose row each of them has to bring back. The cluster needs two nodes. */
 export function testLostData(setting: Setting): void {
-  const run = (...args: string[]) => setting.place().run(...args);
-  const write = (name: string, value: object) => writeFile(join(setting.place().folder, name), JSON.stringify(value));
+  const run = (...args: string[]) => setting.workspace().run(...args);
+  const write = (name: string, value: object) =>
+    writeFile(join(setting.workspace().folder, name), JSON.stringify(value));
   const group = (...apps: object[]) => write('gr.json', { id: '/gr', apps });
   const db = (node = 'node-1') => database(setting, node);
   const sql = (query: string) => {
     const psql = `${postgres}/psql -h $HOST -p $PORT0 -U test -At postgres -c`;
     const script = `until ${psql} ''; do sleep 0.2; done; ${psql} "${query}"`;
-    return setting.place().spawn('exec', '/gr/db', '--', 'sh', '-c', script);
+    return setting.workspace().spawn('exec', '/gr/db', '--', 'sh', '-c', script);
   };
   const seesRows = async () => expect((await sql('select * from notes')).stdout).toBe('precious\n');
   const restores = async (said: Result) => {
-    await follow(setting.place(), said, /^trash restore \/gr\/db$/);
+    await follow(setting.workspace(), said, /^trash restore \/gr\/db$/);
     await seesRows();
   };
 
@@ -72,17 +73,17 @@ export function testLostData(setting: Setting): void {
       samples: false,
       nodes: [{ control: true }, { control: false }],
     });
-    await setting.place().spawn('up', '--json').json();
+    await setting.workspace().spawn('up', '--json').json();
     await sql("create table notes as select 'precious'");
     await group(web);
-    const dropped = await setting.place().spawn('up');
+    const dropped = await setting.workspace().spawn('up');
     expect(dropped.stdout).toMatch(/only apps were changed.*Removed: \/gr\/db/s);
     await restores(dropped);
   });
 
   test('`deploy --rollback` restores the data by itself', async () => {
     await group({ ...web, cmd: 'exit 1', backoffSeconds: 0 });
-    const failed = await setting.place().spawn('deploy', '--rollback', 'gr.json');
+    const failed = await setting.workspace().spawn('deploy', '--rollback', 'gr.json');
     expect([failed.code, failed.stderr]).toEqual([7, expect.stringContaining('The data of /gr/db is restored')]);
     await seesRows();
   });
@@ -98,7 +99,7 @@ export function testLostData(setting: Setting): void {
 
     test('`deploy --watch` refuses a save with a typo in the id, and keeps watching', async () => {
       await group(db(), web);
-      const { child, ended } = setting.place().spawn('deploy', '--watch', 'gr.json');
+      const { child, ended } = setting.workspace().spawn('deploy', '--watch', 'gr.json');
       let said = '';
       child.stderr?.on('data', (chunk) => {
         said += chunk;
@@ -133,8 +134,8 @@ export function testLostData(setting: Setting): void {
     await sql("create table notes as select 'newer'");
     await restores(again);
     expect((await run('trash', 'restore', '/gr/db')).stderr).toContain('has been restored since its last removal');
-    const { removals } = await setting.place().spawn('trash', '--json').json<{ removals: { id: string }[] }>();
-    await setting.place().spawn('trash', 'restore', '/gr/db', '--id', removals[0]!.id, '--json').json();
+    const { removals } = await setting.workspace().spawn('trash', '--json').json<{ removals: { id: string }[] }>();
+    await setting.workspace().spawn('trash', 'restore', '/gr/db', '--id', removals[0]!.id, '--json').json();
     expect((await sql('select * from notes')).stdout).toBe('newer\n');
   });
 }

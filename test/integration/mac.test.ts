@@ -4,40 +4,47 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { skipped } from '../support/skipped.ts';
-import { createWorkplace, processesNaming, type Workplace } from './devcluster.ts';
+import { createWorkspace, processesNaming, type Workspace } from './workspace.ts';
 
 /** Programs that behave like Apple's, and a Node.js that reports macOS. */
 const standIns = fileURLToPath(new URL('../support/mac', import.meta.url));
 
 describe.skipIf(skipped(process.platform === 'linux', 'an imitated Mac', 'its programs need Linux'))('on a Mac', () => {
-  let place: Workplace;
-  const up = () => place.spawn('up', '--no-samples', '--nodes', '1', '--json').json();
+  let workspace: Workspace;
+  const up = () => workspace.spawn('up', '--no-samples', '--nodes', '1', '--json').json();
   const deploy = async (name: string, cmd: string, more = {}) => {
     const definition = { id: `/${name}`, cmd, cpus: 0.1, mem: 32, ...more };
-    await writeFile(join(place.folder, `${name}.json`), JSON.stringify(definition));
-    await place.spawn('deploy', `${name}.json`, '--json').json();
+    await writeFile(join(workspace.folder, `${name}.json`), JSON.stringify(definition));
+    await workspace.spawn('deploy', `${name}.json`, '--json').json();
   };
 
   beforeAll(async () => {
     const PATH = `${standIns}${delimiter}${process.env.PATH}`;
     const env = { PATH, DEVCLUSTER_ADDRESSES: 'port-blocks' };
-    place = await createWorkplace({ env, node: join(standIns, 'node') });
+    workspace = await createWorkspace({ env, node: join(standIns, 'node') });
     await up();
   });
-  afterAll(() => place.close());
+  afterAll(() => workspace.close());
 
   it('commands run in a task with its folder and variables', async () => {
     await deploy('app', 'echo here >file; exec sleep 1000', { env: { WORD: 'hello' } });
-    const { code, stdout, stderr } = await place.spawn('exec', '/app', '--', 'sh', '-c', 'cat file; echo "$WORD"; exit 3');
+    const { code, stdout, stderr } = await workspace.spawn(
+      'exec',
+      '/app',
+      '--',
+      'sh',
+      '-c',
+      'cat file; echo "$WORD"; exit 3',
+    );
     expect({ code, stdout }, stderr).toEqual({ code: 3, stdout: 'here\nhello\n' });
   });
 
   it("a task has a terminal, and the console's shell another one", async () => {
     await deploy('typed', 'tty; exec sleep 1000', { container: { type: 'MESOS' }, tty: true });
-    expect((await place.spawn('logs', '/typed')).stdout).toContain('/dev/');
-    const apps = await place.spawn('apps', '--json').json<{ id: string; tasks: { id: string }[] }[]>();
+    expect((await workspace.spawn('logs', '/typed')).stdout).toContain('/dev/');
+    const apps = await workspace.spawn('apps', '--json').json<{ id: string; tasks: { id: string }[] }[]>();
     const [task] = apps.find(({ id }) => id === '/typed')!.tasks;
-    const { url } = await place.spawn('open', '--json').json<{ url: string }>();
+    const { url } = await workspace.spawn('open', '--json').json<{ url: string }>();
     const socket = new WebSocket(`${url.replace('http', 'ws')}/api/tasks/${task!.id}/shell`, { origin: url });
     const ended = new Promise((resolve) =>
       socket.on('message', (data, isBinary) => {
@@ -50,12 +57,12 @@ describe.skipIf(skipped(process.platform === 'linux', 'an imitated Mac', 'its pr
 
   it.each(['remove', 'stop', 'down'])('`%s` leaves nothing of an app, whatever it has started', async (command) => {
     await up();
-    const name = `busy-${place.cluster}`;
+    const name = `busy-${workspace.cluster}`;
     const stubborn = "(trap '' TERM; sleep 1000; sleep 1000) & ";
     await deploy(name, `${stubborn}setsid -f sleep 1000; exec sleep 1000`, { taskKillGracePeriodSeconds: 1 });
     const processes = () => processesNaming(`/executors/${name}.`);
     expect(processes().length).toBeGreaterThan(3);
-    await place.spawn(...(command === 'remove' ? ['remove', name, '--yes'] : [command]), '--json').json();
+    await workspace.spawn(...(command === 'remove' ? ['remove', name, '--yes'] : [command]), '--json').json();
     expect(processes()).toEqual([]);
   });
 });

@@ -3,26 +3,26 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { canHaveOwnNetwork, type OwnNetwork, openOwnNetwork } from '../support/own-network.ts';
 import { skipped } from '../support/skipped.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 const noNamespaces = skipped(canHaveOwnNetwork(), 'a cluster in changing networks', 'needs root, ip and overlayfs');
 
 describe.skipIf(noNamespaces)('a cluster that was started offline, without a resolv.conf', () => {
   let network: OwnNetwork;
-  let place: Workplace;
+  let workspace: Workspace;
   let withoutFile: string;
 
-  const lookUp = async () => (await place.spawn('dns', 'example.test')).stdout;
-  const inTask = async (command: string) => (await place.spawn('exec', '/idle', '--', 'sh', '-c', command)).stdout;
+  const lookUp = async () => (await workspace.spawn('dns', 'example.test')).stdout;
+  const inTask = async (command: string) => (await workspace.spawn('exec', '/idle', '--', 'sh', '-c', command)).stdout;
   const leader = /^127\.\S+\s+leader\.mesos/;
 
   /** Mesos-DNS uses a new nameserver at once, and the running task soon has the cluster's servers in front of it. */
-  async function expectNameserver(address: string, answer: string) {
-    expect(await lookUp()).toContain(answer);
+  async function expectNameserver(address: string, response: string) {
+    expect(await lookUp()).toContain(response);
     const seen = () => inTask('getent hosts leader.mesos; getent hosts example.test; cat /etc/resolv.conf');
     await expect
       .poll(seen)
-      .toMatch(new RegExp(`${leader.source}.*${answer}.*(nameserver \\S+\n){2}nameserver ${address}`, 's'));
+      .toMatch(new RegExp(`${leader.source}.*${response}.*(nameserver \\S+\n){2}nameserver ${address}`, 's'));
   }
 
   beforeAll(async () => {
@@ -34,17 +34,17 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
       '127.0.0.4': 'silent',
       'fe80::53%lo': '192.0.2.6',
     });
-    place = await createWorkplace({ prefix: network.prefix });
+    workspace = await createWorkspace({ prefix: network.prefix });
     const app = { id: '/idle', cmd: 'sleep 3600', cpus: 0.01, mem: 16 };
-    writeFileSync(join(place.folder, 'idle.json'), JSON.stringify(app));
-    const config = join(place.folder, 'devcluster.yml');
+    writeFileSync(join(workspace.folder, 'idle.json'), JSON.stringify(app));
+    const config = join(workspace.folder, 'devcluster.yml');
     writeFileSync(config, 'samples: false\napps: [idle.json]\nnetwork: { aliases: { db: /idle, gone.test: /gone } }\n');
-    await place.spawn('up', '--config', config, '--json').json();
+    await workspace.spawn('up', '--config', config, '--json').json();
     withoutFile = await inTask('getent hosts leader.mesos');
   });
 
   afterAll(async () => {
-    await place?.close();
+    await workspace?.close();
     network?.close();
   });
 
@@ -54,17 +54,17 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
 
   it('lets tasks resolve aliases, and says why one has no address', async () => {
     await expect.poll(() => inTask('getent hosts db')).toMatch(/^127\.\S+\s.*\bdb\b/);
-    const { stdout, stderr } = await place.spawn('dns', 'gone.test');
+    const { stdout, stderr } = await workspace.spawn('dns', 'gone.test');
     expect(stdout).toContain('NXDOMAIN');
     expect(stderr).toContain('gone.test is an alias of /gone, which has no running task');
   });
 
   it('answers SERVFAIL if no nameserver has a route, and else uses the one that has', async () => {
     network.setNameservers('2001:db8::53', '198.51.100.53');
-    const { stdout, stderr } = await place.spawn('dns', 'example.test');
+    const { stdout, stderr } = await workspace.spawn('dns', 'example.test');
     expect(stdout).toContain('SERVFAIL');
     expect(stderr).toContain('no usable answer from the nameservers in /etc/resolv.conf');
-    expect((await place.spawn('dns', 'zk-1.zk')).stderr).toContain("DC/OS' names need `platform: dcos`");
+    expect((await workspace.spawn('dns', 'zk-1.zk')).stderr).toContain("DC/OS' names need `platform: dcos`");
     network.setNameservers('2001:db8::53', '127.0.0.2');
     expect(await lookUp()).toContain('192.0.2.2');
   });
@@ -72,9 +72,9 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
   it.each([
     ['127.0.0.1', '192.0.2.1'],
     ['fe80::53%lo', '192.0.2.6'],
-  ])('follows a resolv.conf that is replaced by one with %s', async (address, answer) => {
+  ])('follows a resolv.conf that is replaced by one with %s', async (address, response) => {
     network.setNameservers(address);
-    await expectNameserver(address, answer);
+    await expectNameserver(address, response);
   });
 
   it('follows a link to a folder that appears later, and changes of its target', async () => {
@@ -93,21 +93,21 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
   });
 
   it('follows it in tasks that have outlived their agent', async () => {
-    await place.spawn('restart', 'mesos-agent', '--json').json();
+    await workspace.spawn('restart', 'mesos-agent', '--json').json();
     network.setNameservers('127.0.0.2');
     await expectNameserver('127.0.0.2', '192.0.2.2');
   });
 
   it('blames the nameserver if that is silent', async () => {
     network.setNameservers('127.0.0.4');
-    const { stderr } = await place.spawn('dns', 'example.test');
+    const { stderr } = await workspace.spawn('dns', 'example.test');
     expect(stderr).toContain('Mesos-DNS works, but got no answer from the nameservers in /etc/resolv.conf');
   });
 
   it("keeps a command's requests to the cluster from the proxy", async () => {
     const env = { HTTP_PROXY: 'http://127.0.0.1:9', no_proxy: '', NO_PROXY: 'corp.test' };
     const command = ['exec', 'node-1', '--', 'sh', '-c', 'echo "$MARATHON_URL $no_proxy"'];
-    const [url = '', hosts = ''] = (await place.with({ env }).spawn(...command)).stdout.trim().split(' ');
+    const [url = '', hosts = ''] = (await workspace.with({ env }).spawn(...command)).stdout.trim().split(' ');
     expect(hosts.split(',')).toEqual(expect.arrayContaining(['corp.test', new URL(url).hostname]));
   });
 });

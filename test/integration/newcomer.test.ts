@@ -6,15 +6,15 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { parse } from 'yaml';
 import { block, commandsOf } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
-import { bin, createWorkplace, type Workplace } from './devcluster.ts';
 import { openReaderShell } from './reader-shell.ts';
+import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 const root = join(import.meta.dirname, '../..');
 const env = { PASSWORD: 'open sesame' };
 
 /** Creates the project of the guide "Your first app", with devcluster installed in it. */
-async function createProject(): Promise<Workplace> {
-  const workspace = await createWorkplace({ env });
+async function createProject(): Promise<Workspace> {
+  const workspace = await createWorkspace({ env });
   const pathOf = (name: string) => join(workspace.folder, name);
   await mkdir(pathOf('node_modules/.bin'), { recursive: true });
   await symlink(root, pathOf('node_modules/devcluster'));
@@ -31,14 +31,16 @@ const edited = (definition: string, members: string) =>
   JSON.stringify({ ...JSON.parse(definition), ...JSON.parse(`{${members.trim().replace(/,$/, '')}}`) });
 
 it('README leads from a clone to a changed app, and back', { timeout: 240_000 }, async () => {
-  const place = await createWorkplace({ env });
-  onTestFinished(() => place.close());
-  const clone = join(place.folder, 'devcluster');
+  const workspace = await createWorkspace({ env });
+  onTestFinished(() => workspace.close());
+  const clone = join(workspace.folder, 'devcluster');
   execFileSync('git', ['-c', 'safe.directory=*', 'clone', '--quiet', root, clone]);
   for (const folder of ['node_modules', 'dist']) await symlink(join(root, folder), join(clone, folder));
-  const { follow } = openReaderShell(place, { cwd: clone });
+  const { follow } = openReaderShell(workspace, { cwd: clone });
 
-  expect(openReaderShell(place, { cwd: clone, realNpx: true }).follow(block('start'))('up')).toContain('is ready in');
+  expect(openReaderShell(workspace, { cwd: clone, realNpx: true }).follow(block('start'))('up')).toContain(
+    'is ready in',
+  );
   await writeFile(join(clone, 'my-app.json'), block('firstApp'));
   const outputOf = follow(block('firstCommands'));
   expect(outputOf('deploy')).toContain('deployed: /my-app');
@@ -50,10 +52,10 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
   expect(outputOf('status')).toContain('node-3');
   expect(outputOf('eval')).toBe('');
 
-  await place.spawn('up', '--json').json();
-  expect(await place.run('apps', '--json').json()).toContainEqual(expect.objectContaining({ id: '/my-app' }));
+  await workspace.spawn('up', '--json').json();
+  expect(await workspace.run('apps', '--json').json()).toContainEqual(expect.objectContaining({ id: '/my-app' }));
   expect(follow(block('openAndDown'))('open')).toContain('http://');
-  expect(place.leftovers()).toEqual([]);
+  expect(workspace.leftovers()).toEqual([]);
 });
 
 it("a team's onboarding script starts the cluster with its apps and secrets", { timeout: 120_000 }, async () => {
@@ -68,21 +70,21 @@ it("a team's onboarding script starts the cluster with its apps and secrets", { 
 });
 
 describe('in a project that has devcluster installed', { timeout: 120_000 }, () => {
-  let place: Workplace;
+  let workspace: Workspace;
   let shell: ReturnType<typeof openReaderShell>;
-  const save = (name: string, text: string) => writeFile(join(place.folder, name), text);
+  const save = (name: string, text: string) => writeFile(join(workspace.folder, name), text);
   const deployed = async (definition: string) => {
     await save('app.json', definition);
-    await place.run('deploy', join(place.folder, 'app.json'), '--json').json();
+    await workspace.run('deploy', join(workspace.folder, 'app.json'), '--json').json();
   };
-  const logsOf = async (id: string) => (await place.spawn('logs', id)).stdout;
+  const logsOf = async (id: string) => (await workspace.spawn('logs', id)).stdout;
 
   beforeAll(async () => {
-    place = await createProject();
-    shell = openReaderShell(place);
+    workspace = await createProject();
+    shell = openReaderShell(workspace);
     shell.replay(block('startOneNode'));
   });
-  afterAll(() => place.close());
+  afterAll(() => workspace.close());
 
   it('the first app is deployed, changed and rolled back', async () => {
     onTestFinished(() => void shell.run('devcluster remove /hello'));
@@ -126,27 +128,29 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
   it('removed data comes back from the trash', async () => {
     const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] };
     await deployed(JSON.stringify({ id: '/shop/db', role: 'shop', cmd: 'exec sleep 1000', mem: 16, container }));
-    await place.spawn('exec', '/shop/db', '--', 'sh', '-c', 'echo kept > data/file');
-    await place.run('remove', '/shop/db', '--yes', '--json').json();
-    await expect.poll(async () => JSON.stringify(await place.run('trash', 'list', '--json').json())).toContain('/shop/db');
+    await workspace.spawn('exec', '/shop/db', '--', 'sh', '-c', 'echo kept > data/file');
+    await workspace.run('remove', '/shop/db', '--yes', '--json').json();
+    await expect
+      .poll(async () => JSON.stringify(await workspace.run('trash', 'list', '--json').json()))
+      .toContain('/shop/db');
     expect(shell.follow(block('trash'))('trash')).toContain('/shop/db');
-    expect((await place.spawn('exec', '/shop/db', '--', 'cat', 'data/file')).stdout).toBe('kept\n');
+    expect((await workspace.spawn('exec', '/shop/db', '--', 'cat', 'data/file')).stdout).toBe('kept\n');
   });
 
   it('an app gets a secret as a variable and as a file', async () => {
     await save('.env', 'API_KEY=from-a-file\n');
     shell.follow(block('setSecrets'));
     await deployed(edited('{ "id": "/secretive", "cmd": "exec sleep 1000", "cpus": 0.1 }', block('useSecrets')));
-    const both = await place.spawn('exec', '/secretive', '--', 'sh', '-c', 'echo "$PASSWORD"; cat keys/db');
+    const both = await workspace.spawn('exec', '/secretive', '--', 'sh', '-c', 'echo "$PASSWORD"; cat keys/db');
     expect(both.stdout).toBe(`${env.PASSWORD}\n${env.PASSWORD}`);
   });
 
   it('`run` gives a command the address of a temporary cluster', () => {
-    openReaderShell(place, { realNpx: true }).replay(block('runCommand'));
+    openReaderShell(workspace, { realNpx: true }).replay(block('runCommand'));
   });
 
   it("GitLab's script runs the project's tests with a cluster", () => {
     const script: string[] = parse(block('gitlab')).test.script;
-    expect(openReaderShell(place, { realNpx: true }).follow(script.join('\n'))('run')).toMatch(/^at http:/m);
+    expect(openReaderShell(workspace, { realNpx: true }).follow(script.join('\n'))('run')).toMatch(/^at http:/m);
   });
 });

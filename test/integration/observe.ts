@@ -1,5 +1,5 @@
 import { until } from '../support/eventually.ts';
-import type { Workplace } from './devcluster.ts';
+import type { Workspace } from './workspace.ts';
 
 export interface Status {
   state: string;
@@ -20,7 +20,7 @@ export interface AppDocument {
 }
 
 /** What tests look at while a cluster changes. */
-export function observe({ run }: Workplace) {
+export function observe({ run }: Workspace) {
   const status = () => run('status', '--json').json<Status>();
   const apps = <App extends { id: string } = AppDocument>() => run('apps', '--json').json<App[]>();
   return {

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'vitest';
-import type { Build } from '../../src/support/build.ts';
-import type { Workplace } from './devcluster.ts';
+import type { Build } from '../../src/support/package/build-info.ts';
 import { it } from './fixture.ts';
+import type { Workspace } from './workspace.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 
 /** This package as if its commit had been made earlier. @returns runs a command of it */
-async function olderDevcluster(workspace: Workplace): Promise<(...args: string[]) => Promise<string>> {
+async function olderDevcluster(workspace: Workspace): Promise<(...args: string[]) => Promise<string>> {
   // A path that URLs and shells read differently.
   const folder = join(workspace.folder, "it's 100% older");
   for (const part of ['bin', 'dist', 'templates', 'package.json'])
@@ -29,14 +29,18 @@ interface Listed {
   tasks: { id: string; state: string }[];
 }
 
-it('an update renews the nodes while their tasks keep running, and the older version leaves them alone', async ({ workspace }) => {
+it('an update renews the nodes while their tasks keep running, and the older version leaves them alone', async ({
+  workspace,
+}) => {
   const older = await olderDevcluster(workspace);
   await older('up');
   const tasks = async () =>
     (await workspace.run('apps', '--json').json<Listed[]>()).flatMap((app) => app.tasks.map(({ id }) => id)).sort();
   const before = await tasks();
   const warnings = async () =>
-    (await workspace.run('status', '--json').json<{ nodes: { warning?: string }[] }>()).nodes.map(({ warning }) => warning ?? '');
+    (await workspace.run('status', '--json').json<{ nodes: { warning?: string }[] }>()).nodes.map(
+      ({ warning }) => warning ?? '',
+    );
   for (const warning of await warnings()) expect(warning).toContain('it runs devcluster 0.0.9');
 
   expect((await workspace.spawn('up')).stdout).toContain('is ready (changed)');

@@ -4,23 +4,23 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { launch, program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
-import { bin, createWorkplace, type Workplace } from './devcluster.ts';
-import type { Result } from './shell.ts';
 import { observe } from './observe.ts';
+import type { Result } from './shell.ts';
+import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 /** A cluster that is full or lacks nodes: messages name the cause, and the commands in their hints help. */
 
-let place: Workplace;
+let workspace: Workspace;
 const soon = { timeout: 30_000, interval: 500 };
 
 beforeAll(async () => {
-  place = await createWorkplace();
-  await place.run('up', '--no-samples', '--json').json();
+  workspace = await createWorkspace();
+  await workspace.run('up', '--no-samples', '--json').json();
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 
 async function define(name: string, definition: object): Promise<string> {
-  await writeFile(join(place.folder, name), JSON.stringify({ cmd: 'exec sleep 1000', mem: 16, ...definition }));
+  await writeFile(join(workspace.folder, name), JSON.stringify({ cmd: 'exec sleep 1000', mem: 16, ...definition }));
   return name;
 }
 
@@ -28,7 +28,7 @@ async function define(name: string, definition: object): Promise<string> {
 async function follow(message: string): Promise<Result> {
   const [, line] = [...message.matchAll(/`\S*devcluster(?:\.js)? ([^`]+)`/g)].at(-1) ?? [];
   expect(line, message).toBeDefined();
-  const options = { cwd: place.folder, env: place.environment };
+  const options = { cwd: workspace.folder, env: workspace.environment };
   return new Promise((resolve) =>
     execFile('sh', ['-c', `"$0" "$1" ${line}`, process.execPath, bin], options, (error, stdout, stderr) =>
       resolve({ code: Number(error?.code ?? 0), stdout, stderr }),
@@ -40,27 +40,30 @@ interface Listed {
   id: string;
   tasks: { id: string; node: string; state: string }[];
 }
-const tasksOf = async (app: string) => (await place.run('apps', '--json').json<Listed[]>()).find(({ id }) => id === app)?.tasks ?? [];
+const tasksOf = async (app: string) =>
+  (await workspace.run('apps', '--json').json<Listed[]>()).find(({ id }) => id === app)?.tasks ?? [];
 
 it('a full cluster says so, and scaling down keeps an instance that runs', async () => {
-  await place.run('deploy', await define('s.json', { id: '/s', cpus: 4 }), '--json').json();
+  await workspace.run('deploy', await define('s.json', { id: '/s', cpus: 4 }), '--json').json();
   const [first] = await tasksOf('/s');
-  await place.run('scale', '/s', '60', '--timeout', '1');
-  await expect.poll(async () => (await place.run('up')).stdout, soon).toContain('/s: waits: no node has 4 cpus free');
+  await workspace.run('scale', '/s', '60', '--timeout', '1');
+  await expect
+    .poll(async () => (await workspace.run('up')).stdout, soon)
+    .toContain('/s: waits: no node has 4 cpus free');
 
   const other = await define('other.json', { id: '/team/other', role: 'team', cpus: 4 });
-  const refused = await place.run('deploy', other, '--timeout', '2');
+  const refused = await workspace.run('deploy', other, '--timeout', '2');
   expect(refused.stderr).toMatch(/\/team\/other: waits: .*4 cpus.* free/);
 
-  await place.run('scale', '/s', '1', '--json').json();
+  await workspace.run('scale', '/s', '1', '--json').json();
   expect(await tasksOf('/s')).toMatchObject([{ id: first!.id, state: 'TASK_RUNNING' }]);
-  await place.run('remove', '/team/other', '--json').json();
-  await place.run('remove', '/s', '--json').json();
+  await workspace.run('remove', '/team/other', '--json').json();
+  await workspace.run('remove', '/s', '--json').json();
 });
 
 it('a job that lacks the files of the folder is told how to get them', async () => {
-  await writeFile(join(place.folder, 'my server.js'), 'console.log("served")');
-  const failed = await place.spawn('job', 'run', '--', process.execPath, 'my server.js');
+  await writeFile(join(workspace.folder, 'my server.js'), 'console.log("served")');
+  const failed = await workspace.spawn('job', 'run', '--', process.execPath, 'my server.js');
   expect(failed).toMatchObject({ code: 1, stderr: expect.stringContaining('Jobs start in an empty folder') });
   expect(await follow(failed.stderr)).toMatchObject({ code: 0, stdout: 'served\n' });
 });
@@ -70,7 +73,7 @@ it.each([
   [['sh', '-c', 'true'], 5],
   [['ls', '-l'], 2],
 ])('exec of %j names the missing --', async (command, code) => {
-  const failed = await place.spawn('exec', 'node-1', ...command);
+  const failed = await workspace.spawn('exec', 'node-1', ...command);
   expect(failed).toMatchObject({ code, stderr: expect.stringContaining(`exec node-1 -- ${command[0]} -`) });
   expect((await follow(failed.stderr)).code).toBe(0);
 });
@@ -84,29 +87,29 @@ it('env names the variable of an entry whose node is down', async () => {
     healthChecks: [{ protocol: 'COMMAND', command: { value: 'true' }, intervalSeconds: 1 }],
     container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
   });
-  await place.run('deploy', db, '--json').json();
+  await workspace.run('deploy', db, '--json').json();
   const [{ node } = { node: '' }] = await tasksOf('/catalog/db');
-  await place.run('stop', `${node}/mesos-agent`, '--json').json();
-  await expect.poll(async () => (await place.run('apps')).stdout, soon).toMatch(/\/catalog\/db +0\/1 +0 healthy/);
-  const { stdout, stderr } = await place.run('env');
+  await workspace.run('stop', `${node}/mesos-agent`, '--json').json();
+  await expect.poll(async () => (await workspace.run('apps')).stdout, soon).toMatch(/\/catalog\/db +0\/1 +0 healthy/);
+  const { stdout, stderr } = await workspace.run('env');
   expect(stdout).not.toContain('DB_URL');
   expect(stderr).toContain(`DB_URL is left out. /catalog/db: its data is on ${node}`);
   expect((await follow(stderr)).code).toBe(0);
-  await expect.poll(async () => (await place.run('env')).stdout, soon).toContain('DB_URL=');
-  await place.run('remove', '/catalog/db', '--json').json();
+  await expect.poll(async () => (await workspace.run('env')).stdout, soon).toContain('DB_URL=');
+  await workspace.run('remove', '/catalog/db', '--json').json();
 });
 
 it('without a quorum, commands say which nodes are down', async () => {
   const app = await define('late.json', { id: '/late', cpus: 0.1 });
-  for (const node of ['node-2', 'node-3']) await place.run('node', 'kill', node, '--json').json();
+  for (const node of ['node-2', 'node-3']) await workspace.run('node', 'kill', node, '--json').json();
   // A leading Marathon answers until it notices that ZooKeeper has no quorum.
-  await observe(place).statusUntil(({ nodes }) => !nodes[0]!.services.some(({ leader }) => leader));
+  await observe(workspace).statusUntil(({ nodes }) => !nodes[0]!.services.some(({ leader }) => leader));
   const cause = '2 of 3 nodes are down: node-2 (failed) and node-3 (failed). ZooKeeper has no quorum';
   const [apps, deploy, status, env] = await Promise.all([
-    place.spawn('apps'),
-    place.spawn('deploy', app),
-    place.run('status'),
-    place.run('env'),
+    workspace.spawn('apps'),
+    workspace.spawn('deploy', app),
+    workspace.run('status'),
+    workspace.run('env'),
   ]);
   for (const failed of [apps, deploy]) {
     expect(failed.stderr).toContain(cause);
@@ -115,7 +118,7 @@ it('without a quorum, commands say which nodes are down', async () => {
   expect(status.stdout).toContain(cause);
   expect(env.stderr).toContain(cause);
   expect((await follow(apps.stderr)).code).toBe(0);
-  await place.run('deploy', app, '--json').json();
+  await workspace.run('deploy', app, '--json').json();
 });
 
 it.skipIf(
@@ -124,16 +127,18 @@ it.skipIf(
   const browser = await launch(program);
   onTestFinished(() => browser.close());
   const page = await browser.newPage({ viewport: { width: 1100, height: 500 } });
-  const { nodes } = await place.run('status', '--json').json<{ nodes: { services: { component: string; url: string }[] }[] }>();
+  const { nodes } = await workspace
+    .run('status', '--json')
+    .json<{ nodes: { services: { component: string; url: string }[] }[] }>();
   const { url } = nodes[0]!.services.find(({ component }) => component === 'console')!;
   const bar = page.getByRole('region', { name: 'Outage' });
   await page.goto(url);
   await page.getByText('running on 3 nodes').waitFor();
-  await place.run('node', 'kill', 'node-3', '--json').json();
+  await workspace.run('node', 'kill', 'node-3', '--json').json();
   await page.getByText('running on 2 of 3 nodes').waitFor();
   expect(await bar.textContent()).toContain('1 of 3 nodes is down: node-3');
 
-  await place.run('node', 'kill', 'node-2', '--json').json();
+  await workspace.run('node', 'kill', 'node-2', '--json').json();
   for (const route of ['apps', 'deployments', 'nodes', 'frameworks']) {
     await page.goto(`${url}/#/${route}`);
     await bar.getByText(/2 of 3 nodes are down.*no quorum/).waitFor();
@@ -141,7 +146,7 @@ it.skipIf(
   expect((await follow(`\`${await bar.locator('code').textContent()}\``)).code).toBe(0);
   await bar.waitFor({ state: 'detached' });
 
-  await place.run('stop', 'mesos-agent', '--json').json();
+  await workspace.run('stop', 'mesos-agent', '--json').json();
   await bar.getByText('No Mesos agent runs').waitFor();
-  await place.run('start', '--json').json();
+  await workspace.run('start', '--json').json();
 });

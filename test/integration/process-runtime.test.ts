@@ -5,16 +5,16 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { ClusterPlan } from '../../src/plan/types.ts';
 import { components } from '../../src/protocols/components.ts';
 import type { HostRecord } from '../../src/protocols/control.ts';
-import { claimPaths } from '../../src/runtime/places/claims.ts';
+import { claimPaths } from '../../src/runtime/allocation/claims.ts';
 import type { Runtime, UnitEvent } from '../../src/runtime/types.ts';
-import { httpCall } from '../../src/support/http-client.ts';
-import { identify, isAlive, readStat } from '../../src/support/process.ts';
-import { retry } from '../../src/support/retry.ts';
+import { retry } from '../../src/support/async/retry.ts';
+import { httpCall } from '../../src/support/http/client.ts';
+import { identifyProcess, isAlive, readStat } from '../../src/support/processes/process.ts';
 import { eventually } from '../support/eventually.ts';
-import { siteRequest } from '../unit/runtime/sites.ts';
-import { processesNaming } from './devcluster.ts';
+import { allocationRequest } from '../unit/runtime/allocations.ts';
 import { type Bench, contextOf, createBench, startTask, urlOf } from './fake-host/index.ts';
 import { fakePlan } from './fake-host/plan.ts';
+import { processesNaming } from './workspace.ts';
 
 let bench: Bench;
 let runtime: Runtime;
@@ -36,7 +36,7 @@ const all = (plan: ClusterPlan) => plan.nodes.length * each;
 /** Starts up to three hosts and resolves when every service is ready. */
 async function up(name: string, hosts = 1) {
   names.push(name);
-  const request = siteRequest(name);
+  const request = allocationRequest(name);
   const plan = fakePlan(name, await runtime.reserve({ ...request, nodes: request.nodes.slice(0, hosts) }));
   const seen = watch(runtime, plan);
   for (const node of plan.nodes) for (const unit of node.units) await runtime.start(plan, unit);
@@ -79,7 +79,7 @@ const recordOf = async (plan: ClusterPlan, node: string) =>
 const nodeOf = (plan: ClusterPlan, name: string) => plan.nodes.find((node) => node.name === name)!;
 const stateOf = async (plan: ClusterPlan) =>
   Object.fromEntries((await runtime.inspect(plan)).map((u) => [u.id, u.state]));
-const livesStill = (pid: number) => identify(pid) !== undefined;
+const livesStill = (pid: number) => identifyProcess(pid) !== undefined;
 
 describe('hosts', () => {
   it('give each service its own arguments and variables, and none of their own', async () => {
@@ -91,7 +91,7 @@ describe('hosts', () => {
         expect(context.env).toEqual(env);
         expect(context.pid).toBe((await recordOf(plan, node.name)).pid);
         expect(context.hostVariables.filter((name) => /^(MESOS|MARATHON|ZK|DEVCLUSTER_NAME)/.test(name))).toEqual([]);
-        expect(await readFile(join(node.site.dataDir, component, 'settings'), 'utf8')).toBe(component);
+        expect(await readFile(join(node.allocation.dataDir, component, 'settings'), 'utf8')).toBe(component);
       }
     seen.stop();
   });
@@ -157,7 +157,7 @@ describe('a host with an unhandled error', () => {
   }
   async function upAlone(name: string, on = runtime) {
     names.push(name);
-    const plan = fakePlan(name, await on.reserve(siteRequest(name)));
+    const plan = fakePlan(name, await on.reserve(allocationRequest(name)));
     await on.start(plan, plan.nodes[0]!.units[0]!);
     await eventually(() => pidOf(plan));
     return plan;
@@ -171,7 +171,7 @@ describe('a host with an unhandled error', () => {
     await runtime.stopService(plan, node, 'marathon');
     await crash(plan);
 
-    const { host, port } = nodeOf(plan, 'node-2').site.published.marathon;
+    const { host, port } = nodeOf(plan, 'node-2').allocation.published.marathon;
     const dial = async () => (await httpCall(`${urlOf(plan, 'node-1', 'zookeeper')}/dial/${host}/${port}`)).status;
     expect(await dial()).toBe(502);
     expect(livesStill(task)).toBe(true);
@@ -223,8 +223,8 @@ describe('a host with an unhandled error', () => {
 describe('a service that does not start', () => {
   it("is reported and retried, and doesn't affect the others", async () => {
     names.push('bad-flags');
-    const site = await runtime.reserve(siteRequest('bad-flags'));
-    const plan = fakePlan('bad-flags', site, { marathon: ['--fail=unknown flag'] });
+    const allocation = await runtime.reserve(allocationRequest('bad-flags'));
+    const plan = fakePlan('bad-flags', allocation, { marathon: ['--fail=unknown flag'] });
     const seen = watch(runtime, plan);
     await runtime.start(plan, plan.nodes[0]!.units[0]!);
     await seen.until((events) => count(events, 'service-ready') === each - 1 && count(events, 'service-exited') >= 2);
@@ -331,7 +331,7 @@ describe('operations on nodes', () => {
   it('cut a node off from the others, also after its host was restarted, and heal it', async () => {
     const { plan, seen } = await up('cut-off', 3);
     const dial = async (from: string, to: string) => {
-      const { host, port } = nodeOf(plan, to).site.published.marathon;
+      const { host, port } = nodeOf(plan, to).allocation.published.marathon;
       return (await httpCall(`${urlOf(plan, from, 'mesos-master')}/dial/${host}/${port}`)).status;
     };
     expect(await dial('node-1', 'node-2')).toBe(200);
@@ -355,7 +355,7 @@ describe('operations on nodes', () => {
   it('run a command with the node in its environment', async () => {
     const { plan, seen } = await up('exec', 2);
     const node = nodeOf(plan, 'node-2');
-    const check = `[ "$DEVCLUSTER_NODE" = node-2 ] && [ "$DEVCLUSTER_NODE_ADDRESS" = ${node.site.address} ] && exit 42`;
+    const check = `[ "$DEVCLUSTER_NODE" = node-2 ] && [ "$DEVCLUSTER_NODE_ADDRESS" = ${node.allocation.address} ] && exit 42`;
     expect(await runtime.exec(plan, node, ['sh', '-c', check])).toBe(42);
     expect(await runtime.exec(plan, node, ['sh', '-c', 'kill -TERM $$'])).toBe(143);
     await expect(runtime.exec(plan, node, ['/no/such/program'])).rejects.toMatchObject({ kind: 'missing' });
@@ -366,8 +366,8 @@ describe('operations on nodes', () => {
 describe('two processes that use a cluster at the same time', () => {
   it('start only one host for a node', async () => {
     names.push('together');
-    const site = await runtime.reserve(siteRequest('together'));
-    const plan = fakePlan('together', site);
+    const allocation = await runtime.reserve(allocationRequest('together'));
+    const plan = fakePlan('together', allocation);
     const unit = plan.nodes[0]!.units[0]!;
     const others = [bench.runtime(), bench.runtime(), runtime];
     await Promise.all(others.map((each) => each.start(plan, unit)));
@@ -439,7 +439,9 @@ describe('removal', () => {
     const { plan, seen } = await up('kept', 3);
     await runtime.remove('kept', { keepData: true });
     expect(await readdir(folderOf(plan, 'node-1'))).toEqual(['data']);
-    expect(await readFile(join(nodeOf(plan, 'node-1').site.dataDir, 'marathon/settings'), 'utf8')).toBe('marathon');
+    expect(await readFile(join(nodeOf(plan, 'node-1').allocation.dataDir, 'marathon/settings'), 'utf8')).toBe(
+      'marathon',
+    );
     // The nodes' addresses, and task ports for each.
     expect(leftovers('kept')).toEqual({ folder: true, claims: 4 });
     await runtime.remove('kept', { keepData: false });

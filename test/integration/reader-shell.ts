@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
 import { commandsOf, findMissingLines, parseTranscript } from '../support/manual.ts';
-import { bin, type Workplace } from './devcluster.ts';
+import { bin, type Workspace } from './workspace.ts';
 
 /** If npx doesn't find this devcluster, it must not download another, and curl must not ask a proxy for local apps. */
 const offline = { npm_config_offline: 'true', npm_config_update_notifier: 'false', no_proxy: '*' };
@@ -13,7 +13,7 @@ const installed = `devcluster() { '${process.execPath}' '${bin}' "$@"; };`;
 const quickNpx = 'npx() { [ "$1" = devcluster ] && "$@"; };';
 
 /** Opens the shell in which a reader of the manual types its commands. */
-export function openReaderShell(workspace: Workplace, { cwd = workspace.folder, realNpx = false } = {}) {
+export function openReaderShell(workspace: Workspace, { cwd = workspace.folder, realNpx = false } = {}) {
   const run = (line: string, { fails = false } = {}) => {
     const { status, stdout } = spawnSync('sh', ['-c', `exec 2>&1; ${installed} ${realNpx ? '' : quickNpx} ${line}`], {
       cwd,

@@ -2,12 +2,12 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { identify, readStat } from '../../src/support/process.ts';
+import { identifyProcess, readStat } from '../../src/support/processes/process.ts';
 import { until } from '../support/eventually.ts';
 import { realZooKeeperMissing } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
 import { observe } from './observe.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface Status {
   state: string;
@@ -25,16 +25,23 @@ const none = skipped(missing === undefined, 'the real ZooKeeper under a cluster'
 const configuration = 'version: 1\nsamples: false\ncomponents:\n  zookeeper: { engine: mesos }\n';
 const app = { id: '/sleeper', cmd: 'exec sleep 1000', instances: 3, cpus: 0.1, mem: 16 };
 
-let place: Workplace;
+let workspace: Workspace;
 let observed: ReturnType<typeof observe>;
-const status = () => place.run('status', '--json').json<Status>();
+const status = () => workspace.run('status', '--json').json<Status>();
 
 const untilTasksRun = () =>
   until(observed.apps, (apps) => apps.find(({ id }) => id === app.id)?.tasksRunning === app.instances);
 
 /** Pid of the Java that serves as a node's ZooKeeper. */
 function javaOf(node: string): number | undefined {
-  const configFile = join(place.stateHome, 'devcluster', place.cluster, 'nodes', node, 'data/zookeeper/zoo.cfg');
+  const configFile = join(
+    workspace.stateHome,
+    'devcluster',
+    workspace.cluster,
+    'nodes',
+    node,
+    'data/zookeeper/zoo.cfg',
+  );
   return readdirSync('/proc')
     .map(Number)
     .find((pid) => {
@@ -51,14 +58,14 @@ const hostOf = async (node: string) => (await status()).nodes.find(({ name }) =>
 
 describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
   beforeAll(async () => {
-    place = await createWorkplace();
-    observed = observe(place);
-    await writeFile(join(place.folder, 'devcluster.yml'), configuration);
-    await writeFile(join(place.folder, 'app.json'), JSON.stringify(app));
-    const result = await place.spawn('up');
+    workspace = await createWorkspace();
+    observed = observe(workspace);
+    await writeFile(join(workspace.folder, 'devcluster.yml'), configuration);
+    await writeFile(join(workspace.folder, 'app.json'), JSON.stringify(app));
+    const result = await workspace.spawn('up');
     expect(result.code, result.stderr).toBe(0);
   });
-  afterAll(() => place?.close());
+  afterAll(() => workspace?.close());
 
   it('is ready with a leader, and an app runs', async () => {
     const found = await status();
@@ -66,32 +73,32 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
     const services = found.nodes.flatMap((node) => node.services);
     for (const { component, engine } of services) expect(engine).toBe(component === 'zookeeper' ? 'mesos' : 'embedded');
     expect(services.filter(({ component, leader }) => component === 'zookeeper' && leader)).toHaveLength(1);
-    expect((await place.spawn('deploy', 'app.json')).code).toBe(0);
+    expect((await workspace.spawn('deploy', 'app.json')).code).toBe(0);
     await untilTasksRun();
   });
 
   it('writes to the log of its service', async () => {
-    const { stdout } = await place.spawn('logs', 'node-1/zookeeper');
+    const { stdout } = await workspace.spawn('logs', 'node-1/zookeeper');
     expect(stdout).toContain('org.apache.zookeeper.server.quorum.QuorumPeerConfig');
   });
 
   it("can't be cut off from its peers: exit code 3", async () => {
-    const result = await place.spawn('node', 'partition', 'node-2', '--json');
+    const result = await workspace.spawn('node', 'partition', 'node-2', '--json');
     expect([result.code, JSON.parse(result.stdout).error.code]).toEqual([3, 'PARTITION_NOT_POSSIBLE']);
     expect((await status()).state).toBe('running');
   });
 
   it('is stopped and started with its node', async () => {
     const java = javaOf('node-3')!;
-    expect((await place.spawn('node', 'pause', 'node-3')).code).toBe(0);
+    expect((await workspace.spawn('node', 'pause', 'node-3')).code).toBe(0);
     expect(readStat(java)?.state).toBe('T');
-    expect((await place.spawn('node', 'resume', 'node-3')).code).toBe(0);
+    expect((await workspace.spawn('node', 'resume', 'node-3')).code).toBe(0);
     expect(readStat(java)?.state).not.toBe('T');
     await observed.statusUntil(({ state }) => state === 'running');
   });
 
   it('ends with its node, the others continue, and up repairs it', async () => {
-    expect((await place.spawn('node', 'kill', 'node-2')).code).toBe(0);
+    expect((await workspace.spawn('node', 'kill', 'node-2')).code).toBe(0);
     expect(javaOf('node-2')).toBeUndefined();
     const found = await observed.statusUntil(({ nodes }) =>
       ['zookeeper', 'mesos-master', 'marathon'].every((component) =>
@@ -99,7 +106,7 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
       ),
     );
     expect(found.state).toBe('degraded');
-    const result = await place.spawn('up');
+    const result = await workspace.spawn('up');
     expect(result.code, result.stderr).toBe(0);
     expect(javaOf('node-2')).toBeDefined();
     await untilTasksRun();
@@ -114,37 +121,37 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
   it('is replaced by the next up when its node host was killed', async () => {
     const java = javaOf('node-1')!;
     process.kill(await hostOf('node-1'), 'SIGKILL');
-    expect(identify(java)).toBeDefined();
-    const result = await place.spawn('up');
+    expect(identifyProcess(java)).toBeDefined();
+    const result = await workspace.spawn('up');
     expect(result.code, result.stderr).toBe(0);
-    expect(identify(java)).toBeUndefined();
+    expect(identifyProcess(java)).toBeUndefined();
     expect((await status()).state).toBe('running');
   });
 
   it('keeps its data while the cluster is stopped', async () => {
-    expect((await place.spawn('stop')).code).toBe(0);
+    expect((await workspace.spawn('stop')).code).toBe(0);
     expect(javaOf('node-1')).toBeUndefined();
-    expect((await place.spawn('start')).code).toBe(0);
+    expect((await workspace.spawn('start')).code).toBe(0);
     await untilTasksRun();
   });
 
   it("can't be replaced by another server in an existing cluster: exit code 6", async () => {
-    await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\nsamples: false\n');
-    const other = await place.spawn('up', '--json');
-    await writeFile(join(place.folder, 'devcluster.yml'), configuration);
+    await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\nsamples: false\n');
+    const other = await workspace.spawn('up', '--json');
+    await writeFile(join(workspace.folder, 'devcluster.yml'), configuration);
     expect([other.code, JSON.parse(other.stdout).error.code]).toEqual([6, 'CLUSTER_DIFFERS']);
   });
 
   it('leaves nothing behind after down, even if a host was killed before', async () => {
     process.kill(await hostOf('node-2'), 'SIGKILL');
-    expect((await place.spawn('down')).code).toBe(0);
-    expect(place.leftovers()).toEqual([]);
+    expect((await workspace.spawn('down')).code).toBe(0);
+    expect(workspace.leftovers()).toEqual([]);
   });
 });
 
 describe('where there is no Java', () => {
   it('up names what is missing and an alternative, and leaves nothing behind: exit code 3', async () => {
-    const bare = await createWorkplace();
+    const bare = await createWorkspace();
     try {
       await writeFile(join(bare.folder, 'devcluster.yml'), configuration);
       const result = await bare.with({ env: { PATH: '/nowhere', JAVA_HOME: '' } }).spawn('up', '--json');

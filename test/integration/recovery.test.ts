@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import type { HostRecord } from '../../src/protocols/control.ts';
-import { httpCall, httpJson } from '../../src/support/http-client.ts';
+import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
-import { bin, createWorkplace, type Workplace } from './devcluster.ts';
+import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 let folder: string;
 /** A copy of the package, whose hosts have an unhandled error on SIGUSR2. */
@@ -39,63 +39,63 @@ it.skipIf(noMounts)('a node that crashes on a full disk comes back, and is found
   onTestFinished(() => void holder.kill());
   await once(holder.stdout, 'data');
   const prefix = ['nsenter', '-m', '-t', String(holder.pid)];
-  const place = await createWorkplace({ bin: ownBin, prefix, env: { XDG_STATE_HOME: disk } });
+  const workspace = await createWorkspace({ bin: ownBin, prefix, env: { XDG_STATE_HOME: disk } });
   try {
-    const before = await place.spawn('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
+    const before = await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
     const full = `/proc/${holder.pid}/root${disk}/full`;
     await mkdir(full);
     spawnSync('sh', ['-c', 'cat /dev/zero > zeros; i=0; while true > $i; do i=$((i+1)); done'], { cwd: full });
     process.kill(pidOf(before, 0), 'SIGUSR2');
     const { nodes } = await until(
-      () => place.spawn('status', '--json').json<StatusDocument>(),
+      () => workspace.spawn('status', '--json').json<StatusDocument>(),
       ({ nodes }) => nodes[0]?.failure !== undefined,
     );
     expect(nodes[0]).toMatchObject({ state: 'running', failure: { restart: 'done', error: 'a bug' } });
     await rm(full, { recursive: true });
     await until(
-      () => place.spawn('status', '--json').json<StatusDocument>(),
+      () => workspace.spawn('status', '--json').json<StatusDocument>(),
       ({ state }) => state === 'running',
     );
   } finally {
-    await place.close();
+    await workspace.close();
   }
 });
 
 describe('a cluster with the samples', () => {
-  let place: Workplace;
+  let workspace: Workspace;
   beforeAll(async () => {
-    place = await createWorkplace({ bin: ownBin });
-    await place.spawn('up', '--json').json();
+    workspace = await createWorkspace({ bin: ownBin });
+    await workspace.spawn('up', '--json').json();
   });
-  afterAll(() => place.close());
+  afterAll(() => workspace.close());
 
   // Commands that start nodes are processes of the copy.
-  const status = () => place.run('status', '--json').json<StatusDocument>();
+  const status = () => workspace.run('status', '--json').json<StatusDocument>();
   const ask = async <T>(path: string) => (await httpJson<T>(`${(await status()).endpoints?.marathon}${path}`)).json!;
   const tasks = async () => (await ask<{ tasks: { id: string }[] }>('/v2/tasks')).tasks.map(({ id }) => id).sort();
-  const pidFile = (node: string) => join(place.stateHome, 'devcluster', place.cluster, 'nodes', node, 'pid');
+  const pidFile = (node: string) => join(workspace.stateHome, 'devcluster', workspace.cluster, 'nodes', node, 'pid');
   const recordOf = async (node: string) => JSON.parse(await readFile(pidFile(node), 'utf8')) as HostRecord;
   const nodes = ['node-1', 'node-2', 'node-3'];
 
   it('shows why a node has ended', async () => {
     process.kill((await recordOf('node-2')).pid, 'SIGUSR2');
     const back = await until(status, ({ state, nodes }) => state === 'running' && nodes[1]?.failure !== undefined);
-    expect((await place.run('status')).stdout).toMatch(
+    expect((await workspace.run('status')).stdout).toMatch(
       /! node-2: it crashed at \S+ and was restarted: a bug\n {2}See `\S+ logs node-2`\./,
     );
-    expect(await place.takeUncaught()).toEqual([expect.stringContaining('unhandled error: Error: a bug')]);
+    expect(await workspace.takeUncaught()).toEqual([expect.stringContaining('unhandled error: Error: a bug')]);
 
     process.kill(pidOf(back, 1), 'SIGKILL');
     const down = await until(status, ({ nodes }) => nodes[1]?.state === 'failed');
     expect(down.nodes[1]?.failure).toMatchObject({ cause: 'unknown', restart: 'none' });
-    const started = await place.spawn('start', 'node-2', '--json').json<StatusDocument>();
+    const started = await workspace.spawn('start', 'node-2', '--json').json<StatusDocument>();
     expect(started.nodes[1]).not.toHaveProperty('failure');
   });
 
   it('opens control sockets again that were removed', async () => {
     const before = await Promise.all(nodes.map(recordOf));
     for (const { controlSocket } of before) await rm(controlSocket);
-    await place.run('restart', 'node-1/marathon', '--json').json();
+    await workspace.run('restart', 'node-1/marathon', '--json').json();
     expect(await Promise.all(nodes.map(recordOf))).toEqual(before);
   });
 
@@ -107,24 +107,24 @@ describe('a cluster with the samples', () => {
       await rm(record.controlSocket);
     }
     for (const command of ['restart node-1/marathon', 'node partition node-3']) {
-      const { error } = JSON.parse((await place.spawn(...command.split(' '), '--json')).stdout);
+      const { error } = JSON.parse((await workspace.spawn(...command.split(' '), '--json')).stdout);
       expect(error).toMatchObject({ code: 'CONTROL_SOCKET_MISSING', hint: expect.stringContaining(' up`') });
     }
-    expect((await place.run('status')).stdout).toContain('node-1: its control socket is gone');
-    await place.spawn('up', '--json').json();
-    await place.run('restart', 'node-1/marathon', '--json').json();
+    expect((await workspace.run('status')).stdout).toContain('node-1: its control socket is gone');
+    await workspace.spawn('up', '--json').json();
+    await workspace.run('restart', 'node-1/marathon', '--json').json();
     expect(await tasks()).toEqual(before);
   });
 
   it('is repaired by `up` after the installation was moved', async () => {
     await rename(installed, `${installed}-moved`);
     installed = `${installed}-moved`;
-    const before = await place.spawn('status', '--json').json<StatusDocument>();
+    const before = await workspace.spawn('status', '--json').json<StatusDocument>();
     expect(before.nodes[0]?.warning).toMatch(/was moved or removed; `\S+ up` repairs that/);
     const page = () => httpCall(`${before.endpoints?.console}/`);
     expect((await page()).body.toString()).toContain('was moved or removed');
 
-    await place.spawn('up', '--json').json();
+    await workspace.spawn('up', '--json').json();
     expect((await page()).status).toBe(200);
     const { apps } = await ask<{ apps: { args?: string[]; instances: number; tasksHealthy: number }[] }>('/v2/apps');
     const programs = apps.filter(({ args }) => args?.length);

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 // @ts-expect-error a script, which has no types
 import { differences, shapesOfOutputs } from '../released/outputs.mjs';
 import { releases } from '../support/released.ts';
-import { createWorkplace } from './devcluster.ts';
+import { createWorkspace } from './workspace.ts';
 
 const exceptions: Record<string, string[]> = {
   '57d14b0': [
@@ -30,13 +30,13 @@ describe('programs for a release find the exit codes and JSON fields of its comm
   let now: unknown;
   // The cluster is new, since the outputs of `up` and `down` count too.
   beforeAll(async () => {
-    const place = await createWorkplace();
+    const workspace = await createWorkspace();
     try {
       const run = (args: string[], input: string) =>
-        place.with({ input: args[0] === 'secret' ? input : undefined }).spawn(...args);
-      now = await shapesOfOutputs({ folder: place.folder, run });
+        workspace.with({ input: args[0] === 'secret' ? input : undefined }).spawn(...args);
+      now = await shapesOfOutputs({ folder: workspace.folder, run });
     } finally {
-      await place.close();
+      await workspace.close();
     }
   });
 

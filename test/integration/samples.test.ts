@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 interface Status {
   state: string;
@@ -24,18 +24,18 @@ interface AppDocument {
 }
 
 describe('up, with the sample apps, and down', () => {
-  let place: Workplace;
+  let workspace: Workspace;
   let status: Status;
   let apps: Map<string, AppDocument>;
 
   beforeAll(async () => {
-    place = await createWorkplace();
-    const result = await place.spawn('up');
+    workspace = await createWorkspace();
+    const result = await workspace.spawn('up');
     expect(result.code, result.stderr).toBe(0);
-    status = await place.spawn('status', '--json').json<Status>();
-    apps = new Map((await place.spawn('apps', '--json').json<AppDocument[]>()).map((app) => [app.id, app]));
+    status = await workspace.spawn('status', '--json').json<Status>();
+    apps = new Map((await workspace.spawn('apps', '--json').json<AppDocument[]>()).map((app) => [app.id, app]));
   });
-  afterAll(() => place.close());
+  afterAll(() => workspace.close());
 
   it('runs six services on each of three nodes, one leader of each elected kind, all ready', () => {
     expect(status.state).toBe('running');
@@ -56,7 +56,7 @@ describe('up, with the sample apps, and down', () => {
     expect(new Set(hello.tasks.map(({ host, ports }) => `${host}:${ports[0]}`)).size).toBe(3);
     expect(hello).toMatchObject({ tasksRunning: 3, tasksHealthy: 3 });
     for (const { host, ports } of hello.tasks)
-      expect(await (await fetch(`http://${host}:${ports[0]}/`)).text()).toContain(`Hello from ${place.cluster}`);
+      expect(await (await fetch(`http://${host}:${ports[0]}/`)).text()).toContain(`Hello from ${workspace.cluster}`);
   });
 
   it('answers on 127.0.0.1, too', async () => {
@@ -91,19 +91,19 @@ describe('up, with the sample apps, and down', () => {
   });
 
   it('has a worker that logs a line a second', async () => {
-    const { stdout, code } = await place.spawn('logs', 'app:/samples/worker', '--tail', '5');
+    const { stdout, code } = await workspace.spawn('logs', 'app:/samples/worker', '--tail', '5');
     expect(code).toBe(0);
     expect(stdout).toMatch(/worker did job \d+/);
   });
 
   it('logs no health checks', async () => {
-    const { stdout } = await place.spawn('logs', 'app:/samples/hello');
+    const { stdout } = await workspace.spawn('logs', 'app:/samples/hello');
     expect(stdout).toContain('listening on');
     expect(stdout).not.toContain('/health');
   });
 
   it('prints the environment for scripts', async () => {
-    const { stdout } = await place.run('env');
+    const { stdout } = await workspace.run('env');
     for (const name of [
       'DEVCLUSTER_NAME',
       'MARATHON_URL',
@@ -117,11 +117,13 @@ describe('up, with the sample apps, and down', () => {
   });
 
   it('a second up changes nothing', async () => {
-    const before = (await place.run('status', '--json').json<Status>()).nodes.map((node) => node.services.map(({ pid }) => pid));
-    expect((await place.run('up')).code).toBe(0);
-    expect((await place.run('status', '--json').json<Status>()).nodes.map((node) => node.services.map(({ pid }) => pid))).toEqual(
-      before,
+    const before = (await workspace.run('status', '--json').json<Status>()).nodes.map((node) =>
+      node.services.map(({ pid }) => pid),
     );
+    expect((await workspace.run('up')).code).toBe(0);
+    expect(
+      (await workspace.run('status', '--json').json<Status>()).nodes.map((node) => node.services.map(({ pid }) => pid)),
+    ).toEqual(before);
   });
 
   it('down leaves no process, port or file', async () => {
@@ -131,13 +133,13 @@ describe('up, with the sample apps, and down', () => {
     const tasks = [...apps.values()].flatMap((app) =>
       app.tasks.flatMap(({ host, ports: [port] }) => (port ? [{ host, port }] : [])),
     );
-    expect((await place.spawn('down')).code).toBe(0);
-    expect(place.leftovers()).toEqual([]);
+    expect((await workspace.spawn('down')).code).toBe(0);
+    expect(workspace.leftovers()).toEqual([]);
     for (const address of [...ports, ...tasks]) expect(await answers(address), JSON.stringify(address)).toBe(false);
-    const folder = `${place.stateHome}/devcluster`;
-    expect(existsSync(folder) ? (await readdir(folder)).filter((name) => name === place.cluster) : []).toEqual([]);
-    expect((await place.run('down')).code).toBe(0);
-    const absent = await place.run('status', '--json');
+    const folder = `${workspace.stateHome}/devcluster`;
+    expect(existsSync(folder) ? (await readdir(folder)).filter((name) => name === workspace.cluster) : []).toEqual([]);
+    expect((await workspace.run('down')).code).toBe(0);
+    const absent = await workspace.run('status', '--json');
     expect([absent.code, JSON.parse(absent.stdout).state]).toEqual([5, 'absent']);
   });
 });
@@ -145,8 +147,8 @@ describe('up, with the sample apps, and down', () => {
 /** Asks until there is an answer; the test's own time limit ends a wait that is in vain. */
 async function poll<T>(ask: () => Promise<T | undefined>): Promise<T> {
   for (;;) {
-    const answer = await ask();
-    if (answer !== undefined) return answer;
+    const response = await ask();
+    if (response !== undefined) return response;
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

@@ -58,7 +58,8 @@ export function createShell(options: ShellOptions): Shell {
   return {
     run: (...args) => (options.needsProcess ? spawnCommand(options, args) : addJson(runInProcess(options, args), args)),
     spawn: (...args) => spawnCommand(options, args),
-    with: ({ env, ...changes }) => createShell({ ...options, ...changes, environment: { ...options.environment, ...env } }),
+    with: ({ env, ...changes }) =>
+      createShell({ ...options, ...changes, environment: { ...options.environment, ...env } }),
   };
 }
 
@@ -81,7 +82,10 @@ function spawnCommand(options: ShellOptions, args: readonly string[]): SpawnedCo
   return Object.defineProperties(addJson(ended, args), members) as SpawnedCommand;
 }
 
-function startProcess({ folder, environment, input, uid, commandLine, beforeSpawn }: ShellOptions, args: readonly string[]) {
+function startProcess(
+  { folder, environment, input, uid, commandLine, beforeSpawn }: ShellOptions,
+  args: readonly string[],
+) {
   beforeSpawn?.();
   const [program, ...before] = commandLine?.() ?? [process.execPath, bin];
   const child = spawn(program!, [...before, ...args], {

@@ -5,8 +5,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { components } from '../../src/protocols/components.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
 import type { Runtime } from '../../src/runtime/types.ts';
-import { identify } from '../../src/support/process.ts';
-import { siteRequest } from '../unit/runtime/sites.ts';
+import { identifyProcess } from '../../src/support/processes/process.ts';
+import { allocationRequest } from '../unit/runtime/allocations.ts';
 import { type Bench, contextOf, createBench, startTask, urlOf } from './fake-host/index.ts';
 import { fakePlan } from './fake-host/plan.ts';
 
@@ -25,7 +25,7 @@ afterAll(() => bench.close());
 /** One node, ready. */
 async function up(runtime: Runtime, name: string) {
   remove = () => runtime.remove(name, { keepData: false });
-  const request = siteRequest(name);
+  const request = allocationRequest(name);
   const plan = fakePlan(name, await runtime.reserve({ ...request, nodes: request.nodes.slice(0, 1) }));
   const abort = new AbortController();
   await new Promise<void>((resolve) => {
@@ -72,7 +72,7 @@ describe('a state folder', () => {
     const task = await startTask(plan, 'node-1', 'sleep 1000');
     const { pid } = await contextOf(urlOf(plan, 'node-1', 'marathon'));
     await linked.remove('linked', { keepData: false });
-    expect([pid, task].map(identify)).toEqual([undefined, undefined]);
+    expect([pid, task].map(identifyProcess)).toEqual([undefined, undefined]);
     expect(existsSync(join(bench.folder, 'real/devcluster'))).toBe(false);
     await rm(join(bench.folder, 'link'));
   });

@@ -6,30 +6,30 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { defaultRemoval } from '../../src/apps/trash/removals.ts';
 import { createClusterContext } from '../../src/cluster/context.ts';
-import type { PlannedRecord } from '../../src/cluster/record.ts';
-import { readTrashes } from '../../src/cluster/trash.ts';
-import { surplusOf } from '../../src/embedded/mesos-agent/trash/eviction.ts';
-import { clusterApps } from '../../src/operations/destination.ts';
+import { readTrashes } from '../../src/cluster/data/trash.ts';
+import type { PlannedRecord } from '../../src/cluster/state/record.ts';
+import { selectEntriesToEvict } from '../../src/embedded/mesos-agent/trash/eviction.ts';
+import { createClusterDestination } from '../../src/operations/destination.ts';
 import { restoreApp } from '../../src/operations/trash/restore.ts';
-import { silentProgress } from '../../src/support/progress.ts';
+import { noProgress } from '../../src/support/logging/progress.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
-import { bin, createWorkplace, type Workplace } from './devcluster.ts';
 import { follow, postgres, testLostData } from './lost-data.ts';
+import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
-let place: Workplace;
+let workspace: Workspace;
 beforeAll(async () => {
-  place = await createWorkplace();
+  workspace = await createWorkspace();
 });
-afterAll(() => place?.close());
+afterAll(() => workspace?.close());
 
-const write = (name: string, value: object) => writeFile(join(place.folder, name), JSON.stringify(value));
+const write = (name: string, value: object) => writeFile(join(workspace.folder, name), JSON.stringify(value));
 
 describe.skipIf(skipped(postgres !== undefined, 'restoring a PostgreSQL', "Debian's postgresql is missing"))(
   'PostgreSQL',
   () =>
     testLostData({
-      place: () => place,
+      workspace: () => workspace,
       prepare: `[ "$(id -u)" != 0 ] || as='unshare --user --map-user=65534 --map-group=65534'`,
       container: (volume) => ({ type: 'MESOS', volumes: [volume] }),
     }),
@@ -39,7 +39,7 @@ describe('other data', () => {
   const config = { samples: false, nodes: [{ control: true }, { control: false }] };
   beforeAll(async () => {
     await write('devcluster.yml', config);
-    await place.run('up', '--json').json();
+    await workspace.run('up', '--json').json();
   });
 
   /** Writes a word of its own into both of its volumes, unless they have one. */
@@ -60,17 +60,17 @@ describe('other data', () => {
   });
 
   async function open(signal: AbortSignal) {
-    const context = { env: place.environment, cwd: place.folder, progress: silentProgress, signal };
+    const context = { env: workspace.environment, cwd: workspace.folder, progress: noProgress, signal };
     const clusters = createClusterContext(context);
-    const record = (await clusters.records.read(place.cluster)) as PlannedRecord;
+    const record = (await clusters.records.read(workspace.cluster)) as PlannedRecord;
     const cluster = { record, plan: record.plan, runtime: await clusters.runtime('process') };
-    return { context, destination: clusterApps(context, cluster) };
+    return { context, destination: createClusterDestination(context, cluster) };
   }
 
   /** For each instance of the pod, the words in its volumes. */
   async function wordsOn(node: number): Promise<string[]> {
     const { marathon, cluster } = (await open(new AbortController().signal)).destination;
-    const folder = join(cluster.plan.nodes[node]!.site.dataDir, 'mesos-agent/volumes/roles/pods');
+    const folder = join(cluster.plan.nodes[node]!.allocation.dataDir, 'mesos-agent/volumes/roles/pods');
     const read = ({ persistenceId }: { persistenceId: string }) =>
       readFile(join(folder, persistenceId, 'word'), 'utf8');
     const { instances } = (await marathon.pods())[0]!;
@@ -103,68 +103,70 @@ describe('other data', () => {
 
   test('a restore of several instances and volumes to another node survives an interrupt after every change', async () => {
     await write('pod.json', pod('node-1'));
-    await place.run('deploy', 'pod.json', '--json').json();
+    await workspace.run('deploy', 'pod.json', '--json').json();
     const words = await wordsOn(0);
-    await place.run('remove', '/pods/pair', '--json').json();
+    await workspace.run('remove', '/pods/pair', '--json').json();
     await write('pod.json', pod('node-2'));
-    await place.run('deploy', 'pod.json', '--json').json();
-    expect((await place.run('trash', 'empty', '')).code).toBe(2);
+    await workspace.run('deploy', 'pod.json', '--json').json();
+    expect((await workspace.run('trash', 'empty', '')).code).toBe(2);
     let changes = 1;
     for (; changes <= 4; changes++) await restoreUntil(changes);
-    expect((await place.run('trash', 'empty', '/pods')).stderr).toContain('The data of /pods/pair is kept');
+    expect((await workspace.run('trash', 'empty', '/pods')).stderr).toContain('The data of /pods/pair is kept');
     while (!(await restoreUntil(changes))) changes++;
     expect(changes).toBeGreaterThan(8);
     expect(await wordsOn(1)).toEqual(words);
-    expect(await place.spawn('trash', 'list', '/pods', '--json').json()).toMatchObject({
+    expect(await workspace.spawn('trash', 'list', '/pods', '--json').json()).toMatchObject({
       removals: [{ reason: 'replaced', nodes: ['node-2'], state: 'complete' }],
     });
   });
 
   test('data on a node that is down stays in the trash, also through `down --keep-data`, until it is restored', async () => {
     const words = await wordsOn(1);
-    await place.run('remove', '/pods', '--json').json();
-    await place.run('trash', '--json').json();
-    await place.run('node', 'kill', 'node-2', '--json').json();
-    const refused = await place.run('trash', 'restore', '/pods/pair');
+    await workspace.run('remove', '/pods', '--json').json();
+    await workspace.run('trash', '--json').json();
+    await workspace.run('node', 'kill', 'node-2', '--json').json();
+    const refused = await workspace.run('trash', 'restore', '/pods/pair');
     expect([refused.code, refused.stderr]).toEqual([3, expect.stringContaining('needs node-2')]);
     await write('devcluster.yml', { ...config, components: { console: false } });
-    await follow(place, await place.run('up'), /^down --keep-data/);
-    await follow(place, refused, /^up$/);
-    await place.run('trash', 'restore', '/pods/pair', '--json').json();
+    await follow(workspace, await workspace.run('up'), /^down --keep-data/);
+    await follow(workspace, refused, /^up$/);
+    await workspace.run('trash', 'restore', '/pods/pair', '--json').json();
     expect(await wordsOn(1)).toEqual(words);
   });
 
   test('the hint after a failed change of a catalog entry brings it back with its data', async () => {
-    await mkdir(join(place.folder, 'notes'));
+    await mkdir(join(workspace.folder, 'notes'));
     const volumes = [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }];
     const entry = { id: 'notes', role: 'catalog', mem: 16, backoffSeconds: 0, container: { type: 'MESOS', volumes } };
     await write('notes/marathon.json', { ...entry, cmd: 'echo row >> data/rows; exec sleep 100000' });
-    await place.run('catalog', 'add', './notes', '--json').json();
+    await workspace.run('catalog', 'add', './notes', '--json').json();
     await write('notes/marathon.json', { ...entry, cmd: 'exit 1' });
-    const failed = await place.run('catalog', 'add', './notes');
+    const failed = await workspace.run('catalog', 'add', './notes');
     expect(failed.stderr).not.toContain('remove');
-    await follow(place, failed, /^rollback/);
-    expect((await place.spawn('exec', '/catalog/notes', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
+    await follow(workspace, failed, /^rollback/);
+    expect((await workspace.spawn('exec', '/catalog/notes', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
   });
 
   test('an app that runs from its folder is restored with the label of the files that are there now', async () => {
     const git = (...args: string[]) =>
-      execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', ...args], { cwd: join(place.folder, 'site') });
+      execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', ...args], {
+        cwd: join(workspace.folder, 'site'),
+      });
     const commit = async (version: number) => {
       await write('site/version.json', { version });
       git('add', '.');
       git('commit', '-qm', 'next');
     };
-    await mkdir(join(place.folder, 'site'));
+    await mkdir(join(workspace.folder, 'site'));
     const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }] };
     const cmd = 'ls {{folder}} > data/files; exec sleep 100000';
     await write('site/marathon.json', { id: '/site/app', role: 'site', mem: 16, cmd, container });
     git('init', '-q');
     await commit(1);
-    await place.run('deploy', 'site/marathon.json', '--json').json();
-    await place.run('remove', '/site/app', '--json').json();
+    await workspace.run('deploy', 'site/marathon.json', '--json').json();
+    await workspace.run('remove', '/site/app', '--json').json();
     await commit(2);
-    expect((await place.run('trash', 'restore', '/site/app')).stderr).toContain("not at that version's");
+    expect((await workspace.run('trash', 'restore', '/site/app')).stderr).toContain("not at that version's");
     const { labels } = await (await open(new AbortController().signal)).destination.marathon.app('/site/app');
     expect(Object.values(labels ?? {}).join()).toContain(git('rev-parse', 'HEAD').toString().slice(0, 7));
   });
@@ -185,14 +187,14 @@ describe('other data', () => {
 
   test('an app with an empty volume is restored on its node, and `rollback` skips the steps of that', async () => {
     await keeper('/keep/empty', 'true');
-    await place.run('deploy', 'keeper.json', '--json').json();
+    await workspace.run('deploy', 'keeper.json', '--json').json();
     const marathon = await readMarathon();
     const hostOf = async () => (await marathon.app('/keep/empty')).tasks?.[0]?.host;
     const host = await hostOf();
-    await place.run('update', '/keep/empty', '--set', 'env.V=2', '--json').json();
-    const restored = await follow(place, await place.run('remove', '/keep/empty'), /^trash restore/);
+    await workspace.run('update', '/keep/empty', '--set', 'env.V=2', '--json').json();
+    const restored = await follow(workspace, await workspace.run('remove', '/keep/empty'), /^trash restore/);
     expect([await hostOf(), restored.stderr]).toEqual([host, expect.not.stringContaining('has moved')]);
-    await place.run('rollback', '/keep/empty');
+    await workspace.run('rollback', '/keep/empty');
     expect((await marathon.app('/keep/empty')).instances).toBe(1);
   });
 
@@ -201,17 +203,17 @@ describe('other data', () => {
     const inspect = async (index: number) => {
       const { cluster, marathon } = (await open(new AbortController().signal)).destination;
       const volume = (await marathon.app('/keep/sparse')).tasks?.[0]?.localVolumes?.[0]?.persistenceId ?? '';
-      const roles = join(cluster.plan.nodes[index]!.site.dataDir, 'mesos-agent/volumes/roles');
+      const roles = join(cluster.plan.nodes[index]!.allocation.dataDir, 'mesos-agent/volumes/roles');
       const { size, blocks, mtimeMs } = await stat(join(roles, 'keep', volume, 'sparse'));
       return { size, isSparse: blocks < 1000, mtimeMs };
     };
     await keeper('/keep/sparse', 'dd if=/dev/null of=data/sparse bs=1048576 seek=20', on('node-1'));
-    await place.run('deploy', 'keeper.json', '--json').json();
+    await workspace.run('deploy', 'keeper.json', '--json').json();
     const before = await inspect(0);
-    await place.run('remove', '/keep/sparse', '--json').json();
+    await workspace.run('remove', '/keep/sparse', '--json').json();
     await keeper('/keep/sparse', 'true', on('node-2'));
-    await place.run('deploy', 'keeper.json', '--json').json();
-    const { stderr } = await place.run('trash', 'restore', '/keep/sparse');
+    await workspace.run('deploy', 'keeper.json', '--json').json();
+    const { stderr } = await workspace.run('trash', 'restore', '/keep/sparse');
     // Only GNU tar is told to keep fractions of seconds.
     expect(await inspect(1)).toMatchObject(process.platform === 'linux' ? before : { size: before.size });
     expect(stderr).toContain('has moved to node-2, so its address changes');
@@ -219,44 +221,48 @@ describe('other data', () => {
 
   test('the hint for a volume that an app no longer has protects the data from eviction, and brings it back', async () => {
     await keeper('/keep/renamed', 'echo row >> data/rows');
-    await place.run('deploy', 'keeper.json', '--json').json();
-    await place.run('remove', '/keep/renamed', '--json').json();
+    await workspace.run('deploy', 'keeper.json', '--json').json();
+    await workspace.run('remove', '/keep/renamed', '--json').json();
     await keeper('/keep/renamed', 'echo row >> db/rows', {}, 'db');
-    await place.run('deploy', 'keeper.json', '--json').json();
-    const refused = await place.run('trash', 'restore', '/keep/renamed');
+    await workspace.run('deploy', 'keeper.json', '--json').json();
+    const refused = await workspace.run('trash', 'restore', '/keep/renamed');
     const { signal } = new AbortController();
     const trashes = await readTrashes((await open(signal)).destination.cluster.plan, signal);
     const wanted = trashes.flatMap(({ entries }) => entries).filter(({ volume }) => volume.startsWith('keep_renamed'));
     expect(wanted).toHaveLength(1);
-    expect(surplusOf(wanted, { maxAgeMs: 0, maxBytes: 0 }, Date.now() + 3_600_000)).toEqual([]);
-    await follow(place, refused, /^remove/);
-    await follow(place, refused, /^trash restore/);
-    expect((await place.spawn('exec', '/keep/renamed', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
+    expect(selectEntriesToEvict(wanted, { maxAgeMs: 0, maxBytes: 0 }, Date.now() + 3_600_000)).toEqual([]);
+    await follow(workspace, refused, /^remove/);
+    await follow(workspace, refused, /^trash restore/);
+    expect((await workspace.spawn('exec', '/keep/renamed', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
   });
 
   test.skipIf(skipped(!noTerminal(), "`down`'s warning", noTerminal() ?? ''))(
     '`down` in a terminal names the data, also of a stopped node, and Ctrl-C keeps it',
     async () => {
       await keeper('/keep/live', 'echo row > data/rows', { constraints: [['node', 'IS', 'node-2']] });
-      await place.run('deploy', 'keeper.json', '--json').json();
-      await place.run('stop', 'node-2', '--json').json();
-      const terminal = openTerminal([process.execPath, bin, 'down'], { cwd: place.folder, env: place.environment });
+      await workspace.run('deploy', 'keeper.json', '--json').json();
+      await workspace.run('stop', 'node-2', '--json').json();
+      const terminal = openTerminal([process.execPath, bin, 'down'], {
+        cwd: workspace.folder,
+        env: workspace.environment,
+      });
       await terminal.sees('add --keep-data');
       terminal.type('\x03');
       expect(await terminal.ended).toBe(130);
       expect(terminal.shown).toMatch(/persistent volumes of .*\/keep\/live.*, and the trash with the data of \//);
-      await place.run('start', 'node-2', '--json').json();
+      await workspace.run('start', 'node-2', '--json').json();
     },
   );
 
   test('`trash empty` deletes it all, also on a node that is down', async () => {
-    await place.run('remove', '/pods', '--json').json();
-    await place.run('trash', '--json').json();
-    await place.run('node', 'kill', 'node-2', '--json').json();
-    expect((await place.run('trash', 'restore', '/unknown')).stderr).toContain('not all nodes could be asked');
-    expect((await place.spawn('trash', 'empty')).stdout).toMatch(/^Deleted from the trash: .*\/pods\/pair/);
+    await workspace.run('remove', '/pods', '--json').json();
+    await workspace.run('trash', '--json').json();
+    await workspace.run('node', 'kill', 'node-2', '--json').json();
+    expect((await workspace.run('trash', 'restore', '/unknown')).stderr).toContain('not all nodes could be asked');
+    expect((await workspace.spawn('trash', 'empty')).stdout).toMatch(/^Deleted from the trash: .*\/pods\/pair/);
     const { nodes } = (await open(new AbortController().signal)).destination.cluster.plan;
-    for (const { site } of nodes) expect(await readdir(join(site.dataDir, 'mesos-agent/trash'))).toEqual([]);
-    expect((await place.run('down')).stdout).toContain('Its data is deleted.');
+    for (const { allocation } of nodes)
+      expect(await readdir(join(allocation.dataDir, 'mesos-agent/trash'))).toEqual([]);
+    expect((await workspace.run('down')).stdout).toContain('Its data is deleted.');
   });
 });

@@ -1,23 +1,23 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createWorkplace, type Workplace } from './devcluster.ts';
-import type { Result } from './shell.ts';
 import { observe } from './observe.ts';
+import type { Result } from './shell.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 /** Commands that wait, while something happens to their cluster. */
 
-let place: Workplace;
+let workspace: Workspace;
 
 beforeAll(async () => {
-  place = await createWorkplace();
-  await place.run('up', '--no-samples', '--json').json();
+  workspace = await createWorkspace();
+  await workspace.run('up', '--no-samples', '--json').json();
 });
-afterAll(() => place.close());
+afterAll(() => workspace.close());
 
 /** Starts a command, and waits until it has written something. */
 async function begin(text: string, ...args: string[]): Promise<Promise<Result>[]> {
-  const { child, ended } = place.spawn(...args);
+  const { child, ended } = workspace.spawn(...args);
   const seen = new Promise<void>((resolve) => {
     let written = '';
     for (const stream of [child.stdout, child.stderr])
@@ -33,35 +33,35 @@ async function begin(text: string, ...args: string[]): Promise<Promise<Result>[]
 
 async function define(name: string, definition: object): Promise<string> {
   const file = `${name}.json`;
-  await writeFile(join(place.folder, file), JSON.stringify({ id: `/${name}`, cpus: 0.01, mem: 16, ...definition }));
+  await writeFile(join(workspace.folder, file), JSON.stringify({ id: `/${name}`, cpus: 0.01, mem: 16, ...definition }));
   return file;
 }
 
 it('a deployment is done although the Marathon that led hangs', async () => {
-  const flag = join(place.folder, 'flag');
+  const flag = join(workspace.folder, 'flag');
   const healthChecks = [{ protocol: 'COMMAND', command: { value: `test -e ${flag}` }, intervalSeconds: 1 }];
   const file = await define('patient', { cmd: 'exec sleep 1000', healthChecks });
-  const leading = await observe(place).leader('marathon');
+  const leading = await observe(workspace).leader('marathon');
   const [deploying] = await begin(': running', 'deploy', file);
-  expect((await place.spawn('node', 'pause', leading)).code).toBe(0);
+  expect((await workspace.spawn('node', 'pause', leading)).code).toBe(0);
   await writeFile(flag, '');
   const result = await deploying!;
   expect(result.code, result.stderr).toBe(0);
-  expect((await place.spawn('node', 'resume', leading)).code).toBe(0);
-  await observe(place).statusUntil(({ state }) => state === 'running');
-  await place.run('remove', '/patient', '--json').json();
+  expect((await workspace.spawn('node', 'resume', leading)).code).toBe(0);
+  await observe(workspace).statusUntil(({ state }) => state === 'running');
+  await workspace.run('remove', '/patient', '--json').json();
 });
 
 it('a job goes on when agents restart, and ends when its cluster does', async () => {
-  const flag = join(place.folder, 'go-on');
+  const flag = join(workspace.folder, 'go-on');
   const script = `echo began; until test -e ${flag}; do sleep 0.1; done; echo ended; exit 3`;
   const [job] = await begin('began', 'job', 'run', '--', 'sh', '-c', script);
-  expect((await place.run('restart', 'mesos-agent')).code).toBe(0);
+  expect((await workspace.run('restart', 'mesos-agent')).code).toBe(0);
   await writeFile(flag, '');
   expect(await job).toMatchObject({ code: 3, stdout: 'began\nended\n' });
 
   const [other] = await begin('began', 'job', 'run', '--', 'sh', '-c', 'echo began; sleep 1000');
-  expect((await place.run('restart')).code).toBe(0);
+  expect((await workspace.run('restart')).code).toBe(0);
   expect(await other).toMatchObject({ code: 7, stderr: expect.stringContaining('its node was stopped') });
 });
 
@@ -77,10 +77,10 @@ it('nothing waits for a cluster that is removed', async () => {
     ...(await begin('began', 'logs', '-f', '/talking')),
     ...(await begin('/talking', 'events')),
     ...(await begin(': running', 'deploy', ill)),
-    ...(await begin(place.cluster, 'status', '--watch')),
+    ...(await begin(workspace.cluster, 'status', '--watch')),
   ];
-  expect((await place.run('down')).code).toBe(0);
+  expect((await workspace.run('down')).code).toBe(0);
   for (const { code, stderr } of await Promise.all(waiting))
-    expect([code, stderr]).toEqual([5, expect.stringContaining(`The cluster '${place.cluster}' was removed`)]);
-  expect(place.leftovers()).toEqual([]);
+    expect([code, stderr]).toEqual([5, expect.stringContaining(`The cluster '${workspace.cluster}' was removed`)]);
+  expect(workspace.leftovers()).toEqual([]);
 });

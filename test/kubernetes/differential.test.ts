@@ -4,9 +4,9 @@ import { buffer } from 'node:stream/consumers';
 import { execa } from 'execa';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { nameOf } from '../../src/apps/kubernetes/names.ts';
-import { toYaml } from '../../src/support/yaml-text.ts';
-import { createDockerWorkplace, type DockerWorkplace } from '../docker/cluster.ts';
+import { toKubernetesName } from '../../src/apps/kubernetes/names.ts';
+import { toYaml } from '../../src/support/text/yaml-writer.ts';
+import { createDockerWorkspace, type DockerWorkspace } from '../docker/cluster.ts';
 import { testEngine } from '../docker/test-engine.ts';
 import { anyText, inEveryPlace } from '../support/yaml-texts.ts';
 import { type Case, cases, released } from './cases.ts';
@@ -24,27 +24,27 @@ const ignored =
 
 const eventually = <T>(attempt: () => Promise<T>) => vi.waitFor(attempt, { timeout: 120_000, interval: 2000 });
 
-let place: DockerWorkplace;
+let workspace: DockerWorkspace;
 
 beforeAll(async () => {
   await withProbeImages((archive) => testEngine.load(archive));
   const load = process.env.DEVCLUSTER_KUBERNETES_LOAD ?? '';
   await withProbeImages(async (archive) => void (await execa(load, { shell: true, input: await buffer(archive) })));
-  place = await createDockerWorkplace();
+  workspace = await createDockerWorkspace();
   await kubectl(['create', 'namespace', namespace]);
   await eventually(() => kubectl(['get', 'serviceaccount', 'default']));
 });
 
 afterAll(async () => {
-  await Promise.all([place?.close(), kubectl(['delete', 'namespace', namespace, '--ignore-not-found'])]);
+  await Promise.all([workspace?.close(), kubectl(['delete', 'namespace', namespace, '--ignore-not-found'])]);
   for (const image of [probeImage, probeImageWithWorkdir]) await testEngine.call('DELETE', `/images/${image}`);
 });
 
 /** Writes the definitions to files, and converts them. */
 async function generate(definitions: readonly { id: string }[]) {
-  const files = definitions.map(({ id }) => join(place.folder, `${nameOf(id)}.json`));
+  const files = definitions.map(({ id }) => join(workspace.folder, `${toKubernetesName(id)}.json`));
   await Promise.all(files.map((file, i) => writeFile(file, JSON.stringify(definitions[i]))));
-  const { code, stdout, stderr } = await place.spawn('generate', 'kubernetes', ...files);
+  const { code, stdout, stderr } = await workspace.spawn('generate', 'kubernetes', ...files);
   expect(code, stderr).toBe(0);
   return { files, manifests: stdout, warnings: stderr.split('\n') };
 }
@@ -63,12 +63,12 @@ function reportOf(read: () => Promise<string>): Promise<Record<string, string>> 
 
 /** `deploy` has waited until it was ready, and would have failed if it crashed. */
 async function onMesos({ definition: { id, constraints }, port, upstream }: Case): Promise<Seen> {
-  const logs = async (...options: string[]) => (await place.spawn('logs', id, ...options)).stdout;
+  const logs = async (...options: string[]) => (await workspace.spawn('logs', id, ...options)).stdout;
   const report = await reportOf(logs);
   const url = `http://${report.HOST}:${port ?? report.PORT0 ?? report.EP_HOST_WEB}`;
   const answer = await fetch(url).then((reply) => reply.text(), String);
   const hosts = constraints ? (await logs()).match(/report:.*/g)?.map((line) => readReport(line)?.HOST) : undefined;
-  await place.spawn('scale', id, '0', '--json').json();
+  await workspace.spawn('scale', id, '0', '--json').json();
   return {
     ...report,
     ready: true,
@@ -81,7 +81,7 @@ async function onMesos({ definition: { id, constraints }, port, upstream }: Case
 }
 
 async function onKubernetes({ definition: { id, constraints }, port, warned }: Case): Promise<Seen> {
-  const name = nameOf(id);
+  const name = toKubernetesName(id);
   const isUp = (pod: Pod) => (warned?.ready ? pod.status.phase === 'Running' : isReady(pod));
   const pods = await eventually(async () => {
     const all = await list<Pod>('pods', '-l', `app=${name}`);
@@ -128,11 +128,11 @@ describe('on Mesos and on Kubernetes', () => {
     // As a warning asks.
     expect(warnings.join()).toContain('kubectl create configmap fetched-app-conf --from-file=file=');
     await kubectl(['create', 'configmap', 'fetched-app-conf', '--from-literal=file=fetched']);
-    await place.spawn('up', '--json').json();
+    await workspace.spawn('up', '--json').json();
     const isPod = (_: string, i: number) => cases[i]?.definition.containers !== undefined;
-    await place.spawn('deploy', ...generated.files.filter((file, i) => !isPod(file, i)), '--json').json();
+    await workspace.spawn('deploy', ...generated.files.filter((file, i) => !isPod(file, i)), '--json').json();
     // `deploy` would wait for all of a pod's containers to run.
-    await place.spawn('deploy', '--no-wait', ...generated.files.filter(isPod), '--json').json();
+    await workspace.spawn('deploy', '--no-wait', ...generated.files.filter(isPod), '--json').json();
     await apply(generated.manifests);
     await kubectl(['wait', '--for=condition=Ready', 'pod/client', '--timeout=120s']);
   });

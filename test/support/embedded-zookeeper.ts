@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RunningService } from '../../src/embedded/service.ts';
 import { start } from '../../src/embedded/zookeeper/index.ts';
-import { type Clock, systemClock } from '../../src/support/clock.ts';
-import { type Logger, silentLogger } from '../../src/support/logger.ts';
-import { createNetwork, type Network } from '../../src/support/network.ts';
-import { retry } from '../../src/support/retry.ts';
+import { retry } from '../../src/support/async/retry.ts';
+import { type Logger, noLogger } from '../../src/support/logging/logger.ts';
+import { createNetwork, type Network } from '../../src/support/net/network.ts';
+import { type Clock, systemClock } from '../../src/support/time/clock.ts';
 import { fourLetterWord, freePorts } from './real-zookeeper.ts';
 
 export interface EmbeddedServer {
@@ -46,7 +46,7 @@ export async function startEmbeddedZooKeeper(
     address?: string;
   } = {},
 ): Promise<EmbeddedEnsemble> {
-  const { servers: count = 3, tickTime = 500, settings = {}, log = silentLogger } = options;
+  const { servers: count = 3, tickTime = 500, settings = {}, log = noLogger } = options;
   const folder = mkdtempSync(join(tmpdir(), 'embedded-zookeeper-'));
   const ports = await freePorts(3 * count);
   const lines = {

@@ -1,5 +1,5 @@
 import { vi } from 'vitest';
-import { sleep } from '../../src/support/retry.ts';
+import { sleep } from '../../src/support/async/retry.ts';
 
 /** Resolves once `check` no longer throws; a busy machine gets its time. Rejects with the last error after half a minute. */
 export function eventually<T>(check: () => T | Promise<T>): Promise<T> {

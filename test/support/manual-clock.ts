@@ -1,4 +1,4 @@
-import type { Clock } from '../../src/support/clock.ts';
+import type { Clock } from '../../src/support/time/clock.ts';
 
 export interface ManualClock extends Clock {
   /** Moves time on; due timers run in order, each at its own time. */
@@ -13,7 +13,7 @@ export interface ManualClock extends Clock {
 export function createManualClock(start = 1_700_000_000_000): ManualClock {
   let now = 0;
   let order = 0;
-  let patienceMs = 0;
+  let lagAllowanceMs = 0;
   const timers = new Set<{ due: number; order: number; fn: () => void }>();
   const after = (ms: number, fn: () => void) => {
     const timer = { due: now + Math.max(ms, 0), order: order++, fn };
@@ -46,9 +46,9 @@ export function createManualClock(start = 1_700_000_000_000): ManualClock {
     monotonic: () => now,
     after,
     every,
-    patience: () => patienceMs,
+    lagAllowanceMs: () => lagAllowanceMs,
     overload(ms) {
-      patienceMs = ms;
+      lagAllowanceMs = ms;
     },
     get timers() {
       return timers.size;

@@ -3,9 +3,9 @@
  * follows.
  */
 import { start } from '../../src/embedded/marathon/index.ts';
-import { systemClock } from '../../src/support/clock.ts';
-import { createLogger } from '../../src/support/logger.ts';
-import { createNetwork } from '../../src/support/network.ts';
+import { createLogger } from '../../src/support/logging/logger.ts';
+import { createNetwork } from '../../src/support/net/network.ts';
+import { systemClock } from '../../src/support/time/clock.ts';
 
 const service = await start({
   argv: process.argv.slice(2),

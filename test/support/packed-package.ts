@@ -3,9 +3,9 @@ import { cp, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { readTextIfExists } from '../../src/support/files.ts';
-import { withLock } from '../../src/support/lock.ts';
-import { identify } from '../../src/support/process.ts';
+import { readTextIfExists } from '../../src/support/files/file-io.ts';
+import { withLock } from '../../src/support/files/lock.ts';
+import { identifyProcess } from '../../src/support/processes/process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const cache = join(packageFolder, 'node_modules', '.cache', 'packed-package');
@@ -18,7 +18,7 @@ const run = promisify(execFile);
  */
 export async function installPacked(project: string): Promise<void> {
   const build = await stat(join(packageFolder, 'dist', 'build.json'));
-  const key = JSON.stringify([identify(process.ppid), build.mtimeMs]);
+  const key = JSON.stringify([identifyProcess(process.ppid), build.mtimeMs]);
   const copy = async () => {
     if ((await readTextIfExists(join(installed, 'key'))) !== key) {
       await packAndInstall();
@@ -29,7 +29,7 @@ export async function installPacked(project: string): Promise<void> {
       verbatimSymlinks: true,
     });
   };
-  await withLock(join(cache, 'locks'), 'install', copy, { patienceMs: 180_000 });
+  await withLock(join(cache, 'locks'), 'install', copy, { timeoutMs: 180_000 });
   await writeFile(join(project, 'package.json'), '{}');
 }
 

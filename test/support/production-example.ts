@@ -2,7 +2,7 @@ import { cp, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import type { Workplace } from '../integration/devcluster.ts';
+import type { Workspace } from '../integration/workspace.ts';
 
 const example = fileURLToPath(new URL('../../examples/production/marathon', import.meta.url));
 
@@ -11,12 +11,12 @@ async function readFolder(folder: string): Promise<string[]> {
 }
 
 /** Copies the definitions of examples/production into the folder `marathon`. */
-export async function copyProductionExample(workplace: Workplace): Promise<void> {
+export async function copyProductionExample(workplace: Workspace): Promise<void> {
   await cp(example, join(workplace.folder, 'marathon'), { recursive: true });
 }
 
 /** Runs examples/production as its README says, and checks that all apps run from unchanged files. */
-export async function runProductionExample(workplace: Workplace): Promise<void> {
+export async function runProductionExample(workplace: Workspace): Promise<void> {
   await copyProductionExample(workplace);
   const init = await workplace.spawn('init', '--from', 'marathon');
   expect(init).toMatchObject({ code: 0, stdout: expect.stringContaining('Wrote devcluster.yml for 3 apps') });
@@ -27,7 +27,7 @@ export async function runProductionExample(workplace: Workplace): Promise<void> 
 }
 
 /** Checks that all apps of examples/production run from unchanged files. */
-export async function expectProductionExampleRunning(workplace: Workplace): Promise<void> {
+export async function expectProductionExampleRunning(workplace: Workspace): Promise<void> {
   const apps = await workplace.run('apps', '--json').json<{ id: string; instances: number; tasksHealthy: number }[]>();
   expect(apps.map(({ id, instances, tasksHealthy }) => `${id} ${tasksHealthy}/${instances}`).sort()).toEqual([
     '/library/api 1/1',

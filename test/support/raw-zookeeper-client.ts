@@ -58,7 +58,7 @@ export const openAcl = [{ perms: 31, scheme: 'world', id: 'anyone' }];
 
 export async function openRaw(
   port: number,
-  options: Partial<ConnectRequest> & { silent?: boolean } = {},
+  options: Partial<ConnectRequest> & { unresponsive?: boolean } = {},
 ): Promise<RawClient> {
   const socket = connect(port, '127.0.0.1');
   socket.setNoDelay(true);
@@ -176,7 +176,7 @@ export async function openRaw(
     resume: () => void socket.resume(),
   };
 
-  if (options.silent) return client;
+  if (options.unresponsive) return client;
   const request: ConnectRequest = {
     protocolVersion: 0,
     lastZxidSeen: 0n,

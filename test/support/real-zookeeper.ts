@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { retry } from '../../src/support/retry.ts';
+import { retry } from '../../src/support/async/retry.ts';
 import { findProgram } from './find-program.mjs';
 import { skipped } from './skipped.ts';
 
@@ -38,12 +38,12 @@ export function realZooKeeperMissing(): string | undefined {
 }
 
 /** The options of tests that start the real ZooKeeper. */
-export function withRealZooKeeper(): { tags: string[]; skip: boolean } {
+export function withUpstreamZooKeeper(): { tags: string[]; skip: boolean } {
   const missing = realZooKeeperMissing();
   return { tags: ['slow'], skip: skipped(missing === undefined, 'the real ZooKeeper', missing ?? '') };
 }
 
-export interface RealServer {
+export interface UpstreamServer {
   port: number;
   /** SIGKILL; resolves when it is gone. */
   kill(): Promise<void>;
@@ -54,15 +54,15 @@ export interface RealServer {
   restart(): Promise<void>;
 }
 
-export interface RealEnsemble {
+export interface UpstreamEnsemble {
   /** `127.0.0.1:port,…`. */
   connect: string;
-  servers: RealServer[];
+  servers: UpstreamServer[];
   close(): Promise<void>;
 }
 
 /** Starts real ZooKeeper servers on loopback; resolves when all of them serve. */
-export async function startRealZooKeeper(
+export async function startUpstreamZooKeeper(
   options: {
     servers?: 1 | 3;
     tickTime?: number;
@@ -70,7 +70,7 @@ export async function startRealZooKeeper(
     /** System properties for settings that zoo.cfg doesn't have. */
     properties?: Record<string, string>;
   } = {},
-): Promise<RealEnsemble> {
+): Promise<UpstreamEnsemble> {
   const { servers: count = 1, tickTime = 500, settings = {}, properties = {} } = options;
   const folder = mkdtempSync(join(tmpdir(), 'real-zookeeper-'));
   const ports = await freePorts(3 * count);

@@ -4,7 +4,7 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmdirSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemCode } from '../../src/support/errors.ts';
-import { enterView } from '../../src/support/file-view.ts';
+import { buildEnterViewPrefix } from '../../src/support/files/file-view.ts';
 import { skipped } from './skipped.ts';
 
 const unshare = [...(process.getuid?.() === 0 ? [] : ['--map-root-user']), '--mount', '/bin/sh', '-c'];
@@ -48,7 +48,7 @@ export async function openSmallDisk({
     path,
     outside,
     pid: holder.pid!,
-    prefix: enterView(holder.pid!, path),
+    prefix: buildEnterViewPrefix(holder.pid!, path),
     fill(what) {
       mkdirSync(filler, { recursive: true });
       try {

@@ -1,8 +1,8 @@
 import { join, sep } from 'node:path';
 import { findTaskRecords } from '../../src/protocols/mesos/task-processes.ts';
 import { sandboxVariable } from '../../src/protocols/mesos/task-record.ts';
-import { type ProcessIdentity, signalPid } from '../../src/support/process.ts';
-import { listProcesses, membersOf, type TaggedProcess } from '../../src/support/process-tree.ts';
+import { type ProcessIdentity, signalPid } from '../../src/support/processes/process.ts';
+import { findTreeMembers, listProcesses, type TaggedProcess } from '../../src/support/processes/process-tree.ts';
 
 /** Processes of tasks whose sandboxes are in a folder. */
 export async function processesBelow(folder: string): Promise<TaggedProcess[]> {
@@ -16,7 +16,7 @@ export async function findTaskProcesses(workDirs: readonly string[]): Promise<Ta
     for (const { record } of await findTaskRecords(workDir)) if (!record.end) leaders.push(record.leader);
   const prefixes = workDirs.map((workDir) => join(workDir, 'slaves') + sep);
   const tagged = (tag: string) => prefixes.some((prefix) => tag.startsWith(prefix));
-  return membersOf(await listProcesses(sandboxVariable), { leaders, tagged });
+  return findTreeMembers(await listProcesses(sandboxVariable), { leaders, tagged });
 }
 
 /**

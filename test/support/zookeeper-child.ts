@@ -1,9 +1,9 @@
 /** One embedded ZooKeeper server as a process of its own. Argument: its zoo.cfg. Commands come as lines on stdin. */
 import { createInterface } from 'node:readline';
 import { start } from '../../src/embedded/zookeeper/index.ts';
-import { systemClock } from '../../src/support/clock.ts';
-import { createLogger } from '../../src/support/logger.ts';
-import { createNetwork } from '../../src/support/network.ts';
+import { createLogger } from '../../src/support/logging/logger.ts';
+import { createNetwork } from '../../src/support/net/network.ts';
+import { systemClock } from '../../src/support/time/clock.ts';
 
 const network = createNetwork();
 const log = createLogger((line) => process.stderr.write(line), 'zookeeper', 'debug');

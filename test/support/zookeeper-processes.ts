@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { retry } from '../../src/support/retry.ts';
+import { retry } from '../../src/support/async/retry.ts';
 import { writeBundle } from './bundle.ts';
 import { fourLetterWord, freePorts } from './real-zookeeper.ts';
 

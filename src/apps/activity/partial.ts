@@ -2,9 +2,9 @@ import {
   type Activity,
   type ActivityContent,
   type ActivityQuery,
-  byTime,
-  exitCodeOf,
+  compareActivityByTime,
   matchesQuery,
+  parseExitCode,
 } from '../../protocols/marathon/activity.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
@@ -18,12 +18,18 @@ export const partialNotice =
  */
 export function partialActivity(apps: readonly AppInfo[], query: ActivityQuery): Activity {
   const entries = apps
-    .flatMap(knownOf)
+    .flatMap(listKnownEvents)
     .map(([at, content]) => ({ id: Date.parse(at), revision: Date.parse(at), at, ...content }));
-  return { entries: entries.filter((entry) => matchesQuery(entry, query)).sort(byTime), partial: true };
+  return { entries: entries.filter((entry) => matchesQuery(entry, query)).sort(compareActivityByTime), partial: true };
 }
 
-function knownOf({ id: app, versionInfo, instances, labels, lastTaskFailure }: AppInfo): [string, ActivityContent][] {
+function listKnownEvents({
+  id: app,
+  versionInfo,
+  instances,
+  labels,
+  lastTaskFailure,
+}: AppInfo): [string, ActivityContent][] {
   if (!versionInfo) return [];
   const { lastConfigChangeAt: version, lastScalingAt } = versionInfo;
   const commit = labels?.[sourceLabels.commit];
@@ -34,6 +40,6 @@ function knownOf({ id: app, versionInfo, instances, labels, lastTaskFailure }: A
   if (!lastTaskFailure) return known;
   const { timestamp, message, state, taskId, host, slaveId, version: ran } = lastTaskFailure;
   const task = { taskId, node: host, ...(slaveId && { agentId: slaveId }), version: ran >= version ? version : ran };
-  const end = { message: message || state, ...exitCodeOf(message), count: 1, firstAt: timestamp, upMs: 0 };
+  const end = { message: message || state, ...parseExitCode(message), count: 1, firstAt: timestamp, upMs: 0 };
   return [...known, [timestamp, { type: 'crash', app, ...task, ...end }]];
 }

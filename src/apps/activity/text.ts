@@ -1,7 +1,7 @@
 // Formats entries of the activity log for people.
 import type { ActivityEntry, ChangeActivity, CrashActivity } from '../../protocols/marathon/activity.ts';
 import { shortCommit } from '../deployments/restore-plan.ts';
-import { describeEnd } from '../troubles/cause.ts';
+import { describeEnd } from '../diagnosis/cause.ts';
 
 export interface ActivityText {
   /** An app, a node or a service. */

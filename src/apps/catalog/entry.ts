@@ -2,11 +2,11 @@
 // README.md.
 import { basename, join, resolve } from 'node:path';
 import * as z from 'zod/mini';
-import { mistakesIn, withSpelling } from '../../config/file.ts';
+import { describeSchemaIssues, restoreSpelling } from '../../config/file.ts';
 import { readYaml } from '../../config/yaml.ts';
-import { isSegment } from '../../protocols/marathon/definition/path-id.ts';
+import { isValidSegment } from '../../protocols/marathon/definition/path-id.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
-import { readTextFile } from '../../support/text-file.ts';
+import { readTextFile } from '../../support/files/text-file.ts';
 
 export type OptionValue = string | number | boolean;
 
@@ -40,13 +40,13 @@ export interface CatalogEntry extends z.infer<typeof frontMatterSchema> {
 /** The folder's name as a valid app name: `Meine_Küche` becomes `meine-kuche`. */
 function nameOf(folder: string): string {
   const name = basename(resolve(folder));
-  if (isSegment(name)) return name;
+  if (isValidSegment(name)) return name;
   const plain = name.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase();
   return plain.replace(/[^a-z0-9]+/g, '-').replace(/^-|-$/g, '') || name;
 }
 
 /** Matches front matter only at the beginning, possibly below an HTML comment, because `---` may occur again later. */
-const frontMatter = /^((?:\s|<!--.*?-->)*---[ \t]*\n)(.*?\n)?---[ \t]*(?:\n|$)/s;
+const frontMatterPattern = /^((?:\s|<!--.*?-->)*---[ \t]*\n)(.*?\n)?---[ \t]*(?:\n|$)/s;
 
 /** @throws DevclusterError usage, with the file and line of each error in the front matter */
 export async function readEntry(folder: string): Promise<CatalogEntry> {
@@ -58,22 +58,24 @@ export async function readEntry(folder: string): Promise<CatalogEntry> {
       cause: error,
     });
   });
-  const [whole = '', above = '', head = ''] = frontMatter.exec(text) ?? [];
+  const [whole = '', above = '', head = ''] = frontMatterPattern.exec(text) ?? [];
   // Pad the YAML with empty lines, so that errors have the line numbers of README.md.
   const yaml = readYaml(above.replace(/[^\n]/g, '') + head);
-  const value = withSpelling(frontMatterSchema, yaml) ?? {};
+  const value = restoreSpelling(frontMatterSchema, yaml) ?? {};
   const parsed = yaml.errors.length > 0 ? undefined : frontMatterSchema.safeParse(value);
   if (parsed?.success) return { ...parsed.data, name: nameOf(folder), folder, page: text.slice(whole.length).trim() };
-  const mistakes = parsed
-    ? mistakesIn({ schema: frontMatterSchema, root: value }, parsed.error.issues).map(({ path, key, message }) => ({
-        ...yaml.place(path, key),
-        message: `${path.join('.')}: ${message}`,
-      }))
+  const errors = parsed
+    ? describeSchemaIssues({ schema: frontMatterSchema, root: value }, parsed.error.issues).map(
+        ({ path, key, message }) => ({
+          ...yaml.locate(path, key),
+          message: `${path.join('.')}: ${message}`,
+        }),
+      )
     : yaml.errors;
   throw new DevclusterError(
     'usage',
     'BAD_CATALOG_ENTRY',
-    mistakes.map(({ line, message }) => `${file}:${line}: ${message}`).join('\n'),
-    { hint: 'docs/catalog.md lists the keys of the front matter.', details: mistakes },
+    errors.map(({ line, message }) => `${file}:${line}: ${message}`).join('\n'),
+    { hint: 'docs/catalog.md lists the keys of the front matter.', details: errors },
   );
 }

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { isFolder, isInRepository } from '../../config/entry-names.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { nearest } from '../../support/nearest.ts';
-import { packageRoot } from '../../support/package-root.ts';
+import { packageRoot } from '../../support/package/package-root.ts';
+import { findClosestWord } from '../../support/text/closest-word.ts';
 import { type CatalogEntry, readEntry } from './entry.ts';
 
 const ownFolder = () => join(packageRoot(), 'templates', 'catalog');
@@ -20,7 +20,7 @@ export function isBuiltIn({ name, folder }: Pick<CatalogEntry, 'name' | 'folder'
 }
 
 /** Where to look for an entry. */
-export interface Finding {
+export interface EntrySearchOptions {
   /** The base of relative paths. */
   cwd: string;
   signal: AbortSignal;
@@ -38,14 +38,14 @@ export interface Finding {
  */
 export async function withEntry<T>(
   text: string,
-  finding: Finding,
+  search: EntrySearchOptions,
   use: (entry: CatalogEntry) => Promise<T>,
 ): Promise<T> {
-  if (isInRepository(text)) return withClone(text, finding, use);
-  if (isFolder(text)) return use(await readEntry(await folderAt(resolve(finding.cwd, text), text)));
+  if (isInRepository(text)) return withClone(text, search, use);
+  if (isFolder(text)) return use(await readEntry(await assertFolder(resolve(search.cwd, text), text)));
   const names = await entryNames();
   if (names.includes(text)) return use(await readEntry(join(ownFolder(), text)));
-  const meant = nearest(text, names);
+  const meant = findClosestWord(text, names);
   throw new DevclusterError('notFound', 'NO_CATALOG_ENTRY', `The catalog has no '${text}'`, {
     hint: meant
       ? `Did you mean ${meant}?`
@@ -53,21 +53,21 @@ export async function withEntry<T>(
   });
 }
 
-async function folderAt(path: string, shown: string): Promise<string> {
+async function assertFolder(path: string, displayName: string): Promise<string> {
   const found = await stat(path).catch(() => undefined);
   if (found?.isDirectory()) return path;
-  throw new DevclusterError('notFound', 'NO_CATALOG_ENTRY', `There is no folder ${shown}`, {
+  throw new DevclusterError('notFound', 'NO_CATALOG_ENTRY', `There is no folder ${displayName}`, {
     hint: 'An entry is a folder with Marathon definitions; docs/catalog.md shows one.',
   });
 }
 
 async function withClone<T>(
   text: string,
-  { signal, scratch = tmpdir() }: Finding,
+  { signal, scratch = tmpdir() }: EntrySearchOptions,
   use: (entry: CatalogEntry) => Promise<T>,
 ): Promise<T> {
-  const [url = '', place = ''] = text.split('#');
-  const [branch = '', folder = ''] = place.split(':');
+  const [url = '', fragment = ''] = text.split('#');
+  const [branch = '', folder = ''] = fragment.split(':');
   const copy = await mkdtemp(join(scratch, 'devcluster-catalog-'));
   try {
     const { execa } = await import('execa');
@@ -88,7 +88,7 @@ async function withClone<T>(
           hint: 'Name it as git does, with a branch and a folder if need be: https://example.com/team.git#main:kafka',
         },
       );
-    return await use({ ...(await readEntry(await folderAt(join(target, folder), text))), isCopy: true });
+    return await use({ ...(await readEntry(await assertFolder(join(target, folder), text))), isCopy: true });
   } finally {
     await rm(copy, { recursive: true, force: true });
   }

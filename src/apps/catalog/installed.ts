@@ -1,10 +1,10 @@
 // Finds the installed catalog entries, and their URLs, among Marathon's apps.
 import { isResident, usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
-import { hostnameOf, isSegment, isWithin, pathErrors } from '../../protocols/marathon/definition/path-id.ts';
+import { hostnameOf, isValidSegment, isWithin, validatePathId } from '../../protocols/marathon/definition/path-id.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
-import { isWell } from '../troubles/cause.ts';
-import type { Options } from './options.ts';
+import { isFullyRunning } from '../diagnosis/cause.ts';
+import type { EntryOptions } from './options.ts';
 
 /** The group of all apps from the catalog. */
 export const catalogGroup = '/catalog';
@@ -23,7 +23,7 @@ export interface InstalledEntry {
   id: string;
   /** Undefined for apps that weren't added from the catalog. */
   entry: string | undefined;
-  options: Options;
+  options: EntryOptions;
   /** Whether all of the entry's apps are running and healthy. */
   well: boolean;
   /** Whether the entry has persistent volumes. */
@@ -36,7 +36,7 @@ export interface InstalledEntry {
 /** The id for an entry's name, always directly in the catalog's group. @throws DevclusterError usage */
 export function entryId(text: string): string {
   const name = text.startsWith(`${catalogGroup}/`) ? text.slice(catalogGroup.length + 1) : text;
-  if (isSegment(name) && pathErrors(name).length === 0) return `${catalogGroup}/${name}`;
+  if (isValidSegment(name) && validatePathId(name).length === 0) return `${catalogGroup}/${name}`;
   throw new DevclusterError('usage', 'BAD_ENTRY_NAME', `Nothing in ${catalogGroup} can have the name '${name}'`, {
     hint: 'Names have lowercase letters, digits and dashes, such as my-search.',
   });
@@ -48,32 +48,32 @@ export function hostOf(id: string, domain: string): string {
 }
 
 /** What is needed to build the addresses of tasks. */
-interface Reaching {
+interface TaskAddressing {
   domain: string;
   /** Maps a task's host in the cluster to the address at which the host machine reaches its ports. */
   taskHost: (host: string) => string;
 }
 
-export function installedEntries(apps: readonly AppInfo[], reaching: Reaching): InstalledEntry[] {
+export function installedEntries(apps: readonly AppInfo[], addressing: TaskAddressing): InstalledEntry[] {
   const ids = apps.flatMap(({ id }) =>
     id.startsWith(`${catalogGroup}/`) ? [id.split('/').slice(0, 3).join('/')] : [],
   );
-  return [...new Set(ids)].sort().map((id) => installedAs(apps, id, reaching)!);
+  return [...new Set(ids)].sort().map((id) => findInstalledEntry(apps, id, addressing)!);
 }
 
 /**
  * Variables with the URLs of installed entries, for programs on this machine: `POSTGRES_URL` for `/catalog/postgres`.
  */
-export function catalogVariables(apps: readonly AppInfo[], reaching: Reaching): Record<string, string> {
+export function catalogVariables(apps: readonly AppInfo[], addressing: TaskAddressing): Record<string, string> {
   return Object.fromEntries(
-    installedEntries(apps, reaching).flatMap(({ id, urls }) => (urls ? [[variableOf(id), urls.here]] : [])),
+    installedEntries(apps, addressing).flatMap(({ id, urls }) => (urls ? [[variableOf(id), urls.here]] : [])),
   );
 }
 
 /** Lists the variables that `catalogVariables` leaves out because their entries have no running task. */
-export function missingVariables(apps: readonly AppInfo[], reaching: Reaching): { name: string; id: string }[] {
+export function missingVariables(apps: readonly AppInfo[], addressing: TaskAddressing): { name: string; id: string }[] {
   const hasUrl = (id: string) => apps.some((app) => isWithin(app.id, id) && catalogLabels.url in app.labels);
-  return installedEntries(apps, reaching).flatMap(({ id, urls }) =>
+  return installedEntries(apps, addressing).flatMap(({ id, urls }) =>
     !urls && hasUrl(id) ? [{ name: variableOf(id), id }] : [],
   );
 }
@@ -87,7 +87,11 @@ function variableOf(id: string): string {
  * Returns the entry that is installed at an id.
  * @param apps the apps, fetched with their tasks if URLs are needed
  */
-export function installedAs(apps: readonly AppInfo[], id: string, reaching?: Reaching): InstalledEntry | undefined {
+export function findInstalledEntry(
+  apps: readonly AppInfo[],
+  id: string,
+  addressing?: TaskAddressing,
+): InstalledEntry | undefined {
   const own = apps.filter((app) => isWithin(app.id, id));
   const [first] = own;
   if (!first) return undefined;
@@ -95,17 +99,17 @@ export function installedAs(apps: readonly AppInfo[], id: string, reaching?: Rea
   return {
     id,
     entry,
-    options: optionsIn(options),
-    well: own.every(isWell),
+    options: parseOptionsLabel(options),
+    well: own.every(isFullyRunning),
     keepsData: own.some(isResident),
-    urls: url !== undefined && reaching ? urlsOf(url, own, reaching) : undefined,
+    urls: url !== undefined && addressing ? urlsOf(url, own, addressing) : undefined,
     isGroup: first.id !== id,
   };
 }
 
-function optionsIn(label = '{}'): Options {
+function parseOptionsLabel(label = '{}'): EntryOptions {
   // A label that isn't JSON wasn't written by devcluster, so ignore it.
-  return valueOr(() => JSON.parse(label) as Options, {});
+  return valueOr(() => JSON.parse(label) as EntryOptions, {});
 }
 
 /**
@@ -113,7 +117,7 @@ function optionsIn(label = '{}'): Options {
  * another port on the node; otherwise a process listens on the URL's port itself. A declared port named `outside` takes
  * precedence, for apps that serve outside clients on a separate port.
  */
-function urlsOf(url: string, apps: readonly AppInfo[], { domain, taskHost }: Reaching): InstalledEntry['urls'] {
+function urlsOf(url: string, apps: readonly AppInfo[], { domain, taskHost }: TaskAddressing): InstalledEntry['urls'] {
   for (const app of apps) {
     const host = hostOf(app.id, domain);
     const task = app.tasks?.find(({ state }) => state === 'TASK_RUNNING');

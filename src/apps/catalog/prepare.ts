@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { keptDefaults } from '../../migrations/catalog-options.ts';
-import { whyNotFree } from '../../runtime/places/free-port.ts';
+import { findBindError } from '../../runtime/allocation/free-port.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isPod } from '../definitions/definition.ts';
@@ -9,12 +9,12 @@ import { readDefinitionFiles } from '../definitions/files.ts';
 import { mapApps } from '../definitions/labels.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../definitions/render.ts';
 import { renderStrings } from '../definitions/template.ts';
-import { namesPathIn } from '../source/named-paths.ts';
+import { mentionsFolder } from '../source/named-paths.ts';
+import type { EntryDestination } from './destination.ts';
 import type { CatalogEntry } from './entry.ts';
 import { isBuiltIn } from './find.ts';
-import { catalogLabels, entryId, hostOf, installedAs } from './installed.ts';
-import { type Options, readOptions } from './options.ts';
-import type { EntryPlace } from './place.ts';
+import { catalogLabels, entryId, findInstalledEntry, hostOf } from './installed.ts';
+import { type EntryOptions, readOptions } from './options.ts';
 import { findPrograms } from './programs.ts';
 
 export interface PreparedEntry {
@@ -30,7 +30,7 @@ export interface PreparedEntry {
 }
 
 /** The user's choices for an entry. */
-export interface EntryWish {
+export interface EntryChoices {
   /** The name under which to install the entry. The default is the entry's own name. */
   name?: string | undefined;
   /** Settings such as `mem=512`. Those of an earlier installation are kept. */
@@ -44,11 +44,11 @@ export interface EntryWish {
  */
 export async function prepareEntry(
   entry: CatalogEntry,
-  place: EntryPlace,
-  { name = entry.name, settings = [] }: EntryWish = {},
+  destination: EntryDestination,
+  { name = entry.name, settings = [] }: EntryChoices = {},
 ): Promise<PreparedEntry> {
   const id = entryId(name);
-  const before = installedAs(place.apps, id);
+  const before = findInstalledEntry(destination.apps, id);
   if (before && before.entry !== entry.name)
     throw new DevclusterError(
       'conflict',
@@ -58,28 +58,28 @@ export async function prepareEntry(
         hint: `Give it another name: --name ${name}-2`,
       },
     );
-  const programs = place.containers ? {} : programsOf(entry, place);
+  const programs = destination.containers ? {} : requirePrograms(entry, destination);
   const notes: string[] = [];
   const set = { ...before?.options, ...readOptions(entry, settings) };
-  if (!place.containers && !before && set.port === undefined)
+  if (!destination.containers && !before && set.port === undefined)
     Object.assign(
       set,
-      await otherPort(entry, place, (port) =>
+      await choosePortOption(entry, destination, (port) =>
         notes.push(`${id} has the port ${port}, since another program has the usual one.`),
       ),
     );
-  const installed = place.apps.find((app) => app.id === id);
+  const installed = destination.apps.find((app) => app.id === id);
   const options = isBuiltIn(entry) ? { ...entry.options, ...keptDefaults(entry.name, installed, set) } : entry.options;
-  const rendered = await render({ ...entry, options }, place, { name, programs, set });
-  const definitions = named(rendered, id, entry);
+  const rendered = await render({ ...entry, options }, destination, { name, programs, set });
+  const definitions = withInstalledId(rendered, id, entry);
   return { id, definitions, isNew: before === undefined, mem: memoryOf(definitions), notes };
 }
 
-function programsOf(entry: CatalogEntry, { env }: EntryPlace): Record<string, string> {
+function requirePrograms(entry: CatalogEntry, { env }: EntryDestination): Record<string, string> {
   const found = findPrograms(entry, env);
   const missing = entry.programs.filter((program) => !(program in found));
   if (missing.length === 0) return found;
-  const install = installHere(entry.install);
+  const install = pickInstallCommand(entry.install);
   throw new DevclusterError(
     'missing',
     'PROGRAM_MISSING',
@@ -92,23 +92,23 @@ function programsOf(entry: CatalogEntry, { env }: EntryPlace): Record<string, st
 }
 
 /** Picks Homebrew's command on a Mac from a text such as `apt install x, or brew install x`. Elsewhere it keeps all. */
-function installHere(ways: string | undefined): string | undefined {
+function pickInstallCommand(ways: string | undefined): string | undefined {
   const brew = process.platform === 'darwin' && ways?.split(', or ').find((way) => way.startsWith('brew '));
   return brew || ways;
 }
 
 /** Returns the option `port` with the next free port if the entry's default port is taken, and no options otherwise. */
-async function otherPort(
+async function choosePortOption(
   { options: { port: usual } }: CatalogEntry,
-  { addresses, apps }: EntryPlace,
+  { addresses, apps }: EntryDestination,
   onOtherPort: (port: number) => void,
-): Promise<Options> {
+): Promise<EntryOptions> {
   if (typeof usual !== 'number') return {};
   // A port in another entry's URL counts as taken, even while that entry isn't listening.
   const isPromised = (port: number) => apps.some(({ labels }) => labels[catalogLabels.url]?.includes(`:${port}`));
   const isFree = async (port: number) =>
     !isPromised(port) &&
-    (await Promise.all(addresses.map((address) => whyNotFree(address, port, 'tcp')))).every((why) => !why);
+    (await Promise.all(addresses.map((address) => findBindError(address, port, 'tcp')))).every((why) => !why);
   for (let port = usual; port < usual + 100; port++)
     if (await isFree(port)) {
       if (port === usual) return {};
@@ -120,12 +120,12 @@ async function otherPort(
 
 async function render(
   entry: CatalogEntry,
-  { containers, cluster, env }: EntryPlace,
-  { name, programs, set }: { name: string; programs: Record<string, string>; set: Options },
+  { containers, cluster, env }: EntryDestination,
+  { name, programs, set }: { name: string; programs: Record<string, string>; set: EntryOptions },
 ): Promise<RenderedDefinitions> {
   const options = { ...entry.options, ...set };
   const values = { options, programs, name, host: hostOf(entryId(name), cluster.domain), cluster, env };
-  const [file] = await readDefinitionFiles([await fileOf(entry, containers ? 'docker' : 'process')]);
+  const [file] = await readDefinitionFiles([await findDefinitionFile(entry, containers ? 'docker' : 'process')]);
   const sources = { values, lazy: {}, source: async () => undefined, now: new Date() };
   const definitions = await renderDefinitions(file!, sources);
   const labels = {
@@ -137,14 +137,14 @@ async function render(
 }
 
 /** Encodes the options, since passwords may contain characters with a meaning in URLs. */
-function urlOf(template: string, values: { options: Options }, folder: string): string {
+function urlOf(template: string, values: { options: EntryOptions }, folder: string): string {
   const options = Object.entries(values.options).map(([name, value]) => [name, encodeURIComponent(value)]);
   const encoded = { ...values, options: Object.fromEntries(options) };
   return String(renderStrings(template, encoded, join(folder, 'README.md')));
 }
 
 /** Finds the entry's definition file for a runtime, or else the one that serves both runtimes. */
-async function fileOf({ name, folder }: CatalogEntry, runtime: 'docker' | 'process'): Promise<string> {
+async function findDefinitionFile({ name, folder }: CatalogEntry, runtime: 'docker' | 'process'): Promise<string> {
   const names = await readdir(folder);
   const fits = (stem: string) =>
     ['json', 'yml', 'yaml'].flatMap((ending) => names.filter((name) => name.toLowerCase() === `${stem}.${ending}`));
@@ -161,13 +161,17 @@ async function fileOf({ name, folder }: CatalogEntry, runtime: 'docker' | 'proce
 }
 
 /** Gives the entry's only app or group the id under which it is installed. */
-function named(definitions: RenderedDefinitions, id: string, { folder, isCopy }: CatalogEntry): RenderedDefinitions {
+function withInstalledId(
+  definitions: RenderedDefinitions,
+  id: string,
+  { folder, isCopy }: CatalogEntry,
+): RenderedDefinitions {
   const { apps, groups, source } = definitions;
   if (apps.length + groups.length !== 1 || apps.some(isPod))
     throw new DevclusterError('usage', 'BAD_CATALOG_ENTRY', `${source} has to define one app or one group`, {
       hint: 'Put several apps into a group: {"id": "/name", "apps": […]}.',
     });
-  if (isCopy && namesPathIn(folder, [apps, groups]))
+  if (isCopy && mentionsFolder(folder, [apps, groups]))
     throw new DevclusterError('usage', 'BAD_CATALOG_ENTRY', `${source} names its own folder, which isn't kept`, {
       hint: 'Clone the repository yourself, and add the entry by its path.',
     });

@@ -11,22 +11,22 @@ export function findPrograms(
   env: Readonly<Record<string, string | undefined>>,
 ): Record<string, string> {
   const homes = Object.entries(env).flatMap(([name, value]) => (name.endsWith('_HOME') && value ? [value] : []));
-  const places = [
+  const searchPath = [
     ...homes.map((home) => join(home, 'bin')),
     ...(env.PATH ?? '').split(delimiter),
-    ...folders.flatMap(matching),
-  ].filter((place) => isAbsolute(place));
+    ...folders.flatMap(expandWildcard),
+  ].filter((folder) => isAbsolute(folder));
   return Object.fromEntries(
     programs.flatMap((name) => {
       // Scripts end in `.sh` in upstream release archives, but not in system packages.
-      const path = places.flatMap((place) => [join(place, name), join(place, `${name}.sh`)]).find(isExecutable);
+      const path = searchPath.flatMap((folder) => [join(folder, name), join(folder, `${name}.sh`)]).find(isExecutable);
       return path === undefined ? [] : [[name, path]];
     }),
   );
 }
 
 /** The folders that match a path with one `*`, the newest version first. */
-function matching(pattern: string): string[] {
+function expandWildcard(pattern: string): string[] {
   const [before = '', after] = pattern.split('*');
   if (after === undefined) return [pattern];
   const parent = before.slice(0, before.lastIndexOf('/') + 1);

@@ -1,10 +1,10 @@
 // The `Definitions` of one file, and helpers that classify and list its apps, pods and groups.
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
-import { canonical } from '../../protocols/marathon/definition/path-id.ts';
+import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import type { TextPlace } from '../../support/excerpt.ts';
-import { isObject } from '../../support/is-object.ts';
+import type { TextPosition } from '../../support/text/code-frame.ts';
+import { isObject } from '../../support/values/is-object.ts';
 import type { Json } from './template.ts';
 
 /** The apps, pods and groups that one file defines. */
@@ -21,12 +21,12 @@ export interface Definitions {
    * there.
    * @param part a substring of the value; if the file contains it literally, the result points to its last character
    */
-  placeOf?: (
+  findPosition?: (
     kind: 'apps' | 'groups',
     index: number,
     steps: readonly (string | number)[],
     part?: string,
-  ) => TextPlace | undefined;
+  ) => TextPosition | undefined;
   /** The apps and the pods, which `isPod` tells apart. */
   apps: AppInput[];
   groups: GroupInput[];
@@ -47,22 +47,27 @@ export function toDefinitions(source: string, document: Json): Definitions {
   const apps: AppInput[] = [];
   const groups: GroupInput[] = [];
   for (const [i, entry] of list.entries()) {
-    const place = list.length > 1 ? `${source}, entry ${i + 1}` : source;
+    const location = list.length > 1 ? `${source}, entry ${i + 1}` : source;
     if (!isObject(entry) || typeof entry.id !== 'string') {
-      throw new DevclusterError('usage', 'NOT_A_DEFINITION', `${place} is not an app definition${whyNot(entry)}`, {
-        hint: isForContainers(entry)
-          ? adaptCommands(
-              'An app for a Dockerfile is {"id": "/my-app", "container": {"type": "DOCKER", "docker": {"image": "{{image}}"}}}; `devcluster catalog` has databases.',
-            )
-          : 'The smallest one is {"id": "/my-app", "cmd": "sleep 1000"}.',
-      });
+      throw new DevclusterError(
+        'usage',
+        'NOT_A_DEFINITION',
+        `${location} is not an app definition${explainNonDefinition(entry)}`,
+        {
+          hint: isForContainers(entry)
+            ? adaptCommands(
+                'An app for a Dockerfile is {"id": "/my-app", "container": {"type": "DOCKER", "docker": {"image": "{{image}}"}}}; `devcluster catalog` has databases.',
+              )
+            : 'The smallest one is {"id": "/my-app", "cmd": "sleep 1000"}.',
+        },
+      );
     }
     const definition = entry as { id: string } & Record<string, Json>;
-    const absolute = { ...definition, id: canonical(definition.id) };
+    const absolute = { ...definition, id: toAbsoluteId(definition.id) };
     if (isGroup(definition)) groups.push(absolute);
     else apps.push(absolute);
   }
-  refuseTwins(source, idsOf({ apps, groups }));
+  assertUniqueIds(source, idsOf({ apps, groups }));
   return { source, apps, groups };
 }
 
@@ -73,7 +78,7 @@ function isForContainers(entry: Json): boolean {
     : entry !== null && typeof entry === 'object' && 'services' in entry;
 }
 
-function whyNot(entry: Json): string {
+function explainNonDefinition(entry: Json): string {
   const { message, id } = (entry ?? {}) as { message?: Json; id?: Json };
   if (typeof message === 'string') return `, but an error of a server: ${message}`;
   if (id !== undefined) return ': its "id" has to be text in quotes';
@@ -85,7 +90,7 @@ function whyNot(entry: Json): string {
 }
 
 /** Rejects duplicate ids, because Marathon would silently keep only the last definition. */
-function refuseTwins(source: string, ids: readonly string[]): void {
+function assertUniqueIds(source: string, ids: readonly string[]): void {
   if (new Set(ids).size === ids.length) return;
   const twin = ids.find((id, i) => ids.indexOf(id) < i);
   throw new DevclusterError('usage', 'DEFINED_TWICE', `${source} defines ${twin} twice`, {
@@ -93,17 +98,17 @@ function refuseTwins(source: string, ids: readonly string[]): void {
   });
 }
 
-interface Named {
+interface NamedDefinition {
   id: string;
   definition: Record<string, unknown>;
 }
 
 /** All apps and pods in a group and its subgroups. Their ids are made absolute, but otherwise kept as written. */
-export function appsOfGroup(group: GroupInput, base = ''): Named[] {
-  const id = canonical(group.id, base);
+export function appsOfGroup(group: GroupInput, base = ''): NamedDefinition[] {
+  const id = toAbsoluteId(group.id, base);
   const own = [...membersOf(group, 'apps'), ...membersOf(group, 'pods')];
   return [
-    ...own.map((each) => ({ id: canonical(each.id, id), definition: each })),
+    ...own.map((each) => ({ id: toAbsoluteId(each.id, id), definition: each })),
     ...membersOf(group, 'groups').flatMap((child) => appsOfGroup(child, id)),
   ];
 }
@@ -123,7 +128,7 @@ function membersOf(group: GroupInput, kind: 'apps' | 'pods' | 'groups'): AppInpu
 }
 
 /** All apps and pods, including those in groups. */
-export function allApps({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>): Named[] {
+export function allApps({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>): NamedDefinition[] {
   const own = apps.map((definition) => ({ id: definition.id, definition }));
   return [...own, ...groups.flatMap((group) => appsOfGroup(group))];
 }
@@ -131,7 +136,7 @@ export function allApps({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>):
 /** The ids of all apps, pods and groups. */
 function idsOf({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>): string[] {
   const inside = (group: GroupInput, base: string): string[] => {
-    const id = canonical(group.id, base);
+    const id = toAbsoluteId(group.id, base);
     return [id, ...membersOf(group, 'groups').flatMap((child) => inside(child, id))];
   };
   return [...allApps({ apps, groups }).map(({ id }) => id), ...groups.flatMap((group) => inside(group, ''))];
@@ -150,7 +155,7 @@ export function imagesOf(definition: Readonly<Record<string, unknown>>): string[
 /**
  * Returns warnings about apps that several files define, because a later file replaces what an earlier one deployed.
  */
-export function definedAgain(definitions: readonly Definitions[]): string[] {
+export function describeRedefinitions(definitions: readonly Definitions[]): string[] {
   const sources = new Map<string, string>();
   return definitions.flatMap((each) =>
     allApps(each).flatMap(({ id }) => {
@@ -187,7 +192,7 @@ export function replaceImage(definition: AppInput, image: string, by: string): A
  * apps forever.
  * @throws DevclusterError missing / NO_CONTAINERS, which names them
  */
-export function refuseImages(definitions: readonly Definitions[]): void {
+export function assertNoImages(definitions: readonly Definitions[]): void {
   const withImage = definitions.flatMap(allApps).flatMap(({ id, definition }) => {
     const [image] = imagesOf(definition);
     return image === undefined ? [] : [`${id} (${image})`];

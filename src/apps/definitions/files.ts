@@ -1,18 +1,18 @@
 import { readdir, stat } from 'node:fs/promises';
 import { basename, extname, join } from 'node:path';
-import { shellVariables } from '../../clients/marathon.ts';
+import { shellVariablesHint } from '../../clients/marathon.ts';
 import { readYamlDocuments } from '../../config/yaml.ts';
+import { runInTimeSlices, runToCompletion } from '../../support/async/time-slices.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
-import { excerpt, placeOf, type TextPlace } from '../../support/excerpt.ts';
-import { jsonFault } from '../../support/json-fault.ts';
-import { isOpenPipe, namedPath, readTextFile } from '../../support/text-file.ts';
-import { atOnce, inTurns } from '../../support/turns.ts';
-import { valueAt } from '../../support/value-at.ts';
-import { definitionsInAnswer } from './answers.ts';
+import { isOpenPipe, readTextFile, resolveUserPath } from '../../support/files/text-file.ts';
+import { formatCodeFrame, offsetToPosition, type TextPosition } from '../../support/text/code-frame.ts';
+import { findJsonSyntaxError } from '../../support/text/json-syntax.ts';
+import { valueAt } from '../../support/values/value-at.ts';
 import { type Definitions, isGroup } from './definition.ts';
-import { fitTypes } from './fit-types.ts';
-import { isLargeData, refuseLargeData } from './large-yaml.ts';
+import { assertNotLargeData, isLargeData } from './large-yaml.ts';
+import { replaceMistypedValues } from './mistyped-values.ts';
+import { extractDefinitions } from './responses.ts';
 import type { Json } from './template.ts';
 
 /** A parsed definition file, before its Handlebars expressions are rendered. */
@@ -20,7 +20,7 @@ export interface DefinitionFile {
   /** For a pipe, its name in messages. */
   path: string;
   document: Json;
-  placeOf?: Definitions['placeOf'];
+  findPosition?: Definitions['findPosition'];
 }
 
 const yamlExtensions = new Set(['.yml', '.yaml']);
@@ -29,10 +29,10 @@ const extensions = new Set(['.json', ...yamlExtensions]);
 export const projectNames = ['marathon.json', 'marathon.yml', 'marathon.yaml'];
 
 /** Configuration files of other programs that may have comments, and so aren't valid JSON. */
-const commented = /^(?:[jt]sconfig\b.*|\.eslintrc)\.json$/i;
+const jsonWithComments = /^(?:[jt]sconfig\b.*|\.eslintrc)\.json$/i;
 
 /** Matches Emacs' lock links (`.#name`), and the attribute files that macOS creates on some disks (`._name`). */
-const besideOther = /^\.[#_]/;
+const sidecarFile = /^\.[#_]/;
 
 /**
  * Reads Marathon definitions from files, folders, and standard input (`-`). From a folder, it reads marathon.json
@@ -43,11 +43,11 @@ const besideOther = /^\.[#_]/;
  */
 export async function readDefinitionFiles(paths: readonly string[]): Promise<DefinitionFile[]> {
   const read = paths.map(async (path) => {
-    const texts = await Promise.all((await filesOf(path)).map(readText));
+    const texts = await Promise.all((await listCandidateFiles(path)).map(readText));
     const worthParsing = texts.length > 1 ? texts.filter(({ isYaml, text }) => !isYaml || !isLargeData(text)) : texts;
     // A large data file is skipped if the folder has other files, and rejected if it is the only candidate.
     const [only, another] = worthParsing.length > 0 ? worthParsing : texts.slice(0, 1);
-    if (only?.isYaml && !another) refuseLargeData(only.text, only.path);
+    if (only?.isYaml && !another) assertNotLargeData(only.text, only.path);
     const files = await Promise.all(worthParsing.map(parseFile));
     const definitions = files.filter(({ document }) => isMeantAsDefinition(document));
     return definitions.length > 0 ? definitions : files;
@@ -63,11 +63,11 @@ interface DefinitionText {
 }
 
 /** Finding a line and column parses the file again, which takes seconds for files with more characters than this. */
-const mostLocated = 1 << 20;
+const maxLocatableLength = 1 << 20;
 
 async function parseFile({ path, text, isYaml }: DefinitionText): Promise<DefinitionFile> {
   const document = isYaml ? await parseYaml(text, path) : parseJson(text, path);
-  return { path, document, ...(text.length <= mostLocated && { placeOf: placesIn(text) }) };
+  return { path, document, ...(text.length <= maxLocatableLength && { findPosition: createPositionFinder(text) }) };
 }
 
 /** Whether a document looks like a definition, even an invalid one, rather than a file such as package.json. */
@@ -82,32 +82,32 @@ function isMeantAsDefinition(document: Json): boolean {
  * Returns a function that finds the position of a value in the text. JSON is parsed as YAML, whose parser keeps
  * positions.
  */
-function placesIn(text: string): Definitions['placeOf'] {
-  type Entry = { kind: 'apps' | 'groups'; place: (steps: readonly (string | number)[]) => TextPlace };
+function createPositionFinder(text: string): Definitions['findPosition'] {
+  type Entry = { kind: 'apps' | 'groups'; locate: (steps: readonly (string | number)[]) => TextPosition };
   let entries: Entry[] | undefined;
   const read = () =>
-    atOnce(readYamlDocuments(text)).values.flatMap(({ value, place: locate }): Entry[] => {
-      const isAnswer = value !== null && typeof value === 'object' && !('id' in value);
-      const outside = isAnswer ? ['app', 'apps'].filter((name) => name in value).slice(0, 1) : [];
+    runToCompletion(readYamlDocuments(text)).values.flatMap(({ value, locate }): Entry[] => {
+      const isResponse = value !== null && typeof value === 'object' && !('id' in value);
+      const outside = isResponse ? ['app', 'apps'].filter((name) => name in value).slice(0, 1) : [];
       const content = valueAt(value, outside);
       const list: unknown[] = Array.isArray(content) ? content : [content];
       return list.map((entry, i) => ({
         kind: isGroup(entry as object) ? 'groups' : 'apps',
-        place: (steps) => locate([...outside, ...(Array.isArray(content) ? [i] : []), ...steps], true),
+        locate: (steps) => locate([...outside, ...(Array.isArray(content) ? [i] : []), ...steps], true),
       }));
     });
   return (kind, index, steps, part) => {
     entries ??= read();
-    const place = entries.filter((entry) => entry.kind === kind)[index]?.place(steps);
-    return place && part !== undefined ? (endOf(part, text, place) ?? place) : place;
+    const position = entries.filter((entry) => entry.kind === kind)[index]?.locate(steps);
+    return position && part !== undefined ? (endOf(part, text, position) ?? position) : position;
   };
 }
 
 /** Finds the last character of the first occurrence of `part` at or after a position. */
-function endOf(part: string, text: string, { line, column }: TextPlace): TextPlace | undefined {
+function endOf(part: string, text: string, { line, column }: TextPosition): TextPosition | undefined {
   const above = text.split('\n', line - 1).reduce((sum, { length }) => sum + length + 1, 0);
   const at = text.indexOf(part, above + column - 1);
-  return at < 0 ? undefined : placeOf(text, at + part.length - 1);
+  return at < 0 ? undefined : offsetToPosition(text, at + part.length - 1);
 }
 
 /** Names a pipe in messages. The name has no slash, so that `{{folder}}` becomes the current folder. */
@@ -116,18 +116,18 @@ const nameOfPipe = (file: string) => (/\d$/.test(file) ? `pipe ${basename(file)}
 /** Returns the extension in lower case, because some programs save `APP.JSON`. */
 const extensionOf = (name: string) => extname(name).toLowerCase();
 
-async function filesOf(path: string): Promise<string[]> {
+async function listCandidateFiles(path: string): Promise<string[]> {
   try {
-    if (path === '-') return [namedPath('', path)];
+    if (path === '-') return [resolveUserPath('', path)];
     if (!(await stat(path)).isDirectory()) return [path];
-    const all = (await readdir(path)).filter((name) => !besideOther.test(name));
+    const all = (await readdir(path)).filter((name) => !sidecarFile.test(name));
     const names = all.filter((name) => extensions.has(extensionOf(name))).sort();
     const projects = names.filter((name) => projectNames.includes(name.toLowerCase()));
     if (names.length === 0)
       throw new DevclusterError('usage', 'NO_DEFINITIONS', `The folder ${path} holds no .json, .yml or .yaml file`, {
         hint: 'Name a file with a Marathon app definition.',
       });
-    const own = names.filter((name) => !commented.test(name));
+    const own = names.filter((name) => !jsonWithComments.test(name));
     return [projects, own, names].find(({ length }) => length > 0)!.map((name) => join(path, name));
   } catch (error) {
     if (error instanceof DevclusterError) throw error;
@@ -156,10 +156,15 @@ async function readText(file: string): Promise<DefinitionText> {
 }
 
 function parseJson(text: string, file: string): Json {
-  const fault = jsonFault(text);
-  if (!fault) return definitionsInAnswer(JSON.parse(text) as Json);
-  const hint = isUnquotedVariable(text, fault.offset) ? shellVariables : undefined;
-  throw syntaxError(file, text, { language: 'JSON', position: placeOf(text, fault.offset), what: fault.what, hint });
+  const fault = findJsonSyntaxError(text);
+  if (!fault) return extractDefinitions(JSON.parse(text) as Json);
+  const hint = isUnquotedVariable(text, fault.offset) ? shellVariablesHint : undefined;
+  throw syntaxError(file, text, {
+    language: 'JSON',
+    position: offsetToPosition(text, fault.offset),
+    what: fault.what,
+    hint,
+  });
 }
 
 /** Whether a shell variable such as `$INSTANCES` stands where JSON expects a name or a value. */
@@ -170,14 +175,16 @@ function isUnquotedVariable(text: string, offset: number): boolean {
 
 /** Several documents are read as one list. */
 async function parseYaml(text: string, file: string): Promise<Json> {
-  const { values, errors } = await inTurns(readYamlDocuments(text));
+  const { values, errors } = await runInTimeSlices(readYamlDocuments(text));
   const [first] = errors;
   if (first) throw syntaxError(file, text, { language: 'YAML', position: first, what: first.message });
   const documents = values.map(({ value, written }) => {
-    const spelled = definitionsInAnswer(written as Json);
+    const spelled = extractDefinitions(written as Json);
     // An unquoted scalar may be meant as a string, such as a port in `env`, so restore its original spelling.
-    return fitTypes(definitionsInAnswer(value as Json), (misfit) =>
-      misfit.wanted === 'string' && misfit.value !== null ? (valueAt(spelled, misfit.path) as Json) : misfit.value,
+    return replaceMistypedValues(extractDefinitions(value as Json), (misfit) =>
+      misfit.expectedType === 'string' && misfit.value !== null
+        ? (valueAt(spelled, misfit.path) as Json)
+        : misfit.value,
     );
   });
   return documents.length > 1 ? documents.flat() : (documents[0] ?? null);
@@ -185,7 +192,7 @@ async function parseYaml(text: string, file: string): Promise<Json> {
 
 interface SyntaxFault {
   language: 'JSON' | 'YAML';
-  position: TextPlace;
+  position: TextPosition;
   what: string;
   /** Replaces the general hint. */
   hint?: string | undefined;
@@ -193,7 +200,7 @@ interface SyntaxFault {
 
 function syntaxError(file: string, text: string, { language, position, what, hint }: SyntaxFault): DevclusterError {
   const { line, column } = position;
-  const message = `${file} is not ${language}, line ${line}, column ${column}: ${what}\n${excerpt(text, position)}`;
+  const message = `${file} is not ${language}, line ${line}, column ${column}: ${what}\n${formatCodeFrame(text, position)}`;
   return new DevclusterError('usage', 'NOT_A_DEFINITION', message, {
     hint:
       hint ?? adaptCommands('Correct the syntax; `devcluster deploy` takes Marathon app definitions in JSON or YAML.'),

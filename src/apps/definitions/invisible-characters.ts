@@ -19,14 +19,14 @@ const names: Readonly<Record<string, string>> = {
 /**
  * Returns a warning for each command that contains an invisible character, as text copied from a web page often does.
  */
-export function invisibleCharacters({ source, placeOf, ...definitions }: Definitions): string[] {
+export function findInvisibleCharacters({ source, findPosition, ...definitions }: Definitions): string[] {
   return (['apps', 'groups'] as const).flatMap((kind) =>
     definitions[kind].flatMap((definition, index) =>
       commandsIn(definition, []).flatMap(({ steps, text }) => {
         const [found, character] = invisible.exec(text) ?? [];
         if (character === undefined) return [];
-        const place = placeOf?.(kind, index, steps, found);
-        const where = place ? `${source}:${place.line}:${place.column}` : source;
+        const position = findPosition?.(kind, index, steps, found);
+        const where = position ? `${source}:${position.line}:${position.column}` : source;
         const code = character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0');
         const name = names[character] ?? 'an invisible character';
         const field = steps.findLast((step) => commandFields.has(String(step)));

@@ -1,16 +1,16 @@
 // Adds the labels that record which source an app was deployed from.
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
-import { canonical } from '../../protocols/marathon/definition/path-id.ts';
+import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
-import { isObject } from '../../support/is-object.ts';
-import type { GitFacts } from '../source/git-facts.ts';
-import { namesPathIn } from '../source/named-paths.ts';
+import { isObject } from '../../support/values/is-object.ts';
+import type { GitInfo } from '../source/git-info.ts';
+import { mentionsFolder } from '../source/named-paths.ts';
 import { type Definitions, imagesOf } from './definition.ts';
 
 /**
  * Labels every app and pod with its commit, branch and deployment time. The definition's own labels take precedence.
  */
-export function labelSource(definitions: Definitions, folder: string, git: GitFacts, now: Date): Definitions {
+export function labelSource(definitions: Definitions, folder: string, git: GitInfo, now: Date): Definitions {
   const labels = {
     [sourceLabels.commit]: git.version,
     [sourceLabels.branch]: git.branch,
@@ -19,8 +19,8 @@ export function labelSource(definitions: Definitions, folder: string, git: GitFa
   return mapApps(definitions, (app) => {
     // If `labels` isn't a map, leave it for Marathon to reject. Merging would hide the error.
     if (!isObject(app.labels ?? {})) return app;
-    const place = namesPathIn(folder, app) && { [sourceLabels.folder]: folder };
-    return { ...app, labels: { ...labels, ...place, ...(app.labels as object | undefined) } };
+    const folderLabel = mentionsFolder(folder, app) && { [sourceLabels.folder]: folder };
+    return { ...app, labels: { ...labels, ...folderLabel, ...(app.labels as object | undefined) } };
   });
 }
 
@@ -51,9 +51,9 @@ export function withSourceOf(app: AppInput, other: { readonly labels?: Readonly<
  */
 export function mapApps<D extends Definitions>(definitions: D, change: (app: AppInput, fullId: string) => AppInput): D {
   const inside = (apps: unknown, group: string) =>
-    (apps as AppInput[]).map((app) => change(app, canonical(app.id, group)));
+    (apps as AppInput[]).map((app) => change(app, toAbsoluteId(app.id, group)));
   const inGroup = (group: GroupInput, base: string): GroupInput => {
-    const id = canonical(group.id, base);
+    const id = toAbsoluteId(group.id, base);
     return {
       ...group,
       ...(group.apps ? { apps: inside(group.apps, id) } : {}),

@@ -1,13 +1,13 @@
 // Applies the `patches` of devcluster.yml, which adapt production definitions to the local cluster without editing
 // them.
 import type { ClusterConfig, Patch } from '../../config/types.ts';
-import { canonical, rootPath } from '../../protocols/marathon/definition/path-id.ts';
+import { rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { type PathStep, parseFieldPath } from '../../protocols/marathon/field-path.ts';
-import { isObject } from '../../support/is-object.ts';
+import { isObject } from '../../support/values/is-object.ts';
 import { isGroup, isPod } from './definition.ts';
 import { closeHoles, editField } from './edit-fields.ts';
-import { fitTypes, type Misfit } from './fit-types.ts';
 import type { Json } from './map-strings.ts';
+import { replaceMistypedValues, type TypeMismatch } from './mistyped-values.ts';
 
 type Definition = Readonly<Record<string, unknown>>;
 
@@ -36,7 +36,7 @@ export function patchDocument(document: Json, patches: readonly Patch[], options
   const visit = (value: unknown, base: string): unknown => {
     if (Array.isArray(value)) return value.map((entry) => visit(entry, base));
     if (!isObject(value) || typeof value.id !== 'string') return value;
-    const id = canonical(value.id, base);
+    const id = toAbsoluteId(value.id, base);
     if (!isGroup(value)) return patchApp(value, id, patches, options);
     const kinds = ['apps', 'pods', 'groups'].filter((kind) => kind in value);
     const members = Object.fromEntries(kinds.map((kind) => [kind, visit(value[kind], id)]));
@@ -69,7 +69,7 @@ export function patchApp(
 
 /** `*` stands for any characters, so `/shop/*` includes subgroups, as in Marathon's `GET /v2/apps/shop/*`. */
 function matchesId(pattern: string, id: string): boolean {
-  const [first = '', ...others] = (pattern.startsWith('*') ? pattern : canonical(pattern)).split('*');
+  const [first = '', ...others] = (pattern.startsWith('*') ? pattern : toAbsoluteId(pattern)).split('*');
   const last = others.pop();
   if (last === undefined) return id === first;
   let end = first.length;
@@ -101,8 +101,10 @@ function applyPatch(
   const changed = Object.entries(patch.set ?? {}).flatMap(([path, value]) =>
     edit(patched, path, renderValue(value as Json) ?? undefined),
   );
-  const isChanged = ({ path }: Misfit) => changed.some((keys) => keys.every((key, i) => key === String(path[i])));
-  const fitted = fitTypes(patched as Json, (misfit) => (isChanged(misfit) ? convertValue(misfit) : misfit.value));
+  const isChanged = ({ path }: TypeMismatch) => changed.some((keys) => keys.every((key, i) => key === String(path[i])));
+  const fitted = replaceMistypedValues(patched as Json, (mismatch) =>
+    isChanged(mismatch) ? convertValue(mismatch) : mismatch.value,
+  );
   return closeHoles(fitted as Definition);
 }
 
@@ -115,10 +117,10 @@ function stepsFor(app: Definition, path: string): PathStep[] {
 }
 
 /** Converts a value to the type that Marathon expects: `env.PORT: 8080` is a string, and `cpus: 0.50` is a number. */
-function convertValue({ value, wanted }: Misfit): Json {
+function convertValue({ value, expectedType }: TypeMismatch): Json {
   if (value === null) return value;
-  if (wanted === 'string') return String(value);
-  if (wanted === 'boolean') return /^(true|false)$/.test(String(value)) ? value === 'true' : value;
+  if (expectedType === 'string') return String(value);
+  if (expectedType === 'boolean') return /^(true|false)$/.test(String(value)) ? value === 'true' : value;
   return /\d/.test(String(value)) && Number.isFinite(Number(value)) ? Number(value) : value;
 }
 

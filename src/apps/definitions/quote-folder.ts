@@ -18,7 +18,7 @@ export function quoteFolder(document: Json, folder: string): Json {
   const quoted = (before: string) => {
     const [open] = /['"]/.exec(before.replace(closed, '')) ?? [];
     if (open) return open === '"' ? inDouble : inSingle;
-    // Choose quotes that need no escapes where possible, because `namesPathIn` searches definitions for the plain path.
+    // Choose quotes that need no escapes where possible, because `mentionsFolder` searches definitions for the plain path.
     return folder.includes("'") ? `"${inDouble}"` : `'${folder}'`;
   };
   const inText = (text: string) =>

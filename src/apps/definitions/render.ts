@@ -1,14 +1,14 @@
 import { dirname, resolve } from 'node:path';
-import { valueAt } from '../../support/value-at.ts';
-import type { GitFacts } from '../source/git-facts.ts';
-import { namesPathIn, withoutPathsIn } from '../source/named-paths.ts';
+import { valueAt } from '../../support/values/value-at.ts';
+import type { GitInfo } from '../source/git-info.ts';
+import { mentionsFolder, withoutPathsIn } from '../source/named-paths.ts';
 import { type Definitions, toDefinitions } from './definition.ts';
 import type { DefinitionFile } from './files.ts';
-import { fitTypes } from './fit-types.ts';
 import { labelSource } from './labels.ts';
+import { replaceMistypedValues } from './mistyped-values.ts';
 import { quoteFolder } from './quote-folder.ts';
 import { bracketSecrets, referenceSecrets } from './secret-references.ts';
-import { escapeGo, type Json, renderStrings, wordsOf } from './template.ts';
+import { escapeGoTemplates, type Json, listTemplateRoots, renderStrings } from './template.ts';
 
 /** The values that definitions can use. */
 export interface RenderSources {
@@ -20,7 +20,7 @@ export interface RenderSources {
    */
   lazy: Readonly<Record<string, (file: string) => Promise<unknown>>>;
   /** Reads a folder's git state, for labels. It returns undefined outside a repository. */
-  source: (folder: string) => Promise<GitFacts | undefined>;
+  source: (folder: string) => Promise<GitInfo | undefined>;
   /** If set, a secret's value is inserted instead of a reference, so everyone who can see the app can read it. */
   plainSecret?: ((name: string) => Promise<string>) | undefined;
   now: Date;
@@ -41,11 +41,11 @@ export interface RenderedDefinitions extends Definitions {
 export async function renderDefinitions(file: DefinitionFile, sources: RenderSources): Promise<RenderedDefinitions> {
   const { path } = file;
   const folder = resolve(dirname(path));
-  const written = quoteFolder(escapeGo(file.document), folder);
+  const written = quoteFolder(escapeGoTemplates(file.document), folder);
   const { document, names } = sources.plainSecret
     ? { document: bracketSecrets(written), names: new Map<string, string>() }
     : referenceSecrets(written, path);
-  const words = wordsOf(document);
+  const words = listTemplateRoots(document);
   const values: Record<string, unknown> = { folder, ...sources.values };
   for (const [word, find] of Object.entries(sources.lazy)) if (words.has(word)) values[word] = await find(path);
   if (sources.plainSecret) {
@@ -55,7 +55,7 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
   }
   const lazy = Object.keys(sources.lazy).flatMap((word) => (word === 'git' ? ['git.commit', 'git.branch'] : [word]));
   const known = ['folder', ...Object.keys(sources.values), ...lazy, 'secret'];
-  const rendered = toDefinitions(path, withRightTypes(document, renderStrings(document, values, path, known)));
+  const rendered = toDefinitions(path, convertRenderedTypes(document, renderStrings(document, values, path, known)));
   const { folder: from, git } = await sourceOf(rendered, folder, sources);
   const labelled = git ? labelSource(rendered, from, git, sources.now) : rendered;
   return {
@@ -63,19 +63,19 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     sources: from,
     secrets: new Map([...names].map(([name, at]) => [String(renderStrings(name, values, path, known)), at])),
     isUnversioned: !git,
-    ...(file.placeOf ? { placeOf: file.placeOf } : {}),
+    ...(file.findPosition ? { findPosition: file.findPosition } : {}),
   };
 }
 
 /** Converts rendered placeholders to the type that Marathon expects: `"mem": "{{env.MEM}}"` becomes a number. */
-function withRightTypes(written: Json, rendered: Json): Json {
-  return fitTypes(rendered, ({ value, wanted, path }) => {
+function convertRenderedTypes(written: Json, rendered: Json): Json {
+  return replaceMistypedValues(rendered, ({ value, expectedType, path }) => {
     const text = valueAt(written, path);
     // Leave literal values alone. `text` is undefined below a key that was itself a placeholder.
     if (text !== undefined && !String(text).includes('{{')) return value;
-    if (wanted === 'string') return String(value);
-    if (wanted === 'number' && /^-?\d+(\.\d+)?$/.test(String(value))) return Number(value);
-    return wanted === 'boolean' && /^(true|false)$/.test(String(value)) ? value === 'true' : value;
+    if (expectedType === 'string') return String(value);
+    if (expectedType === 'number' && /^-?\d+(\.\d+)?$/.test(String(value))) return Number(value);
+    return expectedType === 'boolean' && /^(true|false)$/.test(String(value)) ? value === 'true' : value;
   });
 }
 
@@ -87,9 +87,9 @@ async function sourceOf(
   definitions: Definitions,
   folder: string,
   { source }: RenderSources,
-): Promise<{ folder: string; git: GitFacts | undefined }> {
+): Promise<{ folder: string; git: GitInfo | undefined }> {
   const git = await source(folder);
-  if (!git || !namesPathIn(git.root, withoutPathsIn(folder, definitions))) return { folder, git };
+  if (!git || !mentionsFolder(git.root, withoutPathsIn(folder, definitions))) return { folder, git };
   return { folder: git.root, git: await source(git.root) };
 }
 

@@ -1,5 +1,5 @@
 import { DevclusterError } from '../../support/errors.ts';
-import { isObject } from '../../support/is-object.ts';
+import { isObject } from '../../support/values/is-object.ts';
 import { type Json, mapStrings } from './map-strings.ts';
 
 type JsonObject = { readonly [key: string]: Json };
@@ -11,7 +11,7 @@ export interface ReferencedSecrets {
   names: Map<string, string>;
 }
 
-const whole = /^\s*\{\{\s*secret\.(?:\[([\w./-]+)\]|([\w./-]+))\s*\}\}\s*$/;
+const wholeReference = /^\s*\{\{\s*secret\.(?:\[([\w./-]+)\]|([\w./-]+))\s*\}\}\s*$/;
 
 /**
  * Rewrites `{{secret.db/password}}` as `{{secret.[db/password]}}`, because Handlebars needs brackets around such a
@@ -30,11 +30,11 @@ export function bracketSecrets(document: Json): Json {
  */
 export function referenceSecrets(document: Json, source: string): ReferencedSecrets {
   const names = new Map<string, string>();
-  const note = (name: string, place: string) => {
-    if (!names.has(name)) names.set(name, place);
+  const note = (name: string, pointer: string) => {
+    if (!names.has(name)) names.set(name, pointer);
   };
 
-  const inApp = (app: JsonObject, place: string): JsonObject => {
+  const inApp = (app: JsonObject, pointer: string): JsonObject => {
     const used = new Set<string>();
     const claimSecret: ClaimSecret = (value, pointer) => {
       const name = typeof value === 'string' ? nameIn(value) : undefined;
@@ -45,26 +45,26 @@ export function referenceSecrets(document: Json, source: string): ReferencedSecr
       if (!isOwn && !isSuspended(app)) note(name, pointer);
       return name;
     };
-    const changed: Record<string, Json> = { ...convertReferences(app, place, claimSecret) };
+    const changed: Record<string, Json> = { ...convertReferences(app, pointer, claimSecret) };
     if (used.size > 0)
       changed.secrets = {
         ...Object.fromEntries([...used].map((name) => [name, { source: name }])),
         ...(isObject(app.secrets) ? app.secrets : {}),
       };
-    for (const { key, source } of usedSecrets(changed)) note(source, `${place}/secrets/${key}`);
+    for (const { key, source } of usedSecrets(changed)) note(source, `${pointer}/secrets/${key}`);
     return changed;
   };
 
   const members = ['apps', 'pods', 'groups'];
-  const visit = (value: Json, place: string): Json => {
-    if (Array.isArray(value)) return (value as readonly Json[]).map((entry, i) => visit(entry, `${place}/${i}`));
+  const visit = (value: Json, pointer: string): Json => {
+    if (Array.isArray(value)) return (value as readonly Json[]).map((entry, i) => visit(entry, `${pointer}/${i}`));
     if (!isObject(value)) return value;
-    if (!members.some((member) => member in value)) return inApp(value, place);
-    return mapObject(value, (member, key) => (members.includes(key) ? visit(member, `${place}/${key}`) : member));
+    if (!members.some((member) => member in value)) return inApp(value, pointer);
+    return mapObject(value, (member, key) => (members.includes(key) ? visit(member, `${pointer}/${key}`) : member));
   };
 
   const changed = visit(document, '');
-  refuseOthers(changed, source, '');
+  assertNoInlineSecrets(changed, source, '');
   return { document: changed, names };
 }
 
@@ -137,24 +137,25 @@ export function secretVariables(definition: Readonly<Record<string, unknown>>): 
 
 /** The secret's name, if the text is only a reference to it. */
 function nameIn(text: string): string | undefined {
-  const match = whole.exec(text);
+  const match = wholeReference.exec(text);
   return match?.[1] ?? match?.[2];
 }
 
 /** Rejects any `{{secret.X}}` that wasn't converted to a reference, because rendering it would expose the value. */
-function refuseOthers(value: Json, source: string, place: string): void {
+function assertNoInlineSecrets(value: Json, source: string, pointer: string): void {
   if (typeof value === 'string' && /(?<!\\)\{\{[^}]*\bsecret\./.test(value))
     throw new DevclusterError(
       'usage',
       'SECRET_MISPLACED',
-      `${source}, at ${place || '/'}: a secret can't be put here, since its value would be seen in Marathon's API`,
+      `${source}, at ${pointer || '/'}: a secret can't be put here, since its value would be seen in Marathon's API`,
       {
         hint: 'Use it as a whole value of `env`, or as a file: "container": {"type": "MESOS", "volumes": [{"containerPath": "secrets/x", "secret": "{{secret.X}}"}]}.',
       },
     );
-  if (Array.isArray(value)) for (const [i, each] of value.entries()) refuseOthers(each, source, `${place}/${i}`);
+  if (Array.isArray(value))
+    for (const [i, each] of value.entries()) assertNoInlineSecrets(each, source, `${pointer}/${i}`);
   else if (isObject(value))
-    for (const [key, each] of Object.entries(value)) refuseOthers(each, source, `${place}/${key}`);
+    for (const [key, each] of Object.entries(value)) assertNoInlineSecrets(each, source, `${pointer}/${key}`);
 }
 
 function mapObject(value: JsonObject, change: (member: Json, key: string) => Json): JsonObject {

@@ -2,10 +2,10 @@ import { appFields, legacyAppFields } from '../../protocols/marathon/app-fields.
 import { checkAppUpdate } from '../../protocols/marathon/definition/schema.ts';
 import { isNamedMap, type PathStep, readFieldPath, textMaps } from '../../protocols/marathon/field-path.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
-import { jsonFault, jsonTooDeep } from '../../support/json-fault.ts';
-import { nearest } from '../../support/nearest.ts';
+import { findClosestWord } from '../../support/text/closest-word.ts';
+import { findJsonSyntaxError, jsonTooDeep } from '../../support/text/json-syntax.ts';
 import { closeHoles, editField } from './edit-fields.ts';
-import { fitTypes } from './fit-types.ts';
+import { replaceMistypedValues } from './mistyped-values.ts';
 import type { Json } from './template.ts';
 
 /** The fields of apps that Marathon knows; it silently ignores all others. */
@@ -37,8 +37,8 @@ export function changedFields(
   }
   // Values such as `user=1000` and `args.1=1.10` parse as numbers, so restore their text where Marathon expects a
   // string.
-  const fitted = fitTypes(changed as Json, ({ value, wanted, path }) =>
-    wanted === 'string' ? (texts.get(path.join('.')) ?? value) : value,
+  const fitted = replaceMistypedValues(changed as Json, ({ value, expectedType, path }) =>
+    expectedType === 'string' ? (texts.get(path.join('.')) ?? value) : value,
   );
   return closeHoles(fitted as Record<string, unknown>);
 }
@@ -51,7 +51,7 @@ function parseSetting(setting: string): { field: string; steps: PathStep[]; text
       hint: 'Give field=value, for instance env.COLOR=tomato.',
     });
   if (fieldsOfApps.has(field)) return { field, steps, text: rest.slice(1) };
-  const guess = nearest(field, fieldsOfApps);
+  const guess = findClosestWord(field, fieldsOfApps);
   throw new DevclusterError('usage', 'USAGE', `Apps have no field '${field}' that can be set`, {
     hint: guess ? `Did you mean ${guess}?` : 'Fields are those of a Marathon app definition, for instance cpus.',
   });
@@ -68,7 +68,7 @@ function parseValue(field: string, steps: readonly PathStep[], text: string): un
 }
 
 function parse(text: string): unknown {
-  if (jsonFault(text)?.what === jsonTooDeep)
+  if (findJsonSyntaxError(text)?.what === jsonTooDeep)
     throw new DevclusterError('usage', 'USAGE', `A value of --set can't be used: ${jsonTooDeep}`, {
       hint: 'Give field=value, for instance env.COLOR=tomato.',
     });

@@ -1,8 +1,8 @@
 import Handlebars from 'handlebars';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
-import { isObject } from '../../support/is-object.ts';
-import { nearest } from '../../support/nearest.ts';
-import { valueAt } from '../../support/value-at.ts';
+import { findClosestWord } from '../../support/text/closest-word.ts';
+import { isObject } from '../../support/values/is-object.ts';
+import { valueAt } from '../../support/values/value-at.ts';
 import { type Json, mapStrings } from './map-strings.ts';
 
 export type { Json };
@@ -21,9 +21,9 @@ export function renderStrings(
   source: string,
   known: readonly string[] = Object.keys(values),
 ): Json {
-  return mapStrings(document, (text, place) =>
+  return mapStrings(document, (text, location) =>
     text.includes('{{')
-      ? (numberOf(text, values) ?? renderString(text, values, `${source}, at ${place || '/'}`, known))
+      ? (numberOf(text, values) ?? renderString(text, values, `${source}, at ${location || '/'}`, known))
       : text,
   );
 }
@@ -50,7 +50,7 @@ const isGo = (inner: string, hasBlocks: boolean) =>
  * Escapes the expressions of Go's templates, which are meant for other programs, as in `docker ps --format
  * '{{.Names}}'`. `{{else}}` and `{{.}}` are also handlebars, but only between `{{#…}}` and `{{/…}}`.
  */
-export function escapeGo(document: Json): Json {
+export function escapeGoTemplates(document: Json): Json {
   return mapStrings(document, (text) => {
     const hasBlocks = /\{\{~?[#^]/.test(text);
     return text.replace(expression, (whole, inner: string) => (isGo(inner, hasBlocks) ? `\\${whole}` : whole));
@@ -61,7 +61,7 @@ export function escapeGo(document: Json): Json {
 const anyExpression = /(?<!(?<!\\)\\)\{\{+([^{}]*)\}\}/g;
 
 /** Collects the first segment of every name in the document's expressions, such as `git` for `{{git.commit}}`. */
-export function wordsOf(document: Json): Set<string> {
+export function listTemplateRoots(document: Json): Set<string> {
   const words = new Set<string>();
   mapStrings(document, (text) => {
     for (const [, inner = ''] of text.matchAll(anyExpression))
@@ -76,7 +76,7 @@ const anyObject = String({});
 function renderString(
   text: string,
   values: Readonly<Record<string, unknown>>,
-  place: string,
+  location: string,
   known: readonly string[],
 ): string {
   try {
@@ -84,12 +84,12 @@ function renderString(
     if (!rendered.includes(anyObject) || text.includes(anyObject)) return rendered;
     throw new Error('a name stands for several values');
   } catch (error) {
-    const said = error instanceof TypeError ? describeTypeError(error) : messageOf(error);
-    const name = /^(?:Missing helper: )?"(.+?)"/.exec(said)?.[1];
-    const what = name ? `'${name}' is not defined` : said;
-    // The file doesn't have the backslashes that `escapeGo` has added.
+    const message = error instanceof TypeError ? describeTypeError(error) : messageOf(error);
+    const name = /^(?:Missing helper: )?"(.+?)"/.exec(message)?.[1];
+    const what = name ? `'${name}' is not defined` : message;
+    // The file doesn't have the backslashes that `escapeGoTemplates` has added.
     const written = text.replace(/\\(\{\{([^{}]*)\}\})/g, (whole, bare, inner) => (isGo(inner, false) ? bare : whole));
-    throw new DevclusterError('usage', 'TEMPLATE_ERROR', `${place}: ${what} in '${written}'`, {
+    throw new DevclusterError('usage', 'TEMPLATE_ERROR', `${location}: ${what} in '${written}'`, {
       hint: hintFor(text, name, values, known),
       cause: error,
     });
@@ -112,13 +112,13 @@ function hintFor(
   const faulty = expressions.find((each) =>
     missing ? each.includes(missing) : isObject(values[each.slice(2, -2).trim()]),
   );
-  const word = [...wordsOf(faulty ?? text)].find((each) => isObject(values[each]));
+  const word = [...listTemplateRoots(faulty ?? text)].find((each) => isObject(values[each]));
   if (word === 'env' && !missing) return 'Name a variable, as in {{env.HOME}}.';
   const membersOf = (map: string) => Object.keys(values[map] as object).map((key) => `${map}.${key}`);
   const names = word ? membersOf(word) : known.flatMap((each) => (isObject(values[each]) ? membersOf(each) : [each]));
   if (word && word !== 'env') return `There is ${names.map((name) => `{{${name}}}`).join(', ')}.`;
   const lastParts = new Map(names.map((name) => [name.slice(name.indexOf('.') + 1), name]));
-  const near = missing === undefined ? undefined : nearest(missing, [...lastParts.keys()]);
+  const near = missing === undefined ? undefined : findClosestWord(missing, [...lastParts.keys()]);
   // Variables are recognised by their capitals, even if they aren't set.
   const variable = !word && missing && /^[A-Z][A-Z0-9_]*$/.test(missing) ? `env.${missing}` : undefined;
   const meant = near === undefined ? variable : lastParts.get(near);

@@ -1,23 +1,23 @@
-import { lookUp } from '../../protocols/marathon/definition/explain.ts';
-import { unknownFieldsOf } from '../../protocols/marathon/definition/unknown-fields.ts';
+import { lookUpErrorPath } from '../../protocols/marathon/definition/explain.ts';
+import { findUnknownFields } from '../../protocols/marathon/definition/unknown-fields.ts';
 import type { Definitions } from './definition.ts';
 
 /**
  * Returns warnings, with line numbers, about fields that Marathon would silently ignore. A field that several apps
  * share through a YAML alias is reported once.
  */
-export function unknownFields({ source, placeOf, ...definitions }: Definitions): string[] {
+export function describeUnknownFields({ source, findPosition, ...definitions }: Definitions): string[] {
   const seen = new Set<string>();
   return (['apps', 'groups'] as const).flatMap((kind) =>
     definitions[kind].flatMap((definition, index) =>
-      unknownFieldsOf(definition).flatMap(({ path, warning }) => {
-        const { steps } = lookUp(definition, path);
-        const place = placeOf?.(kind, index, steps);
-        if (!place) return [`${source}: ${warning}`];
-        const field = `${place.line}:${place.column}:${steps.at(-1)}`;
+      findUnknownFields(definition).flatMap(({ path, warning }) => {
+        const { steps } = lookUpErrorPath(definition, path);
+        const position = findPosition?.(kind, index, steps);
+        if (!position) return [`${source}: ${warning}`];
+        const field = `${position.line}:${position.column}:${steps.at(-1)}`;
         if (seen.has(field)) return [];
         seen.add(field);
-        return [`${source}:${place.line}: ${warning}`];
+        return [`${source}:${position.line}: ${warning}`];
       }),
     ),
   );

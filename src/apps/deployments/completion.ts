@@ -1,16 +1,21 @@
 import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
-import { noAnswerWithin } from '../../clients/timeout.ts';
+import { createNoResponseError } from '../../clients/timeout.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
-import { byDeadline, graceMs } from '../../support/deadline.ts';
+import { graceMs, withDeadline } from '../../support/async/deadline.ts';
+import { retry } from '../../support/async/retry.ts';
 import { ifFound } from '../../support/errors.ts';
-import { retry } from '../../support/retry.ts';
-import { hasOldTasks } from '../troubles/cause.ts';
-import { type DeploymentOutcome, type DeployOptions, deployAndWait, type Proof } from './deployment.ts';
+import { hasOldTasks } from '../diagnosis/cause.ts';
+import {
+  type DeploymentOutcome,
+  type DeploymentVerification,
+  type DeploymentWaitOptions,
+  deployAndWait,
+} from './deployment.ts';
 import type { DeploymentEnd } from './events.ts';
-import type { Change } from './unlocked-change.ts';
+import type { MarathonChange } from './submit-when-unlocked.ts';
 
 /**
  * Makes a change and waits as `deployAndWait` does. It also restarts upgrades that the change has cancelled, because
@@ -19,13 +24,13 @@ import type { Change } from './unlocked-change.ts';
  */
 export async function deployCompletely(
   client: MarathonClient,
-  submit: (change: Change) => Promise<DeploymentResult>,
-  change: Change,
-  options: DeployOptions & { proof: Proof },
+  submit: (change: MarathonChange) => Promise<DeploymentResult>,
+  change: MarathonChange,
+  options: DeploymentWaitOptions & { proof: DeploymentVerification },
 ): Promise<DeploymentOutcome> {
   const { proof, timeoutMs, deadline = performance.now() + timeoutMs, onProgress } = options;
-  const late = () => noAnswerWithin('Marathon', timeoutMs);
-  const earlier = (await byDeadline(client.deployments(), deadline + graceMs, late)).map(appsOf);
+  const late = () => createNoResponseError('Marathon', timeoutMs);
+  const earlier = (await withDeadline(client.deployments(), deadline + graceMs, late)).map(appsOf);
   const complete = async (end: DeploymentEnd): Promise<DeploymentEnd> => {
     const { apps } = end;
     const cancelled = earlier.filter((others) => others.some((id) => apps.includes(id)));
@@ -33,7 +38,7 @@ export async function deployCompletely(
     const all = new Set(apps);
     const isOurs = (id: string) => roots.some((root) => isWithin(id, root));
     const waiting = { timeoutMs: deadline - performance.now(), retryable: isUnreachable };
-    for (const [id, restart] of await retry(() => cutShort(client, isOurs), waiting)) {
+    for (const [id, restart] of await retry(() => findInterruptedUpgrades(client, isOurs), waiting)) {
       onProgress(`${id}: its upgrade was cancelled, and begins again`);
       const rest = { ...options, proof: { ...proof, apps: [id] }, deadline };
       const { state, reason = '' } = await deployAndWait(client, () => submit(restart), rest);
@@ -48,11 +53,14 @@ export async function deployCompletely(
 const appsOf = ({ affectedApps, affectedPods = [] }: DeploymentInfo) => [...affectedApps, ...affectedPods];
 
 /** Finds apps and pods whose outdated instances no deployment is replacing, each with the change that restarts it. */
-async function cutShort(client: MarathonClient, isOurs: (id: string) => boolean): Promise<Map<string, Change>> {
+async function findInterruptedUpgrades(
+  client: MarathonClient,
+  isOurs: (id: string) => boolean,
+): Promise<Map<string, MarathonChange>> {
   const [apps, pods, deployments] = await Promise.all([client.appsWithTasks(), client.pods(), client.deployments()]);
   const changing = deployments.flatMap(appsOf);
   const isLeft = ({ id }: { id: string }) => isOurs(id) && !changing.includes(id);
-  const found = new Map<string, Change>();
+  const found = new Map<string, MarathonChange>();
   for (const app of apps.filter(isLeft))
     if (hasOldTasks(app)) found.set(app.id, (force) => client.restartApp(app.id, force));
   for (const pod of pods.filter(isLeft))

@@ -1,16 +1,17 @@
 /** Decides when waiting for a deployment is useless. */
+
+import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import type { Finding } from '../preflight/types.ts';
-import type { Trouble } from '../troubles/trouble.ts';
 
 /** Returns a function that selects the preflight check's findings that explain why apps don't run. */
 export function createExplainer(
   findProblems: () => Promise<Finding[]> = async () => [],
-): (troubles: readonly Trouble[]) => Promise<Finding[]> {
+): (diagnoses: readonly Diagnosis[]) => Promise<Finding[]> {
   let findings: Finding[] | undefined;
-  return async (troubles) => {
+  return async (diagnoses) => {
     // When apps compete for nodes, any of them may be the one that waits, so all placement findings count.
-    const isWaiting = troubles.some(({ kind }) => kind === 'unplaced');
-    const ended = new Set(troubles.filter(({ kind }) => kind === 'ended').map(({ app }) => app));
+    const isWaiting = diagnoses.some(({ kind }) => kind === 'unplaced');
+    const ended = new Set(diagnoses.filter(({ kind }) => kind === 'ended').map(({ app }) => app));
     if (!isWaiting && ended.size === 0) return [];
     findings ??= await findProblems().catch(() => undefined);
     return (findings ?? []).filter(({ app, blocks }) => (blocks === 'placement' ? isWaiting : ended.has(app)));
@@ -21,16 +22,16 @@ export function createExplainer(
  * Returns the error code for a deployment that can't succeed, or undefined if it still may. Released versions reported
  * most placement problems as a timeout, so those keep that code although the wait now ends early.
  */
-export function codeOfDeadEnd(
-  troubles: readonly Trouble[],
+export function findFatalErrorCode(
+  diagnoses: readonly Diagnosis[],
   explanations: readonly Finding[],
   mayEnd: boolean,
 ): 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT' | undefined {
   // An app that is still starting may be what the others need.
-  if (troubles.some(({ kind }) => kind === 'starting')) return undefined;
-  const isFatal = ({ hopeless, kind }: Trouble) => hopeless && !(kind === 'ended' && mayEnd);
+  if (diagnoses.some(({ kind }) => kind === 'starting')) return undefined;
+  const isFatal = ({ hopeless, kind }: Diagnosis) => hopeless && !(kind === 'ended' && mayEnd);
   const cannotLaunch = !mayEnd && explanations.some(({ blocks }) => blocks === 'launch');
-  if (troubles.some(isFatal) || cannotLaunch) return 'DEPLOYMENT_FAILED';
+  if (diagnoses.some(isFatal) || cannotLaunch) return 'DEPLOYMENT_FAILED';
   return explanations.some(({ blocks }) => blocks === 'placement') ? 'DEPLOYMENT_TIMEOUT' : undefined;
 }
 

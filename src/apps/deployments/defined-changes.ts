@@ -2,18 +2,18 @@ import type { AppInput, Force, GroupInput, MarathonClient } from '../../clients/
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { type Definitions, isPod } from '../definitions/definition.ts';
 import { findPod } from '../find-pod.ts';
-import type { Change } from './unlocked-change.ts';
+import type { MarathonChange } from './submit-when-unlocked.ts';
 
 /** A change that deploys a file's definitions, and the ids of what must run afterwards. */
 export interface DefinedChange {
   apps: string[];
-  change: Change;
+  change: MarathonChange;
   /** The group that the change replaces, which may remove apps. */
   group?: GroupInput;
 }
 
 /** All apps of a file change in one deployment; each pod and each group needs its own. */
-export function changesOf(
+export function splitIntoChanges(
   marathon: MarathonClient,
   { apps, groups }: Pick<Definitions, 'apps' | 'groups'>,
 ): DefinedChange[] {

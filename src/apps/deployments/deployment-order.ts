@@ -1,5 +1,5 @@
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
-import { canonical, parentsOf, rootPath } from '../../protocols/marathon/definition/path-id.ts';
+import { parentsOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { type Definitions, isPod } from '../definitions/definition.ts';
 
 type Batch = Pick<Definitions, 'apps' | 'groups'>;
@@ -60,9 +60,9 @@ function linkEntries(entries: readonly Entry[]): void {
 
 /** Lists a definition and everything in it, with absolute ids. Objects of the library haven't been validated. */
 function listMembers(kind: string, definition: GroupInput, base: string): { id: string; dependencies: string[] }[] {
-  const id = canonical(definition.id, base);
+  const id = toAbsoluteId(definition.id, base);
   const listAt = (field: string) => [definition[field] ?? []].flat();
-  const dependencies = listAt('dependencies').map((each) => canonical(String(each), kind === 'groups' ? id : base));
+  const dependencies = listAt('dependencies').map((each) => toAbsoluteId(String(each), kind === 'groups' ? id : base));
   const inside = (kind === 'groups' ? ['apps', 'pods', 'groups'] : []).flatMap((field) =>
     listAt(field).flatMap((member) => listMembers(field, member as GroupInput, id)),
   );

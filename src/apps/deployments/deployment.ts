@@ -2,20 +2,26 @@
 // because it also reports that for an app that crashes a moment later.
 import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
-import { changeUnansweredWithin, noAnswerWithin } from '../../clients/timeout.ts';
+import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import { graceMs, withDeadline } from '../../support/async/deadline.ts';
+import { untilAborted } from '../../support/async/promises.ts';
+import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { retry } from '../../support/retry.ts';
-import { untilAborted } from '../../support/settle.ts';
+import { hasOldTasks, type MarathonResponses } from '../diagnosis/cause.ts';
+import { type Diagnosis, diagnoseApps, type Evidence } from '../diagnosis/diagnose.ts';
+import { fetchMarathonState } from '../diagnosis/fetch.ts';
 import type { Finding } from '../preflight/types.ts';
-import { askMarathon } from '../troubles/ask.ts';
-import { hasOldTasks, type MarathonAnswers } from '../troubles/cause.ts';
-import { type Evidence, findTroubles, type Trouble } from '../troubles/trouble.ts';
-import { codeOfDeadEnd, createExplainer, hintOnFindings } from './dead-end.ts';
-import { type DeploymentCourse, type DeploymentEnd, followDeployment, stoppedBy, watchEvents } from './events.ts';
+import { createExplainer, findFatalErrorCode, hintOnFindings } from './dead-end.ts';
+import {
+  type DeploymentEnd,
+  type DeploymentProgress,
+  followDeployment,
+  listStoppedApps,
+  watchEvents,
+} from './events.ts';
 import type { FailedTask } from './failed-task.ts';
 
 /** How a deployment ended, as `deploy --json` prints it. */
@@ -34,7 +40,7 @@ export interface DeploymentOutcome extends DeploymentEnd {
 }
 
 /** What must be verified before a deployment counts as done. */
-export interface Proof {
+export interface DeploymentVerification {
   /** Apps, and groups with everything in them, that must run even if the change doesn't affect them. */
   apps: readonly string[];
   /** Milliseconds for which instances without a health check must stay up; longer on a busy machine. */
@@ -46,7 +52,7 @@ export interface Proof {
   findProblems?: (() => Promise<Finding[]>) | undefined;
 }
 
-export interface DeployOptions {
+export interface DeploymentWaitOptions {
   /** How long to wait. After a timeout, the deployment continues in Marathon. */
   timeoutMs: number;
   /** The end of the wait on the clock of `performance.now()`, if the timeout started before this call. */
@@ -54,11 +60,11 @@ export interface DeployOptions {
   /** The name of the option that sets the timeout, for the hint. The default is `--timeout`. */
   timeoutSetting?: string | undefined;
   /** The checks to pass after Marathon is done. Without them, Marathon's own report is enough. */
-  proof?: Proof;
+  proof?: DeploymentVerification;
   /** Called when Marathon has finished the deployment, for follow-up work that must precede the checks. */
   complete?: (end: DeploymentEnd) => Promise<DeploymentEnd>;
   /** Called with the reasons why apps don't run yet, a sentence each. */
-  onProgress: (text: string, trouble?: Trouble) => void;
+  onProgress: (text: string, diagnosis?: Diagnosis) => void;
   /** Called when an instance changes or a step is done, with the numbers of running and healthy instances. */
   onInstance?: (text: string, summary: string) => void;
   signal?: AbortSignal;
@@ -69,7 +75,7 @@ export interface FailedDeployment {
   deployment: string;
   version: string;
   apps: readonly string[];
-  troubles: readonly Trouble[];
+  troubles: readonly Diagnosis[];
   /** @deprecated Use `troubles`. */
   failedTask?: FailedTask | undefined;
   /** @deprecated Use the `lines` of `troubles`. */
@@ -83,7 +89,7 @@ export function isFailedDeployment(error: unknown): error is DevclusterError & {
 const noEvidence: Evidence = { lines: async () => [], nodes: async () => [] };
 
 /** After this time without an event, the apps are checked for the reason. */
-const lookAgainMs = 700;
+const checkIntervalMs = 700;
 /** How often the load of the machine is checked while instances have to stay up. */
 const tickMs = 100;
 /** An instance that takes longer than this to start is reported, with what it waits for. */
@@ -102,18 +108,18 @@ const usualStartMs = 5000;
 export async function deployAndWait(
   client: MarathonClient,
   change: () => Promise<DeploymentResult>,
-  options: DeployOptions,
+  options: DeploymentWaitOptions,
 ): Promise<DeploymentOutcome> {
   const started = performance.now();
   const ended = new AbortController();
   const signal = options.signal ? AbortSignal.any([ended.signal, options.signal]) : ended.signal;
   const watch = watchEvents(client, signal);
   const { timeoutMs, deadline = started + timeoutMs } = options;
-  const inTime = <T>(promise: Promise<T>, late = () => noAnswerWithin('Marathon', timeoutMs)) =>
-    byDeadline(untilAborted(promise, signal), deadline + graceMs, late);
+  const inTime = <T>(promise: Promise<T>, late = () => createNoResponseError('Marathon', timeoutMs)) =>
+    withDeadline(untilAborted(promise, signal), deadline + graceMs, late);
   try {
     await inTime(watch.attached);
-    const result = await inTime(change(), () => changeUnansweredWithin(timeoutMs));
+    const result = await inTime(change(), () => createUnconfirmedChangeError(timeoutMs));
     const waiting = { timeoutMs: deadline - performance.now(), signal, retryable: isUnreachable };
     // Retry, because the leader may have failed right after it accepted the change.
     const deployments = await inTime(retry(client.deployments, waiting));
@@ -126,9 +132,9 @@ export async function deployAndWait(
       onInstance: options.onInstance ?? (() => {}),
       nodeAt: options.proof?.evidence.nodeAt,
     });
-    const last = { troubles: [], explanations: [], isAnswered: true };
-    const wait = { client, result, affected, removed: stoppedBy(plan), isOurs, course, deadline, options, last };
-    const end = await inTime(awaitProof(wait, signal), () => failure('DEPLOYMENT_TIMEOUT', wait));
+    const last = { troubles: [], explanations: [], hasResponded: true };
+    const wait = { client, result, affected, removed: listStoppedApps(plan), isOurs, course, deadline, options, last };
+    const end = await inTime(waitUntilVerified(wait, signal), () => createDeploymentError('DEPLOYMENT_TIMEOUT', wait));
     const seconds = Math.round((performance.now() - started) / 10) / 100;
     const { failedTask } = course;
     return { id: result.deploymentId, version: result.version, seconds, ...end, ...(failedTask ? { failedTask } : {}) };
@@ -138,38 +144,43 @@ export async function deployAndWait(
 }
 
 /** The state of one call of `deployAndWait`. */
-interface Wait {
+interface DeploymentWait {
   client: MarathonClient;
   result: DeploymentResult;
   affected: readonly string[];
   removed: readonly string[];
   isOurs: (app: string) => boolean;
-  course: DeploymentCourse;
+  course: DeploymentProgress;
   /** The end of the wait, on the clock of `performance.now()`. */
   deadline: number;
-  options: DeployOptions;
+  options: DeploymentWaitOptions;
   /** The latest diagnoses and preflight findings, and whether Marathon responded to the latest check. */
-  last: { troubles: Trouble[]; explanations: Finding[]; isAnswered: boolean };
+  last: { troubles: Diagnosis[]; explanations: Finding[]; hasResponded: boolean };
 }
 
 /** Waits for Marathon to end the deployment, and then until the apps are healthy or have stayed up long enough. */
-async function awaitProof(wait: Wait, signal: AbortSignal): Promise<DeploymentEnd> {
+async function waitUntilVerified(wait: DeploymentWait, signal: AbortSignal): Promise<DeploymentEnd> {
   const { course, deadline, options } = wait;
-  const look = createLook(wait);
-  const news = (ms: number) => course.news(Math.max(0, Math.min(ms, deadline - performance.now())));
+  const checkApps = createAppChecker(wait);
+  const waitForUpdate = (ms: number) => course.waitForUpdate(Math.max(0, Math.min(ms, deadline - performance.now())));
   let end = course.end;
   while (!end) {
-    await news(lookAgainMs);
+    await waitForUpdate(checkIntervalMs);
     signal.throwIfAborted();
-    end = course.end ?? (await look()).end;
+    end = course.end ?? (await checkApps()).end;
   }
   if (end.state === 'success' && options.complete) end = await options.complete(end);
   while (end.state === 'success' && options.proof && !options.proof.mayEnd) {
-    const { well, checked } = await look();
+    const { allRunning, allHaveHealthChecks } = await checkApps();
     const { stayUpMs } = options.proof;
     const isProven = () => course.upMs() >= stayUpMs;
-    if (well && (checked || isProven())) break;
-    while (!(await news(well ? tickMs : lookAgainMs)) && well && !isProven() && performance.now() < deadline)
+    if (allRunning && (allHaveHealthChecks || isProven())) break;
+    while (
+      !(await waitForUpdate(allRunning ? tickMs : checkIntervalMs)) &&
+      allRunning &&
+      !isProven() &&
+      performance.now() < deadline
+    )
       signal.throwIfAborted();
     signal.throwIfAborted();
   }
@@ -177,53 +188,53 @@ async function awaitProof(wait: Wait, signal: AbortSignal): Promise<DeploymentEn
 }
 
 /** The result of checking the apps. */
-interface Sight {
+interface AppCheckResult {
   /** Whether all apps and pods run as they should. */
-  well: boolean;
+  allRunning: boolean;
   /** Whether all of them have health checks. */
-  checked: boolean;
+  allHaveHealthChecks: boolean;
   /** How the deployment ended. It is only set after the event stream broke, when the final event may be lost. */
   end?: DeploymentEnd | undefined;
 }
 
 /** Returns a function that checks the apps, reports new diagnoses, and throws if waiting longer won't help. */
-function createLook(wait: Wait): () => Promise<Sight> {
+function createAppChecker(wait: DeploymentWait): () => Promise<AppCheckResult> {
   const { client, isOurs, course, deadline, options, last } = wait;
   // Crashes before the change don't tell whether the apps run now.
   const evidence = { ...(options.proof?.evidence ?? noEvidence), ends: async () => course.endOf };
   const report = createDiagnosisReporter(wait);
   const explain = createExplainer(options.proof?.findProblems);
   return async () => {
-    last.isAnswered = false;
+    last.hasResponded = false;
     // Marathon may be without a leader for a moment.
-    const answers = await askMarathon(client).catch(() => undefined);
-    last.isAnswered = answers !== undefined;
-    const apps = answers?.apps.filter(({ id }) => isOurs(id)) ?? [];
-    const pods = answers?.pods.filter(({ id }) => isOurs(id)) ?? [];
-    if (answers) last.troubles = await findTroubles({ ...answers, apps, pods }, evidence);
-    const { troubles } = last;
-    last.explanations = await explain(troubles);
-    const code = codeOfDeadEnd(troubles, last.explanations, options.proof?.mayEnd === true);
-    if (code) throw failure(code, wait);
-    if (performance.now() >= deadline) throw failure('DEPLOYMENT_TIMEOUT', wait);
-    for (const diagnosis of troubles) report(diagnosis);
+    const responses = await fetchMarathonState(client).catch(() => undefined);
+    last.hasResponded = responses !== undefined;
+    const apps = responses?.apps.filter(({ id }) => isOurs(id)) ?? [];
+    const pods = responses?.pods.filter(({ id }) => isOurs(id)) ?? [];
+    if (responses) last.troubles = await diagnoseApps({ ...responses, apps, pods }, evidence);
+    const { troubles: diagnoses } = last;
+    last.explanations = await explain(diagnoses);
+    const code = findFatalErrorCode(diagnoses, last.explanations, options.proof?.mayEnd === true);
+    if (code) throw createDeploymentError(code, wait);
+    if (performance.now() >= deadline) throw createDeploymentError('DEPLOYMENT_TIMEOUT', wait);
+    for (const diagnosis of diagnoses) report(diagnosis);
     // Another deployment may still be replacing old tasks.
     const isUnderWay = apps.some((app) => hasOldTasks(app) && (app.deployments ?? []).length > 0);
     return {
-      well: answers !== undefined && troubles.length === 0 && !isUnderWay,
-      checked:
+      allRunning: responses !== undefined && diagnoses.length === 0 && !isUnderWay,
+      allHaveHealthChecks:
         pods.every(({ spec }) => spec.containers.every(({ healthCheck }) => healthCheck !== undefined)) &&
         apps.every(({ instances, healthChecks = [] }) => instances === 0 || healthChecks.length > 0),
-      end: answers && course.broken ? endBySight(answers, wait) : undefined,
+      end: responses && course.broken ? inferEndFromState(responses, wait) : undefined,
     };
   };
 }
 
 /** Returns a function that passes each diagnosis to `onProgress` once, unless it is part of a normal deployment. */
-function createDiagnosisReporter({ result, course, options }: Wait): (diagnosis: Trouble) => void {
+function createDiagnosisReporter({ result, course, options }: DeploymentWait): (diagnosis: Diagnosis) => void {
   const reported = new Set<string>();
   // It is normal that apps take a moment to start, and that they wait for their dependencies.
-  const isExpected = (diagnosis: Trouble) => {
+  const isExpected = (diagnosis: Diagnosis) => {
     if (diagnosis.kind === 'starting') return performance.now() - course.lastStartMs < usualStartMs;
     return diagnosis.kind === 'held' && diagnosis.deployment === result.deploymentId;
   };
@@ -240,9 +251,9 @@ function createDiagnosisReporter({ result, course, options }: Wait): (diagnosis:
  * Infers how a deployment ended once Marathon no longer lists it. If it was cancelled, some app has an older version or
  * is missing.
  */
-function endBySight(
-  { apps, pods, deployments }: MarathonAnswers,
-  { result: { deploymentId, version }, affected, removed }: Wait,
+function inferEndFromState(
+  { apps, pods, deployments }: MarathonResponses,
+  { result: { deploymentId, version }, affected, removed }: DeploymentWait,
 ): DeploymentEnd | undefined {
   if (deployments.some(({ id }) => id === deploymentId)) return undefined;
   const isDone = affected.every((id) => {
@@ -253,9 +264,15 @@ function endBySight(
   return { apps: [...affected], state: 'success', ...(removed.length > 0 && { removed: [...removed] }) };
 }
 
-function failure(
+function createDeploymentError(
   code: 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT',
-  { result, affected, course: { failedTask, end }, last: { troubles, explanations, isAnswered }, options }: Wait,
+  {
+    result,
+    affected,
+    course: { failedTask, end },
+    last: { troubles: diagnoses, explanations, hasResponded },
+    options,
+  }: DeploymentWait,
 ): DevclusterError {
   const { timeoutMs, proof } = options;
   // Marathon may have finished the deployment before it was asked for its apps.
@@ -264,44 +281,45 @@ function failure(
     deployment: result.deploymentId,
     version: result.version,
     apps,
-    troubles,
+    troubles: diagnoses,
     failedTask,
   };
   const names = (apps.length > 0 ? apps : (proof?.apps ?? [])).join(', ');
   const isImpossible = explanations.some(({ blocks }) => blocks === 'placement');
   const unfinished = isImpossible ? "can't succeed" : `is not done after ${Math.round(timeoutMs / 100) / 10} s`;
   const what = code === 'DEPLOYMENT_TIMEOUT' ? unfinished : 'fails';
-  const lines = troubles.flatMap((trouble) => [
-    `${trouble.app}: ${trouble.sentence}`,
+  const lines = diagnoses.flatMap((diagnosis) => [
+    `${diagnosis.app}: ${diagnosis.sentence}`,
     // A single line is already part of the sentence.
-    ...(trouble.kind === 'ended' && trouble.lines.length > 1 ? trouble.lines.map((line) => `  ${line}`) : []),
+    ...(diagnosis.kind === 'ended' && diagnosis.lines.length > 1 ? diagnosis.lines.map((line) => `  ${line}`) : []),
   ]);
   // A crash-looping app may happen to be running at the deadline and have no diagnosis, so name its last failure.
   if (lines.length === 0 && failedTask) lines.push(failedTask.what);
   const message = `The deployment of ${names} ${what}${lines.length > 0 ? `:\n${lines.join('\n')}` : ''}`;
-  const usualHint = code === 'DEPLOYMENT_TIMEOUT' ? hintOnTimeout(isAnswered, options) : hintOnFailure(troubles, names);
+  const usualHint =
+    code === 'DEPLOYMENT_TIMEOUT' ? hintOnTimeout(hasResponded, options) : hintOnFailure(diagnoses, names);
   return new DevclusterError('deployment', code, message, {
     hint: explanations.length > 0 ? hintOnFindings(explanations) : usualHint,
-    details: { ...details, ...logOf(troubles) },
+    details: { ...details, ...logOf(diagnoses) },
   });
 }
 
-function hintOnTimeout(isAnswered: boolean, { timeoutSetting = '--timeout' }: DeployOptions): string {
-  return isAnswered
+function hintOnTimeout(hasResponded: boolean, { timeoutSetting = '--timeout' }: DeploymentWaitOptions): string {
+  return hasResponded
     ? `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
     : adaptCommands('No Marathon answers; the deployment goes on when one does. See `devcluster status`.');
 }
 
-function hintOnFailure(troubles: readonly Trouble[], names: string): string {
-  const hopeless = troubles.find((trouble) => trouble.hopeless);
+function hintOnFailure(diagnoses: readonly Diagnosis[], names: string): string {
+  const hopeless = diagnoses.find((diagnosis) => diagnosis.hopeless);
   return hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
     ? 'Its data stays there, and Marathon starts it when the node is back.'
     : adaptCommands`Marathon goes on trying. Correct the program or its definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`;
 }
 
 /** Builds the deprecated `details.log` from the output of the first crashed task. */
-function logOf(troubles: readonly Trouble[]): Pick<FailedDeployment, 'log'> {
-  const ended = troubles.find((trouble) => trouble.kind === 'ended');
+function logOf(diagnoses: readonly Diagnosis[]): Pick<FailedDeployment, 'log'> {
+  const ended = diagnoses.find((diagnosis) => diagnosis.kind === 'ended');
   if (!ended || ended.lines.length === 0) return {};
   return {
     log: [`The last lines of the task of ${ended.app} that failed:`, ...ended.lines.map((line) => `  ${line}`)],

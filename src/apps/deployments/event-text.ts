@@ -1,6 +1,6 @@
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
-import { hideUriCredentials } from '../../support/uri-credentials.ts';
+import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import { shortId } from './instance-progress.ts';
 
 /** Describes an event in one line that begins with its subject. */

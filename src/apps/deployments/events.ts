@@ -2,12 +2,12 @@
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentInfo, DeploymentResult, MarathonEvent } from '../../protocols/marathon/types.ts';
 import { isTerminal, type TaskState } from '../../protocols/mesos/types.ts';
-import { contention, fairTime } from '../../support/contention.ts';
+import { createAutoResetEvent, withResolvers } from '../../support/async/promises.ts';
+import { sleep } from '../../support/async/retry.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { sleep } from '../../support/retry.ts';
-import { createAutoResetEvent, withResolvers } from '../../support/settle.ts';
-import type { EndOf, PastEnd } from '../troubles/past-ends.ts';
-import type { Evidence } from '../troubles/trouble.ts';
+import { createLoadAdjustedStopwatch, readCpuContention } from '../../support/time/cpu-contention.ts';
+import type { Evidence } from '../diagnosis/diagnose.ts';
+import type { FindPastEnd, PastEnd } from '../diagnosis/past-ends.ts';
 import { type FailedTask, failedTaskIn } from './failed-task.ts';
 import { createInstanceProgress } from './instance-progress.ts';
 
@@ -34,7 +34,7 @@ export interface EventWatch {
 }
 
 /** How long to wait before an event stream that has ended is opened again. */
-const againMs = 500;
+const reconnectDelayMs = 500;
 
 /** Subscribes to Marathon's events, and buffers them until `follow` is called. */
 export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: AbortSignal): EventWatch {
@@ -59,7 +59,7 @@ export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: Abor
     listener('end');
   };
   const keepReading = async () => {
-    for (; !signal.aborted; await sleep(againMs, signal).catch(() => {})) await read();
+    for (; !signal.aborted; await sleep(reconnectDelayMs, signal).catch(() => {})) await read();
   };
   void keepReading();
   return {
@@ -72,7 +72,7 @@ export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: Abor
 }
 
 /** What the events have reported about a deployment so far. */
-export interface DeploymentCourse {
+export interface DeploymentProgress {
   readonly end: DeploymentEnd | undefined;
   /** Whether events may have been lost, as happens when a change of the leader ends the stream. */
   readonly broken: boolean;
@@ -81,21 +81,21 @@ export interface DeploymentCourse {
   /** How long the most recently started instance has been up. Time on an overloaded machine counts less. */
   upMs(): number;
   /** Tells how a task of the deployment's apps ended, if it ended after the stream was opened. */
-  readonly endOf: EndOf;
+  readonly endOf: FindPastEnd;
   /** The task that failed last. */
   readonly failedTask: FailedTask | undefined;
   /**
    * Waits up to `withinMs` for the deployment, a task or the stream to end. An end since the last call counts too.
    * @returns false after a timeout
    */
-  news(withinMs: number): Promise<boolean>;
+  waitForUpdate(withinMs: number): Promise<boolean>;
 }
 
 /**
  * The factor by which load extends the waits. They are generous already, so it only exceeds 1 if more than two
  * processes compete for a core.
  */
-const crowd = () => Math.max(1, contention() / 2);
+const getLoadFactor = () => Math.max(1, readCpuContention() / 2);
 
 interface FollowOptions {
   /** Whether an app or pod belongs to the deployment. */
@@ -111,8 +111,8 @@ interface FollowOptions {
 export function followDeployment(
   watch: EventWatch,
   { deploymentId }: DeploymentResult,
-  { isOurs, onInstance, nodeAt, elapsedMs = fairTime(crowd) }: FollowOptions,
-): DeploymentCourse {
+  { isOurs, onInstance, nodeAt, elapsedMs = createLoadAdjustedStopwatch(getLoadFactor) }: FollowOptions,
+): DeploymentProgress {
   const instances = createInstanceProgress(isOurs, nodeAt);
   const course = {
     end: undefined as DeploymentEnd | undefined,
@@ -120,8 +120,8 @@ export function followDeployment(
     lastStartMs: performance.now(),
     failedTask: undefined as FailedTask | undefined,
   };
-  const news = createAutoResetEvent();
-  const ends = createEnds(isOurs);
+  const updates = createAutoResetEvent();
+  const ends = createEndRecorder(isOurs);
   let runningMs = 0;
   const upMs = () => {
     runningMs += elapsedMs();
@@ -130,13 +130,13 @@ export function followDeployment(
   watch.follow((event) => {
     if (event === 'end') {
       course.broken = true;
-      return news.set();
+      return updates.set();
     }
     ends.observe(event);
     const end = endIn(event, deploymentId);
     if (end) {
       course.end = end;
-      news.set();
+      updates.set();
     }
     if (event.eventType === 'deployment_step_success' && event.plan.id === deploymentId) {
       const done = event.currentStep.actions.map((action) => `${action.action} ${action.app ?? action.pod}`).join(', ');
@@ -150,28 +150,28 @@ export function followDeployment(
       elapsedMs();
       runningMs = 0;
     }
-    if (turn.state === 'ended' || turn.state === 'killed') news.set();
+    if (turn.state === 'ended' || turn.state === 'killed') updates.set();
     onInstance(turn.text, instances.summary());
   });
-  return Object.assign(course, { upMs, endOf: ends.endOf, news: news.wait });
+  return Object.assign(course, { upMs, endOf: ends.endOf, waitForUpdate: updates.wait });
 }
 
 /** Recorded running times are capped at this value, because a task that ran so long didn't fail to start. */
 const longestStartMs = 10_000;
 
 /** Remembers how tasks ended. */
-function createEnds(isOurs: (app: string) => boolean) {
-  const begun = new Map<string, number>();
+function createEndRecorder(isOurs: (app: string) => boolean) {
+  const startTimes = new Map<string, number>();
   const ends = new Map<string, PastEnd>();
   return {
     endOf: (taskId: string) => ends.get(taskId),
     observe(event: MarathonEvent) {
       if (event.eventType !== 'status_update_event' || !isOurs(event.appId)) return;
       const { taskId, taskStatus: state } = event;
-      if (state === 'TASK_RUNNING') begun.set(taskId, begun.get(taskId) ?? performance.now());
+      if (state === 'TASK_RUNNING') startTimes.set(taskId, startTimes.get(taskId) ?? performance.now());
       else if (isTerminal(state as TaskState)) {
         const now = performance.now();
-        ends.set(taskId, { state, ranMs: Math.min(now - (begun.get(taskId) ?? now), longestStartMs) });
+        ends.set(taskId, { state, ranMs: Math.min(now - (startTimes.get(taskId) ?? now), longestStartMs) });
       }
     },
   };
@@ -182,14 +182,14 @@ function endIn(event: MarathonEvent, id: string): DeploymentEnd | undefined {
   if (event.id !== id) return undefined;
   const touched = event.plan.steps.flatMap((step) => step.actions.map((action) => action.app ?? action.pod ?? ''));
   const apps = [...new Set(touched)];
-  const removed = stoppedBy(event.plan);
+  const removed = listStoppedApps(event.plan);
   if (event.eventType === 'deployment_success')
     return { state: 'success', apps, ...(removed.length > 0 && { removed }) };
   return { state: 'failed', apps, reason: event.reason ?? 'it was cancelled by another one' };
 }
 
 /** The apps and pods that a deployment removes. */
-export function stoppedBy(plan: Pick<DeploymentInfo, 'steps'> | undefined): string[] {
+export function listStoppedApps(plan: Pick<DeploymentInfo, 'steps'> | undefined): string[] {
   const actions = plan?.steps.flatMap((step) => step.actions) ?? [];
   return actions.flatMap(({ action, app, pod }) => (/^Stop/.test(action) ? (app ?? pod ?? []) : []));
 }

@@ -6,8 +6,8 @@ import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { imagesOf } from '../definitions/definition.ts';
+import { describeEnd } from '../diagnosis/cause.ts';
 import { findPod, readApp } from '../find-pod.ts';
-import { describeEnd } from '../troubles/cause.ts';
 import { compareApp, type Difference } from './differences.ts';
 import { commitOf, shortCommit } from './restore-plan.ts';
 

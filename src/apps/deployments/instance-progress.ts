@@ -1,5 +1,5 @@
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
-import type { Evidence } from '../troubles/trouble.ts';
+import type { Evidence } from '../diagnosis/diagnose.ts';
 
 /** The state of an instance, as the events have reported it. */
 interface InstanceState {
@@ -11,7 +11,7 @@ interface InstanceState {
 }
 
 /** A change of an instance, as an event reports it. */
-interface Turn {
+interface InstanceTransition {
   /** `killed` means that the instance was stopped on purpose, and `ended` that it exited by itself. */
   state: 'starting' | 'running' | 'healthy' | 'unhealthy' | 'ended' | 'killed';
   /** The instance's short id. */
@@ -21,7 +21,7 @@ interface Turn {
 }
 
 export interface InstanceProgress {
-  observe(event: MarathonEvent): Turn | undefined;
+  observe(event: MarathonEvent): InstanceTransition | undefined;
   /** Counts the instances that the events have mentioned: `2 running, 1 healthy, 1 starting`. */
   summary(): string;
 }
@@ -35,7 +35,9 @@ export function createInstanceProgress(
 ): InstanceProgress {
   const instances = new Map<string, InstanceState>();
 
-  const onStatus = (event: Extract<MarathonEvent, { eventType: 'status_update_event' }>): Turn | undefined => {
+  const onStatus = (
+    event: Extract<MarathonEvent, { eventType: 'status_update_event' }>,
+  ): InstanceTransition | undefined => {
     const id = shortId(event.taskId);
     const before = instances.get(id);
     const where = before?.where ?? nodeAt?.(event.host, event.ports) ?? event.host;
@@ -50,10 +52,10 @@ export function createInstanceProgress(
     const state = event.taskStatus === 'TASK_KILLED' ? 'killed' : 'ended';
     // For instances that were stopped on purpose, the message adds nothing.
     const why = state === 'killed' || !event.message ? '' : `, ${event.message}`;
-    return { state, instance: id, text: `${name}: ${word(event.taskStatus)}${why}` };
+    return { state, instance: id, text: `${name}: ${formatTaskState(event.taskStatus)}${why}` };
   };
 
-  const onHealth = (app: string, instanceId: string, healthy: boolean | null): Turn | undefined => {
+  const onHealth = (app: string, instanceId: string, healthy: boolean | null): InstanceTransition | undefined => {
     const id = shortId(instanceId);
     const instance = instances.get(id);
     // An older instance may fail its checks because it is being stopped, which no event reports.
@@ -99,6 +101,6 @@ export function shortId(id: string): string {
   return /[0-9a-f]{8}(?=-[0-9a-f]{4}-)/.exec(id)?.[0] ?? id.slice(id.lastIndexOf('.') + 1);
 }
 
-function word(state: string): string {
+function formatTaskState(state: string): string {
   return state.replace('TASK_', '').toLowerCase();
 }

@@ -1,5 +1,5 @@
 import type { AppInput, GroupInput, MarathonClient } from '../../clients/marathon.ts';
-import { canonical, parentOf } from '../../protocols/marathon/definition/path-id.ts';
+import { parentOf, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo, GroupInfo } from '../../protocols/marathon/types.ts';
@@ -7,7 +7,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { ifFound } from '../../support/errors.ts';
 import { allApps, appsOfGroup, type Definitions, replaceImage } from '../definitions/definition.ts';
 import { labelImage, mapApps, withSourceOf } from '../definitions/labels.ts';
-import { namesPathIn } from '../source/named-paths.ts';
+import { mentionsFolder } from '../source/named-paths.ts';
 import { type AppChange, compareApp, type Difference } from './differences.ts';
 import { mayRunUndoneCommit } from './history.ts';
 import { commitOf } from './restore-plan.ts';
@@ -66,7 +66,7 @@ async function findRolledBack(marathon: MarathonClient, definitions: Definitions
   const found = new Set<string>();
   const check = async ({ id, definition }: ReturnType<typeof allApps>[number]) => {
     const running = current.get(id);
-    if (!running || !sources || !namesPathIn(sources, definition)) return;
+    if (!running || !sources || !mentionsFolder(sources, definition)) return;
     const commit = commitOf(running);
     const isSameCommit = commit !== undefined && commit === commitOf(definition as unknown as AppInfo);
     if (isSameCommit && (await ifFound(mayRunUndoneCommit(marathon, running)))) found.add(id);
@@ -79,7 +79,7 @@ async function findRolledBack(marathon: MarathonClient, definitions: Definitions
  * Returns notes about unchanged apps that run files from a folder without git, where changes to files can't be
  * detected.
  */
-export function unnoticedFiles({
+export function describeUntrackedSources({
   definitions,
   changes,
 }: PlannedChanges<Definitions & { isUnversioned?: boolean }>): string[] {
@@ -87,7 +87,7 @@ export function unnoticedFiles({
   if (!isUnversioned || !sources) return [];
   const kept = new Set(changes.filter(({ change }) => change === 'none').map(({ id }) => id));
   return allApps(definitions)
-    .filter(({ id, definition }) => kept.has(id) && namesPathIn(sources, definition))
+    .filter(({ id, definition }) => kept.has(id) && mentionsFolder(sources, definition))
     .map(
       ({ id }) =>
         adaptCommands`If you changed files in ${sources}, run \`devcluster restart-app ${id}\`: without a git commit there, they aren't compared.`,
@@ -126,15 +126,17 @@ function isUnchanged(
 ): boolean {
   const others = differences.filter((each) => !renamed.includes(each));
   const isSource = ({ path }: Difference) => path === `labels.${sourceLabels.commit}`;
-  return others.length === 0 || (others.every(isSource) && !(sources && namesPathIn(sources, app)));
+  return others.length === 0 || (others.every(isSource) && !(sources && mentionsFolder(sources, app)));
 }
 
 async function groupChanges(marathon: MarathonClient, group: GroupInput, current: Running): Promise<AppChange[]> {
-  const wanted = appsOfGroup(group);
+  const desired = appsOfGroup(group);
   const before = await ifFound(marathon.group(group.id));
   return [
-    ...wanted.map(({ id, definition }) => compareApp(current.get(id), { ...definition, id }, parentOf(id))),
-    ...(before ? removedBy(group, before) : []).map((id): AppChange => ({ id, change: 'remove', differences: [] })),
+    ...desired.map(({ id, definition }) => compareApp(current.get(id), { ...definition, id }, parentOf(id))),
+    ...(before ? listRemovedByGroup(group, before) : []).map(
+      (id): AppChange => ({ id, change: 'remove', differences: [] }),
+    ),
   ];
 }
 
@@ -142,10 +144,10 @@ async function groupChanges(marathon: MarathonClient, group: GroupInput, current
  * Lists the apps and pods that a group's definition removes. Marathon replaces each list that the definition has
  * (`apps`, `pods`, `groups`), and keeps each list that it omits.
  */
-export function removedBy(group: GroupInput, before: Partial<GroupInfo>): string[] {
+export function listRemovedByGroup(group: GroupInput, before: Partial<GroupInfo>): string[] {
   const given = (kind: 'apps' | 'pods' | 'groups') => {
     const members = group[kind] as GroupInput[] | null | undefined;
-    return members && new Map(members.map((each) => [canonical(each.id, before.id), each]));
+    return members && new Map(members.map((each) => [toAbsoluteId(each.id, before.id), each]));
   };
   const [apps, pods, groups] = [given('apps'), given('pods'), given('groups')];
   return [
@@ -154,7 +156,7 @@ export function removedBy(group: GroupInput, before: Partial<GroupInfo>): string
     ...(before.groups ?? []).flatMap((child) => {
       if (!groups) return [];
       const stays = groups.get(child.id);
-      return stays ? removedBy(stays, child) : idsOf(child);
+      return stays ? listRemovedByGroup(stays, child) : idsOf(child);
     }),
   ];
 }

@@ -1,17 +1,17 @@
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, ifFound } from '../../support/errors.ts';
-import { findPod, withMeantId } from '../find-pod.ts';
-import type { Change } from './unlocked-change.ts';
+import { findPod, withIdSuggestion } from '../find-pod.ts';
+import type { MarathonChange } from './submit-when-unlocked.ts';
 
 /**
  * Returns the change that removes the app, pod or group with this id.
  * @throws DevclusterError notFound
  */
-export async function removalOf(marathon: MarathonClient, id: string): Promise<Change> {
+export async function planRemoval(marathon: MarathonClient, id: string): Promise<MarathonChange> {
   // A retry after a lost response finds nothing to remove. An empty update then yields a deployment to wait for.
   const orNothing =
-    (remove: typeof marathon.removeApp): Change =>
+    (remove: typeof marathon.removeApp): MarathonChange =>
     async (force) =>
       (await ifFound(remove(id, force))) ?? marathon.putApps([], force);
   if (await ifFound(marathon.app(id))) return orNothing(marathon.removeApp);
@@ -19,5 +19,5 @@ export async function removalOf(marathon: MarathonClient, id: string): Promise<C
   if (await ifFound(marathon.group(id))) return orNothing(marathon.removeGroup);
   const hint = adaptCommands('See `devcluster apps`.');
   const error = new DevclusterError('notFound', 'NO_SUCH_APP', `There is no app, pod or group ${id}`, { hint });
-  throw await withMeantId(marathon, id, error);
+  throw await withIdSuggestion(marathon, id, error);
 }

@@ -1,15 +1,15 @@
 // Plans the restore of an app's earlier version. Marathon stores definitions, but not the files of an app that runs
 // from `{{folder}}`. If those files have changed, the restored app gets labels that describe the current files, and the
 // user is told how to check out the old ones.
-import { answerOnly } from '../../protocols/marathon/app-fields.ts';
+import { responseOnlyFields } from '../../protocols/marathon/app-fields.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppJson } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { sameJson } from '../../support/same-json.ts';
-import { shellWord } from '../../support/shell-word.ts';
-import type { GitFacts } from '../source/git-facts.ts';
-import { namesPathIn } from '../source/named-paths.ts';
+import { quoteShellWord } from '../../support/processes/shell-quoting.ts';
+import { sameJson } from '../../support/values/same-json.ts';
+import type { GitInfo } from '../source/git-info.ts';
+import { mentionsFolder } from '../source/named-paths.ts';
 
 /** A version of an app or pod, as Marathon stores it. */
 
@@ -21,7 +21,7 @@ type Definition = { id: string } & Record<string, unknown>;
 export interface SourceFolder {
   path: string;
   /** The folder's git state. It is undefined if it can't be read, as in the console. */
-  git?: Pick<GitFacts, 'version' | 'commit' | 'branch' | 'dirty'> | undefined;
+  git?: Pick<GitInfo, 'version' | 'commit' | 'branch' | 'dirty'> | undefined;
 }
 
 /** Says that a folder's files aren't those of a version, and how to get them. */
@@ -43,18 +43,18 @@ type RestorePlan =
 /** @param folder the folder that the desired version runs from, if any */
 export function planRestore(
   current: StoredVersion | undefined,
-  wanted: StoredVersion,
+  desired: StoredVersion,
   folder: SourceFolder | undefined,
   now: Date,
 ): RestorePlan {
-  const keepsTasks = current !== undefined && sameJson(withoutScale(current), withoutScale(wanted));
-  if (!folder || keepsTasks || hasFilesOf(folder, wanted)) return { kind: 'stored' };
-  const isSourceOnly = current !== undefined && differInSourceOnly(current, wanted);
-  const isKnown = isSourceOnly || commitOf(wanted) !== undefined;
+  const keepsTasks = current !== undefined && sameJson(withoutScale(current), withoutScale(desired));
+  if (!folder || keepsTasks || hasFilesOf(folder, desired)) return { kind: 'stored' };
+  const isSourceOnly = current !== undefined && differInSourceOnly(current, desired);
+  const isKnown = isSourceOnly || commitOf(desired) !== undefined;
   return {
     kind: 'relabelled',
-    definition: { ...definitionOf(wanted), labels: labelsFor(wanted, folder, now) },
-    mismatch: isKnown ? describeMismatch(wanted, folder) : undefined,
+    definition: { ...definitionOf(desired), labels: labelsFor(desired, folder, now) },
+    mismatch: isKnown ? describeMismatch(desired, folder) : undefined,
     isSourceOnly,
   };
 }
@@ -62,7 +62,7 @@ export function planRestore(
 /** Returns the folder that a version runs from, according to its own label or that of another version of the app. */
 export function labelledFolder(app: StoredVersion, other?: StoredVersion): string | undefined {
   const folders = [app, other].flatMap((each) => each?.labels?.[sourceLabels.folder] ?? []);
-  return folders.find((folder) => namesPathIn(folder, withoutSource(app)));
+  return folders.find((folder) => mentionsFolder(folder, withoutSource(app)));
 }
 
 export function commitOf({ labels }: Pick<StoredVersion, 'labels'>): string | undefined {
@@ -92,17 +92,17 @@ export function differInSourceOnly(a: StoredVersion, b: StoredVersion): boolean 
   return sameJson(withoutSource(a), withoutSource(b));
 }
 
-function describeMismatch(wanted: StoredVersion, folder: SourceFolder): SourceMismatch {
+function describeMismatch(desired: StoredVersion, folder: SourceFolder): SourceMismatch {
   const { path, git } = folder;
-  const label = commitOf(wanted);
+  const label = commitOf(desired);
   const state = git ? `which are at ${shortCommit(git.version)}, not` : 'which may not be';
   const what = label ? `${state} at that version's ${shortCommit(label)}` : "and that version's commit is unknown";
-  return { message: `${wanted.id} runs the files in ${path}, ${what}`, hint: checkoutHint(wanted, folder) };
+  return { message: `${desired.id} runs the files in ${path}, ${what}`, hint: checkoutHint(desired, folder) };
 }
 
 /** Returns a hint on how to check out and deploy the files of a version. */
-export function checkoutHint(wanted: StoredVersion, { path, git }: Partial<SourceFolder> = {}): string {
-  const [commit, changes] = commitOf(wanted)?.split('-dirty.') ?? [];
+export function checkoutHint(desired: StoredVersion, { path, git }: Partial<SourceFolder> = {}): string {
+  const [commit, changes] = commitOf(desired)?.split('-dirty.') ?? [];
   if (!commit) return adaptCommands('Check out the files that you want, then run `devcluster deploy`.');
   if (git && (git.commit === commit || git.version.startsWith(commit)))
     return changes === undefined
@@ -110,10 +110,10 @@ export function checkoutHint(wanted: StoredVersion, { path, git }: Partial<Sourc
       : adaptCommands(
           "That version ran uncommitted changes, which a checkout can't restore. Make them again, then run `devcluster deploy`.",
         );
-  const place = path === undefined ? '' : ` -C ${/^[\w/.-]+$/.test(path) ? path : shellWord(path)}`;
+  const folderOption = path === undefined ? '' : ` -C ${/^[\w/.-]+$/.test(path) ? path : quoteShellWord(path)}`;
   const first = git?.dirty ? 'Commit or stash your changes, run' : 'Run';
   const lost = changes === undefined ? '' : " That version also had uncommitted changes, which git can't restore.";
-  return adaptCommands`${first} \`git${place} checkout ${commit.slice(0, 12)}\`, then \`devcluster deploy\`.${lost}`;
+  return adaptCommands`${first} \`git${folderOption} checkout ${commit.slice(0, 12)}\`, then \`devcluster deploy\`.${lost}`;
 }
 
 /** Shortens a commit label to `1a2b3c4`, or to `1a2b3c4-dirty.5d6e` if it has uncommitted changes. */
@@ -122,7 +122,7 @@ export function shortCommit(label: string): string {
 }
 
 function definitionOf(app: StoredVersion): Definition {
-  return { ...Object.fromEntries(Object.entries(app).filter(([key]) => !answerOnly.has(key))), id: app.id };
+  return { ...Object.fromEntries(Object.entries(app).filter(([key]) => !responseOnlyFields.has(key))), id: app.id };
 }
 
 function withoutScale(app: StoredVersion): object {

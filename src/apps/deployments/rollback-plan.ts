@@ -1,10 +1,10 @@
 import type { AppInput } from '../../clients/marathon.ts';
-import { definitionOf } from '../definitions/answers.ts';
 import { isPod } from '../definitions/definition.ts';
+import { toAppDefinition } from '../definitions/responses.ts';
 import { differInSourceOnly, type StoredVersion } from './restore-plan.ts';
 
 /** The definitions of all apps and pods at one time, by their ids. */
-export type Snapshot = ReadonlyMap<string, StoredVersion>;
+export type DefinitionSnapshot = ReadonlyMap<string, StoredVersion>;
 
 /** The changes that undo a deployment which Marathon has finished, and so can no longer cancel. */
 interface RollbackPlan {
@@ -20,10 +20,10 @@ interface RollbackPlan {
  * run the same files.
  * @param ids the apps and pods of the deployment
  */
-export function planUndo(ids: readonly string[], before: Snapshot, now: Snapshot): RollbackPlan {
+export function planUndo(ids: readonly string[], before: DefinitionSnapshot, now: DefinitionSnapshot): RollbackPlan {
   const earlier = ids.flatMap((id) => {
-    const [wanted, current] = [before.get(id), now.get(id)];
-    return !wanted || (current && differInSourceOnly(current, wanted)) ? [] : definitionOf(wanted);
+    const [desired, current] = [before.get(id), now.get(id)];
+    return !desired || (current && differInSourceOnly(current, desired)) ? [] : toAppDefinition(desired);
   });
   return {
     added: ids.filter((id) => now.has(id) && !before.has(id)),

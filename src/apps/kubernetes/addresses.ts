@@ -1,23 +1,23 @@
 // Translates the names by which apps reached each other in Mesos (Mesos-DNS and VIPs) to the names of Kubernetes
 // Services.
 import { parseVip } from '../../protocols/vips.ts';
-import type { Say } from './manifest.ts';
-import type { Port } from './ports.ts';
+import type { ReportWarning } from './manifest.ts';
+import type { ConvertedPort } from './ports.ts';
 
 /** A converted app, with the name and ports of its Service. */
-export interface Exposed {
+export interface ExposedApp {
   readonly id: string;
   readonly name: string;
-  readonly ports: readonly Port[];
+  readonly ports: readonly ConvertedPort[];
   /** The headless Service of a StatefulSet. */
   readonly headless: string | undefined;
 }
 
-export interface Addresses {
+export interface AddressTranslator {
   /** Rewrites a variable whose value is a single old address. For other values with old names, it only warns. */
-  inVariable(variable: string, value: string, say: Say): string;
+  inVariable(variable: string, value: string, warn: ReportWarning): string;
   /** Warns about the old names in a text such as a command, and returns the text unchanged. */
-  inText(field: string, text: string, say: Say): string;
+  inText(field: string, text: string, warn: ReportWarning): string;
 }
 
 /** Names of Mesos-DNS and of DC/OS' load balancer, with the port if there is one. */
@@ -32,7 +32,10 @@ const aloneIn = (value: string, found: string) => {
  * Indexes the old names of all apps.
  * @returns a function that creates the translator for the app with a given id
  */
-export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): (id: string) => Addresses {
+export function createAddressTranslators(
+  exposed: readonly ExposedApp[],
+  domain = 'mesos',
+): (id: string) => AddressTranslator {
   const byName = new Map(exposed.flatMap((each) => namesOf(each, domain).map((name) => [name, each] as const)));
   // A VIP may also be an IP address, such as 10.1.2.3:6379.
   const byAddress = exposed.flatMap(({ name, ports }) =>
@@ -51,16 +54,16 @@ export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): (id:
     const record = host.startsWith('_') ? `, and _${port.name}._tcp.${known.name} its SRV record` : '';
     return `${host} is ${known.name}:${port.service} now${record}.${all ?? ''}`;
   };
-  const sayAll = (field: string, text: string, say: Say) => {
-    for (const host of new Set([...text.matchAll(oldName)].map(([, name = '']) => name))) say(field, sentence(host));
+  const warnAboutOldNames = (field: string, text: string, warn: ReportWarning) => {
+    for (const host of new Set([...text.matchAll(oldName)].map(([, name = '']) => name))) warn(field, sentence(host));
   };
   return (id) => ({
-    inText(field, text, say) {
-      sayAll(field, text, say);
-      for (const { vip, pattern, now } of byAddress) if (text.match(pattern)) say(field, `${vip} is ${now} now.`);
+    inText(field, text, warn) {
+      warnAboutOldNames(field, text, warn);
+      for (const { vip, pattern, now } of byAddress) if (text.match(pattern)) warn(field, `${vip} is ${now} now.`);
       return text;
     },
-    inVariable(variable, given, say) {
+    inVariable(variable, given, warn) {
       const value = byAddress.reduce((text, { pattern, now }) => text.replace(pattern, now), given);
       const [match, ...others] = value.matchAll(oldName);
       if (!match) return value;
@@ -73,7 +76,7 @@ export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): (id:
         !aloneIn(value, found) ||
         (port !== undefined && target === undefined)
       ) {
-        sayAll(`env.${variable}`, value, say);
+        warnAboutOldNames(`env.${variable}`, value, warn);
         return value;
       }
       // Instances that form a quorum must find each other before they are ready.
@@ -85,7 +88,7 @@ export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): (id:
 }
 
 /** Finds the port that clients knew by the number `old`. */
-function portFor(exposed: Exposed | undefined, host: string, old: string): Port | undefined {
+function portFor(exposed: ExposedApp | undefined, host: string, old: string): ConvertedPort | undefined {
   const ports = exposed?.ports ?? [];
   const balanced = ports.find(({ vips }) =>
     vips.some((vip) => parseVip(vip)?.host === host && vip.endsWith(`:${old}`)),
@@ -100,12 +103,12 @@ const isAddress = (vip: string) => /^(\d+(\.\d+){3}|\[[\da-f:]+\]):\d+$/i.test(v
 const patternOf = (address: string) => new RegExp(`(?<![\\d.])${address.replace(/[.[\]]/g, '\\$&')}(?!\\d)`, 'g');
 
 /** Lists an app's old names: those in Mesos-DNS and DC/OS, with dots or hyphens, and those of its VIPs. */
-function namesOf({ id, ports }: Exposed, domain: string): string[] {
+function namesOf({ id, ports }: ExposedApp, domain: string): string[] {
   const parts = id.split('/').filter(Boolean).reverse();
-  const places = ['agentip.dcos', 'containerip.dcos', 'autoip.dcos'].map((place) => `${place}.thisdcos.directory`);
+  const zones = ['agentip.dcos', 'containerip.dcos', 'autoip.dcos'].map((zone) => `${zone}.thisdcos.directory`);
   const vips = ports.flatMap((port) => port.vips.filter((vip) => !isAddress(vip)));
   return [
-    ...['.', '-'].flatMap((mark) => [domain, ...places].map((place) => `${parts.join(mark)}.marathon.${place}`)),
+    ...['.', '-'].flatMap((mark) => [domain, ...zones].map((zone) => `${parts.join(mark)}.marathon.${zone}`)),
     ...vips.flatMap((vip) => parseVip(vip)?.host ?? []),
   ];
 }

@@ -1,6 +1,6 @@
 import type { MesosCommand } from '../../protocols/marathon/pods.ts';
-import { literal } from './environment.ts';
-import { type Say, sandbox } from './manifest.ts';
+import { escapeExpansion } from './environment.ts';
+import { type ReportWarning, sandbox } from './manifest.ts';
 
 /** How Mesos started a container. */
 export interface Launcher {
@@ -20,29 +20,32 @@ const enterSandbox = `[ "$PWD" != / ] || cd ${sandbox}`;
 export function commandOf(
   command: MesosCommand,
   launcher: Launcher,
-  say: Say,
+  warn: ReportWarning,
 ): { command?: string[]; args?: string[] } {
   const { kind, hasImage, overridesEntrypoint } = launcher;
   if (kind === 'group')
-    say(
+    warn(
       'containers',
       'A container that fails is restarted alone, not with its pod. After exit code 0, one with a shell command stays idle, even if all do; any other is restarted: move it to initContainers.',
     );
   if ('shell' in command) {
     if (/MESOS_SANDBOX\}?"?\/std(out|err)\b/.test(command.shell))
-      say('cmd', 'The sandbox has no files stdout and stderr: use `kubectl logs`.');
-    if (kind === 'docker') return { command: ['/bin/sh', '-c', literal(command.shell)] };
-    return { command: ['/bin/sh', '-c', literal(initScript(launcher))], args: [literal(command.shell)] };
+      warn('cmd', 'The sandbox has no files stdout and stderr: use `kubectl logs`.');
+    if (kind === 'docker') return { command: ['/bin/sh', '-c', escapeExpansion(command.shell)] };
+    return {
+      command: ['/bin/sh', '-c', escapeExpansion(initScript(launcher))],
+      args: [escapeExpansion(command.shell)],
+    };
   }
-  const words = command.argv.map(literal);
+  const words = command.argv.map(escapeExpansion);
   const replaces = !hasImage || overridesEntrypoint;
   // Arguments aren't wrapped in the init script, because the image may have no shell. Warn about the differences
   // instead.
   if (kind !== 'docker') {
-    say('args', 'The program is now process 1: it must handle SIGTERM itself, and pass it on to its children.');
-    if (hasImage) say('args', `If the image has no WORKDIR, it started in its sandbox: set workingDir to ${sandbox}.`);
+    warn('args', 'The program is now process 1: it must handle SIGTERM itself, and pass it on to its children.');
+    if (hasImage) warn('args', `If the image has no WORKDIR, it started in its sandbox: set workingDir to ${sandbox}.`);
     if (!replaces && words.length > 0)
-      say(
+      warn(
         'args',
         'If the image has no ENTRYPOINT, Mesos ran the first word of its CMD with these: set command to that.',
       );
@@ -69,6 +72,6 @@ function initScript({ kind }: Launcher): string {
 
 /** The command of a health check, which runs in the program's working directory. */
 export function checkCommand(command: MesosCommand, { kind }: Launcher): string[] {
-  if ('argv' in command) return command.argv.map(literal);
-  return ['/bin/sh', '-c', literal(kind === 'docker' ? command.shell : `${enterSandbox}\n${command.shell}`)];
+  if ('argv' in command) return command.argv.map(escapeExpansion);
+  return ['/bin/sh', '-c', escapeExpansion(kind === 'docker' ? command.shell : `${enterSandbox}\n${command.shell}`)];
 }

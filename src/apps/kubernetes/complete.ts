@@ -2,11 +2,11 @@
 // conversion.
 import type { AppInput } from '../../clients/marathon.ts';
 import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
-import { canonical, parentOf, rootPath } from '../../protocols/marathon/definition/path-id.ts';
+import { parentOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
-import { complete, type MarathonFacts, refuseMistakes } from '../definitions/mistakes.ts';
+import { completeDefinition, type MarathonReader, validateDefinitions } from '../definitions/validate.ts';
 
 /** Apps with persistent volumes need a role other than `*`. */
 const mesosRole = 'marathon';
@@ -14,7 +14,7 @@ const features = ['secrets', 'gpu_resources', 'external_volumes', 'task_killing'
 const config = { ...defaultModelConfig, features: new Set(features), mesosRole };
 
 /** A stub of an empty Marathon that has all optional features enabled. */
-const generous: MarathonFacts = {
+const permissiveMarathon: MarathonReader = {
   info: async () => ({ version: '1.11.0', marathon_config: { features, mesos_role: mesosRole } }) as never,
   apps: async () => [],
   pods: async () => [],
@@ -28,12 +28,12 @@ const generous: MarathonFacts = {
 export async function completeDefinitions(given: readonly Definitions[]): Promise<(AppDefinition | PodDefinition)[]> {
   // The valid roles depend on the original cluster, so validate without them and put them back afterwards.
   const definitions = given.map(withoutRoles);
-  await refuseMistakes(generous, definitions);
+  await validateDefinitions(permissiveMarathon, definitions);
   const roles = new Map(given.flatMap(allApps).map(({ id, definition }) => [id, definition.role]));
   const groups = definitions.flatMap((each) => each.groups.flatMap((group) => dependenciesIn(group, rootPath)));
   return definitions.flatMap(allApps).map(({ id, definition }) => {
-    const place = { base: parentOf(id), roles: { default: mesosRole, valid: [mesosRole] }, now: '' };
-    const result = complete(definition, id, config, place);
+    const context = { base: parentOf(id), roles: { default: mesosRole, valid: [mesosRole] }, now: '' };
+    const result = completeDefinition(definition, id, config, context);
     if (!result.ok) throw new Error(`${id}: ${JSON.stringify(result.problem.body)}`);
     const role = roles.get(id);
     const inherited = groups.filter((group) => id.startsWith(`${group.id}/`)).flatMap((group) => group.dependencies);
@@ -56,9 +56,9 @@ function withoutRoles(definitions: Definitions): Definitions {
 
 /** Lists a group and all its subgroups, each with its dependencies. */
 function dependenciesIn(group: Grouped, base: string): { id: string; dependencies: readonly string[] }[] {
-  const id = canonical(group.id, base);
+  const id = toAbsoluteId(group.id, base);
   const dependencies = Array.isArray(group.dependencies)
-    ? group.dependencies.map((each) => canonical(String(each), id))
+    ? group.dependencies.map((each) => toAbsoluteId(String(each), id))
     : [];
   return [{ id, dependencies }, ...(group.groups ?? []).flatMap((inner) => dependenciesIn(inner, id))];
 }

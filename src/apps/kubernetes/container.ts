@@ -1,13 +1,20 @@
 // Converts an app, or one container of a pod, to a Kubernetes container.
 import type { PodContainer, PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, ResourceLimit } from '../../protocols/marathon/types.ts';
-import type { Addresses } from './addresses.ts';
+import type { AddressTranslator } from './addresses.ts';
 import { commandOf, type Launcher } from './command.ts';
-import { merge, ownVariables, sayUnset, type Variable, variablesOfApp, variablesOfContainer } from './environment.ts';
-import { sayFetched } from './fetched.ts';
-import { type Mount, places, type Say, sandbox } from './manifest.ts';
+import {
+  mergeVariables,
+  ownVariables,
+  type Variable,
+  variablesOfApp,
+  variablesOfContainer,
+  warnAboutUnsetVariables,
+} from './environment.ts';
+import { warnAboutFetchedFiles } from './fetched.ts';
+import { type Mount, manifestPaths, type ReportWarning, sandbox } from './manifest.ts';
 import { imageInRegistry, isUnbuilt, unbuiltImage } from './names.ts';
-import { byProtocol, type Port } from './ports.ts';
+import { byProtocol, type ConvertedPort } from './ports.ts';
 import { probesOfApp, probesOfContainer } from './probes.ts';
 import { userOf } from './users.ts';
 import { isMounted, isSandboxFolder, mountsOf } from './volumes.ts';
@@ -16,15 +23,15 @@ import { isMounted, isSandboxFolder, mountsOf } from './volumes.ts';
 export type Container = Readonly<Record<string, unknown>> & { readonly image: string };
 
 /** The context in which one app or pod is converted. */
-export interface Scene {
+export interface ConversionContext {
   readonly name: string;
   /** The ports of each container. */
-  readonly ports: readonly (readonly Port[])[];
+  readonly ports: readonly (readonly ConvertedPort[])[];
   /** The definition's commands, variables and checks as one text, which is searched for uses of variables. */
   readonly text: string;
   readonly keepsData: boolean;
-  readonly addresses: Addresses;
-  readonly say: Say;
+  readonly addresses: AddressTranslator;
+  readonly warn: ReportWarning;
 }
 
 /** What the containers of apps and pods have in common. */
@@ -34,7 +41,7 @@ interface Parts {
   pullAlways: boolean;
   command: Record<string, unknown>;
   env: readonly Variable[];
-  ports: readonly Port[];
+  ports: readonly ConvertedPort[];
   resources: Record<string, unknown>;
   probes: Record<string, unknown>;
   mounts: readonly Mount[];
@@ -104,94 +111,94 @@ function resourcesOf(
 
 /**
  * Converts an app. If it has no image, a placeholder image is named after it.
- * @param scene its name also stands for an image that is still to be built
+ * @param context its name also stands for an image that is still to be built
  */
-export function containerOfApp(app: AppDefinition, mounts: readonly Mount[], scene: Scene): Container {
+export function containerOfApp(app: AppDefinition, mounts: readonly Mount[], context: ConversionContext): Container {
   const {
     name,
     ports: [ports = []],
     text,
     addresses,
-    say,
-  } = scene;
+    warn,
+  } = context;
   const { args, cmd, container, env, secrets, user } = app;
   const docker = container?.docker;
   const image = docker ? imageInRegistry(docker.image) : unbuiltImage(name);
-  sayImage(image, 0, say);
-  if (!docker) sayFolder(cmd, say);
+  warnIfUnbuilt(image, 0, warn);
+  if (!docker) warnAboutNodeFolder(cmd, warn);
   if (container?.portMappings && /\$\{?PORT/.test(text))
-    say(
+    warn(
       'env',
       "Variables such as $PORT0 had the host's port; now they have the container's.",
-      ...places.container(0),
+      ...manifestPaths.container(0),
       'env',
     );
-  sayFetched(
+  warnAboutFetchedFiles(
     'fetch',
     app.fetch.filter((each) => !isMounted(each, app)),
     docker !== undefined,
-    say,
+    warn,
   );
   const launcher: Launcher = {
     kind: container?.type === 'DOCKER' ? 'docker' : 'command',
     hasImage: docker !== undefined,
   };
   const command = cmd === undefined ? { argv: args } : { shell: cmd };
-  addresses.inText(cmd === undefined ? 'args' : 'cmd', cmd ?? args.join(' '), say);
-  addresses.inText('healthChecks', app.healthChecks[0]?.command?.value ?? '', say);
-  if (usesSandbox(text, cmd, launcher) || mounts.some(isSandboxFolder)) saySandbox(say);
-  const variables = merge(variablesOfApp(app, ports, scene.keepsData), ownVariables(env, secrets, scene));
-  sayUnset(text, variables, say);
+  addresses.inText(cmd === undefined ? 'args' : 'cmd', cmd ?? args.join(' '), warn);
+  addresses.inText('healthChecks', app.healthChecks[0]?.command?.value ?? '', warn);
+  if (usesSandbox(text, cmd, launcher) || mounts.some(isSandboxFolder)) warnAboutSandbox(warn);
+  const variables = mergeVariables(variablesOfApp(app, ports, context.keepsData), ownVariables(env, secrets, context));
+  warnAboutUnsetVariables(text, variables, warn);
   return containerOf({
     name: name.split('-').at(-1) ?? name,
     image,
     pullAlways: docker?.forcePullImage ?? false,
-    command: commandOf(command, launcher, say),
+    command: commandOf(command, launcher, warn),
     env: variables,
     ports,
     resources: resourcesOf(app, app.resourceLimits),
-    probes: probesOfApp(app, ports, launcher, say),
+    probes: probesOfApp(app, ports, launcher, warn),
     mounts,
-    security: { ...(docker?.privileged && { privileged: true }), ...userOf(user, launcher, say) },
+    security: { ...(docker?.privileged && { privileged: true }), ...userOf(user, launcher, warn) },
     tty: app.tty ?? false,
     launcher,
   });
 }
 
-export function containerOfPod(pod: PodDefinition, index: number, scene: Scene): Container {
-  const { ports, addresses, say } = scene;
+export function containerOfPod(pod: PodDefinition, index: number, context: ConversionContext): Container {
+  const { ports, addresses, warn } = context;
   const container = pod.containers[index] as PodContainer;
   const { name, image, exec, environment, artifacts = [] } = container;
   const own = ports[index] ?? [];
   const imageName = image ? imageInRegistry(image.id) : unbuiltImage(`${pod.id}-${name}`);
-  sayImage(imageName, index, say);
-  sayFetched('containers.artifacts', artifacts, image !== undefined, say);
+  warnIfUnbuilt(imageName, index, warn);
+  warnAboutFetchedFiles('containers.artifacts', artifacts, image !== undefined, warn);
   const launcher: Launcher = {
     kind: pod.containers.length > 1 ? 'group' : 'nested',
     hasImage: image !== undefined,
     overridesEntrypoint: exec?.overrideEntrypoint ?? false,
   };
   const command = exec?.command ?? { argv: [] };
-  const line = addresses.inText('containers.exec', 'shell' in command ? command.shell : command.argv.join(' '), say);
-  addresses.inText('containers.healthCheck', JSON.stringify(container.healthCheck?.exec ?? ''), say);
-  if (usesSandbox(scene.text, 'shell' in command ? line : undefined, launcher)) saySandbox(say);
+  const line = addresses.inText('containers.exec', 'shell' in command ? command.shell : command.argv.join(' '), warn);
+  addresses.inText('containers.healthCheck', JSON.stringify(container.healthCheck?.exec ?? ''), warn);
+  if (usesSandbox(context.text, 'shell' in command ? line : undefined, launcher)) warnAboutSandbox(warn);
   // In pods, Marathon's variables take precedence over the definition's own.
-  const variables = merge(
-    ownVariables({ ...pod.env, ...environment }, pod.secrets, scene),
-    variablesOfContainer(pod, container, ports.flat(), scene.keepsData),
+  const variables = mergeVariables(
+    ownVariables({ ...pod.env, ...environment }, pod.secrets, context),
+    variablesOfContainer(pod, container, ports.flat(), context.keepsData),
   );
-  sayUnset(`${line} ${JSON.stringify(container.healthCheck)}`, variables, say);
+  warnAboutUnsetVariables(`${line} ${JSON.stringify(container.healthCheck)}`, variables, warn);
   return containerOf({
     name,
     image: imageName,
     pullAlways: image?.forcePull ?? false,
-    command: commandOf(command, launcher, say),
+    command: commandOf(command, launcher, warn),
     env: variables,
     ports: own,
     resources: resourcesOf(container.resources, container.resourceLimits),
-    probes: probesOfContainer(container.healthCheck, own, launcher, say),
+    probes: probesOfContainer(container.healthCheck, own, launcher, warn),
     mounts: mountsOf(pod, index),
-    security: userOf(container.user ?? pod.user, launcher, say),
+    security: userOf(container.user ?? pod.user, launcher, warn),
     tty: container.tty ?? false,
     launcher,
   });
@@ -206,27 +213,27 @@ function usesSandbox(text: string, shell: string | undefined, { kind, hasImage }
   return kind !== 'docker' && hasImage && /[;&|>\n]/.test(shell ?? '');
 }
 
-function saySandbox(say: Say): void {
-  say(
+function warnAboutSandbox(warn: ReportWarning): void {
+  warn(
     'sandbox',
     'Mesos gave each restart a new sandbox; now its files stay until the pod is replaced. If leftovers such as lock files would stop the program, remove them at its start.',
   );
 }
 
-function sayImage(image: string, index: number, say: Say): void {
+function warnIfUnbuilt(image: string, index: number, warn: ReportWarning): void {
   const text =
     'Build this image with the program, and say where it is: here, or under `images:` in kustomization.yaml.';
-  if (isUnbuilt(image)) say('image', text, ...places.container(index), 'image');
+  if (isUnbuilt(image)) warn('image', text, ...manifestPaths.container(index), 'image');
 }
 
 /** Warns about a command such as `cd {{folder}} && exec npm start`, whose folder only existed on the Mesos node. */
-function sayFolder(cmd: string | undefined, say: Say): void {
+function warnAboutNodeFolder(cmd: string | undefined, warn: ReportWarning): void {
   const [, folder] = /\bcd\s+('\/[^']*'|"\/[^"]*"|\/[^\s;&|)]*)/.exec(cmd ?? '') ?? [];
   if (folder)
-    say(
+    warn(
       'cmd',
       `${folder} is a folder of the Mesos node: replace it with the one in the image.`,
-      ...places.container(0),
+      ...manifestPaths.container(0),
       'command',
     );
 }

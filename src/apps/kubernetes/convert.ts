@@ -2,17 +2,24 @@
 // other files of this folder convert.
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
-import { addressesOf } from './addresses.ts';
-import { type Container, containerOfApp, containerOfPod, type Scene } from './container.ts';
+import { createAddressTranslators } from './addresses.ts';
+import { type Container, type ConversionContext, containerOfApp, containerOfPod } from './container.ts';
 import { annotationsOf, headlessServiceOf, serviceOf } from './exposure.ts';
 import { loginsOf } from './fetched.ts';
 import { ingressOf } from './ingress.ts';
-import { type Converted, type Manifest, type PlacedRemark, places, type Say, type Storage } from './manifest.ts';
-import { headlessName, nameOf, refuseSameNames, secretKey } from './names.ts';
+import {
+  type ConvertedApp,
+  type Manifest,
+  manifestPaths,
+  type PositionedWarning,
+  type ReportWarning,
+  type Storage,
+} from './manifest.ts';
+import { assertUniqueNames, headlessName, secretKey, toKubernetesName } from './names.ts';
 import { placementOf } from './placement.ts';
-import { portsOfApp, portsOfPod, sayPorts } from './ports.ts';
-import { sayRest } from './rest.ts';
-import { endingOf, rollingUpdate } from './upgrade.ts';
+import { portsOfApp, portsOfPod, warnAboutPorts } from './ports.ts';
+import { warnAboutUnsupportedFields } from './unsupported-fields.ts';
+import { convertShutdown, rollingUpdate } from './upgrade.ts';
 import { volumeOwnerOf } from './users.ts';
 import { volumesOfApp, volumesOfPod } from './volumes.ts';
 
@@ -25,15 +32,15 @@ const isPod = (definition: Definition): definition is PodDefinition => 'containe
  * Kubernetes becomes a warning.
  * @throws DevclusterError usage / SAME_NAME
  */
-export function toKubernetes(definitions: readonly Definition[]): Converted[] {
-  refuseSameNames(definitions.map(({ id }) => id));
+export function toKubernetes(definitions: readonly Definition[]): ConvertedApp[] {
+  assertUniqueNames(definitions.map(({ id }) => id));
   const texts = definitions.map(textOf);
   const ports = definitions.map((each, i) =>
     isPod(each) ? portsOfPod(each.containers) : [portsOfApp(each, texts[i] ?? '')],
   );
-  const names = definitions.map(({ id }) => nameOf(id));
+  const names = definitions.map(({ id }) => toKubernetesName(id));
   const exposed = definitions.map((each, i) => {
-    const name = nameOf(each.id);
+    const name = toKubernetesName(each.id);
     return {
       id: each.id,
       name,
@@ -41,7 +48,7 @@ export function toKubernetes(definitions: readonly Definition[]): Converted[] {
       headless: keepsData(each) ? headlessName(name, names) : undefined,
     };
   });
-  const addressesFor = addressesOf(exposed);
+  const addressesFor = createAddressTranslators(exposed);
   return definitions.map((each, i) =>
     convert(each, exposed[i]?.headless, {
       ports: ports[i] ?? [],
@@ -68,49 +75,50 @@ function textOf(definition: Definition): string {
 function convert(
   definition: Definition,
   headless: string | undefined,
-  surroundings: Omit<Scene, 'name' | 'say'>,
-): Converted {
+  sharedContext: Omit<ConversionContext, 'name' | 'warn'>,
+): ConvertedApp {
   const { id, instances, constraints, labels, upgradeStrategy } = definition;
-  const name = nameOf(id);
+  const name = toKubernetesName(id);
   const own = { app: name };
-  const ports = surroundings.ports.flat();
-  const remarks: PlacedRemark[] = [];
-  const say: Say = (field, words, ...at) => {
+  const ports = sharedContext.ports.flat();
+  const warnings: PositionedWarning[] = [];
+  const warn: ReportWarning = (field, words, ...at) => {
     const text = words.replace(/\s+/g, ' ');
-    if (!remarks.some((each) => each.field === field && each.text === text)) remarks.push({ app: id, field, text, at });
+    if (!warnings.some((each) => each.field === field && each.text === text))
+      warnings.push({ app: id, field, text, at });
   };
-  const { storage, containers, graceSeconds } = partsOf(definition, { ...surroundings, name, say });
+  const { storage, containers, graceSeconds } = partsOf(definition, { ...sharedContext, name, warn });
   const claims = storage.filter((each) => each.kind === 'claim');
   if (claims.length > 0 && (upgradeStrategy.minimumHealthCapacity !== 0.5 || upgradeStrategy.maximumOverCapacity !== 0))
-    say(
+    warn(
       'upgradeStrategy',
       `Instances that keep data get a rolling update, one at a time. It was ${JSON.stringify(upgradeStrategy)}.`,
     );
   if (headless)
-    say(
+    warn(
       'StatefulSet',
       `Each instance is ${name}-N.${headless}. If \`kubectl apply\` refuses to update it, first run \`kubectl delete statefulset ${name}\`, which stops its pods and keeps their claims.`,
     );
   // A Deployment starts a replacement without waiting for the old pod to stop.
   if (graceSeconds === undefined && headless)
-    say(
+    warn(
       'taskKillGracePeriodSeconds',
       'A program that ignores SIGTERM is now killed after 30 s, not a few, and its replacement waits for that: set terminationGracePeriodSeconds to shorten that.',
     );
-  sayPorts(definition, ports, surroundings.text, say);
-  sayRest(definition, say);
-  const ending = endingOf(graceSeconds, ports.length > 0);
+  warnAboutPorts(definition, ports, sharedContext.text, warn);
+  warnAboutUnsupportedFields(definition, warn);
+  const ending = convertShutdown(graceSeconds, ports.length > 0);
   const pod = {
-    ...placementOf(constraints, own, claims.length > 0, say),
+    ...placementOf(constraints, own, claims.length > 0, warn),
     ...ending.pod,
-    ...(claims.length > 0 && volumeOwnerOf(usersOf(definition), say)),
-    ...pullSecretsOf(definition, say),
+    ...(claims.length > 0 && volumeOwnerOf(usersOf(definition), warn)),
+    ...pullSecretsOf(definition, warn),
     // Variables such as REDIS_PORT, which Kubernetes sets for each Service, mean something else to many programs.
     enableServiceLinks: false,
     containers: containers.map((container) => ({ ...container, ...ending.container })),
     ...volumesIn(storage),
   };
-  const metadata = { name, labels: own, ...annotationsOf(labels, say) };
+  const metadata = { name, labels: own, ...annotationsOf(labels, warn) };
   const spec = { replicas: instances, selector: { matchLabels: own } };
   const template = { metadata: { labels: own }, spec: pod };
   const workload: Manifest =
@@ -137,9 +145,9 @@ function convert(
     workload,
     ...serviceOf(name, own, ports),
     ...(headless ? [headlessServiceOf(headless, own)] : []),
-    ...ingressOf({ name, labels: own }, labels, ports, say),
+    ...ingressOf({ name, labels: own }, labels, ports, warn),
   ];
-  return { id, images: containers.map(({ image }) => image), manifests, remarks };
+  return { id, images: containers.map(({ image }) => image), manifests, remarks: warnings };
 }
 
 const usersOf = (definition: Definition) =>
@@ -152,19 +160,19 @@ interface Parts {
 }
 
 /** Converts the parts that apps and pods define in different fields. */
-function partsOf(definition: Definition, scene: Scene): Parts {
-  const { say } = scene;
+function partsOf(definition: Definition, context: ConversionContext): Parts {
+  const { warn } = context;
   if (isPod(definition)) {
-    const containers = definition.containers.map((_, index) => containerOfPod(definition, index, scene));
+    const containers = definition.containers.map((_, index) => containerOfPod(definition, index, context));
     const grace = definition.containers.flatMap(({ lifecycle }) => lifecycle?.killGracePeriodSeconds ?? []);
     return {
-      storage: volumesOfPod(definition, say),
+      storage: volumesOfPod(definition, warn),
       containers,
       graceSeconds: grace.length > 0 ? Math.max(...grace) : undefined,
     };
   }
-  const { storage, mounts } = volumesOfApp(definition, say);
-  const container = containerOfApp(definition, mounts, scene);
+  const { storage, mounts } = volumesOfApp(definition, warn);
+  const container = containerOfApp(definition, mounts, context);
   return { storage, containers: [container], graceSeconds: definition.taskKillGracePeriodSeconds };
 }
 
@@ -181,7 +189,7 @@ function claimTemplate({ name, size }: Extract<Storage, { kind: 'claim' }>): obj
 /**
  * Returns the `imagePullSecrets`, and tells the user how to create all secrets, because their values aren't known here.
  */
-function pullSecretsOf(definition: Definition, say: Say): { imagePullSecrets?: { name: string }[] } {
+function pullSecretsOf(definition: Definition, warn: ReportWarning): { imagePullSecrets?: { name: string }[] } {
   const create = (name: string) =>
     `Create the login for the registry: kubectl create secret docker-registry ${name} --docker-server=… --docker-username=… --docker-password=…`;
   const named = isPod(definition)
@@ -193,11 +201,11 @@ function pullSecretsOf(definition: Definition, say: Say): { imagePullSecrets?: {
     : loginsOf(definition.fetch, definition.container?.docker !== undefined);
   if (logins.length > 0) names.push('registry');
   const distinct = [...new Set(names)];
-  for (const name of distinct) say('imagePullSecrets', create(name), ...places.pod, 'imagePullSecrets');
+  for (const name of distinct) warn('imagePullSecrets', create(name), ...manifestPaths.pod, 'imagePullSecrets');
   for (const [secret, { source }] of Object.entries(definition.secrets)) {
     const { name, key } = secretKey(source);
     if (!named.includes(secret))
-      say('secrets', `Create '${source}': kubectl create secret generic ${name} --from-literal=${key}=…`);
+      warn('secrets', `Create '${source}': kubectl create secret generic ${name} --from-literal=${key}=…`);
   }
   return distinct.length > 0 ? { imagePullSecrets: distinct.map((name) => ({ name })) } : {};
 }

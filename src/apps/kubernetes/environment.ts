@@ -1,13 +1,13 @@
 import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
-import { boundEndpoints, containerEnvironment } from '../../protocols/marathon/pod-environment.ts';
+import { bindEndpoints, buildContainerEnvironment } from '../../protocols/marathon/pod-environment.ts';
 import type { PodContainer, PodDefinition } from '../../protocols/marathon/pods.ts';
-import { taskEnvironment } from '../../protocols/marathon/task-environment.ts';
+import { buildTaskEnvironment } from '../../protocols/marathon/task-environment.ts';
 import type { AppDefinition, EnvValue } from '../../protocols/marathon/types.ts';
 import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
-import type { Addresses } from './addresses.ts';
-import { type Say, sandbox } from './manifest.ts';
+import type { AddressTranslator } from './addresses.ts';
+import { type ReportWarning, sandbox } from './manifest.ts';
 import { secretKey } from './names.ts';
-import { declaredPorts, type Port } from './ports.ts';
+import { type ConvertedPort, declaredPorts } from './ports.ts';
 import { valueWithoutSecrets } from './secrets.ts';
 
 /** An entry of a container's `env`. */
@@ -21,13 +21,14 @@ export interface Variable {
 const context = { config: defaultModelConfig, taskId: '', executorId: '', enforceRole: false, random: () => 0 };
 
 /** `HOST` becomes the pod's address, so the container's port takes the place of the host port. */
-const hostPortOf = ({ number, hadHostPort, wasChosen }: Port) => (hadHostPort || wasChosen ? number : undefined);
+const hostPortOf = ({ number, hadHostPort, wasChosen }: ConvertedPort) =>
+  hadHostPort || wasChosen ? number : undefined;
 
 /** The variables that Marathon and Mesos set for an app. */
-export function variablesOfApp(app: AppDefinition, ports: readonly Port[], keepsData: boolean): Variable[] {
+export function variablesOfApp(app: AppDefinition, ports: readonly ConvertedPort[], keepsData: boolean): Variable[] {
   const hostPorts = declaredPorts(ports).map(hostPortOf);
   const ofDocker = app.container?.type === 'DOCKER' ? [{ name: 'MESOS_CONTAINER_NAME' }] : [];
-  return translate([...taskEnvironment({ ...app, env: {} }, '', hostPorts, context), ...ofDocker], keepsData);
+  return translate([...buildTaskEnvironment({ ...app, env: {} }, '', hostPorts, context), ...ofDocker], keepsData);
 }
 
 /**
@@ -37,11 +38,11 @@ export function variablesOfApp(app: AppDefinition, ports: readonly Port[], keeps
 export function variablesOfContainer(
   pod: PodDefinition,
   container: PodContainer,
-  ports: readonly Port[],
+  ports: readonly ConvertedPort[],
   keepsData: boolean,
 ): Variable[] {
-  const endpoints = boundEndpoints(pod, ports.map(hostPortOf));
-  const all = containerEnvironment({ ...pod, env: {} }, { ...container, environment: {} }, '', endpoints, context);
+  const endpoints = bindEndpoints(pod, ports.map(hostPortOf));
+  const all = buildContainerEnvironment({ ...pod, env: {} }, { ...container, environment: {} }, '', endpoints, context);
   return translate(all, keepsData);
 }
 
@@ -55,31 +56,31 @@ function translate(variables: readonly EnvironmentVariable[], keepsData: boolean
   };
   return [...variables, { name: 'MESOS_SANDBOX', value: sandbox }].map(({ name, value = '' }) => {
     const fieldPath = fields[name];
-    return fieldPath ? { name, valueFrom: { fieldRef: { fieldPath } } } : { name, value: literal(value) };
+    return fieldPath ? { name, valueFrom: { fieldRef: { fieldPath } } } : { name, value: escapeExpansion(value) };
   });
 }
 
 /** Warns about variables of the Mesos agent that the text uses, because Kubernetes doesn't set them. */
-export function sayUnset(text: string, variables: readonly Variable[], say: Say): void {
+export function warnAboutUnsetVariables(text: string, variables: readonly Variable[], warn: ReportWarning): void {
   for (const [, used] of text.matchAll(/\$\{?((?:MESOS|LIBPROCESS)_\w+)/g))
     if (!variables.some(({ name }) => name === used))
-      say('env', `$${used} is not set, since there is no Mesos agent: set it under env, or do without it.`);
+      warn('env', `$${used} is not set, since there is no Mesos agent: set it under env, or do without it.`);
 }
 
 /** The definition's own variables. A secret's value is never written, only where Kubernetes finds it. */
 export function ownVariables(
   env: Readonly<Record<string, EnvValue>>,
   secrets: Readonly<Record<string, { readonly source: string }>>,
-  { addresses, say }: { addresses: Addresses; say: Say },
+  { addresses, warn }: { addresses: AddressTranslator; warn: ReportWarning },
 ): Variable[] {
   return Object.entries(env).flatMap(([name, value]): Variable[] => {
     if (!isName(name)) {
       const was = JSON.stringify(valueWithoutSecrets(name, value));
-      say('env', `Kubernetes doesn't take the name '${name}'. Its value was ${was}.`);
+      warn('env', `Kubernetes doesn't take the name '${name}'. Its value was ${was}.`);
       return [];
     }
-    if (!/^[-._a-z][-.\w]*$/i.test(name)) say('env', `The name '${name}' needs Kubernetes 1.32 or later.`);
-    if (typeof value === 'string') return [{ name, value: literal(addresses.inVariable(name, value, say)) }];
+    if (!/^[-._a-z][-.\w]*$/i.test(name)) warn('env', `The name '${name}' needs Kubernetes 1.32 or later.`);
+    if (typeof value === 'string') return [{ name, value: escapeExpansion(addresses.inVariable(name, value, warn)) }];
     return [{ name, valueFrom: { secretKeyRef: secretKey(secrets[value.secret]?.source ?? value.secret) } }];
   });
 }
@@ -88,11 +89,11 @@ export function ownVariables(
 const isName = (name: string) => /^[ -<>-~]+$/.test(name);
 
 /** Later variables replace earlier ones. */
-export function merge(...lists: readonly (readonly Variable[])[]): Variable[] {
+export function mergeVariables(...lists: readonly (readonly Variable[])[]): Variable[] {
   return [...new Map(lists.flat().map((variable) => [variable.name, variable])).values()];
 }
 
 /** Escapes a text, because Kubernetes would expand `$(NAME)` and turn `$$` into `$`. */
-export function literal(text: string): string {
+export function escapeExpansion(text: string): string {
   return text.replace(/\${2,}|\$(?=\()/g, (dollars) => dollars + dollars);
 }

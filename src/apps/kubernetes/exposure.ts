@@ -1,11 +1,11 @@
 import type { Labels } from '../../protocols/marathon/types.ts';
-import type { Manifest, Say } from './manifest.ts';
-import { isKey } from './names.ts';
-import { byProtocol, type Port } from './ports.ts';
+import type { Manifest, ReportWarning } from './manifest.ts';
+import { isLabelKey } from './names.ts';
+import { byProtocol, type ConvertedPort } from './ports.ts';
 import { valueWithoutSecrets } from './secrets.ts';
 
 /** The Service at which others reach the app. */
-export function serviceOf(name: string, labels: Labels, ports: readonly Port[]): Manifest[] {
+export function serviceOf(name: string, labels: Labels, ports: readonly ConvertedPort[]): Manifest[] {
   if (ports.length === 0) return [];
   const entries = ports.flatMap((port) =>
     byProtocol(port, (own, protocol) => ({
@@ -27,14 +27,14 @@ export function headlessServiceOf(name: string, labels: Labels): Manifest {
 }
 
 /** Labels become annotations, whose values may be of any length. */
-export function annotationsOf(labels: Labels, say: Say): Record<string, unknown> {
+export function annotationsOf(labels: Labels, warn: ReportWarning): Record<string, unknown> {
   const entries = Object.entries(labels).filter(([key]) => !key.startsWith('HAPROXY_'));
   for (const [key, value] of entries)
-    if (!isKey(key))
-      say(
+    if (!isLabelKey(key))
+      warn(
         'labels',
         `The label '${key}' is left out, since Kubernetes doesn't take its name. Its value was '${valueWithoutSecrets(key, value)}'.`,
       );
-  const kept = entries.filter(([key]) => isKey(key));
+  const kept = entries.filter(([key]) => isLabelKey(key));
   return kept.length === 0 ? {} : { annotations: Object.fromEntries(kept) };
 }

@@ -1,7 +1,7 @@
 // Classifies the files that Mesos fetched into the sandbox (`fetch`, `artifacts`), for which Kubernetes has no
 // counterpart.
 import type { Artifact } from '../../protocols/marathon/types.ts';
-import type { Say } from './manifest.ts';
+import type { ReportWarning } from './manifest.ts';
 import { withoutSecrets } from './secrets.ts';
 
 /** The path of a fetched file in the sandbox. */
@@ -27,10 +27,15 @@ export function loginsOf(artifacts: readonly Artifact[], hasImage: boolean): Art
 }
 
 /** Warns about each file that Mesos fetched, and says what to do instead. */
-export function sayFetched(field: string, artifacts: readonly Artifact[], hasImage: boolean, say: Say): void {
+export function warnAboutFetchedFiles(
+  field: string,
+  artifacts: readonly Artifact[],
+  hasImage: boolean,
+  warn: ReportWarning,
+): void {
   const logins = loginsOf(artifacts, hasImage);
   for (const artifact of artifacts)
-    say(
+    warn(
       field,
       logins.includes(artifact)
         ? `${fetchedAs(artifact)} is taken for the registry's login. If it has other files, put them into the image.`

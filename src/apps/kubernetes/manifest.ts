@@ -7,7 +7,7 @@ export interface Manifest {
 }
 
 /** A warning about a field that has no counterpart in Kubernetes or means something else there, with advice. */
-interface Remark {
+interface ConversionWarning {
   readonly app: string;
   /** Marathon's field, such as `constraints`. */
   readonly field: string;
@@ -15,26 +15,26 @@ interface Remark {
 }
 
 /** A warning with the path in the first manifest at which it is written as a comment. */
-export interface PlacedRemark extends Remark {
+export interface PositionedWarning extends ConversionWarning {
   readonly at: readonly (string | number)[];
 }
 
 /** The result of converting one app or pod. */
-export interface Converted {
+export interface ConvertedApp {
   /** Marathon's id. */
   readonly id: string;
   /** The images of its containers. */
   readonly images: readonly string[];
   /** The workload comes first. */
   readonly manifests: readonly Manifest[];
-  readonly remarks: readonly PlacedRemark[];
+  readonly remarks: readonly PositionedWarning[];
 }
 
 /** Records a warning about the definition that is being converted. `at` is the path for its comment in the manifest. */
-export type Say = (field: string, text: string, ...at: readonly (string | number)[]) => void;
+export type ReportWarning = (field: string, text: string, ...at: readonly (string | number)[]) => void;
 
 /** Paths in the workload's manifest, for positioning the comments of warnings. */
-export const places = {
+export const manifestPaths = {
   pod: ['spec', 'template', 'spec'],
   container: (index: number) => ['spec', 'template', 'spec', 'containers', index],
 } as const;

@@ -1,14 +1,14 @@
 // Derives names that Kubernetes accepts from Marathon's ids, ports, secrets and images.
 import { createHash } from 'node:crypto';
 import { DevclusterError } from '../../support/errors.ts';
-import { builtHere } from '../source/image.ts';
+import { localImagePrefix } from '../source/image.ts';
 
 /** A StatefulSet's name may have 52 characters: Kubernetes adds a hash, and a label has at most 63. */
 const longestName = 52;
 const longestPortName = 15;
 
 /** `/shop/web` becomes `shop-web`: small letters, digits and hyphens, with a letter at the beginning. */
-export function nameOf(id: string): string {
+export function toKubernetesName(id: string): string {
   const words = id
     .toLowerCase()
     .replace(/[^a-z0-9]+/g, '-')
@@ -20,10 +20,10 @@ export function nameOf(id: string): string {
 }
 
 /** @throws DevclusterError usage / SAME_NAME when two ids lead to one name */
-export function refuseSameNames(ids: readonly string[]): void {
+export function assertUniqueNames(ids: readonly string[]): void {
   const others = new Map<string, string>();
   for (const id of ids) {
-    const name = nameOf(id);
+    const name = toKubernetesName(id);
     const other = others.get(name);
     if (other !== undefined)
       throw new DevclusterError('usage', 'SAME_NAME', `${other} and ${id} would both be called ${name} in Kubernetes`, {
@@ -52,11 +52,11 @@ export function portName(name: string | undefined, index: number): string {
 /** Maps a secret of Marathon to a Secret's name and key: `db/password` becomes `db-password` and `password`. */
 export function secretKey(source: string): { readonly name: string; readonly key: string } {
   const key = source.split('/').filter(Boolean).at(-1) ?? source;
-  return { name: nameOf(source), key: key.replace(/[^\w.-]/g, '_') };
+  return { name: toKubernetesName(source), key: key.replace(/[^\w.-]/g, '_') };
 }
 
 /** Whether the text is a valid key for a label or annotation. */
-export function isKey(text: string): boolean {
+export function isLabelKey(text: string): boolean {
   const [name = '', prefix, ...rest] = text.split('/').reverse();
   const isPrefix =
     prefix === undefined ||
@@ -73,13 +73,13 @@ const unbuilt = 'unbuilt/';
 
 /** Returns the placeholder for an image that the user still has to build. */
 export function unbuiltImage(name: string): string {
-  return unbuilt + nameOf(name);
+  return unbuilt + toKubernetesName(name);
 }
 
 /** Returns the image's name, or a placeholder if `deploy` built the image locally, because no registry has it then. */
 export function imageInRegistry(image: string): string {
-  if (!image.startsWith(builtHere)) return image;
-  return unbuiltImage(image.slice(builtHere.length).replace(/:.*$/, ''));
+  if (!image.startsWith(localImagePrefix)) return image;
+  return unbuiltImage(image.slice(localImagePrefix.length).replace(/:.*$/, ''));
 }
 
 export function isUnbuilt(image: string): boolean {

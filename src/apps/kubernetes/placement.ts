@@ -1,6 +1,6 @@
 import type { Constraint } from '../../protocols/marathon/types.ts';
-import { places, type Say } from './manifest.ts';
-import { isKey, isLabelValue } from './names.ts';
+import { manifestPaths, type ReportWarning } from './manifest.ts';
+import { isLabelKey, isLabelValue } from './names.ts';
 
 const wellKnown: Readonly<Record<string, string>> = {
   hostname: 'kubernetes.io/hostname',
@@ -36,9 +36,9 @@ export function placementOf(
   constraints: readonly Constraint[],
   labels: Readonly<Record<string, string>>,
   keepsData: boolean,
-  say: Say,
+  warn: ReportWarning,
 ): Record<string, unknown> {
-  const warnAtPod = (text: string) => say('constraints', text, ...places.pod);
+  const warnAtPod = (text: string) => warn('constraints', text, ...manifestPaths.pod);
   const placement: Placement = {
     labels,
     keepsData,
@@ -51,10 +51,10 @@ export function placementOf(
   for (const constraint of constraints) {
     const [field] = constraint;
     const key = wellKnown[field] ?? field;
-    const isConverted = isKey(key) && addConstraint(placement, key, constraint);
+    const isConverted = isLabelKey(key) && addConstraint(placement, key, constraint);
     if (!isConverted)
       warnAtPod(`${constraint.join(' ')} is left out: label the nodes, and choose them by a nodeSelector.`);
-    if (!wellKnown[field] && isKey(key))
+    if (!wellKnown[field] && isLabelKey(key))
       warnAtPod(`Nodes need the label '${key}', as Mesos' agents had the attribute.`);
   }
   return toPodSpec(placement);

@@ -2,11 +2,11 @@
 import type { PodContainer, PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, Labels, NetworkProtocol } from '../../protocols/marathon/types.ts';
 import { listVipLabels } from '../../protocols/vips.ts';
-import type { Say } from './manifest.ts';
+import type { ReportWarning } from './manifest.ts';
 import { portName } from './names.ts';
 
 /** A port on which a container listens; a pod has an address of its own, so there are no host ports. */
-export interface Port {
+export interface ConvertedPort {
   readonly name: string;
   readonly number: number;
   readonly protocols: readonly ('TCP' | 'UDP')[];
@@ -22,7 +22,7 @@ export interface Port {
   /** The index among the definition's ports. It is undefined if only a health check names the port. */
   readonly index: number | undefined;
   /** The preferred number in the Service. `service` differs from it if another port already has that number. */
-  readonly wanted: number;
+  readonly preferred: number;
 }
 
 interface Declared {
@@ -43,7 +43,7 @@ const firstPort = 8080;
  * Converts the ports of an app.
  * @param text the fields in which the definition may use variables
  */
-export function portsOfApp(app: AppDefinition, text: string): Port[] {
+export function portsOfApp(app: AppDefinition, text: string): ConvertedPort[] {
   const { container, portDefinitions = [], requirePorts, healthChecks } = app;
   if (container?.portMappings)
     return toPorts(
@@ -79,7 +79,7 @@ export function portsOfApp(app: AppDefinition, text: string): Port[] {
 }
 
 /** The ports that the definition lists, in its order. */
-export const declaredPorts = (ports: readonly Port[]) => ports.filter(({ index }) => index !== undefined);
+export const declaredPorts = (ports: readonly ConvertedPort[]) => ports.filter(({ index }) => index !== undefined);
 
 /** Whether the definition shows that the program listens on a port that Marathon chose. */
 function usesChosenPort(definition: AppDefinition | PodDefinition, text: string): boolean {
@@ -92,31 +92,34 @@ function usesChosenPort(definition: AppDefinition | PodDefinition, text: string)
 }
 
 /** Warns if the Service may not lead to the program, or has a different port than clients knew. */
-export function sayPorts(
+export function warnAboutPorts(
   definition: AppDefinition | PodDefinition,
-  ports: readonly Port[],
+  ports: readonly ConvertedPort[],
   text: string,
-  say: Say,
+  warn: ReportWarning,
 ): void {
   const chosen = ports.find(({ wasChosen }) => wasChosen);
   if (chosen && !usesChosenPort(definition, text))
-    say(
+    warn(
       'ports',
       `The Service's port '${chosen.name}' leads to ${chosen.number}, which the program finds in its environment. If it listens on a fixed port, set containerPort to that; if on none, remove the Service.`,
     );
   const numbers = ports.flatMap(({ protocols, service }) => protocols.map(() => service));
   for (const number of numbers.filter((each, i) => numbers.indexOf(each) < i))
-    say(
+    warn(
       'ports',
       `\`kubectl apply\` mixes up ${number}/TCP and ${number}/UDP when it changes a Service's ports: delete the Service first.`,
     );
-  for (const { name, wanted, service } of ports)
-    if (service !== wanted)
-      say('ports', `Two ports had the number ${wanted}, so the Service has '${name}' at ${service}: tell its clients.`);
+  for (const { name, preferred, service } of ports)
+    if (service !== preferred)
+      warn(
+        'ports',
+        `Two ports had the number ${preferred}, so the Service has '${name}' at ${service}: tell its clients.`,
+      );
 }
 
 /** Converts the ports of each container of a pod. Names and chosen numbers are unique across the pod. */
-export function portsOfPod(containers: readonly PodContainer[]): Port[][] {
+export function portsOfPod(containers: readonly PodContainer[]): ConvertedPort[][] {
   const endpoints = containers.flatMap(({ endpoints = [] }) => endpoints);
   const ports = toPorts(
     endpoints.map(({ name, labels, containerPort, hostPort, protocol = ['tcp'] }) => ({
@@ -132,28 +135,28 @@ export function portsOfPod(containers: readonly PodContainer[]): Port[][] {
   return containers.map(({ endpoints: own = [] }) => ports.slice(taken, (taken += own.length)));
 }
 
-function toPorts(declared: readonly Declared[]): Port[] {
+function toPorts(declared: readonly Declared[]): ConvertedPort[] {
   const taken = new Set(declared.map(({ listens }) => listens));
   const names = new Set<string>();
   const services = { TCP: new Set<number>(), UDP: new Set<number>() };
   return declared.map(({ name, labels = {}, protocol, listens, service, hadHostPort, isOfCheck }, index) => {
     const protocols = protocol.split(',').map((each) => each.toUpperCase() as 'TCP' | 'UDP');
     const vips = listVipLabels(labels);
-    const number = listens || free(taken, firstPort);
-    const wanted = Number(/:(\d+)$/.exec(vips[0] ?? '')?.[1]) || listens || service || number;
+    const number = listens || findFreePort(taken, firstPort);
+    const preferred = Number(/:(\d+)$/.exec(vips[0] ?? '')?.[1]) || listens || service || number;
     const used = new Set(protocols.flatMap((each) => [...services[each]]));
-    const at = used.has(wanted) ? free(used, number) : wanted;
+    const at = used.has(preferred) ? findFreePort(used, number) : preferred;
     taken.add(number);
     for (const each of protocols) services[each].add(at);
     const short = portName(name, index);
     const unique = names.has(short) ? `port-${index}` : short;
     names.add(unique);
     const origin = { oldName: name, wasChosen: listens === 0, hadHostPort, index: isOfCheck ? undefined : index };
-    return { name: unique, number, protocols, service: at, wanted, vips, ...origin };
+    return { name: unique, number, protocols, service: at, preferred, vips, ...origin };
   });
 }
 
-function free(taken: ReadonlySet<number>, first: number): number {
+function findFreePort(taken: ReadonlySet<number>, first: number): number {
   let port = first;
   while (taken.has(port)) port++;
   return port;
@@ -163,7 +166,10 @@ function free(taken: ReadonlySet<number>, first: number): number {
  * Creates one list entry for each protocol of a port. Names must be unique, so later entries get the protocol as a
  * suffix.
  */
-export function byProtocol<T>({ name, protocols }: Port, entry: (name: string, protocol: 'TCP' | 'UDP') => T): T[] {
+export function byProtocol<T>(
+  { name, protocols }: ConvertedPort,
+  entry: (name: string, protocol: 'TCP' | 'UDP') => T,
+): T[] {
   return protocols.map((protocol, i) =>
     entry(i === 0 ? name : `${name.slice(0, 11).replace(/-$/, '')}-${protocol.toLowerCase()}`, protocol),
   );

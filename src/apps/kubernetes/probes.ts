@@ -2,8 +2,8 @@
 import type { PodHealthCheck } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from '../../protocols/marathon/types.ts';
 import { checkCommand, type Launcher } from './command.ts';
-import type { Say } from './manifest.ts';
-import type { Port } from './ports.ts';
+import type { ReportWarning } from './manifest.ts';
+import type { ConvertedPort } from './ports.ts';
 
 type Probes = Partial<Record<'startupProbe' | 'readinessProbe' | 'livenessProbe', object>>;
 
@@ -53,11 +53,16 @@ const http = (port: string | number | undefined, path = '/', scheme = 'HTTP') =>
 });
 
 /** The probes of an app's container. */
-export function probesOfApp(app: AppDefinition, ports: readonly Port[], launcher: Launcher, say: Say): Probes {
+export function probesOfApp(
+  app: AppDefinition,
+  ports: readonly ConvertedPort[],
+  launcher: Launcher,
+  warn: ReportWarning,
+): Probes {
   const [first] = app.healthChecks;
   const [readiness] = app.readinessChecks;
   const health = first
-    ? probesOf({ ...first, failures: failuresOf(first, say), action: actionOf(first, { app, ports, launcher }, say) })
+    ? probesOf({ ...first, failures: failuresOf(first, warn), action: actionOf(first, { app, ports, launcher }, warn) })
     : {};
   if (!readiness) return health;
   // The readiness check takes over the startup probe, so the liveness probe has to cover the grace period itself.
@@ -65,7 +70,7 @@ export function probesOfApp(app: AppDefinition, ports: readonly Port[], launcher
     ...health.livenessProbe,
     initialDelaySeconds: Math.ceil(first?.gracePeriodSeconds ?? 0),
   };
-  return { ...health, startupProbe: startupProbe(readiness, ports, say), ...(livenessProbe && { livenessProbe }) };
+  return { ...health, startupProbe: startupProbe(readiness, ports, warn), ...(livenessProbe && { livenessProbe }) };
 }
 
 const isByMarathon = (protocol: string) => ['HTTP', 'HTTPS', 'TCP'].includes(protocol);
@@ -74,19 +79,19 @@ const isByMarathon = (protocol: string) => ['HTTP', 'HTTPS', 'TCP'].includes(pro
  * Returns how many consecutive failures killed an instance. Marathon's own checks allow one more failure than those
  * that Mesos runs. Sources: HealthCheckActor.scala of Marathon, src/checks/health_checker.cpp of Apache Mesos.
  */
-function failuresOf(check: { protocol?: string; maxConsecutiveFailures: number }, say: Say): number {
+function failuresOf(check: { protocol?: string; maxConsecutiveFailures: number }, warn: ReportWarning): number {
   const { protocol = '', maxConsecutiveFailures: most } = check;
   if (isByMarathon(protocol)) return most === 0 ? 0 : most + 1;
   if (most === 0)
-    say(
+    warn(
       'healthChecks',
       'With maxConsecutiveFailures 0 there is no livenessProbe. Add one if failures should restart it.',
     );
   return most;
 }
 
-function sayLoopback(say: Say): void {
-  say(
+function warnAboutLoopback(warn: ReportWarning): void {
+  warn(
     'healthChecks',
     "Mesos checked 127.0.0.1; probes use the pod's address. If the program only listens on 127.0.0.1, let it listen on 0.0.0.0, or use an exec probe.",
   );
@@ -94,17 +99,17 @@ function sayLoopback(say: Say): void {
 
 function actionOf(
   check: AppHealthCheck,
-  { app, ports, launcher }: { app: AppDefinition; ports: readonly Port[]; launcher: Launcher },
-  say: Say,
+  { app, ports, launcher }: { app: AppDefinition; ports: readonly ConvertedPort[]; launcher: Launcher },
+  warn: ReportWarning,
 ): Check['action'] {
   const { protocol, path, port, portIndex = 0, command, ignoreHttp1xx, ipProtocol } = check;
   if (ignoreHttp1xx)
-    say('healthChecks', 'Answers with a status of 1xx were ignored; a probe takes them for a failure.');
-  if (ipProtocol === 'IPv6') say('healthChecks', "It used IPv6; probes use the pod's first address.");
+    warn('healthChecks', 'Answers with a status of 1xx were ignored; a probe takes them for a failure.');
+  if (ipProtocol === 'IPv6') warn('healthChecks', "It used IPv6; probes use the pod's first address.");
   if (protocol === 'COMMAND') return { exec: { command: checkCommand({ shell: command?.value ?? 'true' }, launcher) } };
-  if (!isByMarathon(protocol)) sayLoopback(say);
-  const named = (wanted: number | undefined) =>
-    ports.find(({ index }) => index !== undefined && index === wanted)?.name;
+  if (!isByMarathon(protocol)) warnAboutLoopback(warn);
+  const named = (portNumber: number | undefined) =>
+    ports.find(({ index }) => index !== undefined && index === portNumber)?.name;
   // Marathon reaches a bridged container from outside, by the host port.
   const isBridged = isByMarathon(protocol) && app.networks.some(({ mode }) => mode === 'container/bridge');
   const mapped = isBridged ? app.container?.portMappings?.findIndex(({ hostPort }) => hostPort === port) : undefined;
@@ -114,16 +119,16 @@ function actionOf(
 }
 
 /** Like a readiness check, a startup probe ends with its first success. */
-function startupProbe(check: ReadinessCheck, ports: readonly Port[], say: Say): object {
+function startupProbe(check: ReadinessCheck, ports: readonly ConvertedPort[], warn: ReportWarning): object {
   const { path, protocol, portName, httpStatusCodesForReady: codes, intervalSeconds, timeoutSeconds } = check;
-  say(
+  warn(
     'readinessChecks',
     'It only ran during deployments. As the startupProbe it must pass at every start, and until then nothing restarts the container: lower its failureThreshold for that.',
   );
   if (codes.join() !== '200')
-    say('readinessChecks', `It was ready with the status ${codes.join(' or ')}; a probe takes any from 200 to 399.`);
+    warn('readinessChecks', `It was ready with the status ${codes.join(' or ')}; a probe takes any from 200 to 399.`);
   if (check.preserveLastResponse)
-    say('readinessChecks', 'The last answer was kept; `kubectl describe pod` shows failures.');
+    warn('readinessChecks', 'The last answer was kept; `kubectl describe pod` shows failures.');
   const port = ports.find(({ oldName }) => oldName === portName) ?? ports[0];
   return {
     ...http(port?.name, path, protocol),
@@ -136,18 +141,18 @@ function startupProbe(check: ReadinessCheck, ports: readonly Port[], say: Say): 
 /** The probes of a pod's container, which names ports instead of numbering them. */
 export function probesOfContainer(
   check: PodHealthCheck | undefined,
-  ports: readonly Port[],
+  ports: readonly ConvertedPort[],
   launcher: Launcher,
-  say: Say,
+  warn: ReportWarning,
 ): Probes {
   if (!check) return {};
-  const timing = { ...check, failures: failuresOf(check, say) };
+  const timing = { ...check, failures: failuresOf(check, warn) };
   const endpoint = (check.http ?? check.tcp)?.endpoint;
   if (endpoint === undefined) {
     const command = checkCommand(check.exec?.command ?? { shell: 'true' }, launcher);
     return probesOf({ ...timing, action: { exec: { command } } });
   }
-  sayLoopback(say);
+  warnAboutLoopback(warn);
   const port = ports.find(({ oldName }) => oldName === endpoint)?.name;
   return probesOf({
     ...timing,

@@ -1,4 +1,4 @@
-import { redact } from '../../support/redact.ts';
+import { redact } from '../../support/secrets/redact.ts';
 
 /**
  * Redacts a part of a definition for quoting in a warning. Warnings are printed, and written to files that get

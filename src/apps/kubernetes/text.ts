@@ -1,29 +1,29 @@
-import { toYaml } from '../../support/yaml-text.ts';
-import type { Converted, Manifest, PlacedRemark } from './manifest.ts';
+import { toYaml } from '../../support/text/yaml-writer.ts';
+import type { ConvertedApp, Manifest, PositionedWarning } from './manifest.ts';
 import { isUnbuilt } from './names.ts';
 
 /** Formats the manifests of one app as YAML, with each warning as a comment at the field that it concerns. */
-export function manifestText({ id, manifests, remarks }: Converted): string {
-  const texts = manifests.map((manifest, i) => documentText(manifest, i === 0 ? remarks : []));
+export function manifestText({ id, manifests, remarks: warnings }: ConvertedApp): string {
+  const texts = manifests.map((manifest, i) => documentText(manifest, i === 0 ? warnings : []));
   return `# Marathon's ${id}, for Kubernetes 1.30 or later\n${texts.join('---\n')}`;
 }
 
-function documentText(manifest: Manifest, remarks: readonly PlacedRemark[]): string {
+function documentText(manifest: Manifest, warnings: readonly PositionedWarning[]): string {
   return toYaml(manifest, {
-    comments: remarks.map(({ field, text, at }) => ({ text: `${field}: ${text}`, at })),
+    comments: warnings.map(({ field, text, at }) => ({ text: `${field}: ${text}`, at })),
     oneLineItemsOf: ['env'],
   });
 }
 
 /** Returns the file for an app's manifests. Groups become folders. */
-export function fileOf({ id }: Converted): string {
+export function fileOf({ id }: ConvertedApp): string {
   return `${id.replace(/^\//, '')}.yaml`;
 }
 
 /**
  * Formats kustomization.yaml, which lists all files for `kubectl apply -k`, and the images that are still to be built.
  */
-export function kustomization(all: readonly Converted[]): string {
+export function kustomization(all: readonly ConvertedApp[]): string {
   const names = new Set(all.flatMap(({ images }) => images.filter(isUnbuilt)));
   const images = [...names].map((name) => ({ name, newName: name.replace(/^[^/]+/, 'REGISTRY'), newTag: 'latest' }));
   const document = {

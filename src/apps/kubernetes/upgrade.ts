@@ -12,7 +12,7 @@ export function rollingUpdate(instances: number, { minimumHealthCapacity, maximu
 const stillServesSeconds = 5;
 
 /** Returns the fields of a container and of its pod that make it shut down gracefully. */
-export function endingOf(graceSeconds: number | undefined, serves: boolean) {
+export function convertShutdown(graceSeconds: number | undefined, serves: boolean) {
   return {
     container: serves ? { lifecycle: { preStop: { sleep: { seconds: stillServesSeconds } } } } : {},
     pod:

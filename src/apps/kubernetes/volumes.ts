@@ -2,10 +2,10 @@
 import { posix } from 'node:path';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, AppVolume, Artifact, PersistentVolume } from '../../protocols/marathon/types.ts';
-import { shellWord } from '../../support/shell-word.ts';
+import { quoteShellWord } from '../../support/processes/shell-quoting.ts';
 import { fetchedAs, isArchive } from './fetched.ts';
-import { type Mount, type Say, type Storage, sandbox } from './manifest.ts';
-import { nameOf, secretKey } from './names.ts';
+import { type Mount, type ReportWarning, type Storage, sandbox } from './manifest.ts';
+import { secretKey, toKubernetesName } from './names.ts';
 import { withoutSecrets } from './secrets.ts';
 
 interface Stored {
@@ -25,7 +25,7 @@ const sandboxOf = (index: number): Mount => ({ name: `sandbox--${index}`, mountP
 export const isSandboxFolder = ({ name, mountPath }: Mount) => name === sandboxOf(0).name && mountPath !== sandbox;
 
 /** Converts an app's volumes to mounts and the storage behind them. */
-export function volumesOfApp(app: AppDefinition, say: Say): Stored {
+export function volumesOfApp(app: AppDefinition, warn: ReportWarning): Stored {
   const volumes = app.container?.volumes ?? [];
   const names = namesOf(volumes);
   const own = sandboxOf(0);
@@ -34,14 +34,14 @@ export function volumesOfApp(app: AppDefinition, say: Say): Stored {
     const mountPath = inSandbox(volume.containerPath);
     const earlier = result.mounts.findIndex((other) => other.mountPath === mountPath);
     if (earlier >= 0 && !('persistent' in volume)) {
-      say('container.volumes', `A second volume at ${mountPath} is left out.`);
+      warn('container.volumes', `A second volume at ${mountPath} is left out.`);
       continue;
     }
     const name = names.get(volume) ?? '';
     const found =
       'hostPath' in volume && !volume.hostPath.startsWith('/')
-        ? fromSandbox(app, volume, names, say)
-        : storageOf(name, volume, app.secrets, say);
+        ? fromSandbox(app, volume, names, warn)
+        : storageOf(name, volume, app.secrets, warn);
     if (found?.storage) result.storage.push(found.storage);
     if (earlier >= 0) result.mounts.splice(earlier, 1);
     if (found) result.mounts.push({ name, mountPath, ...found.mount });
@@ -57,7 +57,7 @@ function namesOf(volumes: readonly AppVolume[]): Map<AppVolume, string> {
     const isClaim = (other: AppVolume) =>
       'persistent' in other && 'hostPath' in volume && other.containerPath === volume.hostPath;
     if (volumes.some(isClaim)) continue;
-    const folder = nameOf(volume.containerPath.split('/').findLast(Boolean) ?? 'volume');
+    const folder = toKubernetesName(volume.containerPath.split('/').findLast(Boolean) ?? 'volume');
     const path = inSandbox(volume.containerPath);
     if (paths.has(path) && !('persistent' in volume)) continue;
     paths.add(path);
@@ -81,7 +81,7 @@ function fromSandbox(
   app: AppDefinition,
   volume: Extract<AppVolume, { hostPath: string }>,
   names: ReadonlyMap<AppVolume, string>,
-  say: Say,
+  warn: ReportWarning,
 ): { storage?: Storage; mount: Partial<Mount> } | undefined {
   const path = posix.join(sandbox, volume.hostPath);
   const mountIn = (name: string, folder: string) => {
@@ -96,17 +96,17 @@ function fromSandbox(
   const file = app.fetch.find((each) => inSandbox(fetchedAs(each)) === path);
   if (file) {
     const name = names.get(volume) ?? '';
-    const configMap = { name: `${nameOf(app.id)}-${name}`, ...(file.executable && { defaultMode: 0o755 }) };
-    say(
+    const configMap = { name: `${toKubernetesName(app.id)}-${name}`, ...(file.executable && { defaultMode: 0o755 }) };
+    warn(
       'container.volumes',
-      `${volume.containerPath} was fetched, and is read-only now. Download ${withoutSecrets(file.uri)}, and run: kubectl create configmap ${configMap.name} --from-file=file=${shellWord(posix.basename(path))}`,
+      `${volume.containerPath} was fetched, and is read-only now. Download ${withoutSecrets(file.uri)}, and run: kubectl create configmap ${configMap.name} --from-file=file=${quoteShellWord(posix.basename(path))}`,
     );
     return { storage: { kind: 'volume', name, source: { configMap } }, mount: { subPath: 'file', readOnly: true } };
   }
   const mayBeFetched = app.fetch.some((each) => isArchive(each) || inSandbox(fetchedAs(each)).startsWith(`${path}/`));
   const folder = mayBeFetched ? undefined : mountIn(sandboxOf(0).name, sandbox);
   if (!folder)
-    say(
+    warn(
       'container.volumes',
       `${volume.hostPath} is not mounted, since it would be empty: put its files into the image, at ${volume.containerPath}.`,
     );
@@ -117,17 +117,17 @@ function storageOf(
   name: string,
   volume: AppVolume,
   secrets: AppDefinition['secrets'],
-  say: Say,
+  warn: ReportWarning,
 ): { storage: Storage; mount?: Partial<Mount> } {
-  if ('persistent' in volume) return { storage: claim(name, volume.persistent, say), mount: readOnly(volume.mode) };
+  if ('persistent' in volume) return { storage: claim(name, volume.persistent, warn), mount: readOnly(volume.mode) };
   if ('secret' in volume) {
     const { name: secretName, key } = secretKey(secrets[volume.secret]?.source ?? volume.secret);
     const mount = { subPath: key, readOnly: true as const };
     return { storage: { kind: 'volume', name, source: { secret: { secretName } } }, mount };
   }
   if ('external' in volume) {
-    const claimName = nameOf(volume.external.name ?? name);
-    say(
+    const claimName = toKubernetesName(volume.external.name ?? name);
+    warn(
       'container.volumes',
       `The external volume ${JSON.stringify(withoutSecrets(volume.external))} became the claim '${claimName}': create it, with a storage class that has the data.`,
     );
@@ -136,19 +136,19 @@ function storageOf(
       mount: readOnly(volume.mode),
     };
   }
-  return { storage: { kind: 'volume', name, source: hostFolder(volume.hostPath, say) }, mount: readOnly(volume.mode) };
+  return { storage: { kind: 'volume', name, source: hostFolder(volume.hostPath, warn) }, mount: readOnly(volume.mode) };
 }
 
-function hostFolder(path: string, say: Say): Record<string, unknown> {
+function hostFolder(path: string, warn: ReportWarning): Record<string, unknown> {
   if (!path.startsWith('/')) return { emptyDir: {} };
-  say(
+  warn(
     'container.volumes',
     `${path} is read from the node where the pod runs: it must be there on each. Programs belong in the image, data in a claim.`,
   );
   return { hostPath: { path } };
 }
 
-function claim(name: string, persistent: PersistentVolume['persistent'], say: Say): Storage {
+function claim(name: string, persistent: PersistentVolume['persistent'], warn: ReportWarning): Storage {
   const { size, type = 'root', maxSize, profileName, constraints = [] } = persistent;
   const wishes = {
     ...(type === 'root' ? {} : { type }),
@@ -157,26 +157,26 @@ function claim(name: string, persistent: PersistentVolume['persistent'], say: Sa
     ...(constraints.length > 0 && { constraints }),
   };
   if (Object.values(wishes).some((wish) => wish !== undefined))
-    say(
+    warn(
       'container.volumes',
       `Which disk to use (${JSON.stringify(wishes)}) is now said by the claim's storageClassName.`,
     );
-  say('container.volumes', 'The volume begins empty: copy the data before you switch over.');
+  warn('container.volumes', 'The volume begins empty: copy the data before you switch over.');
   return { kind: 'claim', name, size };
 }
 
 /** The volumes of a pod, which its containers mount by name. */
-export function volumesOfPod({ containers, volumes, secrets }: PodDefinition, say: Say): Storage[] {
+export function volumesOfPod({ containers, volumes, secrets }: PodDefinition, warn: ReportWarning): Storage[] {
   const shared = volumes.map((volume): Storage => {
-    const name = nameOf(volume.name);
-    if ('persistent' in volume) return claim(name, volume.persistent, say);
+    const name = toKubernetesName(volume.name);
+    if ('persistent' in volume) return claim(name, volume.persistent, warn);
     if ('secret' in volume)
       return {
         kind: 'volume',
         name,
         source: { secret: { secretName: secretKey(secrets[volume.secret]?.source ?? volume.secret).name } },
       };
-    return { kind: 'volume', name, source: 'host' in volume ? hostFolder(volume.host, say) : { emptyDir: {} } };
+    return { kind: 'volume', name, source: 'host' in volume ? hostFolder(volume.host, warn) : { emptyDir: {} } };
   });
   return [...containers.map((_, index) => emptyFolder(sandboxOf(index).name)), ...shared];
 }
@@ -187,7 +187,7 @@ export function mountsOf({ containers, volumes, secrets }: PodDefinition, index:
     const secret =
       volume && 'secret' in volume ? secretKey(secrets[volume.secret]?.source ?? volume.secret) : undefined;
     return {
-      name: nameOf(name),
+      name: toKubernetesName(name),
       mountPath: inSandbox(mountPath),
       ...(secret && { subPath: secret.key }),
       ...(only || secret ? { readOnly: true as const } : {}),

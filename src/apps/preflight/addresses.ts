@@ -37,7 +37,7 @@ export function checkAddresses(
 ): Finding[] {
   const { domain, aliases = {} } = config.network;
   const services = ['leader', 'master', 'slave', 'marathon'].map((name) => `${name}.${domain}`);
-  const nodes = (plan?.nodes ?? []).flatMap(({ name, site }) => [name, site.address]);
+  const nodes = (plan?.nodes ?? []).flatMap(({ name, allocation }) => [name, allocation.address]);
   const directory: Directory = {
     config,
     served: new Set([...services, ...nodes]),

@@ -1,9 +1,9 @@
 import { acceptsValue } from '../../protocols/marathon/constraint-values.ts';
 import { findPatternProblem } from '../../protocols/marathon/patterns/match.ts';
 import type { Constraint } from '../../protocols/marathon/types.ts';
-import { attributeFault } from '../../protocols/mesos/attributes.ts';
+import { validateAttributeValue } from '../../protocols/mesos/attributes.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { groupBy } from '../../support/group-by.ts';
+import { groupBy } from '../../support/values/group-by.ts';
 import { limitInstances, listFixedPorts } from './demand.ts';
 import { createFinding, describeFix, itemPath, patch } from './findings.ts';
 import type { AgentNode } from './nodes.ts';
@@ -124,7 +124,7 @@ function proposeAttribute(constraint: Constraint, nodeCount: number): Fix | unde
   const [name, operator, value = ''] = constraint;
   if (value === '' || !['LIKE', 'IS', 'CLUSTER'].includes(operator)) return { type: 'attribute', name, values: [] };
   const values = (operator === 'LIKE' ? guessMatches(value, nodeCount) : [value]).filter(
-    (each) => /^[^;\s]+$/.test(each) && !attributeFault(each) && acceptsValue(constraint, each),
+    (each) => /^[^;\s]+$/.test(each) && !validateAttributeValue(each) && acceptsValue(constraint, each),
   );
   return values.length > 0 ? { type: 'attribute', name, values } : undefined;
 }

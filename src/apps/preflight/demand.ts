@@ -1,5 +1,5 @@
 /** What the instances of an app or a pod need from their nodes. */
-import { valueAt } from '../../support/value-at.ts';
+import { valueAt } from '../../support/values/value-at.ts';
 import type { PatchEdits, Workload } from './types.ts';
 import { appOf, podContainersOf } from './workloads.ts';
 

@@ -1,7 +1,7 @@
 /** Creates findings, and puts them into words. */
 
 import { adaptCommands } from '../../support/command-lines.ts';
-import { isObject } from '../../support/is-object.ts';
+import { isObject } from '../../support/values/is-object.ts';
 import type { Finding, Fix, PatchEdits, Workload } from './types.ts';
 
 type Details = Omit<Finding, 'file' | 'app' | 'remedy'> & { remedy?: string };

@@ -1,10 +1,10 @@
-import { presentIn } from '../../config/present.ts';
+import { listEnabledComponents } from '../../config/enabled-components.ts';
 import { portsOf, standardPorts } from '../../protocols/components.ts';
 import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
 import { balancerPorts } from '../../protocols/marathon-lb/addresses.ts';
-import { listServices } from '../../protocols/marathon-lb/services.ts';
+import { listBalancerServices } from '../../protocols/marathon-lb/services.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { groupBy } from '../../support/group-by.ts';
+import { groupBy } from '../../support/values/group-by.ts';
 import { type FixedPort, limitInstances, listFixedPorts } from './demand.ts';
 import { createFinding, describeFix, patch, setting } from './findings.ts';
 import type { AgentNode } from './nodes.ts';
@@ -65,7 +65,7 @@ const countInstances = (claims: readonly Claim[]) =>
 /** The ports on which only the load balancer can serve an app's virtual hosts. */
 function listBalancerPorts(workload: Workload): number[] {
   const app = appOf(workload);
-  if (!app || !listServices(app).some(({ virtualHosts }) => virtualHosts.length > 0)) return [];
+  if (!app || !listBalancerServices(app).some(({ virtualHosts }) => virtualHosts.length > 0)) return [];
   const own = listFixedPorts(workload).map(({ port }) => port);
   return [balancerPorts.http, balancerPorts.https].filter((port) => !own.includes(port));
 }
@@ -104,8 +104,8 @@ export function checkPortIsFree(
   { port, field, release }: Pick<FixedPort, 'port' | 'field'> & Partial<FixedPort>,
   { config, plan }: LocalCluster,
 ): Finding[] {
-  const numbers = plan?.nodes[0]?.site.ports ?? { ...standardPorts, ...config.ports };
-  const name = presentIn(config)
+  const numbers = plan?.nodes[0]?.allocation.ports ?? { ...standardPorts, ...config.ports };
+  const name = listEnabledComponents(config)
     .flatMap(portsOf)
     .find((each) => numbers[each] === port);
   if (name === undefined) return [];

@@ -1,8 +1,8 @@
 /** Finds what older versions of Marathon, or other clusters, accept but the local Marathon 1.11 rejects. */
-import { isObject } from '../../support/is-object.ts';
-import { valueAt } from '../../support/value-at.ts';
-import { fitTypes } from '../definitions/fit-types.ts';
+import { isObject } from '../../support/values/is-object.ts';
+import { valueAt } from '../../support/values/value-at.ts';
 import type { Json } from '../definitions/map-strings.ts';
+import { replaceMistypedValues } from '../definitions/mistyped-values.ts';
 import { secretName } from './find-addresses.ts';
 import { itemPath } from './findings.ts';
 import type { PatchEdits, Workload } from './types.ts';
@@ -95,14 +95,18 @@ function repairConstraints(app: Written): Repair[] {
 /** Older versions converted numbers to text, and the reverse. */
 function repairTypes(app: Written): Repair[] {
   const repairs: Repair[] = [];
-  fitTypes(app as Json, ({ value, wanted, path }) => {
+  replaceMistypedValues(app as Json, ({ value, expectedType, path }) => {
     const field = path.join('.');
-    const isConvertible = wanted === 'string' ? value !== null : /^(\d+(\.\d+)?|true|false)$/.test(String(value));
-    const converted = isConvertible && (wanted === 'string' ? String(value) : JSON.parse(String(value)));
+    const isConvertible = expectedType === 'string' ? value !== null : /^(\d+(\.\d+)?|true|false)$/.test(String(value));
+    const converted = isConvertible && (expectedType === 'string' ? String(value) : JSON.parse(String(value)));
     // A password must not be copied into devcluster.yml, even if it is a number.
     const isExcluded = /^(healthChecks|cmd|args)\b|\.image$|PASS|SECRET|TOKEN/i.test(field) || secretName.test(field);
-    if (isConvertible && typeof converted === wanted && !isExcluded)
-      repairs.push({ field, problem: `Marathon 1.11 needs a ${wanted} here`, edits: { set: { [field]: converted } } });
+    if (isConvertible && typeof converted === expectedType && !isExcluded)
+      repairs.push({
+        field,
+        problem: `Marathon 1.11 needs a ${expectedType} here`,
+        edits: { set: { [field]: converted } },
+      });
     return value;
   });
   return repairs;

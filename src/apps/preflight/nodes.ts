@@ -19,16 +19,16 @@ export interface AgentNode {
 export function listAgentNodes({ config, plan }: LocalCluster): AgentNode[] {
   const addresses = new Set<string>();
   return config.nodes.map(({ name, cpus, mem, disk, gpus, attributes }, i) => {
-    const site = plan?.nodes.find((node) => node.name === name)?.site;
+    const allocation = plan?.nodes.find((node) => node.name === name)?.allocation;
     // Agents use their addresses as host names. Without a plan, use an address from the range reserved for
     // documentation.
-    const hostname = site?.address ?? `192.0.2.${i + 1}`;
+    const hostname = allocation?.address ?? `192.0.2.${i + 1}`;
     const hasFixedPorts = !addresses.has(hostname);
     addresses.add(hostname);
     const parsed = Object.entries({ ...attributes, node: name }).flatMap((pair) => parseAttributes(pair.join(':')));
     const fields = new Map(parsed.map((attribute) => [attribute.name, attributeText(attribute)]));
     fields.set('hostname', hostname).set('@hostname', hostname);
-    return { resources: { cpus, mem, disk, gpus }, fields, taskPorts: site?.taskPorts, hasFixedPorts };
+    return { resources: { cpus, mem, disk, gpus }, fields, taskPorts: allocation?.taskPorts, hasFixedPorts };
   });
 }
 

@@ -33,7 +33,7 @@ export function runPreflight({ workloads, cluster, missing, peers = [] }: Prefli
   const vips = listVips(all);
   const hasOwnBalancer = all.some(({ id }) => id === balancerId);
   const hasEmbeddedAgents = usesEmbedded(cluster, 'mesos-agent');
-  const nodeAddresses = (cluster.plan?.nodes ?? []).map(({ site }) => site.address);
+  const nodeAddresses = (cluster.plan?.nodes ?? []).map(({ allocation }) => allocation.address);
   return [
     ...workloads.flatMap(checkPlaceholders),
     ...workloads.flatMap((workload) => checkRoles(workload, cluster)),

@@ -1,7 +1,7 @@
 /** Turns findings into the configuration with which definitions run unchanged. */
 import { withSetting } from '../../config/settings.ts';
 import type { ClusterConfig, NodeConfig, Patch } from '../../config/types.ts';
-import { valueAt } from '../../support/value-at.ts';
+import { valueAt } from '../../support/values/value-at.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import type { Json } from '../definitions/map-strings.ts';
 import { patchDocument } from '../definitions/patches.ts';
@@ -25,7 +25,7 @@ export interface Proposal {
 }
 
 /** A fix can uncover further findings, but no definition needs nearly this many rounds. */
-const mostRounds = 8;
+const maxRounds = 8;
 
 /**
  * Checks the definitions, applies the fixes, and repeats that until nothing is left to fix.
@@ -39,11 +39,13 @@ export function proposeConfig(written: readonly Definitions[], start: LocalClust
     const found = runPreflight({ workloads, cluster: { ...start, config }, missing: stillMissing(missing, config) });
     return { workloads, findings: [...repairs, ...invalid, ...found] };
   };
-  for (let round = 0; round < mostRounds; round++) {
+  for (let round = 0; round < maxRounds; round++) {
     const { workloads, findings } = check();
     const isOpen = (finding: Finding) =>
       finding.fix && finding.fix.type !== 'size' && !finding.isExample && !solved.has(keyOf(finding));
-    const open = [...findings, ...workloads.flatMap((workload) => anticipate(workload, config))].filter(isOpen);
+    const open = [...findings, ...workloads.flatMap((workload) => proposeProductionNames(workload, config))].filter(
+      isOpen,
+    );
     // Room for upgrades depends on the final numbers of instances.
     const fixable = open.length > 0 ? open : checkUpgrades(workloads, config.nodes.length).filter(isOpen);
     if (fixable.length === 0) break;
@@ -79,7 +81,7 @@ function stillMissing(missing: Prerequisites, { network, secrets }: ClusterConfi
 }
 
 /** Proposes the names that an app has in production, because images may call addresses that no definition shows. */
-function anticipate(workload: Workload, { platform, network }: ClusterConfig): Finding[] {
+function proposeProductionNames(workload: Workload, { platform, network }: ClusterConfig): Finding[] {
   const problem = 'other apps may call it by this name';
   const names = listRegisteredNames(workload).map((name) => `${name}.service.consul`);
   const fixes = [

@@ -1,5 +1,5 @@
 import { adaptCommands } from '../../support/command-lines.ts';
-import { lackOfRoom } from '../troubles/room.ts';
+import { explainResourceShortage } from '../diagnosis/capacity.ts';
 import {
   acceptedRolesOf,
   listFixedPorts,
@@ -37,7 +37,7 @@ export function checkNodeSize(workload: Workload, nodes: readonly AgentNode[]): 
   const factor = roles.includes('*') && roles.includes(publicRole) ? 2 : 1;
   const sizes = nodes.map(({ resources }) => multiplyResources(resources, factor));
   const scarce = resourceNames.find((name) => sizes.every((size) => size[name] < demand[name]));
-  const lack = lackOfRoom(demand, sizes);
+  const lack = explainResourceShortage(demand, sizes);
   // Marathon keeps other apps off nodes with GPUs, so `init` removes the app's need instead.
   if (lack && scarce === 'gpus')
     return [{ ...reportShortage(workload, scarce, `it ${lack}`), fix: appOf(workload) && patch({ remove: ['gpus'] }) }];

@@ -1,7 +1,7 @@
 /** Checks the labels by which production routes traffic to an app: those of marathon-lb, and DC/OS' VIPs. */
 
 import { listUnsupportedLabels } from '../../protocols/marathon-lb/labels.ts';
-import { listServices, type Service } from '../../protocols/marathon-lb/services.ts';
+import { type BalancerService, listBalancerServices } from '../../protocols/marathon-lb/services.ts';
 import { listLabelledPorts, listVipLabels, parseVip, planVips, type Vip } from '../../protocols/vips.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { listFixedPorts } from './demand.ts';
@@ -15,9 +15,9 @@ export const balancerId = '/marathon-lb';
 
 export const balancerSetting = setting(['loadBalancer'], true);
 
-export function servicesOf(workload: Workload): Service[] {
+export function servicesOf(workload: Workload): BalancerService[] {
   const app = appOf(workload);
-  return app ? listServices(app) : [];
+  return app ? listBalancerServices(app) : [];
 }
 
 /** Plans the VIPs as if the load balancer ran, so that a finding can name the setting. */
@@ -70,7 +70,11 @@ function checkBalancerPort(workload: Workload, use: { port: number; field: strin
 }
 
 /** Finds what the load balancer can't serve with local processes, or where Docker publishes ports. */
-function checkServedHere(workload: Workload, services: readonly Service[], { plan, isRoot }: LocalCluster): Finding[] {
+function checkServedHere(
+  workload: Workload,
+  services: readonly BalancerService[],
+  { plan, isRoot }: LocalCluster,
+): Finding[] {
   const report = (problem: string, remedy: string) => [
     createFinding(workload, { kind: 'balancer', field: 'labels', problem, remedy }),
   ];

@@ -1,13 +1,13 @@
 /** The names by which apps are known to Mesos-DNS, to DC/OS, and to registries such as Consul. */
-import { rfc1123 } from '../../protocols/dns-labels.ts';
-import { hostnameOf, segments } from '../../protocols/marathon/definition/path-id.ts';
+import { mangleRfc1123 } from '../../protocols/dns-labels.ts';
+import { hostnameOf, splitPathId } from '../../protocols/marathon/definition/path-id.ts';
 import type { Workload } from './types.ts';
 import { appOf } from './workloads.ts';
 
 /** Maps the names before `.marathon.mesos` to their apps: /shop/db is both `db.shop` and `db-shop`. */
 export function indexTaskNames(workloads: readonly Workload[]): Map<string, Workload> {
   return new Map(
-    workloads.flatMap((each) => [hostnameOf(each.id), rfc1123(hostnameOf(each.id))].map((name) => [name, each])),
+    workloads.flatMap((each) => [hostnameOf(each.id), mangleRfc1123(hostnameOf(each.id))].map((name) => [name, each])),
   );
 }
 
@@ -30,8 +30,13 @@ const nameSources: readonly ((workload: Workload) => string[])[] = [
     (appOf(workload)?.container?.docker?.parameters ?? [])
       .filter(({ key }) => /^(name|hostname|net(work)?-alias)$/.test(key))
       .map(({ value }) => value.toLowerCase()),
-  ({ id }) => [segments(id).join('-'), segments(id).join('_'), segments(id).reverse().join('-'), hostnameOf(id)],
-  ({ id }) => segments(id).slice(-1),
+  ({ id }) => [
+    splitPathId(id).join('-'),
+    splitPathId(id).join('_'),
+    splitPathId(id).reverse().join('-'),
+    hostnameOf(id),
+  ],
+  ({ id }) => splitPathId(id).slice(-1),
   (workload) => /([^/:@]+)(?::[^/]*)?$/.exec(appOf(workload)?.container?.docker?.image ?? '')?.slice(1) ?? [],
 ];
 

@@ -6,8 +6,8 @@ import type { Problem } from '../../protocols/marathon/definition/problem.ts';
 import type { PodContainer } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
-import { complete } from '../definitions/mistakes.ts';
 import { patchApp } from '../definitions/patches.ts';
+import { completeDefinition } from '../definitions/validate.ts';
 import { createFinding, patch } from './findings.ts';
 import { findRepairs } from './legacy-syntax.ts';
 import type { Finding, Workload } from './types.ts';
@@ -58,7 +58,7 @@ function completeLeniently({ role: _role, acceptedResourceRoles, ...app }: Workl
   const { placement } = (app.scheduling ?? {}) as { placement?: object };
   const scheduling = placement && { ...app.scheduling!, placement: { ...placement, acceptedResourceRoles: undefined } };
   const context = { base: parentOf(id), roles: { default: anyRole, valid: [anyRole] }, now: '' };
-  return complete({ ...app, ...roles, ...(scheduling && { scheduling }), id }, id, modelConfig, context);
+  return completeDefinition({ ...app, ...roles, ...(scheduling && { scheduling }), id }, id, modelConfig, context);
 }
 
 function describeProblem({ body }: Problem, app: Omit<Workload, 'spec'>): Finding[] {

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import type { SecretSource } from '../../config/types.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
-import { decodeText, readPlainFile } from '../../support/text-file.ts';
+import { decodeText, readPlainFile } from '../../support/files/text-file.ts';
 import type { SecretStore } from './store.ts';
 
 /** The secrets that a configuration names. */
@@ -11,7 +11,7 @@ export interface SecretSources {
   folder: string;
 }
 
-interface SecretSurroundings extends Pick<SecretSources, 'folder'> {
+interface SecretEnvironment extends Pick<SecretSources, 'folder'> {
   env: Readonly<Record<string, string | undefined>>;
 }
 
@@ -23,12 +23,12 @@ interface SecretSurroundings extends Pick<SecretSources, 'folder'> {
 export async function storeConfiguredSecrets(
   store: SecretStore,
   configured: Readonly<Record<string, SecretSource>>,
-  surroundings: SecretSurroundings,
+  environment: SecretEnvironment,
 ): Promise<{ changed: string[]; problems: string[] }> {
   const changed: string[] = [];
   const problems: string[] = [];
   for (const [name, source] of Object.entries(configured)) {
-    const value = await readSource(source, surroundings).catch(async (error: unknown) => {
+    const value = await readSource(source, environment).catch(async (error: unknown) => {
       const kept = (await store.has(name)) ? '; it keeps its value' : '';
       problems.push(`the secret '${name}' can't be read: ${messageOf(error)}${kept}`);
       return undefined;
@@ -43,14 +43,14 @@ export async function storeConfiguredSecrets(
   return { changed, problems };
 }
 
-async function readSource(source: SecretSource, { env, folder }: SecretSurroundings): Promise<Buffer> {
+async function readSource(source: SecretSource, { env, folder }: SecretEnvironment): Promise<Buffer> {
   if ('env' in source) {
     const value = env[source.env];
     if (value === undefined) throw new Error(`the variable ${source.env} is not set`);
     return Buffer.from(value);
   }
   try {
-    return secretIn(await readPlainFile(resolve(folder, source.file)));
+    return extractSecret(await readPlainFile(resolve(folder, source.file)));
   } catch (error) {
     const why = systemCode(error) === 'ENOENT' ? 'there is no such file' : (systemCode(error) ?? messageOf(error));
     throw new Error(`${source.file}: ${why}`);
@@ -61,7 +61,7 @@ async function readSource(source: SecretSource, { env, folder }: SecretSurroundi
  * Extracts a secret from the content of a file or standard input. A single line of text loses the byte order mark and
  * the newline that editors and `echo` add. Several lines, such as a key, and binary data are kept byte for byte.
  */
-export function secretIn(bytes: Buffer): Buffer {
+export function extractSecret(bytes: Buffer): Buffer {
   const isUtf16 = ['fffe', 'feff'].includes(bytes.toString('hex', 0, 2));
   let text: string;
   try {

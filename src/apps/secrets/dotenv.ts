@@ -19,7 +19,7 @@ export function parseDotenv(
     const line = file.lines[index]!;
     if (/^\s*(#|$)/.test(line)) continue;
     const match = /^\s*(?:export\s+)?([A-Za-z_][A-Za-z0-9_.-]*)\s*=(.*)$/.exec(line);
-    if (!match) throw wrongLine(source, index, 'is no NAME=value');
+    if (!match) throw dotenvError(source, index, 'is no NAME=value');
     const [, name = '', rest = ''] = match;
     const assignment = { name, rest, index };
     if (/^\s*["']/.test(rest)) {
@@ -50,7 +50,7 @@ function readUnquotedValue(file: DotenvFile, assignment: Assignment): string {
   const { name, rest, index } = assignment;
   // As in a shell, `#` begins a comment only after a space.
   const value = rest.replace(/(^#(?=\s|$)|\s#).*$/, '').trim();
-  if (/(;|&&)\s*export\s+[A-Za-z_]/.test(value)) throw wrongLine(source, index, 'has a second export');
+  if (/(;|&&)\s*export\s+[A-Za-z_]/.test(value)) throw dotenvError(source, index, 'has a second export');
   warnAboutVariable(file, assignment, value);
   if (/^[“”„‘’]/.test(value))
     warn(`${source}:${index + 1}: ${name} begins with ${value[0]}, which is part of its value; quotes are " and '`);
@@ -64,20 +64,20 @@ function readQuotedValue(file: DotenvFile, assignment: Assignment): { value: str
   const quoted = rest.trimStart();
   const quote = quoted[0]!;
   let raw = quoted.slice(1);
-  let end = closing(raw, quote);
+  let end = findClosingQuote(raw, quote);
   let lastIndex = index;
   while (end < 0 && lastIndex + 1 < lines.length) {
     const next = lines[++lastIndex]!;
-    const found = closing(next, quote);
+    const found = findClosingQuote(next, quote);
     if (found >= 0) end = raw.length + 1 + found;
     raw += `\n${next}`;
   }
-  if (end < 0) throw wrongLine(source, index, `has no closing ${quote}`);
+  if (end < 0) throw dotenvError(source, index, `has no closing ${quote}`);
   if (!/^\s*(#.*)?$/.test(raw.slice(end + 1))) {
     // A quote on a later line that is followed by text was most likely meant to open another value.
     if (lastIndex > index)
-      throw wrongLine(source, index, `has no closing ${quote} before that of line ${lastIndex + 1}`);
-    throw wrongLine(source, index, `goes on behind the closing ${quote}`);
+      throw dotenvError(source, index, `has no closing ${quote} before that of line ${lastIndex + 1}`);
+    throw dotenvError(source, index, `goes on behind the closing ${quote}`);
   }
   const inner = raw.slice(0, end);
   if (quote === "'") return { value: inner, lastIndex };
@@ -96,7 +96,7 @@ function warnAboutVariable({ source, warn }: DotenvFile, { name, index }: Assign
 const variableIn = (value: string) => /(?<!\\)(?:\\\\)*\$\{([A-Za-z_]\w*)/.exec(value)?.[1];
 
 /** Returns the index of the closing quote, or -1 if the text has none. */
-function closing(text: string, quote: string): number {
+function findClosingQuote(text: string, quote: string): number {
   for (let i = 0; i < text.length; i++) {
     if (text[i] === '\\' && quote === '"') i++;
     else if (text[i] === quote) return i;
@@ -110,7 +110,7 @@ function withoutEscapes(text: string): string {
   return text.replace(/\\([nrt"\\$`])/g, (_, char: string) => escapes[char] ?? char);
 }
 
-function wrongLine(source: string, index: number, what: string): DevclusterError {
+function dotenvError(source: string, index: number, what: string): DevclusterError {
   return new DevclusterError('usage', 'NOT_DOTENV', `${source}:${index + 1}: the line ${what}`, {
     hint: 'A .env file has lines like NAME=value, NAME="several words" and # comments, with one value each.',
   });

@@ -2,7 +2,7 @@ import { chmod, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, systemCode } from '../../support/errors.ts';
-import { makeFolder, writeFileAtomic } from '../../support/files.ts';
+import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
 
 /** What may be shown of a secret: everything but its value. */
 interface SecretInfo {
@@ -53,7 +53,7 @@ export function createSecretStore(folder: string): SecretStore {
     list,
     async set(name, value) {
       const file = fileOf(name);
-      if (process.platform === 'darwin') refuseTwin(secretPath(name), await list());
+      if (process.platform === 'darwin') assertNoCaseConflict(secretPath(name), await list());
       await makeFolder(folder, 0o700);
       await chmod(folder, 0o700);
       try {
@@ -94,7 +94,7 @@ async function removeEmptyParents(file: string, root: string): Promise<void> {
 }
 
 /** On most Macs, names that differ only in their case are one file. */
-function refuseTwin(path: string, others: readonly SecretInfo[]): void {
+function assertNoCaseConflict(path: string, others: readonly SecretInfo[]): void {
   const twin = others.find(({ name }) => name !== path && name.toLowerCase() === path.toLowerCase());
   if (twin)
     throw new DevclusterError('conflict', 'SECRET_IN_THE_WAY', `There is already a secret '${twin.name}'`, {

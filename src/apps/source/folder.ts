@@ -9,7 +9,7 @@ import {
   type SourceFolder,
   type StoredVersion,
 } from '../deployments/restore-plan.ts';
-import { gitFacts, hasCommit } from './git.ts';
+import { hasCommit, readGitInfo } from './git.ts';
 
 /**
  * Finds the folder whose files a version of an app runs, with its current git state. Returns undefined if the app runs
@@ -18,7 +18,7 @@ import { gitFacts, hasCommit } from './git.ts';
  */
 export async function findSourceFolder(app: StoredVersion, other?: StoredVersion): Promise<SourceFolder | undefined> {
   const path = labelledFolder(app, other) ?? (await unlabelledFolder(app, commitOf(app) ?? (other && commitOf(other))));
-  return path === undefined ? undefined : { path, git: await gitFacts(path).catch(() => undefined) };
+  return path === undefined ? undefined : { path, git: await readGitInfo(path).catch(() => undefined) };
 }
 
 /**

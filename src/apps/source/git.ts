@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { DevclusterError } from '../../support/errors.ts';
-import { isMissingProgram } from '../../support/program-path.ts';
-import type { GitFacts } from './git-facts.ts';
+import { isMissingProgram } from '../../support/processes/program-path.ts';
+import type { GitInfo } from './git-info.ts';
 import { gitIn } from './run-git.ts';
 import { hashOfChanges, listFiles } from './uncommitted.ts';
 
@@ -11,11 +11,11 @@ import { hashOfChanges, listFiles } from './uncommitted.ts';
  * @param warn called if many untracked files make this slow
  * @throws DevclusterError usage outside a repository or in one without a commit, missing if git isn't installed
  */
-export async function gitFacts(folder: string, warn = (_text: string) => {}): Promise<GitFacts> {
+export async function readGitInfo(folder: string, warn = (_text: string) => {}): Promise<GitInfo> {
   const git = gitIn(folder);
   const head = await git(['rev-parse', '--show-toplevel', '--show-prefix', '--verify', 'HEAD']).catch(
     (error: unknown) => {
-      throw explain(error, folder);
+      throw toGitError(error, folder);
     },
   );
   const [root = folder, prefix = '', commit = ''] = head.toString('utf8').trim().split('\n');
@@ -65,7 +65,7 @@ export function hasCommit(folder: string, commit: string): Promise<boolean> {
 }
 
 /** Converts a failure of git to an error with a hint. Only git's stderr tells the causes apart. */
-function explain(error: unknown, folder: string): DevclusterError {
+function toGitError(error: unknown, folder: string): DevclusterError {
   const { stderr = '' } = error as { stderr?: string };
   if (isMissingProgram(error, 'git'))
     return new DevclusterError('missing', 'NO_GIT', '`git` is not on the PATH', {

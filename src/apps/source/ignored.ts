@@ -10,7 +10,7 @@ interface Entry {
 }
 
 /** A folder's resolved path, and the symbolic links that led there. */
-interface Place extends Entry {
+interface ResolvedFolder extends Entry {
   links: Entry[];
 }
 
@@ -19,9 +19,9 @@ interface Place extends Entry {
  * kept.
  */
 export async function withoutIgnored(files: readonly string[]): Promise<string[]> {
-  const places = new Map<string, Place>();
+  const resolvedFolders = new Map<string, ResolvedFolder>();
   const entries = files.map((file): Entry[] => {
-    const { path, root, links } = placeOf(dirname(file), places);
+    const { path, root, links } = resolveFolder(dirname(file), resolvedFolders);
     return [...links, { path: join(path, basename(file)), root }];
   });
   // git rejects paths in a submodule or behind a link, so query each working tree for its own paths.
@@ -30,8 +30,8 @@ export async function withoutIgnored(files: readonly string[]): Promise<string[]
   const ignored = new Set<string>();
   for (const [root, paths] of trees) {
     // git exits with 1 if it ignores none of them.
-    const answer = await gitIn(root)(['check-ignore', '-z', '--stdin'], [...paths].join('\0')).catch(() => '');
-    for (const path of answer.toString().split('\0')) ignored.add(path);
+    const output = await gitIn(root)(['check-ignore', '-z', '--stdin'], [...paths].join('\0')).catch(() => '');
+    for (const path of output.toString().split('\0')) ignored.add(path);
   }
   return files.filter((_, i) => !entries[i]?.some(({ path }) => ignored.has(path)));
 }
@@ -40,16 +40,16 @@ export async function withoutIgnored(files: readonly string[]): Promise<string[]
  * Resolves the symbolic links in a folder's path, and caches the result. The folder need not exist any more.
  * @param folder need not exist any more
  */
-function placeOf(folder: string, known: Map<string, Place>): Place {
-  const find = (): Place => {
+function resolveFolder(folder: string, known: Map<string, ResolvedFolder>): ResolvedFolder {
+  const find = (): ResolvedFolder => {
     if (folder === '/') return { path: folder, root: undefined, links: [] };
-    const { path: above, root, links } = placeOf(dirname(folder), known);
+    const { path: above, root, links } = resolveFolder(dirname(folder), known);
     const path = join(above, basename(folder));
-    const real = valueOr(() => realpathSync.native(path), path);
-    if (real !== path) return { ...placeOf(real, known), links: [...links, { path, root }] };
+    const target = valueOr(() => realpathSync.native(path), path);
+    if (target !== path) return { ...resolveFolder(target, known), links: [...links, { path, root }] };
     return { path, root: existsSync(join(path, '.git')) ? path : root, links };
   };
-  const place = known.get(folder) ?? find();
-  known.set(folder, place);
-  return place;
+  const resolved = known.get(folder) ?? find();
+  known.set(folder, resolved);
+  return resolved;
 }

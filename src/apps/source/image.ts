@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
-import { isMissingProgram } from '../../support/program-path.ts';
-import type { GitFacts } from './git-facts.ts';
+import { isMissingProgram } from '../../support/processes/program-path.ts';
+import type { GitInfo } from './git-info.ts';
 
 /** Labels of images that `deploy` built; `images prune` finds them by the first. */
 export const imageLabels = {
@@ -15,7 +15,7 @@ export const imageLabels = {
 } as const;
 
 /** The prefix of an image's name, unless the user chooses the name. */
-export const builtHere = 'devcluster/';
+export const localImagePrefix = 'devcluster/';
 
 /**
  * The folder of the Dockerfile for a definition: the definition's own, or the nearest one above it in the working tree.
@@ -37,7 +37,7 @@ const repositoryName = new RegExp(`^(?:${registry}/)?${pathComponent}(?:/${pathC
  * folder's path, because two folders that one commit changed have the same version.
  * @throws DevclusterError usage if Docker wouldn't accept the user's choice
  */
-export function imageName(git: Pick<GitFacts, 'name' | 'path' | 'version'>, repository?: string): string {
+export function imageName(git: Pick<GitInfo, 'name' | 'path' | 'version'>, repository?: string): string {
   if (repository !== undefined && !repositoryName.test(repository))
     throw new DevclusterError(
       'usage',
@@ -48,7 +48,7 @@ export function imageName(git: Pick<GitFacts, 'name' | 'path' | 'version'>, repo
       },
     );
   const folders = git.path.split('/').filter(Boolean).map(partOfName);
-  return `${repository ?? builtHere + [wordsOf(git.name) || 'app', ...folders].join('/')}:${git.version}`;
+  return `${repository ?? localImagePrefix + [wordsOf(git.name) || 'app', ...folders].join('/')}:${git.version}`;
 }
 
 const wordsOf = (name: string) =>

@@ -1,5 +1,5 @@
 /** Whether a definition names the folder or a path in it, so that its tasks may run files from there. */
-export function namesPathIn(folder: string, definition: unknown): boolean {
+export function mentionsFolder(folder: string, definition: unknown): boolean {
   return pathsIn(folder).test(JSON.stringify(definition));
 }
 

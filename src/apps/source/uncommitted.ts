@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
-import { isWithin } from '../../support/links.ts';
+import { isWithin } from '../../support/files/links.ts';
 import { addFiles, manyFiles } from './file-hashes.ts';
 import { type Git, gitIn } from './run-git.ts';
 

@@ -1,11 +1,11 @@
 // Finds the tasks of an app or group, or a task by a part of its id.
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MesosClient, TaskState } from '../../clients/mesos.ts';
-import { isWithin, safePath } from '../../protocols/marathon/definition/path-id.ts';
+import { isWithin, toSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import type { Task } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { findPod, withMeantId } from '../find-pod.ts';
+import { findPod, withIdSuggestion } from '../find-pod.ts';
 
 /** A task as Marathon lists it. */
 export type LiveTask = Pick<Task, 'id' | 'appId' | 'host' | 'state'>;
@@ -24,7 +24,7 @@ export async function liveTasks(marathon: Pick<MarathonClient, 'tasks' | 'pods'>
 }
 
 /** Which tasks of an app, or of the apps in a group, to read. */
-export interface TaskWish {
+export interface TaskSelection {
   /** Whether to include the ended tasks that Mesos still knows. */
   finished: boolean;
 }
@@ -36,10 +36,10 @@ export interface TaskWish {
  * @throws DevclusterError notFound, on the first call only, for an id that is neither an app nor a group
  */
 export function createTaskFinder(
-  marathon: Asked,
+  marathon: AppReader,
   mesos: Pick<MesosClient, 'state'>,
   id: string,
-  wish: TaskWish,
+  selection: TaskSelection,
 ): () => Promise<{ id: string }[]> {
   /** Tasks that had already ended at the first call. */
   let old: ReadonlySet<string> | undefined;
@@ -53,15 +53,15 @@ export function createTaskFinder(
     const known = old;
     if (known) return [...running, ...ended.filter((task) => !known.has(task.id))];
     old = new Set(ended.map((task) => task.id));
-    if (running.length === 0 && ended.length === 0) await checkThere(marathon, id);
-    if (wish.finished) return [...ended, ...running];
+    if (running.length === 0 && ended.length === 0) await assertAppExists(marathon, id);
+    if (selection.finished) return [...ended, ...running];
     return running.length > 0 ? running : ended.slice(-1);
   };
 }
 
 /** Whether a task belongs to an app, or to an app in the group with that id: task ids begin with the app's id. */
 export function isTaskOf(taskId: string, id: string): boolean {
-  const prefix = safePath(id);
+  const prefix = toSafePath(id);
   return prefix === '' || taskId.startsWith(`${prefix}.`) || taskId.startsWith(`${prefix}_`);
 }
 
@@ -69,14 +69,14 @@ function endOf(task: TaskState): number {
   return task.statuses.at(-1)?.timestamp ?? 0;
 }
 
-type Asked = Pick<MarathonClient, 'tasks' | 'pods' | 'app' | 'apps' | 'group'>;
+type AppReader = Pick<MarathonClient, 'tasks' | 'pods' | 'app' | 'apps' | 'group'>;
 
 /** @throws DevclusterError notFound if nothing has that id */
-export async function checkThere(marathon: Asked, id: string): Promise<void> {
+export async function assertAppExists(marathon: AppReader, id: string): Promise<void> {
   if (await findPod(marathon, id)) return;
   await marathon.app(id).catch(async (noSuchApp: unknown) => {
     await marathon.group(id).catch(async () => {
-      throw await withMeantId(marathon, id, noSuchApp);
+      throw await withIdSuggestion(marathon, id, noSuchApp);
     });
   });
 }

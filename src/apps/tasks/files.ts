@@ -1,10 +1,10 @@
 // Reads text from a task's stdout and stderr through the agent's files API.
-import { checkFailureNote, maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
-import { excerptOf } from '../../support/informative-line.ts';
-import { sizeText } from '../../support/size-text.ts';
-import { hideUriCredentials } from '../../support/uri-credentials.ts';
+import { checkFailurePrefix, maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
+import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
+import { formatByteSize } from '../../support/text/byte-size.ts';
+import { tailWithErrorLine } from '../../support/text/error-line.ts';
 
-export interface Piece {
+export interface TextChunk {
   text: string;
   /** The offset of what follows. */
   next: number;
@@ -16,26 +16,26 @@ export interface Piece {
  * Reads up to about 64 kB of text from the offset `from`. The files API turns invalid UTF-8 into U+FFFD, which hides
  * how many bytes were read, so such a chunk is read again with an explicit length.
  */
-export async function readPiece(read: ReadFile, file: string, from: number): Promise<Piece> {
-  const { data, offset: answered } = await read(file, from);
-  const offset = Math.max(from, answered);
-  const piece = (text: string, bytes: number) => ({ text, next: offset + bytes, dropped: offset - from });
-  if (!data.includes('\ufffd')) return piece(data, byteLength(data));
+export async function readTextChunk(read: ReadFile, file: string, from: number): Promise<TextChunk> {
+  const { data, offset: returnedOffset } = await read(file, from);
+  const offset = Math.max(from, returnedOffset);
+  const chunk = (text: string, bytes: number) => ({ text, next: offset + bytes, dropped: offset - from });
+  if (!data.includes('\ufffd')) return chunk(data, byteLength(data));
   const size = (await read(file, -1)).offset;
   const length = Math.min(maxReadBytes, Math.max(0, size - offset));
-  if (length === 0) return piece('', 0);
+  if (length === 0) return chunk('', 0);
   const exact = await read(file, offset, length);
-  if (exact.offset > offset) return readPiece(read, file, from);
+  if (exact.offset > offset) return readTextChunk(read, file, from);
   // The end of the chunk may have split a character. Leave that character to the next chunk.
   const whole = exact.data.replace(/\ufffd{1,3}$/, '');
   const missing = length - byteLength(whole);
-  if (missing > 0 && missing < 4 && whole !== '') return piece(whole, length - missing);
-  return piece(exact.data, length);
+  if (missing > 0 && missing < 4 && whole !== '') return chunk(whole, length - missing);
+  return chunk(exact.data, length);
 }
 
 /** The line that stands for dropped output. */
 export function droppedNotice(bytes: number, file: string): string {
-  return `devcluster: older output was dropped (${sizeText(bytes)} of ${file}); budgets.output in devcluster.yml sets how much is kept`;
+  return `devcluster: older output was dropped (${formatByteSize(bytes)} of ${file}); budgets.output in devcluster.yml sets how much is kept`;
 }
 
 const encoder = new TextEncoder();
@@ -58,9 +58,9 @@ export function withoutAgentLines(text: string): string {
 export async function lastLines(read: ReadFile, count: number): Promise<string[]> {
   for (const file of ['stderr', 'stdout']) {
     const lines = (await readEnd(read, file)).filter(
-      (line) => line.trim() !== '' && !agentLine.test(line) && !line.startsWith(checkFailureNote),
+      (line) => line.trim() !== '' && !agentLine.test(line) && !line.startsWith(checkFailurePrefix),
     );
-    if (lines.length > 0) return excerptOf(lines, count);
+    if (lines.length > 0) return tailWithErrorLine(lines, count);
   }
   return [];
 }
@@ -68,8 +68,8 @@ export async function lastLines(read: ReadFile, count: number): Promise<string[]
 /** Returns the last failure of a task's health check, such as `exited with 127: sh: curl: not found`. */
 export async function lastCheckFailure(read: ReadFile): Promise<string | undefined> {
   return (await readEnd(read, 'stderr'))
-    .findLast((line) => line.includes(checkFailureNote))
-    ?.split(checkFailureNote)[1];
+    .findLast((line) => line.includes(checkFailurePrefix))
+    ?.split(checkFailurePrefix)[1];
 }
 
 async function readEnd(read: ReadFile, file: string): Promise<string[]> {

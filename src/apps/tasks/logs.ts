@@ -2,11 +2,11 @@ import { isUnreachable } from '../../clients/http.ts';
 import type { MasterState, MesosClient, Sandbox, TaskState } from '../../clients/mesos.ts';
 import type { Task } from '../../protocols/marathon/types.ts';
 import { maxReadBytes } from '../../protocols/mesos/files.ts';
+import { sleep } from '../../support/async/retry.ts';
 import { ifFound } from '../../support/errors.ts';
-import { sleep } from '../../support/retry.ts';
 import { lastLines } from './files.ts';
 import {
-  createReader,
+  createStreamReader,
   type OnLines,
   readerOf,
   readSome,
@@ -50,11 +50,11 @@ export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, 
   const tasks = new Map<string, StreamReader[]>();
   const readers = () => [...tasks.values()].flat();
   let first: ReadonlySet<string> | undefined;
-  const away = new Set<string>();
+  const unreachable = new Set<string>();
   const leaveOut = (id: string) => (error: unknown) => {
     if (!isUnreachable(error) || !options.onUnreachable) throw error;
-    if (!away.has(id)) options.onUnreachable(error);
-    away.add(id);
+    if (!unreachable.has(id)) options.onUnreachable(error);
+    unreachable.add(id);
     return undefined;
   };
   const tailOf = (id: string) => {
@@ -62,14 +62,14 @@ export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, 
     return first?.has(id) ? options.tail : undefined;
   };
   const addTask = async (id: string, state: MasterState) => {
-    const { startedAt, hasEnded } = lifeOf(state, id);
+    const { startedAt, hasEnded } = findTaskLifecycle(state, id);
     const tail = tailOf(id);
     const since = startedAt < (options.since ?? 0) ? options.since : undefined;
     const sandbox = await ifFound(mesos.sandbox(id, state)).catch(leaveOut(id));
     // A task without a sandbox will have one in a later round.
     if (!sandbox) return;
     const reading = { tail, since, showsUnfinished: options.showsUnfinished };
-    const created = options.streams.map((stream) => createReader({ mesos, sandbox, stream }, reading, onLines));
+    const created = options.streams.map((stream) => createStreamReader({ mesos, sandbox, stream }, reading, onLines));
     for (const reader of created) reader.isComplete = hasEnded;
     tasks.set(id, created);
   };
@@ -79,7 +79,7 @@ export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, 
     const unfinished = readers().filter(({ pending, isComplete }) => pending !== '' && !isComplete);
     if (fresh.length === 0 && unfinished.length === 0) return;
     const state = await mesos.state();
-    for (const reader of unfinished) reader.isComplete = lifeOf(state, reader.sandbox.taskId).hasEnded;
+    for (const reader of unfinished) reader.isComplete = findTaskLifecycle(state, reader.sandbox.taskId).hasEnded;
     for (const id of fresh) await addTask(id, state);
   };
   await addNew();
@@ -116,12 +116,12 @@ export async function lastLinesOfStream(
   tail: number,
 ): Promise<string[]> {
   const found: string[][] = [];
-  await readToEnd(createReader({ mesos, sandbox, stream }, { tail }, ({ lines }) => found.push(lines)));
+  await readToEnd(createStreamReader({ mesos, sandbox, stream }, { tail }, ({ lines }) => found.push(lines)));
   return found.flat();
 }
 
 /** Returns when a task started, in milliseconds since 1970 or 0 if unknown, and whether it has ended. */
-function lifeOf({ frameworks = [], completed_frameworks = [] }: Partial<MasterState>, id: string) {
+function findTaskLifecycle({ frameworks = [], completed_frameworks = [] }: Partial<MasterState>, id: string) {
   const all = [...frameworks, ...completed_frameworks];
   const find = (tasks: TaskState[]) => tasks.find((task) => task.id === id);
   const ended = find(all.flatMap((each) => each.completed_tasks));

@@ -1,9 +1,9 @@
 // Streams a task's output as bytes, for jobs. logs.ts reads it line by line instead.
 import type { MesosClient, Sandbox } from '../../clients/mesos.ts';
-import { maxRawReadBytes, wholeCharacters } from '../../protocols/mesos/files.ts';
-import { sleep } from '../../support/retry.ts';
-import { sizeText } from '../../support/size-text.ts';
-import { readPiece, withoutAgentLines } from './files.ts';
+import { lengthOfCompleteUtf8, maxRawReadBytes } from '../../protocols/mesos/files.ts';
+import { sleep } from '../../support/async/retry.ts';
+import { formatByteSize } from '../../support/text/byte-size.ts';
+import { readTextChunk, withoutAgentLines } from './files.ts';
 import { readerOf } from './stream-reader.ts';
 
 type Stream = 'stdout' | 'stderr';
@@ -66,16 +66,16 @@ export async function copyTaskOutput(
 }
 
 const describeGap = (bytes: number, stream: Stream) =>
-  `the agent dropped ${sizeText(bytes)} of ${stream} before it was read`;
+  `the agent dropped ${formatByteSize(bytes)} of ${stream} before it was read`;
 
 /** Upstream agents only serve text, and write their own log to a task's stderr. */
 async function readChunk({ mesos, sandbox, stream, offset }: Cursor, isLast: boolean) {
   const raw = await mesos.readRaw(sandbox, stream, offset, maxRawReadBytes);
   if (raw) {
-    const data = raw.data.subarray(0, wholeCharacters(raw.data) || (isLast ? raw.data.length : 0));
+    const data = raw.data.subarray(0, lengthOfCompleteUtf8(raw.data) || (isLast ? raw.data.length : 0));
     return { data, next: raw.offset + data.length, dropped: raw.offset - offset };
   }
-  const { text, ...position } = await readPiece(readerOf(mesos, sandbox), stream, offset);
+  const { text, ...position } = await readTextChunk(readerOf(mesos, sandbox), stream, offset);
   return { data: Buffer.from(stream === 'stderr' ? withoutAgentLines(text) : text), ...position };
 }
 

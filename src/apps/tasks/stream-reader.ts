@@ -1,8 +1,8 @@
 // Reads one task's stdout or stderr line by line, applying `tail` and `since`. It copes with partial lines, truncated
 // files, and output that the agent has dropped.
 import type { MesosClient, Sandbox } from '../../clients/mesos.ts';
-import { maxRawReadBytes, maxReadBytes, type ReadFile, wholeCharacters } from '../../protocols/mesos/files.ts';
-import { droppedNotice, type Piece, readPiece, withoutAgentLines } from './files.ts';
+import { lengthOfCompleteUtf8, maxRawReadBytes, maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
+import { droppedNotice, readTextChunk, type TextChunk, withoutAgentLines } from './files.ts';
 import { timeOfLine } from './line-time.ts';
 import { findTail, longestLine } from './tail.ts';
 
@@ -37,7 +37,7 @@ export interface StreamReader extends StreamOptions {
   readonly sandbox: Sandbox;
   readonly stream: TaskLines['stream'];
   readonly onLines: OnLines;
-  hasBegun: boolean;
+  hasStarted: boolean;
   /** Whether no more output is expected, so that an unfinished line or character is emitted as it is. */
   isComplete: boolean;
   /** Whether the last read found nothing new. */
@@ -46,7 +46,7 @@ export interface StreamReader extends StreamOptions {
   /** The beginning of a line whose end hasn't been read. */
   pending: string;
   /** The part of `pending` that was already emitted as an unfinished line. */
-  shown: string;
+  emitted: string;
   /** How many lines to leave out before the tail begins. */
   skip: number;
   /** How many more lines to emit. */
@@ -57,17 +57,17 @@ export interface StreamReader extends StreamOptions {
   dropped: number;
 }
 
-export function createReader(
+export function createStreamReader(
   { mesos, sandbox, stream }: Pick<StreamReader, 'mesos' | 'sandbox' | 'stream'>,
   options: StreamOptions,
   onLines: OnLines,
 ): StreamReader {
   const position = {
-    hasBegun: false,
+    hasStarted: false,
     isIdle: false,
     offset: 0,
     pending: '',
-    shown: '',
+    emitted: '',
     skip: 0,
     left: Number.POSITIVE_INFINITY,
   };
@@ -78,12 +78,12 @@ export function createReader(
 export async function readToEnd(reader: StreamReader): Promise<void> {
   reader.left = reader.tail ?? reader.left;
   reader.isComplete = true;
-  let { piece, size } = await begin(reader, maxRawReadBytes);
-  while (piece.next > reader.offset) {
-    await takePiece(reader, piece);
+  let { chunk, size } = await seekToStart(reader, maxRawReadBytes);
+  while (chunk.next > reader.offset) {
+    await consumeChunk(reader, chunk);
     const lineStart = reader.offset - Buffer.byteLength(reader.pending);
     if (lineStart >= size || reader.left === 0) return;
-    piece = await nextPiece(reader, reader.offset, Math.max(maxReadBytes, size - reader.offset));
+    chunk = await readNextChunk(reader, reader.offset, Math.max(maxReadBytes, size - reader.offset));
   }
   await flush(reader);
 }
@@ -94,18 +94,20 @@ export async function readToEnd(reader: StreamReader): Promise<void> {
  * @returns whether more may be waiting
  */
 export async function readSome(reader: StreamReader, length = maxRawReadBytes): Promise<boolean> {
-  const { hasBegun, isComplete } = reader;
+  const { hasStarted, isComplete } = reader;
   if (reader.isIdle && !(await hasNewOutput(reader))) {
     if (isComplete) await flush(reader);
     return false;
   }
   const wasUnfinished = reader.pending !== '';
-  const piece = hasBegun ? await nextPiece(reader, reader.offset, length) : (await begin(reader, length)).piece;
-  const bytes = piece.next - reader.offset;
-  await takePiece(reader, piece);
+  const chunk = hasStarted
+    ? await readNextChunk(reader, reader.offset, length)
+    : (await seekToStart(reader, length)).chunk;
+  const bytes = chunk.next - reader.offset;
+  await consumeChunk(reader, chunk);
   reader.isIdle = bytes === 0;
   if (isComplete && bytes === 0) await flush(reader);
-  else if (wasUnfinished && !piece.text.includes('\n')) await passUnfinished(reader);
+  else if (wasUnfinished && !chunk.text.includes('\n')) await emitUnfinished(reader);
   return bytes > (isComplete ? 0 : maxReadBytes / 2);
 }
 
@@ -120,10 +122,10 @@ async function hasNewOutput(reader: StreamReader): Promise<boolean> {
   return size > reader.offset;
 }
 
-async function passUnfinished(reader: StreamReader): Promise<void> {
+async function emitUnfinished(reader: StreamReader): Promise<void> {
   const { sandbox, stream, pending } = reader;
-  if (!reader.showsUnfinished || pending === reader.shown || reader.skip > 0 || reader.isOld) return;
-  reader.shown = pending;
+  if (!reader.showsUnfinished || pending === reader.emitted || reader.skip > 0 || reader.isOld) return;
+  reader.emitted = pending;
   await reader.onLines({ taskId: sandbox.taskId, stream, lines: [pending], isUnfinished: true });
 }
 
@@ -134,7 +136,7 @@ const tailAttempts = 5;
  * Seeks to the first line to emit.
  * @returns the chunk from there on, and the file's size at that time
  */
-async function begin(reader: StreamReader, length: number): Promise<{ piece: Piece; size: number }> {
+async function seekToStart(reader: StreamReader, length: number): Promise<{ chunk: TextChunk; size: number }> {
   const { mesos, sandbox, stream, tail, since, isComplete: countsUnfinished } = reader;
   const read = readerOf(mesos, sandbox);
   for (let attempt = 1; ; attempt++) {
@@ -145,10 +147,14 @@ async function begin(reader: StreamReader, length: number): Promise<{ piece: Pie
       if (since !== undefined) reader.isOld = await hasTimes(read, stream, size);
       if (tail !== undefined) start = await findTail(read, stream, { size, count: tail, countsUnfinished });
     }
-    const piece = await nextPiece(reader, start.offset, Math.min(length, Math.max(maxReadBytes, size - start.offset)));
-    if (piece.dropped > 0 && start.offset > 0 && attempt < tailAttempts) continue;
-    Object.assign(reader, start, { hasBegun: true });
-    return { piece, size };
+    const chunk = await readNextChunk(
+      reader,
+      start.offset,
+      Math.min(length, Math.max(maxReadBytes, size - start.offset)),
+    );
+    if (chunk.dropped > 0 && start.offset > 0 && attempt < tailAttempts) continue;
+    Object.assign(reader, start, { hasStarted: true });
+    return { chunk, size };
   }
 }
 
@@ -164,32 +170,32 @@ async function hasTimes(read: ReadFile, file: string, size: number): Promise<boo
     .some((line) => timeOfLine(line) !== undefined);
 }
 
-async function nextPiece(reader: StreamReader, from: number, length: number): Promise<Piece> {
+async function readNextChunk(reader: StreamReader, from: number, length: number): Promise<TextChunk> {
   const { mesos, sandbox, stream, isComplete } = reader;
   const raw = await mesos.readRaw(sandbox, stream, from, length);
-  if (!raw) return readPiece(readerOf(mesos, sandbox), stream, from);
+  if (!raw) return readTextChunk(readerOf(mesos, sandbox), stream, from);
   // Buffered output may pause in the middle of a character.
-  const bytes = wholeCharacters(raw.data) || (isComplete ? raw.data.length : 0);
+  const bytes = lengthOfCompleteUtf8(raw.data) || (isComplete ? raw.data.length : 0);
   return { text: raw.data.toString('utf8', 0, bytes), next: raw.offset + bytes, dropped: raw.offset - from };
 }
 
-async function takePiece(reader: StreamReader, { text, next, dropped }: Piece): Promise<void> {
+async function consumeChunk(reader: StreamReader, { text, next, dropped }: TextChunk): Promise<void> {
   reader.offset = next;
   if (dropped > 0) {
     await flush(reader);
     reader.skip = 0;
     reader.dropped = dropped;
-    if (!reader.isOld) await passNotice(reader);
+    if (!reader.isOld) await emitDroppedNotice(reader);
   }
   for (let at = 0; at < text.length; at += maxReadBytes) {
     const lines = text.slice(at, at + maxReadBytes).split('\n');
     lines[0] = reader.pending + lines[0];
     reader.pending = lines.pop() ?? '';
     const skipped = Math.min(reader.skip, lines.length);
-    const wanted = lines.slice(skipped, skipped + reader.left);
+    const selected = lines.slice(skipped, skipped + reader.left);
     reader.skip -= skipped;
-    reader.left -= wanted.length;
-    await pass(reader, wanted);
+    reader.left -= selected.length;
+    await emitLines(reader, selected);
   }
   if (reader.pending.length > longestLine) await flush(reader);
 }
@@ -198,22 +204,22 @@ async function takePiece(reader: StreamReader, { text, next, dropped }: Piece): 
 async function flush(reader: StreamReader): Promise<void> {
   const { pending, skip, left } = reader;
   reader.pending = '';
-  if (pending !== '' && skip === 0 && left > 0) await pass(reader, [pending]);
+  if (pending !== '' && skip === 0 && left > 0) await emitLines(reader, [pending]);
 }
 
-async function pass(reader: StreamReader, all: string[]): Promise<void> {
+async function emitLines(reader: StreamReader, all: string[]): Promise<void> {
   const { sandbox, stream, since = 0 } = reader;
   const first = reader.isOld ? all.findIndex((line) => (timeOfLine(line) ?? 0) >= since) : 0;
   if (all.length === 0) return;
-  reader.shown = '';
+  reader.emitted = '';
   if (first !== 0) reader.dropped = 0;
   if (first < 0) return;
   reader.isOld = false;
-  if (reader.dropped > 0) await passNotice(reader);
+  if (reader.dropped > 0) await emitDroppedNotice(reader);
   await reader.onLines({ taskId: sandbox.taskId, stream, lines: first === 0 ? all : all.slice(first) });
 }
 
-async function passNotice(reader: StreamReader): Promise<void> {
+async function emitDroppedNotice(reader: StreamReader): Promise<void> {
   const { sandbox, stream, dropped } = reader;
   reader.dropped = 0;
   await reader.onLines({ taskId: sandbox.taskId, stream, lines: [droppedNotice(dropped, stream)], dropped });

@@ -21,17 +21,17 @@ function explainMissingTrash(outcome: DataLoss['fate']): string | undefined {
   return reasons[outcome];
 }
 
-export function isRestorable({ fate }: DataLoss): boolean {
-  return explainMissingTrash(fate) === undefined;
+export function isRestorable({ fate: outcome }: DataLoss): boolean {
+  return explainMissingTrash(outcome) === undefined;
 }
 
 export function restoreCommand(app: string, id?: string): string {
   return adaptCommands`\`devcluster trash restore ${app}${id === undefined ? '' : ` --id ${id}`}\``;
 }
 
-export function describeLoss({ app, fate }: DataLoss): string {
-  const why = explainMissingTrash(fate);
+export function describeLoss({ app, fate: outcome }: DataLoss): string {
+  const why = explainMissingTrash(outcome);
   if (why) return `Removing ${app} deletes its data, which can't be restored: ${why}.`;
-  const when = fate === 'later' ? ' when its node is back' : '';
+  const when = outcome === 'later' ? ' when its node is back' : '';
   return `Removing ${app} moves its data to the trash${when}; ${restoreCommand(app)} brings both back.`;
 }

@@ -5,7 +5,7 @@ import type { TrashEntry } from '../../protocols/trash.ts';
 import { parseVolume } from './volumes.ts';
 
 /** An entry of a node's trash. */
-export type Located = TrashEntry & { node: string };
+export type LocatedTrashEntry = TrashEntry & { node: string };
 
 /** The volumes that an app lost together, on all nodes. */
 export interface Removal {
@@ -16,7 +16,7 @@ export interface Removal {
   removedAt: number;
   bytes: number;
   /** The volumes. After an interrupted restore, the same entry may be on two nodes. */
-  entries: Located[];
+  entries: LocatedTrashEntry[];
   /** How many of its volumes weren't found. */
   missing: number;
   isUnfinished: boolean;
@@ -30,8 +30,8 @@ const togetherMs = 5000;
 const appOf = ({ volume }: TrashEntry) => parseVolume(volume)?.app ?? volume;
 
 /** Groups entries into removals, the newest first. */
-export function removalsOf(entries: readonly Located[]): Removal[] {
-  const groups: [Located, ...Located[]][] = [];
+export function removalsOf(entries: readonly LocatedTrashEntry[]): Removal[] {
+  const groups: [LocatedTrashEntry, ...LocatedTrashEntry[]][] = [];
   for (const entry of [...entries].sort((a, b) => a.removedAt - b.removedAt)) {
     const group = groups.find(([first]) => belongTogether(first, entry));
     if (group) group.push(entry);
@@ -45,7 +45,7 @@ function belongTogether(first: TrashEntry, entry: TrashEntry): boolean {
   return appOf(first) === appOf(entry) && first.reason === entry.reason && entry.removedAt - first.removedAt <= apartMs;
 }
 
-function toRemoval(entries: [Located, ...Located[]]): Removal {
+function toRemoval(entries: [LocatedTrashEntry, ...LocatedTrashEntry[]]): Removal {
   const [{ reason, removedAt, volumes = 0 }] = entries;
   const app = appOf(entries[0]);
   const distinct = [...new Map(entries.map((entry) => [entry.id, entry])).values()];
@@ -83,13 +83,13 @@ export function defaultRemoval(removals: readonly Removal[], app: string): Remov
  * timestamp. A new one sorts after the app's other removals, whose clock a test may have advanced.
  */
 export function replacementTime({ app, entries }: Removal, removals: readonly Removal[], now: number): number {
-  const begun = entries.find(({ restore }) => restore?.into !== undefined)?.restore;
+  const interrupted = entries.find(({ restore }) => restore?.into !== undefined)?.restore;
   const others = removals.filter((each) => each.app === app).map(({ removedAt }) => removedAt + 1);
-  return begun?.startedAt ?? Math.max(now, ...others);
+  return interrupted?.startedAt ?? Math.max(now, ...others);
 }
 
 /** An instance of the app that is being restored: its volumes' persistence ids, and their node. */
-export interface Holder {
+export interface VolumeHolder {
   node: string;
   volumes: readonly string[];
 }
@@ -101,11 +101,11 @@ export interface Holder {
  * @param holders the app's instances, oldest first
  */
 export function assignVolumes(
-  entries: readonly Located[],
-  holders: readonly Holder[],
+  entries: readonly LocatedTrashEntry[],
+  holders: readonly VolumeHolder[],
 ): Map<string, { node: string; volume: string }> | undefined {
   const instances = [...new Set(entries.map(({ instance }) => instance))];
-  const chosen = new Map<string, Holder | undefined>();
+  const chosen = new Map<string, VolumeHolder | undefined>();
   for (const { instance, restore } of entries) {
     const into = restore?.into;
     if (into !== undefined)
@@ -114,7 +114,7 @@ export function assignVolumes(
         holders.find(({ volumes }) => volumes.includes(into)),
       );
   }
-  const isFree = (holder: Holder) => ![...chosen.values()].includes(holder);
+  const isFree = (holder: VolumeHolder) => ![...chosen.values()].includes(holder);
   const candidates = holders.filter(isFree).slice(chosen.size - instances.length);
   for (const mustBeLocal of [true, false])
     for (const { instance, node } of entries) {

@@ -1,72 +1,74 @@
 import { partialActivity } from '../../apps/activity/partial.ts';
 import { type Restarts, restartsOf } from '../../apps/activity/restarts.ts';
 import { describeAge } from '../../apps/activity/text.ts';
-import { type Listed, type ListedTask, type Locate, listedApp, listedPod } from '../../apps/listed.ts';
-import { askMarathon, evidenceOf } from '../../apps/troubles/ask.ts';
-import { findTroubles } from '../../apps/troubles/trouble.ts';
-import { findBalancerUrls } from '../../cluster/balancer-urls.ts';
-import { askLostNodes } from '../../cluster/status.ts';
-import { placeOfTask } from '../../cluster/task-place.ts';
+import { diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
+import { createEvidence, fetchMarathonState } from '../../apps/diagnosis/fetch.ts';
+import { type AppListing, type ListedTask, type LocateTask, toAppListing, toPodListing } from '../../apps/listing.ts';
+import { findBalancerUrls } from '../../cluster/access/balancer-urls.ts';
+import { locateTask } from '../../cluster/access/task-location.ts';
+import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { terminalText } from '../../support/terminal-text.ts';
+import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
-import { openApps } from '../deploying/destination.ts';
+import { openDestination } from '../deploying/destination.ts';
 import type { Style } from '../spec.ts';
-import { formatTroubles } from '../status/text.ts';
+import { formatDiagnoses } from '../status/text.ts';
 import { formatTable } from '../terminal/table.ts';
 
-type Row = Listed & { restarts?: Restarts | undefined; balancerUrl?: string | undefined };
+type Row = AppListing & { restarts?: Restarts | undefined; balancerUrl?: string | undefined };
 
 /** How much of a restart's cause the table shows. */
 const causeLength = 40;
 
 /** `apps`: lists the apps, as a document and as a table. */
 export async function run(context: Context<'apps'>): Promise<void> {
-  const apps = (await listAll(await openApps(context))).toSorted((a, b) => (a.document.id < b.document.id ? -1 : 1));
+  const apps = (await fetchRows(await openDestination(context))).toSorted((a, b) =>
+    a.document.id < b.document.id ? -1 : 1,
+  );
   const withTasks = context.options.tasks === true;
   const documents = apps.map(({ document, restarts, balancerUrl }) => ({ ...document, restarts, balancerUrl }));
-  context.output.result(documents, appsText(apps, withTasks, context.output.style));
+  context.output.result(documents, formatAppsTable(apps, withTasks, context.output.style));
 }
 
-async function listAll({ marathon, mesos, cluster }: Destination): Promise<Row[]> {
-  const locate: Locate = (host, ports) => (cluster ? placeOfTask(cluster.plan, host, ports) : { host });
-  const findLost = cluster && askLostNodes(cluster);
-  const [answers, lost, recorded] = await Promise.all([
-    askMarathon(marathon),
+async function fetchRows({ marathon, mesos, cluster }: Destination): Promise<Row[]> {
+  const locate: LocateTask = (host, ports) => (cluster ? locateTask(cluster.plan, host, ports) : { host });
+  const findLost = cluster && createLostNodesQuery(cluster);
+  const [responses, lost, recorded] = await Promise.all([
+    fetchMarathonState(marathon),
     findLost?.(false),
     marathon.activity({ type: 'crash' }).catch(() => undefined),
   ]);
-  const activity = recorded ?? partialActivity(answers.apps, {});
-  const lostNow = lost && (async (thorough: boolean) => (thorough ? findLost!(true) : lost));
-  const found = await findTroubles(answers, evidenceOf(mesos, cluster?.plan, lostNow));
-  const troubles = new Map(found.map((trouble) => [trouble.app, trouble]));
-  const balancerUrls = cluster && (await findBalancerUrls(cluster.plan, answers.apps));
+  const activity = recorded ?? partialActivity(responses.apps, {});
+  const findLostNodes = lost && (async (thorough: boolean) => (thorough ? findLost!(true) : lost));
+  const found = await diagnoseApps(responses, createEvidence(mesos, cluster?.plan, findLostNodes));
+  const diagnoses = new Map(found.map((diagnosis) => [diagnosis.app, diagnosis]));
+  const balancerUrls = cluster && (await findBalancerUrls(cluster.plan, responses.apps));
   return [
-    ...answers.apps.map((app) => ({
-      ...listedApp(app, troubles.get(app.id), locate),
+    ...responses.apps.map((app) => ({
+      ...toAppListing(app, diagnoses.get(app.id), locate),
       restarts: restartsOf(app, activity),
       balancerUrl: balancerUrls?.get(app.id),
     })),
-    ...answers.pods.map((pod) => ({
-      ...listedPod(pod, troubles.get(pod.id), answers.deployments, locate),
+    ...responses.pods.map((pod) => ({
+      ...toPodListing(pod, diagnoses.get(pod.id), responses.deployments, locate),
       restarts: restartsOf(pod.spec, activity),
     })),
   ];
 }
 
 /** Formats the table of apps, followed by a diagnosis for each app that isn't running. */
-export function appsText(apps: readonly Row[], withTasks: boolean, style: Style): string {
+export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style: Style): string {
   if (apps.length === 0)
     return adaptCommands('No apps. Try `devcluster samples deploy` or `devcluster deploy my-app.json`.');
   // The RESTARTS column is only shown if an app has restarted.
   const hasRestarts = apps.some(({ restarts }) => restarts);
   const withRestarts = (row: string[], text: string) => (hasRestarts ? row.toSpliced(-1, 0, text) : row);
   const rows = apps.flatMap((app) => [
-    withRestarts(appRow(app, style), app.restarts ? style.yellow(restartsText(app.restarts)) : '–'),
+    withRestarts(appRow(app, style), app.restarts ? style.yellow(formatRestarts(app.restarts)) : '–'),
     ...(withTasks ? app.document.tasks.map((task) => withRestarts(taskRow(task, style), '')) : []),
   ]);
-  const troubles = formatTroubles(
+  const diagnoses = formatDiagnoses(
     apps.flatMap(({ document }) => document.trouble ?? []),
     style,
   );
@@ -74,7 +76,7 @@ export function appsText(apps: readonly Row[], withTasks: boolean, style: Style)
     withRestarts(['APP', 'RUNNING', 'HEALTH', 'WHERE', ''], 'RESTARTS').map(style.bold),
     ...rows,
   ]);
-  return [table, ...(troubles.length > 0 ? ['', ...troubles] : [])].join('\n');
+  return [table, ...(diagnoses.length > 0 ? ['', ...diagnoses] : [])].join('\n');
 }
 
 function appRow({ document: app, instancesRunning, checked, balancerUrl }: Row, style: Style): string[] {
@@ -88,7 +90,7 @@ function appRow({ document: app, instancesRunning, checked, balancerUrl }: Row, 
     app.id,
     instancesRunning === app.instances ? style.green(count) : style.yellow(count),
     health,
-    balancerUrl ?? shortList(where),
+    balancerUrl ?? formatAddresses(where),
     [app.pod ? style.dim('pod') : '', deploying].filter(Boolean).join(' '),
   ];
 }
@@ -102,14 +104,14 @@ function formatTaskHealth({ healthy }: ListedTask, style: Style): string {
   return healthy ? 'healthy' : style.red('unhealthy');
 }
 
-function restartsText({ count, partial, last }: Restarts): string {
-  const cause = terminalText(last.cause, false).replaceAll('\n', ' ');
+function formatRestarts({ count, partial, last }: Restarts): string {
+  const cause = sanitizeForTerminal(last.cause, false).replaceAll('\n', ' ');
   const short = cause.length > causeLength ? `${cause.slice(0, causeLength - 1)}…` : cause;
   return `${partial ? 'at least ' : ''}${count} (${short}, ${describeAge(Date.now() - Date.parse(last.at))} ago)`;
 }
 
 /** One address is enough to try an app; --tasks shows all of them. */
-function shortList(addresses: readonly string[]): string {
+function formatAddresses(addresses: readonly string[]): string {
   const [first = '', ...others] = addresses;
   return others.length > 0 ? `${first} +${others.length}` : first;
 }

@@ -1,34 +1,34 @@
+import { describeTargetDestination } from '../../apps/catalog/destination.ts';
 import type { CatalogEntry } from '../../apps/catalog/entry.ts';
 import { entryNames, isBuiltIn, withEntry } from '../../apps/catalog/find.ts';
 import {
   catalogGroup,
   entryId,
+  findInstalledEntry,
   type InstalledEntry,
-  installedAs,
   installedEntries,
 } from '../../apps/catalog/installed.ts';
-import { placeAt } from '../../apps/catalog/place.ts';
 import { prepareEntry } from '../../apps/catalog/prepare.ts';
+import { type Diagnosis, diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
+import { fetchMarathonState } from '../../apps/diagnosis/fetch.ts';
 import { isRestorable } from '../../apps/trash/loss.ts';
-import { askMarathon } from '../../apps/troubles/ask.ts';
-import { findTroubles, type Trouble } from '../../apps/troubles/trouble.ts';
-import { inTurn } from '../../operations/app-lock.ts';
-import { addEntry, entryPlace, entryTimeoutSeconds } from '../../operations/catalog.ts';
+import { withAppLock } from '../../operations/app-lock.ts';
+import { addEntry, describeEntryDestination, entryTimeoutSeconds } from '../../operations/catalog.ts';
 import { runDeployment } from '../../operations/deploy/deploy.ts';
-import { type Destination, evidenceAt } from '../../operations/destination.ts';
+import { createDestinationEvidence, type Destination } from '../../operations/destination.ts';
 import { announceLosses } from '../../operations/trash/notices.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { deployOptions, reportDeployments } from '../deploying/deploying.ts';
-import { confirmChange, openApps } from '../deploying/destination.ts';
+import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
+import { confirmChange, openDestination } from '../deploying/destination.ts';
 import type { Style } from '../spec.ts';
-import { formatTroubles } from '../status/text.ts';
-import { confirm } from '../terminal/ask.ts';
+import { formatDiagnoses } from '../status/text.ts';
 import { formatPage } from '../terminal/page-text.ts';
 import { formatTable } from '../terminal/table.ts';
+import { confirm } from '../terminal/user-input.ts';
 
 /** `catalog [list|show|add|remove] [ENTRY]`: manages ready-made apps, such as postgres. */
 export async function run(context: Context<'catalog'>): Promise<number> {
@@ -40,7 +40,7 @@ export async function run(context: Context<'catalog'>): Promise<number> {
       hint: adaptCommands`For instance: devcluster catalog ${action} ${(await entryNames())[0]}`,
     });
   if (action === 'show') return withEntry(entry, context, (found) => show(context, found));
-  const destination = await openApps(context);
+  const destination = await openDestination(context);
   return action === 'add' ? add(context, destination, entry) : remove(context, destination, entry);
 }
 
@@ -48,13 +48,13 @@ async function show({ output }: Context<'catalog'>, { page, folder, ...entry }: 
   const { style } = output;
   const options = Object.entries(entry.options).map(([name, value]) => [`  --set ${name}=${value}`]);
   const lines = options.length > 0 ? ['', style.bold('Options, with their defaults'), formatTable(options)] : [];
-  const shown = isBuiltIn({ name: entry.name, folder }) ? adaptCommands(page) : page;
-  const text = formatPage(shown || entry.summary || entry.name, Math.min(process.stdout.columns ?? 100, 100), style);
+  const pageText = isBuiltIn({ name: entry.name, folder }) ? adaptCommands(page) : page;
+  const text = formatPage(pageText || entry.summary || entry.name, Math.min(process.stdout.columns ?? 100, 100), style);
   output.result({ ...entry, folder, page }, [text, ...lines].join('\n'));
   return exitCodes.ok;
 }
 
-function reaching({ cluster }: Destination) {
+function addressingOf({ cluster }: Destination) {
   return {
     domain: cluster?.plan.domain ?? 'mesos',
     taskHost: (host: string) => (cluster ? taskHost(cluster.plan, host) : host),
@@ -64,18 +64,21 @@ function reaching({ cluster }: Destination) {
 async function add(context: Context<'catalog'>, destination: Destination, text: string): Promise<number> {
   const wish = { name: context.options.name, settings: context.options.set ?? [] };
   const { id, deployed: result } = await addEntry(context, destination, text, {
-    ...(await deployOptions(context, destination)),
+    ...(await readDeployOptions(context, destination)),
     timeoutSeconds: context.options.timeout ?? entryTimeoutSeconds,
     wish,
     confirm: (entry) => confirmChange(context, destination, `Add ${entry.id}`),
   });
   if (!('state' in result) || result.state === 'failed') return reportDeployments(context, [result]);
-  const added = installedAs(await destination.marathon.appsWithTasks(), id, reaching(destination));
-  context.output.result({ ...added, deployment: result }, added ? described(added, text, context.output.style) : '');
+  const added = findInstalledEntry(await destination.marathon.appsWithTasks(), id, addressingOf(destination));
+  context.output.result(
+    { ...added, deployment: result },
+    added ? formatAddedEntry(added, text, context.output.style) : '',
+  );
   return exitCodes.ok;
 }
 
-function described({ id, urls }: InstalledEntry, entry: string, style: Style): string {
+function formatAddedEntry({ id, urls }: InstalledEntry, entry: string, style: Style): string {
   const rows = urls && [
     ['  from this machine', urls.here],
     ['  in the cluster', urls.inCluster],
@@ -91,26 +94,26 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
   const { marathon } = destination;
   const id = entryId(name);
   const find = async () => {
-    const found = installedAs(await marathon.apps(), id);
+    const found = findInstalledEntry(await marathon.apps(), id);
     if (found) return found;
     throw new DevclusterError('notFound', 'NOT_ADDED', `There is no ${id}`, {
       hint: adaptCommands('`devcluster catalog` lists what was added.'),
     });
   };
-  const there = await find();
+  const installed = await find();
   const losses = await announceLosses(context, destination, [id]);
   const data = losses.every(isRestorable) ? 'move its data to the trash' : 'delete its data';
-  const what = there.keepsData ? `Remove ${id} and ${data}` : `Remove ${id}`;
-  if (there.keepsData && !destination.remote) await confirm(context, `${what}?`);
+  const what = installed.keepsData ? `Remove ${id} and ${data}` : `Remove ${id}`;
+  if (installed.keepsData && !destination.remote) await confirm(context, `${what}?`);
   await confirmChange(context, destination, what);
   const title = `remove ${id}`;
-  const options = await deployOptions(context, destination);
-  const turn = {
+  const options = await readDeployOptions(context, destination);
+  const lock = {
     id,
-    doing: verbatim('devcluster catalog remove'),
+    command: verbatim('devcluster catalog remove'),
     timeoutSeconds: context.options.timeout ?? entryTimeoutSeconds,
   };
-  const result = await inTurn(context, destination, turn, async () => {
+  const result = await withAppLock(context, destination, lock, async () => {
     const change = (await find()).isGroup ? marathon.removeGroup : marathon.removeApp;
     return runDeployment(context, destination, { title, apps: [], change: (force) => change(id, force) }, options);
   });
@@ -118,7 +121,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
 }
 
 /** A row of `catalog list`: a built-in entry, or another entry that was added. --json prints it as it is. */
-interface Listed {
+interface CatalogRow {
   name: string;
   summary: string;
   /** Megabytes. */
@@ -129,18 +132,18 @@ interface Listed {
 }
 
 /** Finds the entries that were added to the destination. Without a cluster there are none, which is no error. */
-async function look(
+async function findAddedEntries(
   context: Context<'catalog'>,
-): Promise<{ destination?: Destination; added: InstalledEntry[]; troubles?: Trouble[] }> {
+): Promise<{ destination?: Destination; added: InstalledEntry[]; diagnoses?: Diagnosis[] }> {
   try {
-    const destination = await openApps(context);
-    const answers = await askMarathon(destination.marathon);
-    const added = installedEntries(answers.apps, reaching(destination));
-    const apps = answers.apps.filter(({ id }) => added.some((one) => isWithin(id, one.id)));
-    const troubles = await findTroubles({ ...answers, apps, pods: [] }, evidenceAt(destination));
+    const destination = await openDestination(context);
+    const responses = await fetchMarathonState(destination.marathon);
+    const added = installedEntries(responses.apps, addressingOf(destination));
+    const apps = responses.apps.filter(({ id }) => added.some((one) => isWithin(id, one.id)));
+    const diagnoses = await diagnoseApps({ ...responses, apps, pods: [] }, createDestinationEvidence(destination));
     // Marathon notices only after a while that a node is down.
-    const isWell = ({ id, well }: InstalledEntry) => well && !troubles.some(({ app }) => isWithin(app, id));
-    return { destination, added: added.map((one) => ({ ...one, well: isWell(one) })), troubles };
+    const isHealthy = ({ id, well }: InstalledEntry) => well && !diagnoses.some(({ app }) => isWithin(app, id));
+    return { destination, added: added.map((one) => ({ ...one, well: isHealthy(one) })), diagnoses };
   } catch (error) {
     if (!(error instanceof DevclusterError) || !['notFound', 'missing'].includes(error.kind)) throw error;
     if (error.kind === 'missing') context.progress.warn(error.message);
@@ -149,19 +152,21 @@ async function look(
 }
 
 async function list(context: Context<'catalog'>): Promise<number> {
-  const { destination, added, troubles = [] } = await look(context);
+  const { destination, added, diagnoses = [] } = await findAddedEntries(context);
   // The addresses are left out, because free ports only matter when an entry is added.
   const where = destination
-    ? { ...entryPlace(context, destination, []), addresses: [] }
-    : placeAt({ name: '', url: '' }, context.env, []);
+    ? { ...describeEntryDestination(context, destination, []), addresses: [] }
+    : describeTargetDestination({ name: '', url: '' }, context.env, []);
   const known = await Promise.all(
     (await entryNames()).map((name) =>
-      withEntry(name, context, async (entry): Promise<Listed> => {
+      withEntry(name, context, async (entry): Promise<CatalogRow> => {
         const { summary } = entry;
         const own = added.filter((each) => each.entry === name);
         const fits = await prepareEntry(entry, where).then(
           ({ mem }) => ({ mem }),
-          (error: Error) => ({ lacks: error instanceof DevclusterError ? lackOf(error) : error.message }),
+          (error: Error) => ({
+            lacks: error instanceof DevclusterError ? describeMissingPrerequisite(error) : error.message,
+          }),
         );
         return { name, summary, ...fits, added: own };
       }),
@@ -170,27 +175,27 @@ async function list(context: Context<'catalog'>): Promise<number> {
   const others = added.filter(({ entry }) => !known.some(({ name }) => name === entry));
   const all = [...known, ...others.map((one) => ({ name: one.entry ?? one.id, summary: '', added: [one] }))];
   const { style } = context.output;
-  const why = formatTroubles(troubles, style);
+  const why = formatDiagnoses(diagnoses, style);
   context.output.result(all, [formatEntries(all, style), ...(why.length > 0 ? ['', ...why] : [])].join('\n'));
   return exitCodes.ok;
 }
 
-function lackOf({ message, details }: DevclusterError): string {
+function describeMissingPrerequisite({ message, details }: DevclusterError): string {
   const { programs, install } = (details ?? {}) as { programs?: string[]; install?: string };
   return programs ? `needs ${programs.join(', ')}${install ? `: ${install}` : ''}` : message;
 }
 
-function formatEntries(entries: readonly Listed[], style: Style): string {
+function formatEntries(entries: readonly CatalogRow[], style: Style): string {
   const rows = entries.flatMap(({ name, summary, mem, lacks, added }) => {
     const needs = mem === undefined ? '' : `${mem} MB`;
     if (added.length === 0)
       return [[name, summary, needs, lacks === undefined ? '' : style.dim("can't run here; `add` says why")]];
-    return added.map((one) => [one.id.slice(catalogGroup.length + 1), summary, needs, stateOf(one, style)]);
+    return added.map((one) => [one.id.slice(catalogGroup.length + 1), summary, needs, formatState(one, style)]);
   });
   return formatTable([['ENTRY', 'WHAT', 'MEMORY', ''].map(style.bold), ...rows]);
 }
 
-function stateOf({ id, well, urls }: InstalledEntry, style: Style): string {
+function formatState({ id, well, urls }: InstalledEntry, style: Style): string {
   const state = well ? style.green('runs') : style.yellow('not ready');
   return [state, urls?.here ?? id].join(' ');
 }

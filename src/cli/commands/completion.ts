@@ -8,8 +8,8 @@ import { globalOptions } from '../parse.ts';
 export async function run(context: Context<'completion'>): Promise<void> {
   const kind = context.options.names;
   if (kind) {
-    const { liveNames } = await import('../completion/live-names.ts');
-    const names = await liveNames(context, kind);
+    const { listCompletionNames } = await import('../completion/live-names.ts');
+    const names = await listCompletionNames(context, kind);
     return context.output.result(names, names.join('\n'));
   }
   const shell = context.arguments.shell ?? 'bash';

@@ -1,22 +1,22 @@
 import { findingToJson } from '../../apps/preflight/findings.ts';
 import { deployPlanned, planDeployment } from '../../operations/deploy/plan.ts';
-import { whileItExists } from '../../operations/removed-cluster.ts';
+import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import type { Context } from '../commands.ts';
+import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { formatChanges, formatPlan } from '../deploying/changes-text.ts';
-import { deployOptions, reportDeployments } from '../deploying/deploying.ts';
-import { confirmChange, openApps } from '../deploying/destination.ts';
-import { planOptions } from '../deploying/plan-options.ts';
+import { confirmChange, openDestination } from '../deploying/destination.ts';
+import { readPlanOptions } from '../deploying/plan-options.ts';
 import { createStyle } from '../terminal/style.ts';
 
 /** `deploy [FILE|FOLDER…]`: compares definitions with what runs, and deploys the changes. */
 export async function run(context: Context<'deploy'>): Promise<number> {
-  const destination = await openApps(context);
+  const destination = await openDestination(context);
   if (context.options.watch === true) {
     const { watchDeployment } = await import('../deploying/watch-deployment.ts');
-    return whileItExists(context, destination.cluster, () => watchDeployment(context, destination));
+    return failIfClusterRemoved(context, destination.cluster, () => watchDeployment(context, destination));
   }
   const dryRun = context.options.dryRun === true;
-  const planned = await planDeployment(context, destination, await planOptions(context, !dryRun));
+  const planned = await planDeployment(context, destination, await readPlanOptions(context, !dryRun));
   const { changes } = planned;
   if (dryRun) {
     context.output.result(
@@ -29,6 +29,6 @@ export async function run(context: Context<'deploy'>): Promise<number> {
     for (const line of formatChanges(changes, createStyle(false)).split('\n')) context.progress.note(line);
   const ids = changes.map(({ id }) => id);
   await confirmChange(context, destination, `Deploy ${ids.join(', ')}`);
-  const options = await deployOptions(context, destination);
+  const options = await readDeployOptions(context, destination);
   return reportDeployments(context, await deployPlanned(context, destination, planned, options), undefined, ids);
 }

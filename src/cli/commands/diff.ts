@@ -2,12 +2,12 @@ import { findingToJson } from '../../apps/preflight/findings.ts';
 import { planDeployment } from '../../operations/deploy/plan.ts';
 import type { Context } from '../commands.ts';
 import { formatPlan } from '../deploying/changes-text.ts';
-import { openApps } from '../deploying/destination.ts';
-import { planOptions } from '../deploying/plan-options.ts';
+import { openDestination } from '../deploying/destination.ts';
+import { readPlanOptions } from '../deploying/plan-options.ts';
 
 /** `diff [FILE|FOLDER…]`: shows what `deploy` would change, without building or changing anything. */
 export async function run(context: Context<'diff'>): Promise<void> {
-  const planned = await planDeployment(context, await openApps(context), await planOptions(context, false));
+  const planned = await planDeployment(context, await openDestination(context), await readPlanOptions(context, false));
   const { changes } = planned;
   context.output.result(
     {

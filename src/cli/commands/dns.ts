@@ -1,6 +1,6 @@
 import type { RecordType } from 'dns-packet';
-import { explainFailure, lookUp } from '../../cluster/look-up.ts';
-import { ownAddressTowards } from '../../cluster/own-address.ts';
+import { findLocalAddressFor } from '../../cluster/access/local-address.ts';
+import { explainLookupFailure, lookUpName } from '../../cluster/dns/look-up.ts';
 import type { DnsReply } from '../../protocols/dns-query.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
@@ -24,40 +24,40 @@ const types: readonly RecordType[] = [
 
 /** `dns NAME [TYPE]`: asks the first Mesos-DNS that answers. */
 export async function run(context: Context<'dns'>): Promise<number> {
-  const { plan, site } = await openCluster(context);
+  const { plan, allocation } = await openCluster(context);
   const name = context.arguments.name.replace(/\.$/, '');
-  const asked = (context.arguments.type ?? defaultType(name)).toUpperCase();
-  const type = types.find((known) => known === asked);
+  const requested = (context.arguments.type ?? defaultRecordType(name)).toUpperCase();
+  const type = types.find((known) => known === requested);
   if (!type)
-    throw new DevclusterError('usage', 'USAGE', `'${asked}' is not a DNS record type`, {
+    throw new DevclusterError('usage', 'USAGE', `'${requested}' is not a DNS record type`, {
       hint: `Types: ${types.join(', ')}.`,
     });
   if (name.length > 253 || name.split('.').some((label) => label === '' || label.length > 63))
     throw new DevclusterError('usage', 'USAGE', `'${name}' is not a DNS name`, {
       hint: adaptCommands('For instance: devcluster dns web.shop.samples.marathon.mesos'),
     });
-  const reply = await lookUp({ plan, site }, name, type);
+  const reply = await lookUpName({ plan, allocation }, name, type);
   const { rcode, answers, authorities, additionals } = reply;
-  if (plan.runtime === 'docker' && answers.length > 0 && !ownAddressTowards(plan.nodes[0]!.site.address))
+  if (plan.runtime === 'docker' && answers.length > 0 && !findLocalAddressFor(plan.nodes[0]!.allocation.address))
     context.progress.note(
       adaptCommands('Only tasks reach these addresses. `devcluster apps` shows where this machine reaches them.'),
     );
-  const explanation = explainFailure({ plan, site }, name, rcode);
+  const explanation = explainLookupFailure({ plan, allocation }, name, rcode);
   if (explanation) context.progress.note(explanation);
-  context.output.result({ name, type, rcode, answers, authorities, additionals }, describeReply(name, type, reply));
+  context.output.result({ name, type, rcode, answers, authorities, additionals }, formatDnsReply(name, type, reply));
   return reply.answers.length > 0 ? exitCodes.ok : exitCodes.notFound;
 }
 
 /** Names of services begin with an underscore, and have SRV records instead of addresses. */
-export function defaultType(name: string): RecordType {
+export function defaultRecordType(name: string): RecordType {
   return name.startsWith('_') ? 'SRV' : 'A';
 }
 
 /** Formats a DNS reply. If it has no answers, its SOA record is left out, since that only names the authority. */
-export function describeReply(name: string, type: RecordType, { rcode, answers, authorities }: DnsReply): string {
+export function formatDnsReply(name: string, type: RecordType, { rcode, answers, authorities }: DnsReply): string {
   if (rcode !== 'NOERROR') return `${rcode}: ${name} ${type}`;
   if (answers.length === 0) {
-    const usual = defaultType(name);
+    const usual = defaultRecordType(name);
     return `${rcode}: ${name} has no ${type} record${type === usual ? '' : `; try ${usual}`}`;
   }
   return formatTable(

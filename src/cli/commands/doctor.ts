@@ -2,11 +2,11 @@ import { type DoctorInput, runChecks } from '../../cluster/doctor/doctor.ts';
 import { loadConfig } from '../../config/load.ts';
 import { exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { sizeOfTrash } from '../full-disk.ts';
-import { clusterContext, openCluster } from '../open-cluster.ts';
+import { measureTrash } from '../full-disk.ts';
+import { openCluster, toClusterContext } from '../open-cluster.ts';
 
 /** Loads the configuration for the checks of images. Its errors are ignored here, since other commands report them. */
-async function configured(context: Context<'doctor'>): Promise<Pick<DoctorInput, 'config'>> {
+async function tryLoadConfig(context: Context<'doctor'>): Promise<Pick<DoctorInput, 'config'>> {
   try {
     const { config } = await loadConfig({ cwd: context.cwd, env: context.env, file: context.globals.config });
     return { config };
@@ -17,14 +17,14 @@ async function configured(context: Context<'doctor'>): Promise<Pick<DoctorInput,
 
 /** `doctor`: checks this machine for what clusters need. A check that can't be made is reported instead of thrown. */
 export async function run(context: Context<'doctor'>): Promise<number> {
-  const { records } = clusterContext(context);
+  const { records } = toClusterContext(context);
   const checks = await runChecks({
     root: records.paths.root,
-    trashBytes: () => sizeOfTrash(context),
+    trashBytes: () => measureTrash(context),
     plan: (await openCluster(context).catch(() => undefined))?.plan,
     env: context.env,
     network: context.options.network === true,
-    ...(await configured(context)),
+    ...(await tryLoadConfig(context)),
   });
   const { style } = context.output;
   const mark = { ok: style.green('✔'), note: style.cyan('·'), warning: style.yellow('!'), failure: style.red('✖') };

@@ -1,14 +1,14 @@
 import { down, downAll } from '../../cluster/down.ts';
-import { isPlanned } from '../../cluster/record.ts';
+import { isPlanned } from '../../cluster/state/record.ts';
+import { sleep } from '../../support/async/retry.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { sleep } from '../../support/retry.ts';
 import type { Context } from '../commands.ts';
-import { clusterContext, clusterName, warnOfHiddenName } from '../open-cluster.ts';
+import { resolveClusterName, toClusterContext, warnOfHiddenName } from '../open-cluster.ts';
 import { isInForeground } from '../terminal/foreground.ts';
 
 /** `down`: removes the cluster, or all clusters with --all. */
 export async function run(context: Context<'down'>): Promise<void> {
-  const clusters = clusterContext(context);
+  const clusters = toClusterContext(context);
   const options = { keepData: context.options.keepData === true, wait: context.options.wait === true };
   if (context.options.all === true) {
     if (context.globals.cluster !== undefined)
@@ -21,7 +21,7 @@ export async function run(context: Context<'down'>): Promise<void> {
     context.output.result({ removed }, removed.length > 0 ? describeRemovals(removed, options.keepData) : none);
     return;
   }
-  const name = await clusterName(context);
+  const name = await resolveClusterName(context);
   await warnOfHiddenName(context, name);
   await warnOfDataLoss(context, [name]);
   const before = await clusters.records.read(name).catch(() => undefined);
@@ -38,7 +38,7 @@ async function warnOfDataLoss(context: Context<'down'>, names: readonly string[]
   if (options.keepData || globals.yes || globals.json || globals.quiet || !isInForeground()) return;
   const { describeStoredData } = await import('../../operations/trash/stored-data.ts');
   const describe = async (name: string) => {
-    const record = await clusterContext(context).records.read(name);
+    const record = await toClusterContext(context).records.read(name);
     const data = isPlanned(record) ? await describeStoredData(record, signal) : [];
     return data.length > 0 ? [`removing '${name}' deletes ${data.join(', and ')}`] : [];
   };
@@ -53,8 +53,8 @@ async function warnOfDataLoss(context: Context<'down'>, names: readonly string[]
 }
 
 export function describeRemovals(names: readonly string[], keepData: boolean): string {
-  const fate = keepData ? 'kept for the next `up`' : 'deleted';
-  return `Removed ${names.join(', ')}. ${names.length === 1 ? 'Its' : 'Their'} data is ${fate}.`;
+  const outcome = keepData ? 'kept for the next `up`' : 'deleted';
+  return `Removed ${names.join(', ')}. ${names.length === 1 ? 'Its' : 'Their'} data is ${outcome}.`;
 }
 
 function describeRemoval(name: string, removed: boolean, wasKept: boolean, keepData: boolean): string {

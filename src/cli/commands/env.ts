@@ -1,47 +1,47 @@
-import { askTroubles } from '../../apps/troubles/ask.ts';
-import { clusterEnvironment } from '../../cluster/environment.ts';
-import { askLostNodes, describe } from '../../cluster/status.ts';
-import { describeMissingUdp } from '../../cluster/udp-check.ts';
-import { entryVariables } from '../../operations/environment.ts';
+import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
+import { clusterEnvironment } from '../../cluster/access/environment.ts';
+import { describeMissingUdp } from '../../cluster/dns/udp-check.ts';
+import { createLostNodesQuery, inspectCluster } from '../../cluster/status.ts';
+import { fetchEntryVariables } from '../../operations/environment.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
-import { pastProxy } from '../../runtime/past-proxy.ts';
-import { fishWord, shellWord } from '../../support/shell-word.ts';
+import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
+import { quoteFishWord, quoteShellWord } from '../../support/processes/shell-quoting.ts';
 import type { Context } from '../commands.ts';
-import { reportOf } from '../errors.ts';
-import { explain } from '../explain.ts';
+import { toErrorReport } from '../errors.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
+import { explainRootCause } from '../root-cause.ts';
 
 /** `env`: prints what tools and tests need to find the cluster. */
 export async function run(context: Context<'env'>): Promise<void> {
   const cluster = await openCluster(context);
   const { record, plan, runtime } = cluster;
-  const { endpoints } = await describe(record, runtime);
-  const addresses = plan.nodes.map(({ site }) => site.address);
+  const { endpoints } = await inspectCluster(record, runtime);
+  const addresses = plan.nodes.map(({ allocation }) => allocation.address);
   const variables: Record<string, string> = {
-    ...(endpoints?.marathon ? await variablesOfEntries(context, cluster) : {}),
+    ...(endpoints?.marathon ? await fetchCatalogVariables(context, cluster) : {}),
     ...clusterEnvironment(plan, endpoints),
-    ...pastProxy(context.env, { ...plan, addresses }),
+    ...buildNoProxyVariables(context.env, { ...plan, addresses }),
   };
   const missingUdp = variables.MESOS_DNS_SERVER && (await describeMissingUdp(plan));
   if (missingUdp) context.progress.note(`MESOS_DNS_SERVER: ${missingUdp.title}.`);
   const shell = context.options.shell ?? guessShell(context.env.SHELL);
-  const lines = Object.entries(variables).map(([name, value]) => assignment(shell, name, value));
+  const lines = Object.entries(variables).map(([name, value]) => formatAssignment(shell, name, value));
   context.output.result(variables, lines.join('\n'));
 }
 
 /** Returns the variables with the addresses of catalog entries, and warns of each one that is left out. */
-async function variablesOfEntries(context: Context<'env'>, cluster: CliCluster): Promise<Record<string, string>> {
+async function fetchCatalogVariables(context: Context<'env'>, cluster: CliCluster): Promise<Record<string, string>> {
   const { plan, marathon, mesos } = cluster;
   try {
-    return await entryVariables(plan, async (missing) => {
-      const troubles = await askTroubles(marathon, mesos, plan, askLostNodes(cluster)).catch(() => []);
+    return await fetchEntryVariables(plan, async (missing) => {
+      const diagnoses = await fetchDiagnoses(marathon, mesos, plan, createLostNodesQuery(cluster)).catch(() => []);
       for (const { name, id } of missing) {
-        const { app = id, sentence = 'no task runs' } = troubles.find((each) => isWithin(each.app, id)) ?? {};
+        const { app = id, sentence = 'no task runs' } = diagnoses.find((each) => isWithin(each.app, id)) ?? {};
         context.progress.warn(`${name} is left out. ${app}: ${sentence}`);
       }
     });
   } catch (error) {
-    const { message, hint = '' } = reportOf(await explain(error, context)).document.error;
+    const { message, hint = '' } = toErrorReport(await explainRootCause(error, context)).document.error;
     context.progress.warn(`Addresses of catalog entries, if there are any, are left out. ${message}. ${hint}`);
     return {};
   }
@@ -51,7 +51,7 @@ function guessShell(path: string | undefined): string {
   return path?.endsWith('/fish') ? 'fish' : 'sh';
 }
 
-function assignment(shell: string, name: string, value: string): string {
+function formatAssignment(shell: string, name: string, value: string): string {
   if (shell === 'dotenv') return `${name}=${value}`;
-  return shell === 'fish' ? `set -gx ${name} ${fishWord(value)};` : `export ${name}=${shellWord(value)}`;
+  return shell === 'fish' ? `set -gx ${name} ${quoteFishWord(value)};` : `export ${name}=${quoteShellWord(value)}`;
 }

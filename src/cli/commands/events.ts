@@ -1,19 +1,19 @@
 import { describeEvent, isAbout } from '../../apps/deployments/event-text.ts';
 import type { Destination } from '../../operations/destination.ts';
-import { whileItExists } from '../../operations/removed-cluster.ts';
+import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import { marathonEventTypes } from '../../protocols/marathon/event-types.ts';
 import type { MarathonEvent, MarathonEventType } from '../../protocols/marathon/types.ts';
+import { sleep } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
-import { nearest } from '../../support/nearest.ts';
-import { sleep } from '../../support/retry.ts';
+import { findClosestWord } from '../../support/text/closest-word.ts';
 import type { Context } from '../commands.ts';
-import { appId } from '../deploying/deploying.ts';
-import { openApps } from '../deploying/destination.ts';
+import { toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { openDestination } from '../deploying/destination.ts';
 import { printHistory } from '../past-events.ts';
-import { sinceOption } from './logs.ts';
+import { parseSinceOption } from './logs.ts';
 
-const pauseMs = 500;
+const reconnectDelayMs = 500;
 
 /**
  * `events`: prints Marathon's live events, one per line, and reconnects when its leader changes. With `--since`, it
@@ -21,7 +21,7 @@ const pauseMs = 500;
  */
 export async function run(context: Context<'events'>): Promise<void> {
   const { app, type = [] } = context.options;
-  const since = sinceOption(context.options.since, Date.now());
+  const since = parseSinceOption(context.options.since, Date.now());
   if (since !== undefined && type.length > 0)
     throw new DevclusterError(
       'usage',
@@ -33,11 +33,11 @@ export async function run(context: Context<'events'>): Promise<void> {
         ),
       },
     );
-  const destination = await openApps(context);
-  await whileItExists(context, destination.cluster, () =>
+  const destination = await openDestination(context);
+  await failIfClusterRemoved(context, destination.cluster, () =>
     since === undefined
       ? printEvents(context, destination)
-      : printHistory(context, destination, { since, app: app === undefined ? undefined : appId(app) }),
+      : printHistory(context, destination, { since, app: app === undefined ? undefined : toAbsoluteAppId(app) }),
   );
 }
 
@@ -45,19 +45,19 @@ export async function run(context: Context<'events'>): Promise<void> {
  * Resolves the name of an event type, with or without the suffix `_event`, which the command doesn't print.
  * @throws DevclusterError usage
  */
-export function eventType(name: string): MarathonEventType {
+export function parseEventType(name: string): MarathonEventType {
   const type = marathonEventTypes.find((each) => each === name || each === `${name}_event`);
   if (type) return type;
-  const meant = nearest(name, marathonEventTypes);
+  const meant = findClosestWord(name, marathonEventTypes);
   throw new DevclusterError('usage', 'USAGE', `Marathon has no events of the type '${name}'`, {
     hint: meant ? `Did you mean ${meant}?` : `There is ${marathonEventTypes.join(', ')}.`,
   });
 }
 
 async function printEvents(context: Context<'events'>, { marathon }: Destination): Promise<void> {
-  const types = (context.options.type ?? []).flatMap((text) => text.split(',')).map(eventType);
+  const types = (context.options.type ?? []).flatMap((text) => text.split(',')).map(parseEventType);
   const app = context.options.app;
-  const id = app === undefined ? undefined : appId(app);
+  const id = app === undefined ? undefined : toAbsoluteAppId(app);
   let hasAttached = false;
   while (!context.signal.aborted) {
     try {
@@ -72,7 +72,7 @@ async function printEvents(context: Context<'events'>, { marathon }: Destination
       if (!hasAttached) throw error;
       context.progress.detail(`the stream broke off: ${messageOf(error)}`);
     }
-    if (!context.signal.aborted) await sleep(pauseMs, context.signal).catch(() => {});
+    if (!context.signal.aborted) await sleep(reconnectDelayMs, context.signal).catch(() => {});
   }
 }
 

@@ -1,13 +1,13 @@
-import { checkThere, findTask, liveTasks } from '../../apps/tasks/app-tasks.ts';
-import { reasonOf } from '../../apps/troubles/ask.ts';
+import { explainAppState } from '../../apps/diagnosis/fetch.ts';
+import { assertAppExists, findTask, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import type { Sandbox } from '../../clients/mesos.ts';
-import { findNode, partOf } from '../../cluster/parts.ts';
-import { askLostNodes } from '../../cluster/status.ts';
+import { findNode, partOf } from '../../cluster/nodes/parts.ts';
+import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { appId } from '../deploying/deploying.ts';
+import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
 
 /** `exec NODE|app:ID|task:ID -- COMMAND…`: exits with the command's exit code. */
@@ -18,10 +18,10 @@ export async function run(context: Context<'exec'>): Promise<number> {
   const command = context.arguments.command;
   if (part.startsWith('app:') || part.startsWith('task:')) {
     const id = part.startsWith('app:')
-      ? await taskOf(context, cluster, appId(part.slice(4)))
+      ? await pickRunningTask(context, cluster, toAbsoluteAppId(part.slice(4)))
       : await findTask(cluster.mesos, part.slice(5));
     const sandbox = await cluster.mesos.sandbox(id);
-    return runtime.exec(plan, nodeOf(cluster, sandbox), command, { id, sandbox: sandbox.directory });
+    return runtime.exec(plan, findNodeOfSandbox(cluster, sandbox), command, { id, sandbox: sandbox.directory });
   }
   const [name = '', ...rest] = part.split('/');
   const node = findNode(plan, name);
@@ -33,14 +33,16 @@ export async function run(context: Context<'exec'>): Promise<number> {
 }
 
 /** Returns the id of a running task of the app or pod. Of several, it picks the first by host name. */
-async function taskOf(context: Context<'exec'>, cluster: CliCluster, id: string): Promise<string> {
+async function pickRunningTask(context: Context<'exec'>, cluster: CliCluster, id: string): Promise<string> {
   const { marathon, mesos, plan } = cluster;
   const tasks = (await liveTasks(marathon)).filter(({ appId }) => appId === id);
-  if (tasks.length === 0) await checkThere(marathon, id);
+  if (tasks.length === 0) await assertAppExists(marathon, id);
   const running = tasks.filter(({ state }) => state === 'TASK_RUNNING').sort((a, b) => (a.host < b.host ? -1 : 1));
   const [first, ...others] = running;
   if (!first) {
-    const reason = await reasonOf(id, marathon, async () => mesos, plan, askLostNodes(cluster)).catch(() => undefined);
+    const reason = await explainAppState(id, marathon, async () => mesos, plan, createLostNodesQuery(cluster)).catch(
+      () => undefined,
+    );
     throw new DevclusterError('notFound', 'NO_RUNNING_TASK', `${id} has no running task`, {
       hint: reason === undefined ? adaptCommands`See \`devcluster logs ${id}\`.` : `Why: ${reason}`,
     });
@@ -49,9 +51,9 @@ async function taskOf(context: Context<'exec'>, cluster: CliCluster, id: string)
   return first.id;
 }
 
-function nodeOf({ plan }: CliCluster, { agentUrl, taskId }: Sandbox): NodePlan {
-  const node = plan.nodes.find(({ site }) => {
-    const { host, port } = site.published['mesos-agent'];
+function findNodeOfSandbox({ plan }: CliCluster, { agentUrl, taskId }: Sandbox): NodePlan {
+  const node = plan.nodes.find(({ allocation }) => {
+    const { host, port } = allocation.published['mesos-agent'];
     return agentUrl === `http://${host}:${port}`;
   });
   if (node) return node;

@@ -4,14 +4,14 @@ import { nodeDefaults } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { toYaml } from '../../support/yaml-text.ts';
+import { toYaml } from '../../support/text/yaml-writer.ts';
 import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
-import { clusterContext, openCluster } from '../open-cluster.ts';
+import { openCluster, toClusterContext } from '../open-cluster.ts';
 import { writeNewFile } from '../terminal/output.ts';
 
 /** A generated file, and its form for --json. */
-interface Generated {
+interface GeneratedFile {
   document: unknown;
   text: string;
   /** Further files that the generated file needs, with paths relative to it. */
@@ -48,30 +48,30 @@ export async function run(context: Context<'generate'>): Promise<void> {
   context.output.result({ file }, `Wrote ${file}.`);
 }
 
-const generators: Readonly<Record<string, (context: Context<'generate'>) => Promise<Generated>>> = {
+const generators: Readonly<Record<string, (context: Context<'generate'>) => Promise<GeneratedFile>>> = {
   /** The configuration as it would be used, with all defaults. */
   async config(context) {
     const { config } = await readConfiguration(context);
-    const document = toRaw(config, nodeDefaults.ports);
+    const document = toFileFormat(config, nodeDefaults.ports);
     // In Docker, the default number of task ports can be lower, so the file only states it for local processes.
-    const file = config.runtime === 'process' ? document : toRaw(config);
+    const file = config.runtime === 'process' ? document : toFileFormat(config);
     const heading = '# devcluster.yml; schema/devcluster.schema.json of the package describes every key.';
     return { document, text: `${heading}\n${toYaml(file)}` };
   },
   /** The cluster for docker-compose, to run without devcluster. */
   async compose(context) {
     const { config } = await readConfiguration(context);
-    const { composition } = await import('../../cluster/composition.ts');
-    const { document, files } = await composition(clusterContext(context), config, context.env);
+    const { buildComposeProject } = await import('../../cluster/compose.ts');
+    const { document, files } = await buildComposeProject(toClusterContext(context), config, context.env);
     const heading = `# The cluster '${config.name}' for docker-compose; see docs/docker.md of devcluster.`;
     return { document, text: `${heading}\n${toYaml(document)}`, beside: files };
   },
   /** The cluster's nodes for Ansible. */
   async inventory(context) {
     const { plan } = await openCluster(context);
-    const { inventory } = await import('../inventory.ts');
+    const { buildInventory } = await import('../inventory.ts');
     const { inNodes = false } = context.options;
-    const document = inventory(plan, { inNodes });
+    const document = buildInventory(plan, { inNodes });
     if (plan.runtime === 'docker' && !inNodes)
       context.progress.warn(
         "With this inventory, Ansible runs tasks on this machine. To run them in the nodes' containers, add --in-nodes.",
@@ -82,7 +82,7 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
 };
 
 /** Converts the configuration to the form of its file. */
-function toRaw({ nodes, components, ...config }: ClusterConfig, defaultPorts?: number): Record<string, unknown> {
+function toFileFormat({ nodes, components, ...config }: ClusterConfig, defaultPorts?: number): Record<string, unknown> {
   // The file says with `loadBalancer` whether the cluster has that component.
   const settings = { ...components, 'load-balancer': { ...components['load-balancer'], leftOut: undefined } };
   return {

@@ -1,38 +1,42 @@
 import { type AppVersion, appHistory } from '../../apps/deployments/history.ts';
 import { shortCommit } from '../../apps/deployments/restore-plan.ts';
-import { terminalText } from '../../support/terminal-text.ts';
+import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
-import { appId } from '../deploying/deploying.ts';
-import { openApps } from '../deploying/destination.ts';
+import { toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { openDestination } from '../deploying/destination.ts';
 import type { Style } from '../spec.ts';
 import { formatTable } from '../terminal/table.ts';
 
 const defaultLimit = 10;
 /** How many changed fields a line lists. */
-const mostFields = 3;
+const maxFields = 3;
 
 /** `history APP`: lists the versions that can be restored, newest first. */
 export async function run(context: Context<'history'>): Promise<void> {
-  const { marathon } = await openApps(context);
-  const versions = await appHistory(marathon, appId(context.arguments.app), context.options.limit ?? defaultLimit);
-  context.output.result(versions, toText(versions, context.output.style));
+  const { marathon } = await openDestination(context);
+  const versions = await appHistory(
+    marathon,
+    toAbsoluteAppId(context.arguments.app),
+    context.options.limit ?? defaultLimit,
+  );
+  context.output.result(versions, formatVersions(versions, context.output.style));
 }
 
-function toText(versions: readonly AppVersion[], style: Style): string {
+function formatVersions(versions: readonly AppVersion[], style: Style): string {
   const rows = versions.map(({ version, current, commit, differences, failure }) => [
     current ? style.green('*') : ' ',
     version,
     commit ? shortCommit(commit) : '–',
-    summary(differences),
-    failure ? style.red(`failed: ${terminalText(failure, false).split('\n')[0]}`) : '',
+    summarizeDifferences(differences),
+    failure ? style.red(`failed: ${sanitizeForTerminal(failure, false).split('\n')[0]}`) : '',
   ]);
   return formatTable([['', 'VERSION', 'COMMIT', 'CHANGED', ''].map(style.bold), ...rows]);
 }
 
-function summary(differences: AppVersion['differences']): string {
+function summarizeDifferences(differences: AppVersion['differences']): string {
   if (!differences) return '';
   const fields = differences.map(({ path }) => path).filter((path) => !path.startsWith('labels.devcluster.'));
   if (fields.length === 0) return differences.length > 0 ? 'the source' : 'nothing';
-  const rest = fields.length - mostFields;
-  return `${fields.slice(0, mostFields).join(', ')}${rest > 0 ? ` +${rest}` : ''}`;
+  const rest = fields.length - maxFields;
+  return `${fields.slice(0, maxFields).join(', ')}${rest > 0 ? ` +${rest}` : ''}`;
 }

@@ -1,16 +1,16 @@
 import { dirname } from 'node:path';
 import { imageLabels } from '../../apps/source/image.ts';
 import {
-  cgroupsOf,
+  chooseSuitableImageSet,
+  findImageSetProblems,
   imageSetOf,
   imageSets,
-  imagesOf,
+  listNeededImages,
   type NeededImage,
-  suitableSet,
-  unsuitable,
+  readCgroupVersion,
 } from '../../components/image-sets.ts';
 import { components } from '../../protocols/components.ts';
-import { type Engine, openEngine } from '../../runtime/docker/engine/engine.ts';
+import { type DockerEngine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { embeddedRepository, imageLabel } from '../../runtime/docker/images/embedded-image.ts';
 import { ensureImages } from '../../runtime/docker/images/ensure.ts';
 import { megabytes } from '../../runtime/docker/images/layers.ts';
@@ -42,14 +42,14 @@ export async function run(context: Context<'images'>): Promise<void> {
 }
 
 /** Selects the images of the upstream programs, according to the configuration, the options and the Docker engine. */
-async function selectImages(context: Context<'images'>, engine: Engine) {
+async function selectImages(context: Context<'images'>, engine: DockerEngine) {
   const { config, file } = await readConfiguration(context, settingValues('images', context.options));
-  const [{ arch }, info] = await Promise.all([engine.facts(), engine.info()]);
-  const traits = { arch, cgroups: cgroupsOf(info) };
-  const suitable = suitableSet(traits);
+  const [{ arch }, info] = await Promise.all([engine.version(), engine.info()]);
+  const traits = { arch, cgroups: readCgroupVersion(info) };
+  const suitable = chooseSuitableImageSet(traits);
   const set = imageSetOf(config, suitable);
   return {
-    images: imagesOf(config, config.engine === 'embedded' ? 'embedded' : 'mesos', suitable),
+    images: listNeededImages(config, config.engine === 'embedded' ? 'embedded' : 'mesos', suitable),
     set,
     traits,
     pinsFile: pinsFileIn(file === undefined ? undefined : dirname(file), statePaths(context.env)),
@@ -69,7 +69,7 @@ async function list(context: Context<'images'>): Promise<void> {
       }),
     ),
   );
-  const problems = unsuitable(set, traits);
+  const problems = findImageSetProblems(set, traits);
   const embedded = components
     .filter((component) => component !== 'load-balancer')
     .filter((component) => !images.some((image) => image.component === component));
@@ -143,14 +143,14 @@ function describeSet(set: string, images: readonly NeededImage[]): string {
 
 async function prune(context: Context<'images'>): Promise<void> {
   const engine = openEngine(context.env);
-  const asked = context.options.keep;
+  const requested = context.options.keep;
   const [label = ''] = imageLabel.split('=');
   const kinds: OwnImages[] = [
-    { label, repository: () => embeddedRepository, keep: asked ?? nodeImagesKept },
-    { label: imageLabels.source, repository: (source) => source, keep: asked ?? appImagesKept },
+    { label, repository: () => embeddedRepository, keep: requested ?? nodeImagesKept },
+    { label: imageLabels.source, repository: (source) => source, keep: requested ?? appImagesKept },
   ];
-  const { removed, freed, refused, kept } = await engine.with((docker) => pruneImages(docker, kinds));
-  for (const { tag, reason } of refused) context.progress.warn(`${tag.reference} was not removed: ${reason}`);
+  const { removed, freed, refused: notRemoved, kept } = await engine.with((docker) => pruneImages(docker, kinds));
+  for (const { tag, reason } of notRemoved) context.progress.warn(`${tag.reference} was not removed: ${reason}`);
   const describe = ({ reference, id, bytes }: OwnTag) => ({ reference, id, bytes });
   context.output.result(
     { removed: removed.map(describe), freed, kept: kept.map(describe) },

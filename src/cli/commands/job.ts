@@ -1,20 +1,20 @@
-import { refuseImages } from '../../apps/definitions/definition.ts';
+import { assertNoImages } from '../../apps/definitions/definition.ts';
 import { referenceSecrets } from '../../apps/definitions/secret-references.ts';
+import { describeAbsent } from '../../apps/diagnosis/text.ts';
 import { type Job, type JobOptions, jobDefaults, runJob } from '../../apps/job.ts';
-import { describeAbsent } from '../../apps/troubles/text.ts';
-import { askLostNodes } from '../../cluster/status.ts';
+import { createLostNodesQuery } from '../../cluster/status.ts';
 import { jobAdvice } from '../../operations/deploy/start-advice.ts';
-import { type Destination, mesosAt } from '../../operations/destination.ts';
-import { whileItExists } from '../../operations/removed-cluster.ts';
+import { type Destination, requireMesos } from '../../operations/destination.ts';
+import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import { checkSecrets } from '../../operations/secrets.ts';
 import { megabyte } from '../../protocols/budgets.ts';
 import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
-import { terminalText } from '../../support/terminal-text.ts';
+import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
-import { confirmChange, openApps } from '../deploying/destination.ts';
-import { brokenPipeExitCode, createPipeWriter, type PipeWriter } from '../terminal/reader.ts';
+import { confirmChange, openDestination } from '../deploying/destination.ts';
+import { brokenPipeExitCode, createPipeWriter, type PipeWriter } from '../terminal/pipe-writer.ts';
 
 /** `job run -- COMMAND…`: runs a command once, as a task, and exits with its exit code. */
 export async function run(context: Context<'job'>): Promise<number> {
@@ -48,11 +48,14 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
     throw new DevclusterError('usage', 'USAGE', 'There is no command to run', {
       hint: adaptCommands('For instance: devcluster job run -- sh -c "echo hello"'),
     });
-  const destination = await openApps(context);
+  const destination = await openDestination(context);
   if (image !== undefined && destination.cluster?.plan.runtime === 'process')
-    refuseImages([{ source: '', apps: [{ id: 'the job', container: { docker: { image } } }], groups: [] }]);
-  const mesos = await mesosAt(destination, 'Jobs are run by Mesos itself; its Marathon needs --mesos_leader_ui_url.');
-  const env = await environment(context, destination);
+    assertNoImages([{ source: '', apps: [{ id: 'the job', container: { docker: { image } } }], groups: [] }]);
+  const mesos = await requireMesos(
+    destination,
+    'Jobs are run by Mesos itself; its Marathon needs --mesos_leader_ui_url.',
+  );
+  const env = await buildJobEnvironment(context, destination);
   await confirmChange(context, destination, `Run ${command.join(' ') || image}`);
   const job: Job = {
     command,
@@ -64,10 +67,10 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   const written = { stdout: '', stderr: '' };
   let lastErrors = '';
   const options: JobOptions = {
-    placeWithinMs: (context.options.timeout ?? defaultTimeoutSeconds) * 1000,
+    placementTimeoutMs: (context.options.timeout ?? defaultTimeoutSeconds) * 1000,
     signal: context.signal,
     async onWaiting(why) {
-      const down = await whatIsDown(destination);
+      const down = await describeLostNodes(destination);
       context.progress.note(`The job ${why}${down && `; ${down}`}.`);
     },
     onStart: (id, host) => context.progress.detail(`${id} on ${host}`),
@@ -76,13 +79,15 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
       if (stream === 'stderr') lastErrors = (lastErrors + data.toString()).slice(-keptCharacters);
       if (context.output.json) written[stream] += data.toString();
       else
-        await writers[stream].write(process[stream].isTTY ? terminalText(data.toString(), context.output.color) : data);
+        await writers[stream].write(
+          process[stream].isTTY ? sanitizeForTerminal(data.toString(), context.output.color) : data,
+        );
     },
   };
-  const { taskId, exitCode } = await whileItExists(context, destination.cluster, () =>
+  const { taskId, exitCode } = await failIfClusterRemoved(context, destination.cluster, () =>
     runJob(mesos, job, options).catch(async (error: unknown) => {
       const down =
-        error instanceof DevclusterError && error.code === 'JOB_NOT_PLACED' && (await whatIsDown(destination));
+        error instanceof DevclusterError && error.code === 'JOB_NOT_PLACED' && (await describeLostNodes(destination));
       if (!down) throw error;
       const { kind, code, message, hint, details } = error;
       throw new DevclusterError(kind, code, message, { hint: `${down}.\n${hint}`, details, cause: error });
@@ -96,8 +101,8 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
 }
 
 /** Describes the nodes and agents that are down, with the command that brings them back. Returns '' if all are up. */
-async function whatIsDown({ cluster }: Destination): Promise<string> {
-  const lost = cluster && (await askLostNodes(cluster)(true));
+async function describeLostNodes({ cluster }: Destination): Promise<string> {
+  const lost = cluster && (await createLostNodesQuery(cluster)(true));
   return lost ? describeAbsent([...lost], lost.partitioned) : '';
 }
 
@@ -108,7 +113,7 @@ const keptCharacters = 8000;
 const defaultTimeoutSeconds = 120;
 
 /** `--env NAME=value`, or only NAME to take the value from this shell; `{{secret.X}}` is a secret of the cluster. */
-async function environment(context: Context<'job'>, destination: Destination): Promise<EnvironmentVariable[]> {
+async function buildJobEnvironment(context: Context<'job'>, destination: Destination): Promise<EnvironmentVariable[]> {
   const variables = (context.options.env ?? []).map((text): [string, string] => {
     const [name = '', ...value] = text.split('=');
     return [name, value.length > 0 ? value.join('=') : (context.env[name] ?? '')];

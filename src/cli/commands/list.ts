@@ -1,12 +1,12 @@
 import { listClusters } from '../../cluster/list.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import type { Context } from '../commands.ts';
-import { clusterContext } from '../open-cluster.ts';
+import { toClusterContext } from '../open-cluster.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `list`: prints the user's clusters. */
 export async function run(context: Context<'list'>): Promise<void> {
-  const clusters = await listClusters(clusterContext(context));
+  const clusters = await listClusters(toClusterContext(context));
   const { style } = context.output;
   const rows = clusters.map(({ name, state, dataKept, runtime, engine, nodes }) => [
     name,

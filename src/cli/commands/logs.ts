@@ -1,19 +1,19 @@
-import { reasonOf } from '../../apps/troubles/ask.ts';
-import { partOf } from '../../cluster/parts.ts';
-import { readServiceLogs } from '../../cluster/service-logs.ts';
-import { askLostNodes } from '../../cluster/status.ts';
+import { explainAppState } from '../../apps/diagnosis/fetch.ts';
+import { partOf } from '../../cluster/nodes/parts.ts';
+import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
+import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { Destination } from '../../operations/destination.ts';
-import { readOutput, selectionOf, type TaskSelection } from '../../operations/logs.ts';
-import { whileItExists } from '../../operations/removed-cluster.ts';
+import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../../operations/logs.ts';
+import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import type { LogLine, LogQuery } from '../../runtime/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { appId } from '../deploying/deploying.ts';
-import { openApps } from '../deploying/destination.ts';
+import { toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { openDestination } from '../deploying/destination.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
 import { createSourceColors } from '../terminal/source-colors.ts';
-import { taskLinePrinter } from '../terminal/task-lines.ts';
+import { createTaskLinePrinter } from '../terminal/task-lines.ts';
 
 /**
  * `logs [TARGET]`: reads the logs of services and nodes through the runtime, and those of apps and tasks from the
@@ -21,20 +21,20 @@ import { taskLinePrinter } from '../terminal/task-lines.ts';
  */
 export async function run(context: Context<'logs'>): Promise<void> {
   const part = partOf(context.arguments.part);
-  const selection = selectionOf(part, appId, context.options.finished ? 'all' : 'latest');
+  const selection = parseTaskSelection(part, toAbsoluteAppId, context.options.finished ? 'all' : 'latest');
   if (selection) {
-    const destination = await openApps(context);
-    return whileItExists(context, destination.cluster, () => taskLogs(context, destination, selection));
+    const destination = await openDestination(context);
+    return failIfClusterRemoved(context, destination.cluster, () => printTaskLogs(context, destination, selection));
   }
   if (context.options.stderr === true || context.options.finished === true)
     throw new DevclusterError('usage', 'USAGE', '--stderr and --finished are for apps and tasks', {
       hint: adaptCommands('For instance: devcluster logs /shop/web --stderr'),
     });
   const cluster = await openCluster(context);
-  await whileItExists(context, cluster, () => serviceLogs(context, cluster, part));
+  await failIfClusterRemoved(context, cluster, () => printServiceLogs(context, cluster, part));
 }
 
-async function serviceLogs(
+async function printServiceLogs(
   context: Context<'logs'>,
   { runtime, plan }: CliCluster,
   part: string | undefined,
@@ -45,32 +45,37 @@ async function serviceLogs(
     const document = { source, ...(time === undefined ? {} : { time: new Date(time).toISOString() }), text };
     context.output.event(document, `${paint(source)} ${text}`);
   };
-  await readServiceLogs(runtime, plan, part, queryOf(context), print);
+  await readServiceLogs(runtime, plan, part, toLogQuery(context), print);
 }
 
-function queryOf({ options: { follow = false, tail, since }, signal }: Context<'logs'>): LogQuery {
-  return { follow, tail, since: sinceOption(since, Date.now()), signal };
+function toLogQuery({ options: { follow = false, tail, since }, signal }: Context<'logs'>): LogQuery {
+  return { follow, tail, since: parseSinceOption(since, Date.now()), signal };
 }
 
-async function taskLogs(context: Context<'logs'>, destination: Destination, selection: TaskSelection): Promise<void> {
-  const query = queryOf(context);
-  const print = taskLinePrinter(context);
+async function printTaskLogs(
+  context: Context<'logs'>,
+  destination: Destination,
+  selection: TaskSelection,
+): Promise<void> {
+  const query = toLogQuery(context);
+  const print = createTaskLinePrinter(context);
   const onUnreachable = (error: unknown) => context.progress.warn(messageOf(error));
-  let silent = true;
+  let hasNoOutput = true;
   // Programs that read JSON expect each line once.
   const options = { stderrOnly: context.options.stderr, showsUnfinished: !context.output.json, onUnreachable };
-  await readOutput(destination, selection, { ...query, ...options }, (lines) => {
-    silent = false;
+  await readSelectedOutput(destination, selection, { ...query, ...options }, (lines) => {
+    hasNoOutput = false;
     return print(lines);
   }).catch((error: unknown) => {
     // Nobody reads the rest, as in `devcluster logs /web | head`.
     if (!['EPIPE', 'ECONNRESET'].includes(systemCode(error) ?? '')) throw error;
   });
-  if (!silent || context.signal.aborted) return;
+  if (!hasNoOutput || context.signal.aborted) return;
   const name = 'app' in selection ? selection.app : selection.task;
   if (query.since !== undefined) return context.progress.note(`${name} has written nothing since.`);
   const { marathon, mesos, cluster } = destination;
-  const why = async () => reasonOf(name, marathon, mesos, cluster?.plan, cluster && askLostNodes(cluster));
+  const why = async () =>
+    explainAppState(name, marathon, mesos, cluster?.plan, cluster && createLostNodesQuery(cluster));
   const reason = 'app' in selection ? await why().catch(() => undefined) : undefined;
   const none = `${name} has no output, or none that its agents still list.`;
   context.progress.note(reason === undefined ? none : `${name} has no output: ${reason}`);
@@ -82,17 +87,17 @@ const unitMs: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 8
  * Matches unambiguous dates: the year comes first, or the month has a name. `Date.parse` would also take `300` for a
  * year, and 03/04 for the 4th of March.
  */
-const clearDate = /^\d{4}[-/]\d|^(?=.*\b\d{4}\b).*\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i;
+const unambiguousDate = /^\d{4}[-/]\d|^(?=.*\b\d{4}\b).*\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i;
 
 /**
  * Parses --since, which is an age (`30s`, `5m`, `2h`, `1d`) or a date and time, to milliseconds since 1970.
  * @throws DevclusterError usage
  */
-export function sinceOption(text: string | undefined, now: number): number | undefined {
+export function parseSinceOption(text: string | undefined, now: number): number | undefined {
   if (text === undefined) return undefined;
   const ago = /^(\d+(?:\.\d+)?)([smhd])$/.exec(text);
   if (ago) return now - Number(ago[1]) * unitMs[ago[2]!]!;
-  const time = clearDate.test(text) ? Date.parse(text) : Number.NaN;
+  const time = unambiguousDate.test(text) ? Date.parse(text) : Number.NaN;
   if (!Number.isNaN(time)) return time;
   throw new DevclusterError('usage', 'USAGE', `'${text}' is not a time`, {
     hint: `Use ${/^\d+$/.test(text) ? `${text}s, ${text}m` : '30s, 5m'}, 2h, 1d, or a date and time like 2026-01-02T03:04:05.`,

@@ -1,10 +1,10 @@
-import { type Fault, nodeFault } from '../../cluster/lifecycle.ts';
+import { applyNodeFault, type Fault } from '../../cluster/lifecycle.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import type { Context } from '../commands.ts';
-import { printResult } from '../lifecycle.ts';
-import { clusterContext, clusterName } from '../open-cluster.ts';
+import { printLifecycleResult } from '../lifecycle.ts';
+import { resolveClusterName, toClusterContext } from '../open-cluster.ts';
 
-const done: Record<Fault, (node: string) => string> = {
+const outcomeTexts: Record<Fault, (node: string) => string> = {
   kill: (node) => adaptCommands`is killed; \`devcluster start ${node}\` brings it back`,
   pause: (node) => adaptCommands`is paused; \`devcluster node resume ${node}\` lets it go on`,
   resume: () => 'goes on',
@@ -17,6 +17,12 @@ const done: Record<Fault, (node: string) => string> = {
 export async function run(context: Context<'node'>): Promise<void> {
   const { action: fault, node } = context.arguments;
   const options = { wait: context.options.wait === true };
-  const result = await nodeFault(clusterContext(context), await clusterName(context), fault, node, options);
-  await printResult(context, result, `${node} ${done[fault](node)}.`);
+  const result = await applyNodeFault(
+    toClusterContext(context),
+    await resolveClusterName(context),
+    fault,
+    node,
+    options,
+  );
+  await printLifecycleResult(context, result, `${node} ${outcomeTexts[fault](node)}.`);
 }

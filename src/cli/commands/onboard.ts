@@ -3,17 +3,17 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { projectNames } from '../../apps/definitions/files.ts';
 import { hasDefinitions } from '../../apps/definitions/folders.ts';
-import { secretIn } from '../../apps/secrets/configured.ts';
+import { extractSecret } from '../../apps/secrets/configured.ts';
 import { findFile } from '../../config/load.ts';
 import { storeSecrets } from '../../operations/secrets.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { configSources } from '../configuration.ts';
-import { configuredSecrets } from '../deploying/destination.ts';
+import { readSecretSources } from '../deploying/destination.ts';
 import { openCluster } from '../open-cluster.ts';
 import type { CommandContext, Output } from '../spec.ts';
-import { ask, canAsk, readHidden } from '../terminal/ask.ts';
+import { canPrompt, readSecretInput, runPrompts } from '../terminal/user-input.ts';
 
 /** The result of a step. */
 interface StepReport {
@@ -23,7 +23,7 @@ interface StepReport {
 }
 
 /** The module of another command, which `onboard` runs as one of its steps. */
-interface Step<Arguments> {
+interface StepCommand<Arguments> {
   run: (context: CommandContext<Record<never, never>, Arguments>) => Promise<number> | Promise<void>;
 }
 
@@ -42,12 +42,12 @@ const firstApp = {
 export async function run(context: Context<'onboard'>): Promise<number> {
   const reports: StepReport[] = [];
   const heading = (text: string) => context.progress.note(`\n${context.output.style.bold(text)}`);
-  const step = async <Arguments>(name: string, command: Step<Arguments>, given: Arguments, options = {}) => {
-    const { output, texts, documents } = collect(context.output);
+  const step = async <Arguments>(name: string, command: StepCommand<Arguments>, given: Arguments, options = {}) => {
+    const { output, texts, documents } = captureOutput(context.output);
     const work = async () => (await command.run({ ...context, arguments: given, options, output })) ?? 0;
     const code = await work().catch(async (error: unknown) => {
-      if (!(error instanceof DevclusterError && error.code === 'SECRET_MISSING' && canAsk(context))) throw error;
-      await askForSecrets(context, (error.details as { secrets: string[] }).secrets);
+      if (!(error instanceof DevclusterError && error.code === 'SECRET_MISSING' && canPrompt(context))) throw error;
+      await promptForSecrets(context, (error.details as { secrets: string[] }).secrets);
       return work();
     });
     for (const text of texts) context.progress.note(text);
@@ -57,7 +57,7 @@ export async function run(context: Context<'onboard'>): Promise<number> {
 
   heading('1. This machine');
   const unhealthy = await step('doctor', await import('./doctor.ts'), {});
-  if (unhealthy !== 0) return end(context, reports, unhealthy);
+  if (unhealthy !== 0) return printConclusion(context, reports, unhealthy);
 
   heading('2. Configuration');
   const configuration = await findFile(configSources(context));
@@ -65,35 +65,39 @@ export async function run(context: Context<'onboard'>): Promise<number> {
   if (configuration) {
     context.progress.note(`${configuration.path} already exists.`);
     reports.push({ step: 'init', state: 'skipped' });
-  } else if (from || (await agree(context, 'Write a devcluster.yml into this folder?'))) {
+  } else if (from || (await confirmOrAssumeYes(context, 'Write a devcluster.yml into this folder?'))) {
     await step('init', await import('./init.ts'), {}, { from });
   } else reports.push({ step: 'init', state: 'skipped' });
 
   if (context.options.images === true) {
     heading('Images of the upstream programs');
     const missing = await step('images', await import('./images.ts'), { action: 'pull' });
-    if (missing !== 0) return end(context, reports, missing);
+    if (missing !== 0) return printConclusion(context, reports, missing);
   }
 
   heading('3. Cluster');
   const down = await step('up', await import('./up.ts'), {});
-  if (down !== 0) return end(context, reports, down);
-  if (canAsk(context)) await askForSecrets(context);
+  if (down !== 0) return printConclusion(context, reports, down);
+  if (canPrompt(context)) await promptForSecrets(context);
 
-  if (from) return end(context, [...reports, { step: 'deploy', state: 'skipped' }], 0);
+  if (from) return printConclusion(context, [...reports, { step: 'deploy', state: 'skipped' }], 0);
 
   heading('4. First app');
   const hasApp = () => projectNames.some((name) => existsSync(join(context.cwd, name)));
-  if (!hasApp() && (await agree(context, 'Write a small app into marathon.json?')))
+  if (!hasApp() && (await confirmOrAssumeYes(context, 'Write a small app into marathon.json?')))
     await writeFile(join(context.cwd, 'marathon.json'), `${JSON.stringify(firstApp, undefined, 2)}\n`, { flag: 'wx' });
   let code = 0;
   if (hasApp()) code = await step('deploy', await import('./deploy.ts'), { file: [] });
   else reports.push({ step: 'deploy', state: 'skipped' });
-  return end(context, reports, code);
+  return printConclusion(context, reports, code);
 }
 
-async function end(context: Context<'onboard'>, steps: readonly StepReport[], code: number): Promise<number> {
-  const app = code === exitCodes.ok ? await appOf(context) : undefined;
+async function printConclusion(
+  context: Context<'onboard'>,
+  steps: readonly StepReport[],
+  code: number,
+): Promise<number> {
+  const app = code === exitCodes.ok ? await findExampleApp(context) : undefined;
   const next =
     code === exitCodes.ok
       ? [
@@ -112,7 +116,7 @@ async function end(context: Context<'onboard'>, steps: readonly StepReport[], co
 }
 
 /** Returns the id of a deployed app, preferring the user's own apps to the samples. */
-async function appOf(context: Context<'onboard'>): Promise<string | undefined> {
+async function findExampleApp(context: Context<'onboard'>): Promise<string | undefined> {
   const { marathon } = await openCluster(context);
   const ids = (await marathon.apps().catch(() => [])).map(({ id }) => id);
   return ids.find((id) => !id.startsWith('/samples/')) ?? ids[0];
@@ -126,24 +130,24 @@ const definitionFolders = ['.', 'marathon', 'dcos', 'apps', 'deploy', 'deploymen
  * @returns the paths for `init --from`
  */
 async function offerDefinitions(context: Context<'onboard'>): Promise<string[] | undefined> {
-  if (context.globals.yes || !canAsk(context)) return undefined;
+  if (context.globals.yes || !canPrompt(context)) return undefined;
   for (const folder of definitionFolders) {
     if (!(await hasDefinitions(join(context.cwd, folder)))) continue;
     const where = folder === '.' ? 'This folder' : `The folder ${folder}`;
     const message = `${where} has Marathon definitions. Fit the cluster to them, and run them on this machine?`;
-    return (await ask((prompts, on) => prompts.confirm({ message, default: false }, on))) ? [folder] : undefined;
+    return (await runPrompts((prompts, on) => prompts.confirm({ message, default: false }, on))) ? [folder] : undefined;
   }
   return undefined;
 }
 
 /** Asks for consent, which scripts and --yes give automatically. */
-async function agree(context: Context<'onboard'>, question: string): Promise<boolean> {
-  if (context.globals.yes || !canAsk(context)) return true;
-  return ask((prompts, on) => prompts.confirm({ message: question, default: true }, on));
+async function confirmOrAssumeYes(context: Context<'onboard'>, question: string): Promise<boolean> {
+  if (context.globals.yes || !canPrompt(context)) return true;
+  return runPrompts((prompts, on) => prompts.confirm({ message: question, default: true }, on));
 }
 
 /** Collects the output of a step, since `onboard` prints a single result. */
-function collect({ style, json, color }: Output): { output: Output; texts: string[]; documents: unknown[] } {
+function captureOutput({ style, json, color }: Output): { output: Output; texts: string[]; documents: unknown[] } {
   const texts: string[] = [];
   const documents: unknown[] = [];
   const add = (document: unknown, text: string) => {
@@ -157,15 +161,15 @@ function collect({ style, json, color }: Output): { output: Output; texts: strin
  * Prompts for each needed secret that is neither in the store nor readable from its configured source.
  * @param needed the secrets that apps refer to, in addition to the configured ones
  */
-async function askForSecrets(context: CommandContext, needed: readonly string[] = []): Promise<void> {
+async function promptForSecrets(context: CommandContext, needed: readonly string[] = []): Promise<void> {
   const cluster = await openCluster(context);
-  const { store, sources } = await storeSecrets(context, cluster, await configuredSecrets(context, cluster));
+  const { store, sources } = await storeSecrets(context, cluster, await readSecretSources(context, cluster));
   const missing: string[] = [];
   for (const name of new Set([...Object.keys(sources), ...needed])) if (!(await store.has(name))) missing.push(name);
   if (missing.length === 0) return;
   context.progress.note(`These secrets are needed, and kept for this cluster only: ${missing.join(', ')}`);
   for (const name of missing) {
-    const value = secretIn(await readHidden(context, `Value of ${name}:`));
+    const value = extractSecret(await readSecretInput(context, `Value of ${name}:`));
     if (value.length > 0) await store.set(name, value);
   }
   await cluster.runtime.refreshSecrets?.(cluster.plan, []);

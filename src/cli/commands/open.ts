@@ -2,42 +2,42 @@ import { spawn } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
 import { readApp } from '../../apps/find-pod.ts';
 import type { AppTarget } from '../../apps/targets.ts';
-import { authorization } from '../../clients/http.ts';
-import { findBalancerUrls } from '../../cluster/balancer-urls.ts';
-import { describe } from '../../cluster/status.ts';
+import { buildAuthHeaders } from '../../clients/http.ts';
+import { findBalancerUrls } from '../../cluster/access/balancer-urls.ts';
+import { inspectCluster } from '../../cluster/status.ts';
 import { publishedAddress } from '../../components/context.ts';
 import { targetEndpoint } from '../../operations/destination.ts';
 import { componentsIn } from '../../plan/services.ts';
 import { taskHost } from '../../plan/task-address.ts';
-import { pages } from '../../protocols/components.ts';
+import { pageEndpoints } from '../../protocols/components.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import { startStandaloneConsole } from '../../runtime/process/standalone-console.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { chosenTarget } from '../deploying/destination.ts';
+import { findSelectedTarget } from '../deploying/destination.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
 
 /** `open [APP|marathon|mesos]`: prints the address and opens it in the browser. */
 export async function run(context: Context<'open'>): Promise<void> {
-  const target = await chosenTarget(context);
+  const target = await findSelectedTarget(context);
   if (target) return serveTarget(context, target);
   const cluster = await openCluster(context);
-  const own = pages.filter((name) => cluster.plan.endpoints[name]?.length > 0);
+  const own = pageEndpoints.filter((name) => cluster.plan.endpoints[name]?.length > 0);
   // The console is the last page in the list, so it is the default if the cluster has one.
   const page = context.arguments.page ?? own.at(-1);
   if (page === undefined)
     throw new DevclusterError('notFound', 'NO_PAGES', `The cluster '${cluster.plan.name}' has no web pages`, {
       hint: `It has ${componentsIn(cluster.plan).join(', ')} only.`,
     });
-  const inBrowser = isForPeople(context);
-  const address = await addressOf(cluster, page, inBrowser);
+  const inBrowser = shouldOpenBrowser(context);
+  const address = await findPageAddress(cluster, page, inBrowser);
   const { url, balancerUrl } = address;
-  await show(context, address, balancerUrl && (await isResolvable(balancerUrl, inBrowser)) ? balancerUrl : url);
+  await printAndOpen(context, address, balancerUrl && (await isResolvable(balancerUrl, inBrowser)) ? balancerUrl : url);
 }
 
 /** A browser is only opened for a user at a terminal, since scripts just need the address. */
-const isForPeople = ({ output }: Context<'open'>) => process.stdout.isTTY && !output.json;
+const shouldOpenBrowser = ({ output }: Context<'open'>) => process.stdout.isTTY && !output.json;
 
 interface Address {
   url: string;
@@ -47,15 +47,15 @@ interface Address {
   balancerUrl?: string | undefined;
 }
 
-async function show(context: Context<'open'>, address: Address, url = address.url): Promise<void> {
+async function printAndOpen(context: Context<'open'>, address: Address, url = address.url): Promise<void> {
   context.output.result(address, url);
-  if (isForPeople(context)) await openInBrowser(url);
+  if (shouldOpenBrowser(context)) await openInBrowser(url);
 }
 
-async function addressOf(cluster: CliCluster, page: string, inBrowser: boolean): Promise<Address> {
-  const endpoint = pages.find((name) => name === page);
+async function findPageAddress(cluster: CliCluster, page: string, inBrowser: boolean): Promise<Address> {
+  const endpoint = pageEndpoints.find((name) => name === page);
   if (endpoint) {
-    const { endpoints } = await describe(cluster.record, cluster.runtime);
+    const { endpoints } = await inspectCluster(cluster.record, cluster.runtime);
     const url = endpoints?.[endpoint];
     if (url) return { url };
   }
@@ -89,9 +89,9 @@ async function findAppAddress(cluster: CliCluster, id: string, inBrowser: boolea
   // The load balancer also reaches a task in a named network that has no host port.
   if (!task) return balancerUrl === undefined ? undefined : { url: balancerUrl, balancerUrl };
   const direct = `http://${taskHost(cluster.plan, task.host)}:${task.ports[0]}`;
-  const end = await appsAt(cluster);
-  if (!end) return { url: direct, balancerUrl };
-  const named = `http://${[...id.split('/').slice(1).reverse(), end.name].join('.')}:${end.port}/`;
+  const appProxy = await findAppProxy(cluster);
+  if (!appProxy) return { url: direct, balancerUrl };
+  const named = `http://${[...id.split('/').slice(1).reverse(), appProxy.name].join('.')}:${appProxy.port}/`;
   return { url: (await isResolvable(named, inBrowser)) ? named : direct, named, balancerUrl };
 }
 
@@ -107,10 +107,14 @@ async function isResolvable(url: string, inBrowser: boolean): Promise<boolean> {
 }
 
 /** Returns the domain and port at which a running console proxies apps, as in `web.shop.<cluster>.localhost:<port>`. */
-async function appsAt({ plan, record, runtime }: CliCluster): Promise<{ name: string; port: number } | undefined> {
-  const { endpoints } = await describe(record, runtime);
-  const node = plan.nodes.find(({ site }) => publishedAddress(site, 'console') === endpoints?.console);
-  const at = node?.site.published['console-apps'];
+async function findAppProxy({
+  plan,
+  record,
+  runtime,
+}: CliCluster): Promise<{ name: string; port: number } | undefined> {
+  const { endpoints } = await inspectCluster(record, runtime);
+  const node = plan.nodes.find(({ allocation }) => publishedAddress(allocation, 'console') === endpoints?.console);
+  const at = node?.allocation.published['console-apps'];
   return at?.host === '127.0.0.1' ? { name: `${plan.name}.localhost`, port: at.port } : undefined;
 }
 
@@ -121,7 +125,7 @@ async function serveTarget(context: Context<'open'>, target: AppTarget & { name:
       hint: 'Leave out the page.',
     });
   const { urls, credentials, ca, proxy } = await targetEndpoint(context, target);
-  const { Authorization } = authorization(credentials);
+  const { Authorization } = buildAuthHeaders(credentials);
   const { url, ended } = await startStandaloneConsole(target.name, (url) => ({
     cluster: {
       name: target.name,
@@ -138,7 +142,7 @@ async function serveTarget(context: Context<'open'>, target: AppTarget & { name:
   }));
   context.progress.note(`showing ${target.url} until Ctrl-C`);
   // The address is still useful if there is no browser here.
-  await show(context, { url }).catch((error: unknown) => context.progress.warn(messageOf(error)));
+  await printAndOpen(context, { url }).catch((error: unknown) => context.progress.warn(messageOf(error)));
   throw new DevclusterError('unexpected', 'CONSOLE_FAILED', `The console has stopped: ${await ended}`);
 }
 

@@ -1,13 +1,22 @@
-import { type ClusterSandboxes, findEndedSandboxes, removeEndedSandboxes } from '../../cluster/ended-sandboxes.ts';
-import { type PrunedClusters, pruneOwned } from '../../cluster/prune.ts';
-import { describeRemnant, findRemnants, type Remnant, removeRemnant } from '../../cluster/remnants.ts';
-import { endLeftCommands } from '../../operations/temporary/left-commands.ts';
+import {
+  type ClusterSandboxes,
+  findEndedSandboxes,
+  removeEndedSandboxes,
+} from '../../cluster/cleanup/ended-sandboxes.ts';
+import {
+  describeOrphanedCluster,
+  findOrphanedClusters,
+  type OrphanedCluster,
+  removeOrphanedCluster,
+} from '../../cluster/cleanup/orphaned-clusters.ts';
+import { type PrunedClusters, pruneTemporaryClusters } from '../../cluster/cleanup/temporary-clusters.ts';
+import { endRunProcesses } from '../../operations/temporary/run-processes.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes, messageOf } from '../../support/errors.ts';
-import { sizeText } from '../../support/size-text.ts';
+import { formatByteSize } from '../../support/text/byte-size.ts';
 import type { Context } from '../commands.ts';
-import { clusterContext } from '../open-cluster.ts';
-import { canAsk, confirm } from '../terminal/ask.ts';
+import { toClusterContext } from '../open-cluster.ts';
+import { canPrompt, confirm } from '../terminal/user-input.ts';
 
 interface Pruned extends PrunedClusters {
   /** The removed clusters whose data is kept, if there are any. */
@@ -35,7 +44,9 @@ export async function run(context: Context<'prune'>): Promise<number> {
   for (const failure of failures) context.progress.warn(`Sandboxes of ${failure}`);
   const lines = [
     ...(removed.length > 0 ? [`Removed ${removed.join(', ')}.${kept}`] : []),
-    ...sandboxes.filter(({ count }) => count > 0).map((each) => `Removed ${amountOf(each)} from ${each.name}.`),
+    ...sandboxes
+      .filter(({ count }) => count > 0)
+      .map((each) => `Removed ${formatSandboxCount(each)} from ${each.name}.`),
   ];
   const hasFailed = failed.length + failures.length > 0;
   const nothing = isAnyLeft || hasFailed ? 'Nothing was removed.' : 'There was nothing to remove.';
@@ -45,39 +56,39 @@ export async function run(context: Context<'prune'>): Promise<number> {
 
 async function pruneTests(context: Context<'prune'>): Promise<PrunedClusters> {
   const owner = context.options.owner;
-  if (owner === undefined) return pruneOwned(clusterContext(context));
-  await endLeftCommands(owner);
-  return pruneOwned(clusterContext(context), ({ id }) => id === owner);
+  if (owner === undefined) return pruneTemporaryClusters(toClusterContext(context));
+  await endRunProcesses(owner);
+  return pruneTemporaryClusters(toClusterContext(context), ({ id }) => id === owner);
 }
 
 async function pruneLeftovers(context: Context<'prune'>): Promise<Outcome> {
-  const clusters = clusterContext(context);
-  const remnants = await findRemnants(clusters);
-  const names = remnants.map(({ name }) => name);
+  const clusters = toClusterContext(context);
+  const orphans = await findOrphanedClusters(clusters);
+  const names = orphans.map(({ name }) => name);
   const all = await findEndedSandboxes(clusters, names);
   for (const cluster of all) noteSkipped(context, cluster);
   const found = all.filter(({ count }) => count > 0);
-  const lines = [...remnants.map(describeRemnant), ...found.map(describeSandboxes)];
+  const lines = [...orphans.map(describeOrphanedCluster), ...found.map(describeSandboxes)];
   if (lines.length === 0) return { removed: [], failed: [], isAnyLeft: all.some(({ skipped }) => skipped.length > 0) };
   // Nearly every cluster has ended tasks, so sandboxes alone must not make a script fail for lack of consent.
-  if (remnants.length === 0 && !context.globals.yes && !canAsk(context)) {
+  if (orphans.length === 0 && !context.globals.yes && !canPrompt(context)) {
     for (const line of [...lines, adaptCommands('`devcluster prune --yes` removes them.')]) context.progress.note(line);
     return { removed: [], failed: [], isAnyLeft: true };
   }
-  await confirm(context, `Remove ${remnants.length === 1 && found.length === 0 ? 'it' : 'them'}?`, lines);
-  const result = await pruneRemnants(context, remnants);
+  await confirm(context, `Remove ${orphans.length === 1 && found.length === 0 ? 'it' : 'them'}?`, lines);
+  const result = await pruneOrphans(context, orphans);
   const sandboxes = await Promise.all(
     found.map(async (cluster) => ({ name: cluster.name, ...(await removeEndedSandboxes(cluster, context.signal)) })),
   );
   return sandboxes.length > 0 ? { ...result, sandboxes } : result;
 }
 
-function amountOf({ count, bytes }: { count: number; bytes: number }): string {
-  return `${count === 1 ? '1 sandbox of an ended task' : `${count} sandboxes of ended tasks`} (${sizeText(bytes)})`;
+function formatSandboxCount({ count, bytes }: { count: number; bytes: number }): string {
+  return `${count === 1 ? '1 sandbox of an ended task' : `${count} sandboxes of ended tasks`} (${formatByteSize(bytes)})`;
 }
 
 function describeSandboxes(cluster: ClusterSandboxes): string {
-  return `${cluster.name}: ${amountOf(cluster)} can be removed, with their output; the cluster and its volumes stay`;
+  return `${cluster.name}: ${formatSandboxCount(cluster)} can be removed, with their output; the cluster and its volumes stay`;
 }
 
 function noteSkipped({ progress }: Context<'prune'>, { name, skipped }: ClusterSandboxes): void {
@@ -87,13 +98,13 @@ function noteSkipped({ progress }: Context<'prune'>, { name, skipped }: ClusterS
   }
 }
 
-async function pruneRemnants(context: Context<'prune'>, remnants: readonly Remnant[]): Promise<Pruned> {
-  const clusters = clusterContext(context);
+async function pruneOrphans(context: Context<'prune'>, orphans: readonly OrphanedCluster[]): Promise<Pruned> {
+  const clusters = toClusterContext(context);
   const result: Pruned = { removed: [], failed: [] };
-  for (const remnant of remnants) {
-    const { name, data } = remnant;
+  for (const orphan of orphans) {
+    const { name, data } = orphan;
     try {
-      if (!(await removeRemnant(clusters, remnant))) continue;
+      if (!(await removeOrphanedCluster(clusters, orphan))) continue;
       result.removed.push(name);
       if (data === 'kept') result.keptData = [...(result.keptData ?? []), name];
     } catch (error) {

@@ -1,20 +1,20 @@
-import { removalOf } from '../../apps/deployments/removal.ts';
+import { planRemoval } from '../../apps/deployments/removal.ts';
 import { announceLosses } from '../../operations/trash/notices.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { appId, changeApps } from '../deploying/deploying.ts';
-import { openApps } from '../deploying/destination.ts';
+import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { openDestination } from '../deploying/destination.ts';
 
 /** `remove APP`: removes the app, pod or group with that id. */
 export async function run(context: Context<'remove'>): Promise<number> {
-  const id = appId(context.arguments.app);
+  const id = toAbsoluteAppId(context.arguments.app);
   if (id === '/')
     throw new DevclusterError('usage', 'USAGE', `'${context.arguments.app}' is not an app`, {
       hint: adaptCommands('Name an app or a group, for instance /shop; `devcluster apps` lists them.'),
     });
-  const destination = await openApps(context);
-  const change = await removalOf(destination.marathon, id);
+  const destination = await openDestination(context);
+  const change = await planRemoval(destination.marathon, id);
   await announceLosses(context, destination, [id]);
   return changeApps(context, destination, { title: `remove ${id}`, apps: [], change }, id);
 }

@@ -1,20 +1,20 @@
 import { lookup } from 'node:dns/promises';
 import {
   findResolver,
-  installedResolver,
   installResolver,
   installScript,
   isResolverActive,
+  readInstalledResolver,
   removeScript,
   uninstallResolver,
   warnOfLostResolver,
-} from '../../cluster/resolver.ts';
-import { describeMissingUdp } from '../../cluster/udp-check.ts';
+} from '../../cluster/dns/system-resolver.ts';
+import { describeMissingUdp } from '../../cluster/dns/udp-check.ts';
+import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { retry } from '../../support/retry.ts';
 import type { Context } from '../commands.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
-import { confirm } from '../terminal/ask.ts';
+import { confirm } from '../terminal/user-input.ts';
 
 /** How long a resolver may need to apply a change of its configuration. */
 const reloadTimeoutMs = 5_000;
@@ -24,7 +24,7 @@ export async function run(context: Context<'resolver'>): Promise<void> {
   const cluster = await openCluster(context);
   const { record, plan } = cluster;
   const { domain } = record.config.network;
-  const installed = await installedResolver(cluster.context.records, record.name);
+  const installed = await readInstalledResolver(cluster.context.records, record.name);
   const chosen = context.options.for;
   const action = context.arguments.action ?? 'status';
   const missingUdp = action === 'remove' ? undefined : await describeMissingUdp(plan);

@@ -1,13 +1,13 @@
 import { planRollback } from '../../operations/deploy/restore-version.ts';
 import type { Context } from '../commands.ts';
-import { appId, changeApps } from '../deploying/deploying.ts';
-import { openApps } from '../deploying/destination.ts';
+import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { openDestination } from '../deploying/destination.ts';
 
 /**
  * `rollback APP [--to VERSION|COMMIT]`: restores a version from Marathon's own history, by default the previous one.
  */
 export async function run(context: Context<'rollback'>): Promise<number> {
-  const id = appId(context.arguments.app);
-  const destination = await openApps(context);
+  const id = toAbsoluteAppId(context.arguments.app);
+  const destination = await openDestination(context);
   return changeApps(context, destination, await planRollback(context, destination.marathon, id, context.options.to));
 }

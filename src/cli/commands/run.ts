@@ -3,23 +3,23 @@ import type { OpenCluster } from '../../cluster/context.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { checkClusterName } from '../../config/names.ts';
 import type { Variables } from '../../operations/context.ts';
-import { entryVariables } from '../../operations/environment.ts';
+import { fetchEntryVariables } from '../../operations/environment.ts';
 import { saveFailure } from '../../operations/reports/failure.ts';
 import { removeReports } from '../../operations/reports/folders.ts';
 import {
   deployFirstApps,
-  environmentOf,
-  newName,
-  startTemporary,
+  generateClusterName,
+  resolveTestEnvironment,
+  startTemporaryCluster,
   warnNotRemoved,
 } from '../../operations/temporary/cluster.ts';
 import { watchNpm } from '../../operations/temporary/launchers.ts';
-import { ownerHere } from '../../operations/temporary/reaper.ts';
+import { currentOwner } from '../../operations/temporary/reaper.ts';
 import { defaultArtifacts, runVariable } from '../../operations/temporary/test-run.ts';
-import { pastProxy } from '../../runtime/past-proxy.ts';
+import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
 import { DevclusterError, exitCodes, messageOf } from '../../support/errors.ts';
-import { isCtrlC, startCommand } from '../child-command.ts';
-import { commandName } from '../command-name.ts';
+import { isCtrlC, startChildCommand } from '../child-command.ts';
+import { resolveProgramName } from '../command-name.ts';
 import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
 import { settingValues } from '../setting-options.ts';
@@ -35,7 +35,12 @@ export async function run(given: Context<'run'>): Promise<number> {
   );
   const signal = AbortSignal.any([given.signal, orphaned.signal]);
   try {
-    return await runWithCluster({ ...given, env: environmentOf({}, given.env), signal, orphaned: orphaned.signal });
+    return await runWithCluster({
+      ...given,
+      env: resolveTestEnvironment({}, given.env),
+      signal,
+      orphaned: orphaned.signal,
+    });
   } finally {
     stopWatching();
   }
@@ -48,19 +53,19 @@ interface RunContext extends Context<'run'> {
 
 async function runWithCluster(context: RunContext): Promise<number> {
   const { globals, options, progress } = context;
-  const name = checkClusterName(globals.cluster ?? newName('run'));
+  const name = checkClusterName(globals.cluster ?? generateClusterName('run'));
   const loaded = await readConfiguration(context, { ...settingValues('run', options), name, samples: false });
   if (loaded.warning) context.progress.warn(loaded.warning);
-  const cluster = await startTemporary(context, forTests(loaded));
+  const cluster = await startTemporaryCluster(context, withTestDefaults(loaded));
   let code: number | undefined;
   try {
     await deployFirstApps(context, cluster, loaded.config.apps);
     const hasApps = loaded.config.apps.length + loaded.config.catalog.length > 0;
-    const variables = { ...(hasApps && (await entryVariables(cluster.record.plan))), ...cluster.environment };
+    const variables = { ...(hasApps && (await fetchEntryVariables(cluster.record.plan))), ...cluster.environment };
     const assignments = Object.entries(variables).map(([key, value]) => `${key}=${value}`);
     progress.note(`ready: ${assignments.join(' ')}`);
     const hasCommand = context.arguments.command.length > 0;
-    if (!hasCommand) await aborted(context.signal);
+    if (!hasCommand) await waitForAbort(context.signal);
     code = hasCommand ? await executeTests(context, cluster, variables) : exitCodes.ok;
     return code;
   } finally {
@@ -78,15 +83,15 @@ async function executeTests(context: RunContext, cluster: OpenCluster, variables
   const { name, plan } = cluster.record;
   await removeReports(artifacts).catch((error) => progress.warn(`Earlier reports stay: ${messageOf(error)}`));
   const startedAt = Date.now();
-  const command = await startCommand(context.arguments.command, signal, {
+  const command = await startChildCommand(context.arguments.command, signal, {
     ...env,
     ...variables,
-    ...pastProxy(env, { ...plan, addresses: plan.nodes.map(({ site }) => site.address) }),
+    ...buildNoProxyVariables(env, { ...plan, addresses: plan.nodes.map(({ allocation }) => allocation.address) }),
     // The library reads this as a `TestRun`, so that each file of tests gets its own namespace.
-    [runVariable]: JSON.stringify({ workers: 'namespace', name, owner: ownerHere(), options: {}, artifacts }),
+    [runVariable]: JSON.stringify({ workers: 'namespace', name, owner: currentOwner(), options: {}, artifacts }),
   });
   const code = (await command.wait(signal)) ?? (await command.wait(AbortSignal.timeout(reportDelayMs)));
-  if (code !== exitCodes.ok && !isCtrlC(signal)) await report(context, cluster, startedAt);
+  if (code !== exitCodes.ok && !isCtrlC(signal)) await reportFailure(context, cluster, startedAt);
   if (signal.aborted) {
     await command.wait(context.orphaned);
     await command.endProcesses();
@@ -95,10 +100,10 @@ async function executeTests(context: RunContext, cluster: OpenCluster, variables
 }
 
 /** Never throws, since the command's exit code matters more. */
-async function report(context: RunContext, { record, runtime }: OpenCluster, startedAt: number): Promise<void> {
+async function reportFailure(context: RunContext, { record, runtime }: OpenCluster, startedAt: number): Promise<void> {
   const { env, progress, options } = context;
   const test = { file: 'devcluster-run', name: basename(context.arguments.command[0] ?? ''), startedAt };
-  const program = commandName({ program: process.argv[1] ?? '', cwd: context.cwd, env });
+  const program = resolveProgramName({ program: process.argv[1] ?? '', cwd: context.cwd, env });
   const subject = { record, runtime, env, program, group: '/', isOwn: () => true, calls: [] };
   try {
     const summary = await saveFailure(subject, test, options.artifacts ?? defaultArtifacts, (text) =>
@@ -111,17 +116,17 @@ async function report(context: RunContext, { record, runtime }: OpenCluster, sta
 }
 
 /** Unless configured otherwise, clusters for tests use what starts fastest, as in the library. */
-function forTests(loaded: LoadedConfig): LoadedConfig {
+function withTestDefaults(loaded: LoadedConfig): LoadedConfig {
   const { runtime = 'process', engine = 'embedded' } = loaded.raw;
   return { ...loaded, config: { ...loaded.config, runtime, engine } };
 }
 
-function aborted(signal: AbortSignal): Promise<void> {
+function waitForAbort(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     // Waiting for a signal doesn't keep the process alive by itself.
-    const staying = setInterval(() => {}, 2 ** 30);
+    const keepAlive = setInterval(() => {}, 2 ** 30);
     const end = () => {
-      clearInterval(staying);
+      clearInterval(keepAlive);
       resolve();
     };
     if (signal.aborted) end();

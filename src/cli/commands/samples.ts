@@ -1,23 +1,23 @@
 import { appsOfGroup } from '../../apps/definitions/definition.ts';
 import { samplesGroup } from '../../apps/definitions/samples.ts';
-import { clusterApps, withTimeout } from '../../operations/destination.ts';
-import { samplesFor } from '../../operations/samples.ts';
+import { createClusterDestination, withTimeout } from '../../operations/destination.ts';
+import { renderSampleGroup } from '../../operations/samples.ts';
 import type { Context } from '../commands.ts';
-import { changeApps } from '../deploying/deploying.ts';
+import { changeApps } from '../deploying/change-apps.ts';
 import { openCluster } from '../open-cluster.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `samples [list|deploy|remove]`. */
 export async function run(context: Context<'samples'>): Promise<number> {
   const cluster = await openCluster(context);
-  const destination = withTimeout(clusterApps(context, cluster), context.options.timeout);
+  const destination = withTimeout(createClusterDestination(context, cluster), context.options.timeout);
   const { marathon } = destination;
   const { action } = context.arguments;
   if (action === 'remove') {
     const change = () => marathon.removeGroup(samplesGroup, { force: true });
     return changeApps(context, destination, { title: 'remove the samples', apps: [], change }, samplesGroup);
   }
-  const group = await samplesFor(cluster);
+  const group = await renderSampleGroup(cluster);
   if (action === 'deploy') {
     const change = () => marathon.putGroup(group, { force: true });
     return changeApps(context, destination, { title: 'deploy the samples', apps: [group.id], change });

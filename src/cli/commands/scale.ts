@@ -2,18 +2,18 @@ import { findPod, readApp } from '../../apps/find-pod.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { appId, changeApps } from '../deploying/deploying.ts';
-import { openApps } from '../deploying/destination.ts';
+import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { openDestination } from '../deploying/destination.ts';
 
 /** `scale APP N`. */
 export async function run(context: Context<'scale'>): Promise<number> {
-  const id = appId(context.arguments.app);
+  const id = toAbsoluteAppId(context.arguments.app);
   const text = context.arguments.instances;
   if (!/^\d+$/.test(text))
     throw new DevclusterError('usage', 'USAGE', `'${text}' is not a number of instances`, {
       hint: adaptCommands`For instance: devcluster scale ${id} 3`,
     });
-  const destination = await openApps(context);
+  const destination = await openDestination(context);
   const { marathon } = destination;
   const pod = await findPod(marathon, id);
   // If Marathon doesn't know the app, it would treat the change as the definition of a new one.

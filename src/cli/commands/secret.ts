@@ -1,15 +1,15 @@
-import { describeSource, type SecretSources, secretIn } from '../../apps/secrets/configured.ts';
+import { describeSource, extractSecret, type SecretSources } from '../../apps/secrets/configured.ts';
 import { parseDotenv } from '../../apps/secrets/dotenv.ts';
 import { checkSecretName, noSuchSecret, type SecretStore, secretPath } from '../../apps/secrets/store.ts';
-import { secretStore, storeSecrets } from '../../operations/secrets.ts';
+import { openSecretStore, storeSecrets } from '../../operations/secrets.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
-import { namedPath, readTextFile } from '../../support/text-file.ts';
+import { readTextFile, resolveUserPath } from '../../support/files/text-file.ts';
 import type { Context } from '../commands.ts';
-import { configuredSecrets } from '../deploying/destination.ts';
+import { readSecretSources } from '../deploying/destination.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
-import { confirm, readHidden } from '../terminal/ask.ts';
 import { formatTable } from '../terminal/table.ts';
+import { confirm, readSecretInput } from '../terminal/user-input.ts';
 
 /**
  * `secret set|import|list|remove [NAME|FILE]`: reads values from standard input, a prompt or a file, and never prints
@@ -17,28 +17,38 @@ import { formatTable } from '../terminal/table.ts';
  */
 export async function run(context: Context<'secret'>): Promise<void> {
   const cluster = await openCluster(context);
-  const store = secretStore(context, cluster.plan.name);
+  const store = openSecretStore(context, cluster.plan.name);
   const name = context.arguments.name;
   switch (context.arguments.action) {
     case 'set':
-      return set(context, cluster, store, needed(name, adaptCommands('devcluster secret set DB_PASSWORD')));
+      return set(context, cluster, store, requireArgument(name, adaptCommands('devcluster secret set DB_PASSWORD')));
     case 'import':
-      return importFile(context, cluster, store, needed(name, adaptCommands('devcluster secret import .env'), 'file'));
+      return importFile(
+        context,
+        cluster,
+        store,
+        requireArgument(name, adaptCommands('devcluster secret import .env'), 'file'),
+      );
     case 'remove':
-      return remove(context, store, needed(name, adaptCommands('devcluster secret remove DB_PASSWORD')), cluster);
+      return remove(
+        context,
+        store,
+        requireArgument(name, adaptCommands('devcluster secret remove DB_PASSWORD')),
+        cluster,
+      );
     default:
       return list(context, cluster);
   }
 }
 
-function needed(value: string | undefined, example: string, what = 'secret'): string {
+function requireArgument(value: string | undefined, example: string, what = 'secret'): string {
   if (value) return value;
   throw new DevclusterError('usage', 'USAGE', `Name the ${what}`, { hint: `For instance: ${example}` });
 }
 
 async function set(context: Context<'secret'>, cluster: CliCluster, store: SecretStore, name: string): Promise<void> {
   const path = checkSecretName(name);
-  const value = secretIn(await readHidden(context, `Value of ${name}:`));
+  const value = extractSecret(await readSecretInput(context, `Value of ${name}:`));
   if (value.length === 0)
     throw new DevclusterError('usage', 'NO_VALUE', `The value of '${name}' is empty`, {
       hint: adaptCommands`Pipe it in: printf %s "$VALUE" | devcluster secret set ${name}`,
@@ -47,7 +57,7 @@ async function set(context: Context<'secret'>, cluster: CliCluster, store: Secre
   await store.set(name, value);
   await cluster.runtime.refreshSecrets?.(cluster.plan, []);
   const text = `The secret '${name}' is ${changed ? 'changed' : 'set'}.`;
-  context.output.result({ name, changed }, await withUsers(cluster, [path], text));
+  context.output.result({ name, changed }, await withRestartHint(cluster, [path], text));
 }
 
 async function importFile(
@@ -58,7 +68,7 @@ async function importFile(
 ): Promise<void> {
   let text: string;
   try {
-    text = await readTextFile(namedPath(context.cwd, file));
+    text = await readTextFile(resolveUserPath(context.cwd, file));
   } catch (error) {
     const why = systemCode(error) === 'ENOENT' ? 'there is no such file' : messageOf(error);
     throw new DevclusterError('usage', 'FILE_NOT_READABLE', `Can't read ${file}: ${why}`, { cause: error });
@@ -69,16 +79,16 @@ async function importFile(
   for (const [name, value] of values) await store.set(name, value);
   await cluster.runtime.refreshSecrets?.(cluster.plan, []);
   const summary = names.length === 0 ? `${file} holds no values.` : `Imported ${names.join(', ')}.`;
-  context.output.result({ imported: names }, await withUsers(cluster, names, summary));
+  context.output.result({ imported: names }, await withRestartHint(cluster, names, summary));
 }
 
 async function list(context: Context<'secret'>, cluster: CliCluster): Promise<void> {
-  const { store, sources, problems } = await storeSecrets(context, cluster, await configuredSecrets(context, cluster));
+  const { store, sources, problems } = await storeSecrets(context, cluster, await readSecretSources(context, cluster));
   const stored = await store.list();
   const missing = Object.keys(sources).filter((name) => !stored.some((each) => each.name === name));
   const document = [
-    ...stored.map(({ name, changedAt }) => ({ name, from: from(sources, name), available: true, changedAt })),
-    ...missing.map((name) => ({ name, from: from(sources, name), available: false, changedAt: undefined })),
+    ...stored.map(({ name, changedAt }) => ({ name, from: describeOrigin(sources, name), available: true, changedAt })),
+    ...missing.map((name) => ({ name, from: describeOrigin(sources, name), available: false, changedAt: undefined })),
   ];
   for (const problem of problems) context.progress.warn(problem);
   const rows = document.map((each) => [
@@ -95,7 +105,7 @@ async function list(context: Context<'secret'>, cluster: CliCluster): Promise<vo
   );
 }
 
-function from(sources: SecretSources['sources'], name: string): string {
+function describeOrigin(sources: SecretSources['sources'], name: string): string {
   const source = sources[name];
   return source ? describeSource(source) : verbatim('devcluster secret');
 }
@@ -108,7 +118,7 @@ async function remove(
 ): Promise<void> {
   if (!(await store.has(name))) throw noSuchSecret(name);
   const path = secretPath(name);
-  const users = await usersOf(cluster, [path]);
+  const users = await findAppsUsing(cluster, [path]);
   if (users.length > 0)
     await confirm(context, `Remove '${name}' all the same?`, [`${users.join(', ')} could not start new tasks then.`]);
   await store.remove(name);
@@ -117,14 +127,14 @@ async function remove(
 }
 
 /** Appends the commands that restart the apps with these secrets, since running tasks keep the old values. */
-async function withUsers(cluster: CliCluster, names: readonly string[], text: string): Promise<string> {
-  const users = await usersOf(cluster, names);
+async function withRestartHint(cluster: CliCluster, names: readonly string[], text: string): Promise<string> {
+  const users = await findAppsUsing(cluster, names);
   if (users.length === 0) return text;
   return `${text}\nTasks get it when they are restarted:\n${users.map((id) => adaptCommands`  devcluster restart-app ${id}`).join('\n')}`;
 }
 
 /** Apps that refer to one of the secrets, given by their paths; none if Marathon doesn't answer. */
-async function usersOf({ marathon }: CliCluster, paths: readonly string[]): Promise<string[]> {
+async function findAppsUsing({ marathon }: CliCluster, paths: readonly string[]): Promise<string[]> {
   const apps = await marathon.apps().catch(() => []);
   return apps
     .filter(({ secrets }) => Object.values(secrets ?? {}).some(({ source }) => paths.includes(secretPath(source))))

@@ -1,17 +1,17 @@
-import { askTroubles } from '../../apps/troubles/ask.ts';
-import { clusterStatus, type StatusDocument } from '../../cluster/status.ts';
+import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
+import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
 import { exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { clusterContext, clusterName } from '../open-cluster.ts';
+import { resolveClusterName, toClusterContext } from '../open-cluster.ts';
 import { withDisk } from '../status/disk.ts';
 import { formatStatus } from '../status/text.ts';
 
 /** `status`: prints the cluster's state. For a cluster that doesn't exist, it prints a status too, and exits with 5. */
 export async function run(context: Context<'status'>): Promise<number> {
-  const name = await clusterName(context);
+  const name = await resolveClusterName(context);
   const { output } = context;
   if (context.options.watch === true) return (await import('../status/watch.ts')).watchStatus(context, name);
-  const status = await withDisk(context, await clusterStatus(clusterContext(context), name, askTroubles));
+  const status = await withDisk(context, await fetchClusterStatus(toClusterContext(context), name, fetchDiagnoses));
   output.result(status, formatStatus(status, output.style));
   return exitCodeOf(status);
 }

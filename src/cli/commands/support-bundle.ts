@@ -1,19 +1,19 @@
 import { gzipSync } from 'node:zlib';
 import type { Context } from '../commands.ts';
-import { clusterName } from '../open-cluster.ts';
+import { resolveClusterName } from '../open-cluster.ts';
 import { type BundleFile, collectBundle } from '../support-bundle.ts';
 import { writeNewFile } from '../terminal/output.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `support-bundle`: writes a .tar.gz with everything that others need to help, without secrets. */
 export async function run(context: Context<'support-bundle'>): Promise<void> {
-  const name = await clusterName(context);
+  const name = await resolveClusterName(context);
   const collected = await collectBundle(context, name);
-  const files = [{ name: 'CONTENTS.txt', content: `${contents(collected)}\n`, removed: 0 }, ...collected];
+  const files = [{ name: 'CONTENTS.txt', content: `${formatContents(collected)}\n`, removed: 0 }, ...collected];
   const time = new Date().toISOString().replace(/\D/g, '').slice(0, 14);
   const folder = `devcluster-${name}-${time}`;
   const file = context.options.output ?? `${folder}.tar.gz`;
-  const content = gzipSync(await pack(folder, files));
+  const content = gzipSync(await createTarArchive(folder, files));
   await writeNewFile(context, file, content, 0o600);
   const removed = collected.reduce((sum, each) => sum + each.removed, 0);
   context.output.result(
@@ -21,7 +21,7 @@ export async function run(context: Context<'support-bundle'>): Promise<void> {
     [
       `Wrote ${file} (${Math.ceil(content.length / 1024)} kB):`,
       '',
-      contents(collected),
+      formatContents(collected),
       '',
       `${removed} values that looked secret were removed. What looks like nothing special can't be told from`,
       'other text, so look through the files before you pass them on.',
@@ -29,12 +29,12 @@ export async function run(context: Context<'support-bundle'>): Promise<void> {
   );
 }
 
-function contents(files: readonly BundleFile[]): string {
+function formatContents(files: readonly BundleFile[]): string {
   const rows = files.map(({ name, content, removed }) => [name, String(Buffer.byteLength(content)), String(removed)]);
   return formatTable([['FILE', 'BYTES', 'VALUES REMOVED'], ...rows]);
 }
 
-async function pack(folder: string, files: readonly BundleFile[]): Promise<Buffer> {
+async function createTarArchive(folder: string, files: readonly BundleFile[]): Promise<Buffer> {
   const { pack: createPack } = await import('tar-stream');
   const archive = createPack();
   for (const { name, content } of files) archive.entry({ name: `${folder}/${name}`, mode: 0o600 }, content);

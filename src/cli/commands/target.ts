@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { secretIn } from '../../apps/secrets/configured.ts';
+import { extractSecret } from '../../apps/secrets/configured.ts';
 import {
   type AppTarget,
   checkProxyUrl,
@@ -12,13 +12,13 @@ import {
   writeTargets,
 } from '../../apps/targets.ts';
 import { createMarathonClient } from '../../clients/marathon.ts';
-import { readCertificates } from '../../support/certificates.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
-import { hideUriCredentials } from '../../support/uri-credentials.ts';
+import { readCertificates } from '../../support/secrets/certificates.ts';
+import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import type { Context } from '../commands.ts';
-import { readHidden } from '../terminal/ask.ts';
 import { formatTable } from '../terminal/table.ts';
+import { readSecretInput } from '../terminal/user-input.ts';
 
 /** `target add|list|use|remove [NAME] [URL]`: manages other Marathons that apps can be deployed to. */
 export async function run(context: Context<'target'>): Promise<void> {
@@ -35,7 +35,7 @@ export async function run(context: Context<'target'>): Promise<void> {
 }
 
 async function add(context: Context<'target'>): Promise<void> {
-  const name = checkTargetName(nameOf(context));
+  const name = checkTargetName(requireName(context));
   const url = checkTargetUrl(context.arguments.url ?? '');
   const file = targetsFile(context.env);
   const targets = await readTargets(file);
@@ -55,7 +55,7 @@ async function add(context: Context<'target'>): Promise<void> {
       });
     });
   await writeTargets(file, { ...targets, targets: { ...targets.targets, [name]: target } });
-  const problem = await tryOut(target);
+  const problem = await probeTarget(target);
   if (problem) context.progress.warn(`added, but it doesn't answer as expected: ${problem}`);
   context.output.result(
     { name, url, reachable: problem === undefined },
@@ -69,15 +69,16 @@ async function credentials(context: Context<'target'>, name: string): Promise<Pi
     throw new DevclusterError('usage', 'USAGE', "--user and --token can't be used together", {
       hint: 'Leave one out.',
     });
-  const hidden = async (what: string) => {
-    const text = secretIn(await readHidden(context, `${what}:`)).toString('utf8');
+  const promptHidden = async (what: string) => {
+    const text = extractSecret(await readSecretInput(context, `${what}:`)).toString('utf8');
     if (text !== '') return text;
     throw new DevclusterError('usage', 'NOTHING_GIVEN', `${what} is empty`, {
       hint: adaptCommands('Type it at the prompt, or pipe it in: printf %s "$PASSWORD" | devcluster target add …'),
     });
   };
-  if (user !== undefined) return { credentials: { user, password: await hidden(`Password of ${user} at ${name}`) } };
-  if (context.options.token === true) return { credentials: { token: await hidden(`Token for ${name}`) } };
+  if (user !== undefined)
+    return { credentials: { user, password: await promptHidden(`Password of ${user} at ${name}`) } };
+  if (context.options.token === true) return { credentials: { token: await promptHidden(`Token for ${name}`) } };
   return {};
 }
 
@@ -85,7 +86,7 @@ async function credentials(context: Context<'target'>, name: string): Promise<Pi
  * Returns why the target doesn't respond like a Marathon, if so. That only causes a warning, since a target may be
  * added before it is reachable.
  */
-async function tryOut({ url, credentials, caFile, proxy }: AppTarget): Promise<string | undefined> {
+async function probeTarget({ url, credentials, caFile, proxy }: AppTarget): Promise<string | undefined> {
   try {
     const ca = caFile === undefined ? undefined : await readCertificates(caFile);
     await createMarathonClient({ urls: [url], timeoutMs: 3000, credentials, ca, proxy }).info();
@@ -96,7 +97,7 @@ async function tryOut({ url, credentials, caFile, proxy }: AppTarget): Promise<s
 }
 
 async function use(context: Context<'target'>): Promise<void> {
-  const name = nameOf(context);
+  const name = requireName(context);
   const file = targetsFile(context.env);
   const { current: _, ...known } = await readTargets(file);
   if (name === ownCluster) {
@@ -112,7 +113,7 @@ async function use(context: Context<'target'>): Promise<void> {
 }
 
 async function remove(context: Context<'target'>): Promise<void> {
-  const name = nameOf(context);
+  const name = requireName(context);
   const file = targetsFile(context.env);
   const { current, targets } = await readTargets(file);
   findTarget({ targets }, name);
@@ -150,7 +151,7 @@ function describeAuth(credentials: AppTarget['credentials']): string {
   return 'token' in credentials ? 'token' : `user ${credentials.user}`;
 }
 
-function nameOf(context: Context<'target'>): string {
+function requireName(context: Context<'target'>): string {
   const name = context.arguments.name;
   if (name) return name;
   throw new DevclusterError('usage', 'USAGE', 'Name a target', {

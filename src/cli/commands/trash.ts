@@ -1,7 +1,7 @@
 import { catalogGroup } from '../../apps/catalog/installed.ts';
 import { restoreCommand } from '../../apps/trash/loss.ts';
 import { defaultRemoval, hasData, type Removal } from '../../apps/trash/removals.ts';
-import { type ClusterDestination, clusterApps, withTimeout } from '../../operations/destination.ts';
+import { type ClusterDestination, createClusterDestination, withTimeout } from '../../operations/destination.ts';
 import {
   type ClusterTrash,
   deleteRemovals,
@@ -12,16 +12,16 @@ import {
 import { restoreApp } from '../../operations/trash/restore.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { sizeText } from '../../support/size-text.ts';
+import { formatByteSize } from '../../support/text/byte-size.ts';
 import type { Context } from '../commands.ts';
-import { appId, deployOptions } from '../deploying/deploying.ts';
+import { readDeployOptions, toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openCluster } from '../open-cluster.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `trash [list|restore|empty] [APP]`: manages the persistent volumes that nodes keep after their app was removed. */
 export async function run(context: Context<'trash'>): Promise<void> {
   const { action = 'list', app } = context.arguments;
-  const group = appId(app ?? '/');
+  const group = toAbsoluteAppId(app ?? '/');
   // An empty argument usually comes from an unset shell variable, and must not select all apps.
   if (app === '')
     throw new DevclusterError('usage', 'USAGE', "'' is not an app", {
@@ -31,7 +31,10 @@ export async function run(context: Context<'trash'>): Promise<void> {
     throw new DevclusterError('usage', 'USAGE', 'Name the app to restore', {
       hint: adaptCommands('`devcluster trash` lists them.'),
     });
-  const destination = withTimeout(clusterApps(context, await openCluster(context)), context.options.timeout);
+  const destination = withTimeout(
+    createClusterDestination(context, await openCluster(context)),
+    context.options.timeout,
+  );
   if (action === 'restore') return restore(context, destination, group);
   const { marathon, cluster } = destination;
   const trash = await readTrash({ plan: cluster.plan, marathon }, group, context.signal);
@@ -57,7 +60,7 @@ function stateOf({ isUnfinished, missing }: Removal): 'restoring' | 'incomplete'
   return missing > 0 ? 'incomplete' : 'complete';
 }
 
-function documentOf(removal: Removal) {
+function toDocument(removal: Removal) {
   const { id, app, reason, removedAt, bytes, entries } = removal;
   const nodes = [...new Set(entries.map(({ node }) => node))].sort();
   const state = stateOf(removal);
@@ -65,13 +68,13 @@ function documentOf(removal: Removal) {
 }
 
 function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, trash: ClusterTrash, group: string): void {
-  const removals = removalsIn(trash, group).filter(hasData).map(documentOf);
+  const removals = removalsIn(trash, group).filter(hasData).map(toDocument);
   const states = { restoring: 'its restore is unfinished', incomplete: 'some volumes are missing', complete: '' };
   const rows = removals.map(({ id, app, reason, removedAt, bytes, nodes, state }) => [
     id,
     app,
     removedAt.replace(/\.\d+Z$/, 'Z'),
-    sizeText(bytes),
+    formatByteSize(bytes),
     nodes.join(','),
     [reason === 'replaced' ? 'replaced by a restore' : '', states[state]].filter(Boolean).join('; '),
   ]);
@@ -89,15 +92,15 @@ function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, tra
 async function empty(context: Context<'trash'>, trash: ClusterTrash, group: string): Promise<void> {
   const { id } = context.options;
   const all = removalsIn(trash, group);
-  const doomed = all.filter((each) => (id === undefined ? !each.isUnfinished : each.id === id));
-  await deleteRemovals(trash, doomed, context.signal);
+  const selected = all.filter((each) => (id === undefined ? !each.isUnfinished : each.id === id));
+  await deleteRemovals(trash, selected, context.signal);
   for (const kept of id === undefined ? all.filter(({ isUnfinished }) => isUnfinished) : [])
     context.progress.warn(
       adaptCommands`The data of ${kept.app} is kept, since its restore is unfinished. ${restoreCommand(kept.app, kept.id)} finishes it; \`devcluster trash empty --id ${kept.id}\` deletes it.`,
     );
-  const deleted = doomed.filter(hasData).map(documentOf);
+  const deleted = selected.filter(hasData).map(toDocument);
   const apps = [...new Set(deleted.map(({ app }) => app))].join(', ');
-  const size = sizeText(deleted.reduce((sum, { bytes }) => sum + bytes, 0));
+  const size = formatByteSize(deleted.reduce((sum, { bytes }) => sum + bytes, 0));
   const text = deleted.length > 0 ? `Deleted from the trash: ${apps} (${size}).` : 'Nothing was deleted.';
   context.output.result({ deleted, unreachable: unreachableNodes(trash) }, text);
 }
@@ -109,8 +112,8 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
     const own = trash.removals.filter((each) => each.app === app && hasData(each));
     const removal = id === undefined ? defaultRemoval(trash.removals, app) : own.find((each) => each.id === id);
     if (removal) return removal;
-    const unasked = trash.nodes.filter(({ state }) => state === 'older' || state === 'unreachable');
-    if (own.length === 0 && unasked.length > 0)
+    const unqueriedNodes = trash.nodes.filter(({ state }) => state === 'older' || state === 'unreachable');
+    if (own.length === 0 && unqueriedNodes.length > 0)
       throw new DevclusterError(
         'notFound',
         'NOT_IN_TRASH',
@@ -125,7 +128,12 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
         : `The trash has no data of ${app}${id === undefined ? '' : ` with the id ${id}`}`;
     throw new DevclusterError('notFound', 'NOT_IN_TRASH', message, { hint: notInTrashHint(trash.removals, app) });
   };
-  const restored = await restoreApp(context, destination, { app, choose }, await deployOptions(context, destination));
+  const restored = await restoreApp(
+    context,
+    destination,
+    { app, choose },
+    await readDeployOptions(context, destination),
+  );
   const instances = restored.instances > 1 ? `, in ${restored.instances} instances` : '';
   context.output.result(restored, `restored: ${app} runs with its data${instances}`);
 }

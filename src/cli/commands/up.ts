@@ -1,17 +1,17 @@
-import { askTroubles } from '../../apps/troubles/ask.ts';
-import type { Trouble } from '../../apps/troubles/trouble.ts';
-import { clientsOf } from '../../cluster/clients.ts';
-import { warnOfLostResolver } from '../../cluster/resolver.ts';
-import { describe } from '../../cluster/status.ts';
+import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
+import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import { warnOfLostResolver } from '../../cluster/dns/system-resolver.ts';
+import { inspectCluster } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../operations/up.ts';
-import { byDeadline, graceMs } from '../../support/deadline.ts';
+import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { exitCodes } from '../../support/errors.ts';
-import { trace } from '../../support/trace.ts';
+import { trace } from '../../support/logging/trace.ts';
 import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
-import { clusterContext } from '../open-cluster.ts';
+import { toClusterContext } from '../open-cluster.ts';
 import { settingValues } from '../setting-options.ts';
 import { formatUpSummary } from '../status/up-summary.ts';
 
@@ -20,7 +20,7 @@ export async function run(context: Context<'up'>): Promise<number> {
   trace('up begins');
   const loaded = await loadConfiguration(context);
   const result = await bringUp(context, toBringUpOptions(context, loaded));
-  await warnOfLostResolver(clusterContext(context), result.record.name);
+  await warnOfLostResolver(toClusterContext(context), result.record.name);
   await printResult(context, result);
   trace('done');
   return hasFailedDeployment(result) ? exitCodes.deployment : exitCodes.ok;
@@ -37,13 +37,13 @@ async function loadConfiguration(context: Context<'up'>): Promise<LoadedConfig> 
 function toBringUpOptions({ options }: Context<'up'>, loaded: LoadedConfig): BringUpOptions {
   const { pull = 'missing', keepFailed = false, wait = false } = options;
   // A terminal shows the instance counts in a step that is redrawn, whereas a log needs a line for each change.
-  return { loaded, pull, keepFailed, wait, notesInstances: !process.stderr.isTTY };
+  return { loaded, pull, keepFailed, wait, logsInstanceChanges: !process.stderr.isTTY };
 }
 
 /** Prints the full status with --json, and otherwise a summary, which saves a request to every service. */
 async function printResult({ output }: Context<'up'>, result: BringUpResult): Promise<void> {
   if (output.json) {
-    const status = await describe(result.record, result.runtime, { ready: true, troubles: askTroubles });
+    const status = await inspectCluster(result.record, result.runtime, { ready: true, troubles: fetchDiagnoses });
     output.result(status, '');
   } else {
     const diagnoses = await diagnoseExistingApps(result);
@@ -52,13 +52,13 @@ async function printResult({ output }: Context<'up'>, result: BringUpResult): Pr
 }
 
 /** Finds out why apps that the cluster already had aren't running. It takes one request if the launch queue is empty. */
-async function diagnoseExistingApps({ record: { plan, config }, outcome, seconds }: UpResult): Promise<Trouble[]> {
+async function diagnoseExistingApps({ record: { plan, config }, outcome, seconds }: UpResult): Promise<Diagnosis[]> {
   if (outcome === 'created' || plan.endpoints.marathon.length === 0) return [];
-  const { marathon, mesos } = clientsOf(plan);
-  const pending = marathon.queue().then((queue) => (queue.length > 0 ? askTroubles(marathon, mesos, plan) : []));
+  const { marathon, mesos } = createClusterClients(plan);
+  const pending = marathon.queue().then((queue) => (queue.length > 0 ? fetchDiagnoses(marathon, mesos, plan) : []));
   const deadline = performance.now() + Math.max(graceMs, (config.timeouts.up - seconds) * 1000);
   // The cluster is ready either way, so a failure here is ignored.
-  const diagnoses = await byDeadline(pending, deadline, () => new Error('no answer')).catch(() => []);
+  const diagnoses = await withDeadline(pending, deadline, () => new Error('no answer')).catch(() => []);
   // On nodes that have just started, every app is still starting, which isn't worth reporting.
   return diagnoses.filter(({ kind }) => kind !== 'starting' || outcome === 'unchanged');
 }

@@ -1,23 +1,23 @@
 import { changedFields } from '../../apps/definitions/set-fields.ts';
-import type { Change } from '../../apps/deployments/unlocked-change.ts';
+import type { MarathonChange } from '../../apps/deployments/submit-when-unlocked.ts';
 import { readApp } from '../../apps/find-pod.ts';
 import { renewedLabels } from '../../apps/source/folder.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { sameJson } from '../../support/same-json.ts';
+import { sameJson } from '../../support/values/same-json.ts';
 import type { Context } from '../commands.ts';
-import { appId, changeApps } from '../deploying/deploying.ts';
-import { openApps } from '../deploying/destination.ts';
+import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { openDestination } from '../deploying/destination.ts';
 
 /** `update APP --set env.X=…`: changes single fields of a running app. */
 export async function run(context: Context<'update'>): Promise<number> {
-  const id = appId(context.arguments.app);
+  const id = toAbsoluteAppId(context.arguments.app);
   const settings = context.options.set ?? [];
   if (settings.length === 0)
     throw new DevclusterError('usage', 'USAGE', 'Nothing to change', {
       hint: adaptCommands`For instance: devcluster update ${id} --set env.COLOR=tomato`,
     });
-  const destination = await openApps(context);
+  const destination = await openDestination(context);
   const { marathon } = destination;
   const app = await readApp(marathon, id);
   const changed = changedFields(app as unknown as Record<string, unknown>, settings);
@@ -27,6 +27,6 @@ export async function run(context: Context<'update'>): Promise<number> {
   // New tasks run the current files of the app's folder, so the source labels are updated too.
   const labels = replacesTasks && (await renewedLabels({ ...app, ...changed }));
   const fields = { ...changed, ...(labels && { labels }) };
-  const change: Change = (force) => marathon.patchApp(id, fields, force);
+  const change: MarathonChange = (force) => marathon.patchApp(id, fields, force);
   return changeApps(context, destination, { title: `update ${id}`, apps: [id], change });
 }

@@ -2,26 +2,26 @@ import { entryNames } from '../../apps/catalog/find.ts';
 import { createSecretStore } from '../../apps/secrets/store.ts';
 import { readTargets, targetsFile } from '../../apps/targets.ts';
 import { componentsIn } from '../../plan/services.ts';
-import { pages } from '../../protocols/components.ts';
-import { httpJson } from '../../support/http-client.ts';
-import { clusterContext, clusterName } from '../open-cluster.ts';
+import { pageEndpoints } from '../../protocols/components.ts';
+import { httpJson } from '../../support/http/client.ts';
+import { resolveClusterName, toClusterContext } from '../open-cluster.ts';
 import type { CommandContext, NameKind } from '../spec.ts';
 
 /** The user is waiting while typing, so services that take longer are ignored. */
-const patienceMs = 80;
+const requestTimeoutMs = 80;
 
 /** Lists the existing names of a kind, for shell completion. After any error the list is empty. */
-export async function liveNames(context: CommandContext, kind: NameKind): Promise<string[]> {
+export async function listCompletionNames(context: CommandContext, kind: NameKind): Promise<string[]> {
   try {
     // Shells insert the names without quotes, so names with special characters are left out.
-    return (await find(context, kind)).filter((name) => /^[\w./:-]+$/.test(name));
+    return (await findNames(context, kind)).filter((name) => /^[\w./:-]+$/.test(name));
   } catch {
     return [];
   }
 }
 
-async function find(context: CommandContext, kind: NameKind): Promise<string[]> {
-  const { records } = clusterContext(context);
+async function findNames(context: CommandContext, kind: NameKind): Promise<string[]> {
+  const { records } = toClusterContext(context);
   switch (kind) {
     case 'clusters':
       return await records.names();
@@ -30,29 +30,29 @@ async function find(context: CommandContext, kind: NameKind): Promise<string[]> 
     case 'entries':
       return await entryNames();
     case 'secrets': {
-      const store = createSecretStore(records.paths.cluster(await clusterName(context)).secretsDir);
+      const store = createSecretStore(records.paths.cluster(await resolveClusterName(context)).secretsDir);
       return (await store.list()).map(({ name }) => name);
     }
     default: {
-      const plan = (await records.read(await clusterName(context)))?.plan;
+      const plan = (await records.read(await resolveClusterName(context)))?.plan;
       if (!plan) return [];
       const nodes = plan.nodes.map(({ name }) => name);
       if (kind === 'nodes') return nodes;
       if (kind === 'services') return [...nodes, ...componentsIn(plan)];
-      const apps = await appsOf(plan.endpoints.marathon);
+      const apps = await fetchAppIds(plan.endpoints.marathon);
       if (kind === 'apps') return apps;
-      if (kind === 'pages') return [...pages.filter((page) => plan.endpoints[page].length > 0), ...apps];
+      if (kind === 'pages') return [...pageEndpoints.filter((page) => plan.endpoints[page].length > 0), ...apps];
       return [...nodes, ...(kind === 'logs' ? componentsIn(plan) : []), ...apps];
     }
   }
 }
 
 /** Fetches the app ids from all Marathon instances at once, and uses the first response. */
-async function appsOf(urls: readonly string[]): Promise<string[]> {
-  const asked = urls.map(async (url) => {
-    const { json } = await httpJson<{ apps: { id: string }[] }>(`${url}/v2/apps`, { timeoutMs: patienceMs });
+async function fetchAppIds(urls: readonly string[]): Promise<string[]> {
+  const requests = urls.map(async (url) => {
+    const { json } = await httpJson<{ apps: { id: string }[] }>(`${url}/v2/apps`, { timeoutMs: requestTimeoutMs });
     if (!json) throw new Error('no answer');
     return json.apps.map(({ id }) => id);
   });
-  return (await Promise.any(asked)).sort();
+  return (await Promise.any(requests)).sort();
 }

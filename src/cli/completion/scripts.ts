@@ -1,4 +1,4 @@
-import { fishWord } from '../../support/shell-word.ts';
+import { quoteFishWord } from '../../support/processes/shell-quoting.ts';
 import type { ArgumentSpec, CommandSpec, OptionSpec } from '../spec.ts';
 
 type Shell = 'bash' | 'zsh' | 'fish';
@@ -12,15 +12,15 @@ export function completionScript(
   commands: readonly CommandSpec[],
   globals: readonly OptionSpec[],
 ): string {
-  const all = [...commands, helpOf(commands)];
-  if (shell === 'fish') return fish(all, globals);
-  return shell === 'zsh' ? zsh(all, globals) : bash(all, globals);
+  const all = [...commands, helpCommandSpec(commands)];
+  if (shell === 'fish') return fishScript(all, globals);
+  return shell === 'zsh' ? zshScript(all, globals) : bashScript(all, globals);
 }
 
-type Completed = Pick<CommandSpec, 'name' | 'summary' | 'arguments' | 'options'>;
+type CompletableCommand = Pick<CommandSpec, 'name' | 'summary' | 'arguments' | 'options'>;
 
 /** The `help` command has no row in the table, because the parser adds it. */
-function helpOf(commands: readonly CommandSpec[]): Completed {
+function helpCommandSpec(commands: readonly CommandSpec[]): CompletableCommand {
   const choices = commands.map(({ name }) => name);
   return {
     name: 'help',
@@ -41,7 +41,7 @@ function allNames({ flags }: OptionSpec): string[] {
 const takesValue = ({ flags }: OptionSpec): boolean => flags.includes('<');
 
 /** Lists the options of all commands that take a value. This relies on no such option being a plain flag elsewhere. */
-function valueOptions(commands: readonly Completed[], globals: readonly OptionSpec[]): OptionSpec[] {
+function valueOptions(commands: readonly CompletableCommand[], globals: readonly OptionSpec[]): OptionSpec[] {
   const withValue = [...globals, ...commands.flatMap(({ options = [] }) => options)].filter(takesValue);
   return [...new Map(withValue.map((option) => [allNames(option).join('|'), option])).values()];
 }
@@ -59,7 +59,7 @@ function argumentCases(specs: readonly ArgumentSpec[] = []): string[] {
  * Generates the shell functions that bash and zsh share. `_devcluster_find` works out what can follow the words in
  * `$@`, and sets `options`, `fixed` (the choices), `kind` (of the names to fetch) and `cluster`.
  */
-function finder(commands: readonly Completed[], globals: readonly OptionSpec[]): string {
+function sharedShellFunctions(commands: readonly CompletableCommand[], globals: readonly OptionSpec[]): string {
   const values = valueOptions(commands, globals);
   const valueNames = values.flatMap(allNames).join('|');
   const commandCases = commands.flatMap((command) => {
@@ -108,9 +108,9 @@ _devcluster_names() {
 }`;
 }
 
-function bash(commands: readonly Completed[], globals: readonly OptionSpec[]): string {
+function bashScript(commands: readonly CompletableCommand[], globals: readonly OptionSpec[]): string {
   return `# bash completion for devcluster: eval "$(devcluster completion bash)"
-${finder(commands, globals)}
+${sharedShellFunctions(commands, globals)}
 _devcluster() {
   local line="\${COMP_LINE:0:COMP_POINT}" cur="" cluster="" options="" fixed="" kind=""
   local -a typed
@@ -132,10 +132,10 @@ complete -o default -F _devcluster devcluster
 }
 
 /** zsh needs a script of its own, since the bash script completes nothing in zsh's emulation of bash. */
-function zsh(commands: readonly Completed[], globals: readonly OptionSpec[]): string {
+function zshScript(commands: readonly CompletableCommand[], globals: readonly OptionSpec[]): string {
   return `#compdef devcluster
 # zsh completion for devcluster: eval "$(devcluster completion zsh)"
-${finder(commands, globals)}
+${sharedShellFunctions(commands, globals)}
 _devcluster() {
   local cluster="" options="" fixed="" kind=""
   local -a found
@@ -151,23 +151,23 @@ if [[ "$funcstack[1]" == _devcluster ]]; then _devcluster "$@"; else compdef _de
 }
 
 /** The script defines its own conditions, because those of fish ignore the arguments that were already typed. */
-function fish(commands: readonly Completed[], globals: readonly OptionSpec[]): string {
-  const live = (kind: string) => fishWord(`(__devcluster_names ${kind})`);
+function fishScript(commands: readonly CompletableCommand[], globals: readonly OptionSpec[]): string {
+  const live = (kind: string) => quoteFishWord(`(__devcluster_names ${kind})`);
   const optionLine = (condition: string, option: OptionSpec) => {
     const names = allNames(option).map((name) =>
       name.startsWith('--') ? `-l ${name.slice(2)}` : `-s ${name.slice(1)}`,
     );
-    const values = option.choices ? ` -x -a ${fishWord(option.choices.join(' '))}` : '';
-    const asked = option.names ? ` -x -a ${live(option.names)}` : '';
-    const any = !values && !asked && takesValue(option) ? ' -r' : '';
-    return `complete -c devcluster${condition} ${names.join(' ')}${values}${asked}${any} -d ${fishWord(option.summary)}`;
+    const values = option.choices ? ` -x -a ${quoteFishWord(option.choices.join(' '))}` : '';
+    const liveValues = option.names ? ` -x -a ${live(option.names)}` : '';
+    const any = !values && !liveValues && takesValue(option) ? ' -r' : '';
+    return `complete -c devcluster${condition} ${names.join(' ')}${values}${liveValues}${any} -d ${quoteFishWord(option.summary)}`;
   };
   const lines = commands.flatMap((command) => [
-    `complete -c devcluster -n '__devcluster_at "" 0 0' -f -a ${command.name} -d ${fishWord(command.summary)}`,
+    `complete -c devcluster -n '__devcluster_at "" 0 0' -f -a ${command.name} -d ${quoteFishWord(command.summary)}`,
     ...(command.arguments ?? []).flatMap(({ choices, names, variadic }, i) => {
       const here = ` -n '__devcluster_at ${command.name} ${i} ${variadic ? 99 : i}' -f`;
       return [
-        ...(choices ? [`complete -c devcluster${here} -a ${fishWord(choices.join(' '))}`] : []),
+        ...(choices ? [`complete -c devcluster${here} -a ${quoteFishWord(choices.join(' '))}`] : []),
         ...(names ? [`complete -c devcluster${here} -a ${live(names)}`] : []),
       ];
     }),

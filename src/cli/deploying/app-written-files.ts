@@ -2,7 +2,7 @@
  * After this many deployments in a row that were each soon followed by a change of the same file, an app must be
  * writing it.
  */
-const mostTimes = 3;
+const maxRepeats = 3;
 const soonMs = 10_000;
 
 export interface SplitChanges {
@@ -27,7 +27,7 @@ export function createAppWrittenFilter(): (saved: readonly string[], afterMs: nu
     }
     const others = saved.filter((file) => !known.has(file));
     times = new Map(others.map((file) => [file, (times.get(file) ?? 0) + 1]));
-    const appWritten = others.filter((file) => times.get(file) === mostTimes);
+    const appWritten = others.filter((file) => times.get(file) === maxRepeats);
     for (const file of appWritten) known.add(file);
     return { changes: others.filter((file) => !known.has(file)), appWritten };
   };

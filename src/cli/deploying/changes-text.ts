@@ -1,15 +1,15 @@
 import type { Difference } from '../../apps/deployments/differences.ts';
 import { describeLoss } from '../../apps/trash/loss.ts';
 import type { PlannedChange, PlannedDeployment } from '../../operations/deploy/plan.ts';
-import { hideUriCredentials } from '../../support/uri-credentials.ts';
+import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import type { Style } from '../spec.ts';
 
-const longest = 60;
+const maxValueLength = 60;
 
 /** The changes of a deployment as text: a line for each app, followed by a line for each of its fields. */
 export function formatChanges(changes: readonly PlannedChange[], style: Style): string {
   return changes
-    .flatMap((each) => [heading(each, style), ...each.differences.map((one) => line(one, style))])
+    .flatMap((each) => [formatHeading(each, style), ...each.differences.map((one) => formatDifference(one, style))])
     .join('\n');
 }
 
@@ -20,7 +20,7 @@ export function formatPlan({ changes, losses }: PlannedDeployment, style: Style)
 
 const dataText = { trash: ', with its data', deleted: ", and its data can't be restored" };
 
-function heading({ id, change, data }: PlannedChange, style: Style): string {
+function formatHeading({ id, change, data }: PlannedChange, style: Style): string {
   switch (change) {
     case 'create':
       return `${style.green('+')} ${style.bold(id)} is new`;
@@ -33,34 +33,34 @@ function heading({ id, change, data }: PlannedChange, style: Style): string {
   }
 }
 
-function line({ path, kind, before, after }: Difference, style: Style): string {
+function formatDifference({ path, kind, before, after }: Difference, style: Style): string {
   switch (kind) {
     case 'added':
-      return style.green(`    + ${path}: ${short(textOf(after))}`);
+      return style.green(`    + ${path}: ${truncate(formatValue(after))}`);
     case 'removed':
-      return style.red(`    - ${path}: ${short(textOf(before))}`);
+      return style.red(`    - ${path}: ${truncate(formatValue(before))}`);
     case 'changed':
-      return style.yellow(`    ~ ${path}: ${whereTheyDiffer(textOf(before), textOf(after)).join(' → ')}`);
+      return style.yellow(`    ~ ${path}: ${trimToDifference(formatValue(before), formatValue(after)).join(' → ')}`);
   }
 }
 
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   // Shortens the hashes of commits, but keeps what follows them for uncommitted changes.
   return hideUriCredentials(JSON.stringify(value) ?? '').replace(/\b([0-9a-f]{7})[0-9a-f]{33}\b/g, '$1');
 }
 
-function short(text: string): string {
-  return text.length > longest ? `${text.slice(0, longest - 1)}…` : text;
+function truncate(text: string): string {
+  return text.length > maxValueLength ? `${text.slice(0, maxValueLength - 1)}…` : text;
 }
 
 /** How many common characters are shown before the difference of two long texts. */
-const lead = 12;
+const contextLength = 12;
 
-function whereTheyDiffer(...texts: [string, string]): string[] {
+function trimToDifference(...texts: [string, string]): string[] {
   const [a, b] = texts;
-  if (a.length <= longest && b.length <= longest) return texts;
+  if (a.length <= maxValueLength && b.length <= maxValueLength) return texts;
   let common = 0;
   while (common < a.length && a[common] === b[common]) common++;
-  const begin = common - lead;
-  return texts.map((text) => short(begin > 1 ? `…${text.slice(begin)}` : text));
+  const begin = common - contextLength;
+  return texts.map((text) => truncate(begin > 1 ? `…${text.slice(begin)}` : text));
 }

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import type { LocalPatches } from '../../apps/definitions/patches.ts';
-import type { ClusterRecord } from '../../cluster/record.ts';
+import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { type ConfigSources, findFile, loadConfig } from '../../config/load.ts';
-import { isOpenPipe } from '../../support/text-file.ts';
+import { isOpenPipe } from '../../support/files/text-file.ts';
 
 /**
  * Reads the current patches from the command's configuration file or, if it has none, from the file that `up` used. If

@@ -9,11 +9,11 @@ import {
   targetsFile,
 } from '../../apps/targets.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
-import { clusterApps, type Destination, openTarget, withTimeout } from '../../operations/destination.ts';
+import { createClusterDestination, type Destination, openTarget, withTimeout } from '../../operations/destination.ts';
 import { configSources, readConfiguration } from '../configuration.ts';
 import { openCluster } from '../open-cluster.ts';
 import type { CommandContext } from '../spec.ts';
-import { confirm } from '../terminal/ask.ts';
+import { confirm } from '../terminal/user-input.ts';
 import { readConfiguredPatches } from './configured-patches.ts';
 
 type TargetContext = CommandContext<{ target?: string }>;
@@ -22,35 +22,35 @@ type TargetContext = CommandContext<{ target?: string }>;
  * Opens the Marathon that the command acts on: the target from --target, DEVCLUSTER_TARGET or `target use`, in this
  * order, or else the cluster. -c overrides the latter two.
  */
-export async function openApps(
+export async function openDestination(
   context: CommandContext<{ target?: string; timeout?: number; watch?: boolean }>,
 ): Promise<Destination> {
   const { timeout, watch } = context.options;
   // With --watch, requests continue between deployments, so they can't share one timeout.
-  return withTimeout(await openPlace(context), watch ? undefined : timeout);
+  return withTimeout(await openTargetOrCluster(context), watch ? undefined : timeout);
 }
 
-async function openPlace(context: TargetContext): Promise<Destination> {
-  const target = await chosenTarget(context);
+async function openTargetOrCluster(context: TargetContext): Promise<Destination> {
+  const target = await findSelectedTarget(context);
   if (target) return openTarget(context, target);
   const cluster = await openCluster(context);
   const readPatches = () => readConfiguredPatches(configSources(context), cluster.record);
-  return { ...clusterApps(context, cluster, () => configuredSecrets(context, cluster)), readPatches };
+  return { ...createClusterDestination(context, cluster, () => readSecretSources(context, cluster)), readPatches };
 }
 
 /** The target that the command applies to, if it doesn't apply to a cluster. */
-export async function chosenTarget(context: TargetContext): Promise<(AppTarget & { name: string }) | undefined> {
-  const asked = context.options.target ?? (context.globals.cluster ? undefined : context.env.DEVCLUSTER_TARGET);
-  if (asked === ownCluster || (!asked && context.globals.cluster)) return undefined;
-  if (asked?.includes('://')) return { name: asked, url: checkTargetUrl(asked) };
+export async function findSelectedTarget(context: TargetContext): Promise<(AppTarget & { name: string }) | undefined> {
+  const requested = context.options.target ?? (context.globals.cluster ? undefined : context.env.DEVCLUSTER_TARGET);
+  if (requested === ownCluster || (!requested && context.globals.cluster)) return undefined;
+  if (requested?.includes('://')) return { name: requested, url: checkTargetUrl(requested) };
   const list = await readTargets(targetsFile(context.env));
-  const name = asked || list.current;
+  const name = requested || list.current;
   if (!name || name === ownCluster) return undefined;
   return { name, ...findTarget(list, name) };
 }
 
 /** Returns the sources of secrets from the current configuration file or, without one, from the last `up`. */
-export async function configuredSecrets(context: CommandContext, { record }: OpenCluster): Promise<SecretSources> {
+export async function readSecretSources(context: CommandContext, { record }: OpenCluster): Promise<SecretSources> {
   const loaded = await readConfiguration(context).catch(() => undefined);
   return loaded?.file
     ? { sources: loaded.config.secrets, folder: dirname(loaded.file) }

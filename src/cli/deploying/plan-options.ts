@@ -5,16 +5,16 @@ import type { PlanOptions } from '../../operations/deploy/plan.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { clusterName } from '../open-cluster.ts';
+import { resolveClusterName } from '../open-cluster.ts';
 import type { CommandContext } from '../spec.ts';
 
 /** @param builds whether to build `{{image}}`, or only to name it */
-export async function planOptions(context: Context<'deploy'>, builds: boolean): Promise<PlanOptions> {
+export async function readPlanOptions(context: Context<'deploy'>, builds: boolean): Promise<PlanOptions> {
   const { image, plainSecrets, force = false } = context.options;
   return {
     paths: definitionPaths(context),
     image: { build: builds ? chooseBuildPolicy(context) : 'never', repository: image },
-    plainSecretsOf: plainSecrets ? await clusterName(context) : undefined,
+    plainSecretsOf: plainSecrets ? await resolveClusterName(context) : undefined,
     force,
   };
 }

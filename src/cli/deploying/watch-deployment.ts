@@ -1,6 +1,6 @@
 import { relative, resolve } from 'node:path';
 import { withoutIgnored } from '../../apps/source/ignored.ts';
-import { namesPathIn } from '../../apps/source/named-paths.ts';
+import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import { createTaskFinder, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import { readTaskLogs } from '../../apps/tasks/logs.ts';
 import { deployPlanned, type PlannedDeployment, planDeployment } from '../../operations/deploy/plan.ts';
@@ -8,29 +8,29 @@ import type { Destination } from '../../operations/destination.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
-import { type FileWatch, watchFiles } from '../../support/file-watch.ts';
-import { isOpenPipe, namedPath } from '../../support/text-file.ts';
+import { type FileWatch, watchFiles } from '../../support/files/file-watch.ts';
+import { isOpenPipe, resolveUserPath } from '../../support/files/text-file.ts';
 import type { Context } from '../commands.ts';
 import { formatError } from '../errors.ts';
 import { createStyle } from '../terminal/style.ts';
-import { taskLinePrinter } from '../terminal/task-lines.ts';
+import { createTaskLinePrinter } from '../terminal/task-lines.ts';
 import { createAppWrittenFilter } from './app-written-files.ts';
+import { readDeployOptions } from './change-apps.ts';
 import { formatChanges } from './changes-text.ts';
-import { deployOptions } from './deploying.ts';
 import { confirmChange } from './destination.ts';
-import { definitionPaths, planOptions } from './plan-options.ts';
+import { definitionPaths, readPlanOptions } from './plan-options.ts';
 
 /** How many lines of earlier output to show. */
 const earlierLines = 10;
 /** How many saved files to name. */
-const mostNamed = 10;
+const maxNamedFiles = 10;
 
 /**
  * Deploys, and deploys again whenever a definition or a file that its apps may run is saved, until Ctrl-C. Each
  * deployment replaces the previous one if that is still running. Meanwhile, the output of the tasks is shown.
  */
 export async function watchDeployment(context: Context<'deploy'>, destination: Destination): Promise<number> {
-  const paths = definitionPaths(context).map((path) => namedPath(context.cwd, path));
+  const paths = definitionPaths(context).map((path) => resolveUserPath(context.cwd, path));
   if (paths.some(isOpenPipe))
     throw new DevclusterError('usage', 'USAGE', 'A pipe can be read only once, so there is nothing to watch', {
       hint: 'Name a file or a folder, or leave out --watch.',
@@ -39,11 +39,14 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
   const definitionFiles = new Set(patchFile === undefined || isOpenPipe(patchFile) ? paths : [...paths, patchFile]);
   const files = watchFiles([...definitionFiles], statePaths(context.env).root, (text) => context.progress.warn(text));
   const apps = new Set<string>();
-  const unseen = new Set<string>();
+  const undeployedFiles = new Set<string>();
   const split = createAppWrittenFilter();
-  const nextChanges = async (began: number): Promise<string[]> => {
+  const nextChanges = async (startedAt: number): Promise<string[]> => {
     for (;;) {
-      const { changes, appWritten } = split(await savedSources(files, definitionFiles), performance.now() - began);
+      const { changes, appWritten } = split(
+        await waitForSavedSources(files, definitionFiles),
+        performance.now() - startedAt,
+      );
       for (const file of appWritten) context.progress.warn(describeAppWritten(relative(context.cwd, file)));
       if (changes.length > 0) return changes;
     }
@@ -56,18 +59,22 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     for (const { source } of definitions) definitionFiles.add(resolve(context.cwd, source));
   };
   while (!context.signal.aborted) {
-    const began = performance.now();
+    const startedAt = performance.now();
     const round = new AbortController();
     const signal = AbortSignal.any([context.signal, round.signal]);
-    const deploying = deployAgain({ ...context, signal }, destination, { files, saved: [...unseen], onPlanned }).then(
-      () => unseen.clear(),
+    const deploying = deployAgain({ ...context, signal }, destination, {
+      files,
+      saved: [...undeployedFiles],
+      onPlanned,
+    }).then(
+      () => undeployedFiles.clear(),
       (error: unknown) => {
         // If the cluster was removed, the caller ends the command and reports that.
         const isOver = signal.aborted || (error instanceof DevclusterError && error.code === 'CLUSTER_REMOVED');
         if (!isOver) context.progress.note(formatError(error, createStyle(false), false).trimEnd());
       },
     );
-    for (const file of await nextChanges(began)) unseen.add(file);
+    for (const file of await nextChanges(startedAt)) undeployedFiles.add(file);
     round.abort();
     await deploying;
   }
@@ -91,14 +98,14 @@ async function deployAgain(
   destination: Destination,
   { files, saved, onPlanned }: WatchRound,
 ): Promise<void> {
-  const began = new Date();
-  const planned = await planDeployment(context, destination, { ...(await planOptions(context, true)), saved });
+  const startedAt = new Date();
+  const planned = await planDeployment(context, destination, { ...(await readPlanOptions(context, true)), saved });
   onPlanned(planned);
   // A file may be saved during the first build, before its folder is known.
-  files.add(sourcesOf(planned), began);
+  files.add(listSourceFolders(planned), startedAt);
   if (saved.length > 0) {
-    const named = saved.slice(0, mostNamed).map((file) => relative(context.cwd, file));
-    const more = saved.length > mostNamed ? ` and ${saved.length - mostNamed} more` : '';
+    const named = saved.slice(0, maxNamedFiles).map((file) => relative(context.cwd, file));
+    const more = saved.length > maxNamedFiles ? ` and ${saved.length - maxNamedFiles} more` : '';
     context.progress.note(`saved: ${named.join(', ')}${more}`);
     const changed = planned.changes.filter(({ change }) => change !== 'none');
     for (const line of formatChanges(changed, createStyle(false)).split('\n')) context.progress.note(line);
@@ -116,20 +123,20 @@ async function deployAgain(
       },
     );
   }
-  const outcomes = await deployPlanned(context, destination, planned, await deployOptions(context, destination));
+  const outcomes = await deployPlanned(context, destination, planned, await readDeployOptions(context, destination));
   if (context.output.json) for (const outcome of outcomes) context.output.event({ deployment: outcome }, '');
 }
 
 /** The folders with files that apps may run. */
-function sourcesOf({ definitions, images }: PlannedDeployment): string[] {
+function listSourceFolders({ definitions, images }: PlannedDeployment): string[] {
   const named = definitions.flatMap(({ sources, apps, groups }) =>
-    sources && namesPathIn(sources, [apps, groups]) ? [sources] : [],
+    sources && mentionsFolder(sources, [apps, groups]) ? [sources] : [],
   );
   return [...named, ...images.map(({ folder }) => folder)];
 }
 
 /** Waits until a definition is saved, or another file that git doesn't ignore. */
-async function savedSources(files: FileWatch, definitions: ReadonlySet<string>): Promise<string[]> {
+async function waitForSavedSources(files: FileWatch, definitions: ReadonlySet<string>): Promise<string[]> {
   for (;;) {
     const saved = await files.next();
     const kept = new Set(await withoutIgnored(saved));
@@ -155,5 +162,5 @@ async function followOutput(
   };
   const tail = (id: string) => (earlier.has(id) ? earlierLines : undefined);
   const options = { follow: true, streams: ['stdout', 'stderr'] as const, signal: context.signal, tasks, tail };
-  await readTaskLogs(mesos, options, taskLinePrinter(context));
+  await readTaskLogs(mesos, options, createTaskLinePrinter(context));
 }

@@ -1,9 +1,9 @@
-import { describeFullDisk, fullDiskHint } from '../../cluster/full-disk.ts';
-import type { AppTrouble, NodeReport } from '../../cluster/status.ts';
-import type { ShownStatus } from './disk.ts';
+import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts';
+import type { AppDiagnosisSummary, NodeReport } from '../../cluster/status.ts';
+import type { StatusWithDisk } from './disk.ts';
 
 /** The differences between two statuses of a cluster, as short sentences. */
-export function statusChanges(before: ShownStatus, after: ShownStatus): string[] {
+export function describeStatusChanges(before: StatusWithDisk, after: StatusWithDisk): string[] {
   const changes: string[] = [];
   const compare = (what: string, old: string | number | null | undefined, now: string | number | null | undefined) => {
     if (old !== now) changes.push(`${what}: ${old ?? 'none'} → ${now ?? 'none'}`);
@@ -14,7 +14,7 @@ export function statusChanges(before: ShownStatus, after: ShownStatus): string[]
   if (!fullDisk && before.fullDisk) changes.push('The disk is no longer full');
   if (outage && outage.message !== before.outage?.message) changes.push(`${outage.message}. ${outage.hint}`);
   const nodes = new Map(before.nodes.map((node) => [node.name, node]));
-  for (const node of after.nodes) changes.push(...nodeChanges(nodes.get(node.name), node));
+  for (const node of after.nodes) changes.push(...describeNodeChanges(nodes.get(node.name), node));
   for (const { name } of before.nodes)
     if (!after.nodes.some((node) => node.name === name)) changes.push(`${name}: gone`);
   if (before.nodes.length > 0 && after.nodes.length > 0) {
@@ -26,19 +26,24 @@ export function statusChanges(before: ShownStatus, after: ShownStatus): string[]
     compare('deployments', before.marathon?.deployments, after.marathon?.deployments);
   }
   // A status has no diagnoses if Marathon didn't respond, which must not be reported as a recovery.
-  if (before.troubles && after.troubles) changes.push(...troubleChanges(before.troubles, after.troubles));
+  if (before.troubles && after.troubles) changes.push(...describeDiagnosisChanges(before.troubles, after.troubles));
   return changes;
 }
 
-function troubleChanges(before: readonly AppTrouble[], after: readonly AppTrouble[]): string[] {
-  const isSame = (a: AppTrouble) => (b: AppTrouble) => a.app === b.app && a.kind === b.kind;
+function describeDiagnosisChanges(
+  before: readonly AppDiagnosisSummary[],
+  after: readonly AppDiagnosisSummary[],
+): string[] {
+  const isSame = (a: AppDiagnosisSummary) => (b: AppDiagnosisSummary) => a.app === b.app && a.kind === b.kind;
   return [
-    ...after.filter((trouble) => !before.some(isSame(trouble))).map(({ app, sentence }) => `${app}: ${sentence}`),
-    ...before.filter(({ app }) => !after.some((trouble) => trouble.app === app)).map(({ app }) => `${app}: well again`),
+    ...after.filter((diagnosis) => !before.some(isSame(diagnosis))).map(({ app, sentence }) => `${app}: ${sentence}`),
+    ...before
+      .filter(({ app }) => !after.some((diagnosis) => diagnosis.app === app))
+      .map(({ app }) => `${app}: well again`),
   ];
 }
 
-function nodeChanges(before: NodeReport | undefined, after: NodeReport): string[] {
+function describeNodeChanges(before: NodeReport | undefined, after: NodeReport): string[] {
   if (!before) return [`${after.name}: ${after.state}`];
   const changes = before.state === after.state ? [] : [`${after.name}: ${before.state} → ${after.state}`];
   if (after.failure && after.failure.message !== before.failure?.message)

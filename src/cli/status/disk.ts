@@ -1,15 +1,15 @@
-import type { FullDisk } from '../../cluster/full-disk.ts';
+import type { FullDisk } from '../../cluster/state/full-disk.ts';
 import type { StatusDocument } from '../../cluster/status.ts';
 import { findClusterDisk } from '../full-disk.ts';
 import type { CommandContext } from '../spec.ts';
 
 /** What `status` shows, once or with --watch. */
-export type ShownStatus = StatusDocument & { fullDisk?: FullDisk | undefined };
+export type StatusWithDisk = StatusDocument & { fullDisk?: FullDisk | undefined };
 
 /** Adds `fullDisk` to a status if the cluster's disk is full. */
-export async function withDisk(context: CommandContext, status: StatusDocument): Promise<ShownStatus> {
-  const { runtime, state, troubles = [] } = status;
+export async function withDisk(context: CommandContext, status: StatusDocument): Promise<StatusWithDisk> {
+  const { runtime, state, troubles: diagnoses = [] } = status;
   // Finding Docker's disk takes a slow request, so it is skipped for a healthy cluster.
-  if (runtime === undefined || (runtime === 'docker' && state === 'running' && troubles.length === 0)) return status;
+  if (runtime === undefined || (runtime === 'docker' && state === 'running' && diagnoses.length === 0)) return status;
   return { ...status, fullDisk: await findClusterDisk(context, runtime) };
 }

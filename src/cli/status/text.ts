@@ -1,28 +1,38 @@
 /** Formats a cluster's status as text. `up`, `apps` and `catalog` reuse the parts for endpoints and diagnoses. */
 
-import { describeFullDisk, fullDiskHint } from '../../cluster/full-disk.ts';
-import type { AppTrouble, Endpoints, NodeReport } from '../../cluster/status.ts';
-import { type Component, components, componentTable, elected, portsOf, portTable } from '../../protocols/components.ts';
+import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts';
+import type { AppDiagnosisSummary, Endpoints, NodeReport } from '../../cluster/status.ts';
+import {
+  type Component,
+  components,
+  componentTable,
+  electedComponents,
+  portsOf,
+  portTable,
+} from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import type { Style } from '../spec.ts';
 import { formatTable } from '../terminal/table.ts';
-import type { ShownStatus } from './disk.ts';
+import type { StatusWithDisk } from './disk.ts';
 
-export function formatStatus(status: ShownStatus, style: Style): string {
+export function formatStatus(status: StatusWithDisk, style: Style): string {
   if (status.dataKept)
     return adaptCommands`The cluster '${status.name}' is down. Its data is kept: \`devcluster up\` starts it with that.`;
   if (status.state === 'absent')
     return adaptCommands`There is no cluster '${status.name}'. Create it with \`devcluster up\`.`;
   const kind = [status.runtime, status.engine].filter(Boolean).join(', ');
-  const lines = [`${style.bold(status.name)}  ${colored(status.state, style)}  ${style.dim(kind)}`, ''];
+  const lines = [`${style.bold(status.name)}  ${colorState(status.state, style)}  ${style.dim(kind)}`, ''];
   const { endpoints, mesos, marathon, portForwarder } = status;
-  const door = portForwarder && [
+  const forwarderRow = portForwarder && [
     'ports',
     'this machine',
-    colored(portForwarder.state, style),
+    colorState(portForwarder.state, style),
     style.dim(`opened by ${portForwarder.name}`),
   ];
-  lines.push(formatTable([...status.nodes.map((node) => nodeRow(node, style)), ...(door ? [door] : [])]), '');
+  lines.push(
+    formatTable([...status.nodes.map((node) => nodeRow(node, style)), ...(forwarderRow ? [forwarderRow] : [])]),
+    '',
+  );
   const leaders = Object.fromEntries(
     status.nodes
       .filter(({ state }) => state !== 'partitioned')
@@ -33,11 +43,11 @@ export function formatStatus(status: ShownStatus, style: Style): string {
   if (endpoints) lines.push(formatEndpoints(endpoints, leaders, style));
   lines.push(...formatAccessNotes(status.accessNotes ?? [], style));
   const counts = [
-    count(mesos?.agents, 'agent'),
-    count(mesos?.frameworks, 'framework'),
-    count(mesos?.tasksRunning, 'task', ' running'),
-    count(marathon?.apps, 'app'),
-    count(marathon?.deployments, 'deployment'),
+    formatCount(mesos?.agents, 'agent'),
+    formatCount(mesos?.frameworks, 'framework'),
+    formatCount(mesos?.tasksRunning, 'task', ' running'),
+    formatCount(marathon?.apps, 'app'),
+    formatCount(marathon?.deployments, 'deployment'),
   ].flat();
   if (counts.length > 0) lines.push('', style.dim(counts.join(', ')));
   const unhealthy = status.nodes.flatMap((node) =>
@@ -55,22 +65,22 @@ export function formatStatus(status: ShownStatus, style: Style): string {
     status.state !== 'stopped' && marathon?.apps === null
       ? [`${style.red('✖')} apps: status unknown: Marathon is not responding`]
       : [];
-  const troubles = formatTroubles(status.troubles ?? [], style);
-  const remarks = [
+  const diagnoses = formatDiagnoses(status.troubles ?? [], style);
+  const problems = [
     ...formatCauses(status, style),
     ...status.nodes.flatMap((node) => formatFailure(node, style)),
     ...unhealthy,
     ...closed,
     ...unknown,
-    ...troubles,
+    ...diagnoses,
     ...warnings,
   ];
-  if (remarks.length > 0) lines.push('', ...remarks);
+  if (problems.length > 0) lines.push('', ...problems);
   return lines.join('\n');
 }
 
 /** Formats the root causes, a full disk or an outage, which are listed before the problems that they cause. */
-function formatCauses({ fullDisk, outage }: ShownStatus, style: Style): string[] {
+function formatCauses({ fullDisk, outage }: StatusWithDisk, style: Style): string[] {
   const disk = fullDisk && { message: describeFullDisk(fullDisk), hint: fullDiskHint(fullDisk) };
   return [disk, outage].flatMap((cause) => (cause ? [`${style.red('✖')} ${cause.message}`, `  ${cause.hint}`] : []));
 }
@@ -82,14 +92,14 @@ function formatFailure({ name, failure }: NodeReport, style: Style): string[] {
 }
 
 /** Formats why apps aren't running, one line each. Apps that only need more time aren't marked as errors. */
-export function formatTroubles(troubles: readonly AppTrouble[], style: Style): string[] {
-  return troubles.map((trouble) => {
-    const { mark, text } = formatTrouble(trouble, style);
-    return `${mark} ${trouble.app}: ${text}`;
+export function formatDiagnoses(diagnoses: readonly AppDiagnosisSummary[], style: Style): string[] {
+  return diagnoses.map((diagnosis) => {
+    const { mark, text } = formatDiagnosis(diagnosis, style);
+    return `${mark} ${diagnosis.app}: ${text}`;
   });
 }
 
-export function formatTrouble({ kind, sentence }: AppTrouble, style: Style): { mark: string; text: string } {
+export function formatDiagnosis({ kind, sentence }: AppDiagnosisSummary, style: Style): { mark: string; text: string } {
   return { mark: kind === 'starting' || kind === 'held' ? style.yellow('…') : style.red('✖'), text: sentence };
 }
 
@@ -110,7 +120,7 @@ export function formatEndpoints(
     if (!main) return [];
     const leader = leaders[component];
     const notes = [
-      ...(elected.includes(component) ? [leader ? `led by ${leader}` : 'no leader'] : []),
+      ...(electedComponents.includes(component) ? [leader ? `led by ${leader}` : 'no leader'] : []),
       ...addresses.filter((each) => each !== main).map(({ title, address }) => `${title} at ${address}`),
     ];
     return [[main.title, main.address, ...notes.map(style.dim)]];
@@ -135,15 +145,15 @@ function nodeRow(node: NodeReport, style: Style): string[] {
   // The address of a service's URL is preferred, since the host machine may not reach the node's own address.
   const url = node.services.find((service) => service.url)?.url;
   const address = url ? new URL(url).hostname : node.address;
-  return [node.name, address, colored(node.state, style), services.join(' ')];
+  return [node.name, address, colorState(node.state, style), services.join(' ')];
 }
 
-function colored(state: string, style: Style): string {
+function colorState(state: string, style: Style): string {
   if (state === 'running') return style.green(state);
   return state === 'failed' || state === 'degraded' ? style.red(state) : style.yellow(state);
 }
 
 /** Returns nothing if the number is unknown. */
-function count(number: number | null | undefined, what: string, more = ''): string[] {
+function formatCount(number: number | null | undefined, what: string, more = ''): string[] {
   return typeof number === 'number' ? [`${number} ${what}${number === 1 ? '' : 's'}${more}`] : [];
 }

@@ -1,18 +1,18 @@
-import type { Trouble } from '../../apps/troubles/trouble.ts';
+import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
 import { accessNotesOf, endpointsByLeaders } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
 import type { Deployed } from '../../operations/deploy/deploy.ts';
 import type { BringUpResult } from '../../operations/up.ts';
 import { componentsIn, servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
-import { componentTable, forApps } from '../../protocols/components.ts';
+import { appComponents, componentTable } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import type { Style } from '../spec.ts';
 import { formatList } from '../terminal/table.ts';
-import { formatAccessNotes, formatEndpoints, formatTroubles } from './text.ts';
+import { formatAccessNotes, formatDiagnoses, formatEndpoints } from './text.ts';
 
 /** The text that `up` prints at its end: the outcome, the addresses, the changed apps, and commands to try next. */
-export function formatUpSummary(result: BringUpResult, diagnoses: readonly Trouble[], style: Style): string {
+export function formatUpSummary(result: BringUpResult, diagnoses: readonly Diagnosis[], style: Style): string {
   const { record, runtime, leaders, outcome } = result;
   const { apps, removed } = listChangedApps(result.deployed);
   // If `up` has chosen the engine of a new cluster, it has explained that choice already.
@@ -25,7 +25,7 @@ export function formatUpSummary(result: BringUpResult, diagnoses: readonly Troub
     ...formatAccessNotes(accessNotesOf(record, runtime), style),
     ...(apps.length > 0 ? ['', formatList('Apps:', apps)] : []),
     ...(removed.length > 0 ? ['', formatList('Removed:', removed)] : []),
-    ...(diagnoses.length > 0 ? ['', ...formatTroubles(diagnoses, style)] : []),
+    ...(diagnoses.length > 0 ? ['', ...formatDiagnoses(diagnoses, style)] : []),
     '',
     'Try next:',
     ...suggestCommands(result, apps[0]),
@@ -62,7 +62,7 @@ function describeEngine({ name, runtime, nodes }: ClusterPlan): string {
 
 function suggestCommands({ record, outcome }: UpResult, deployedApp: string | undefined): string[] {
   const present = componentsIn(record.plan);
-  const canRunApps = forApps.every((component) => present.includes(component));
+  const canRunApps = appComponents.every((component) => present.includes(component));
   return [
     ...(present.includes('console') ? [adaptCommands('  devcluster open')] : []),
     adaptCommands('  devcluster status'),

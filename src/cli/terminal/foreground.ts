@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { valueOr } from '../../support/errors.ts';
-import { psSync } from '../../support/ps.ts';
+import { psSync } from '../../support/processes/ps.ts';
 
 /** Whether a user sees this process's messages in a terminal, and Ctrl-C there would reach it. */
 export function isInForeground(): boolean {

@@ -5,12 +5,12 @@ export function formatPage(page: string, columns: number, { bold }: Pick<Style, 
   const blocks = page.split(/\n{2,}/).map((block) => {
     if (block.startsWith('#')) return bold(block.replace(/^#+ */, ''));
     // Code, tables and lists are left unchanged.
-    return /^(?: {4}|\||```|[-*] |\d+\. )/.test(block) ? block : filled(block.replaceAll('**', ''), columns);
+    return /^(?: {4}|\||```|[-*] |\d+\. )/.test(block) ? block : wrapParagraph(block.replaceAll('**', ''), columns);
   });
   return blocks.join('\n\n');
 }
 
-function filled(text: string, columns: number): string {
+function wrapParagraph(text: string, columns: number): string {
   const lines = [''];
   for (const word of text.split(/\s+/)) {
     const line = lines.at(-1)!;

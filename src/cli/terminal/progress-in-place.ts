@@ -1,6 +1,6 @@
 import type { ListrTask } from 'listr2';
-import type { Step } from '../../support/progress.ts';
-import { terminalText } from '../../support/terminal-text.ts';
+import type { Step } from '../../support/logging/progress.ts';
+import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { type CliProgress, createPlainProgress, type ProgressOptions } from './progress.ts';
 
 interface TerminalStep {
@@ -21,7 +21,7 @@ const drawAfterMs = 120;
 export function createTerminalProgress(write: (text: string) => void, options: ProgressOptions): CliProgress {
   const plain = createPlainProgress(write, options);
   const open = new Set<TerminalStep>();
-  const shows = new Set<Promise<void>>();
+  const renderings = new Set<Promise<void>>();
   /** Redrawing would overwrite printed lines, so they are held back until no step is being drawn. */
   const held: (() => void)[] = [];
   let drawing = 0;
@@ -63,9 +63,9 @@ export function createTerminalProgress(write: (text: string) => void, options: P
     steps(titles) {
       const steps = titles.map((title): TerminalStep => ({ title, text: '', state: 'open', changed: () => {} }));
       for (const step of steps) open.add(step);
-      const shown = show(steps).catch(() => {});
-      shows.add(shown);
-      void shown.then(() => shows.delete(shown));
+      const rendering = show(steps).catch(() => {});
+      renderings.add(rendering);
+      void rendering.then(() => renderings.delete(rendering));
       return steps.map((step): Step => {
         const end = (state: TerminalStep['state']) => (text?: string) => {
           if (step.state !== 'open') return;
@@ -97,19 +97,19 @@ export function createTerminalProgress(write: (text: string) => void, options: P
         step.changed();
       }
       open.clear();
-      await Promise.all(shows);
+      await Promise.all(renderings);
     },
   };
 }
 
 function toTask(step: TerminalStep, { style }: ProgressOptions): ListrTask {
-  const title = terminalText(step.title, false);
+  const title = sanitizeForTerminal(step.title, false);
   return {
     title,
     task: (_, task) =>
       new Promise<void>((resolve, reject) => {
         step.changed = () => {
-          const text = terminalText(step.text, false);
+          const text = sanitizeForTerminal(step.text, false);
           if (step.state === 'open') task.output = text;
           else {
             if (text) task.title = `${title} ${style.dim(text)}`;

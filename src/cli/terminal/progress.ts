@@ -1,5 +1,5 @@
 import type { Variables } from '../../operations/context.ts';
-import type { Progress, Step } from '../../support/progress.ts';
+import type { Progress, Step } from '../../support/logging/progress.ts';
 import type { Style } from '../spec.ts';
 import type { OutputStream } from './style.ts';
 
@@ -18,7 +18,7 @@ export interface ProgressOptions {
  * Whether steps can be redrawn in place. listr2 draws on stdout, so that must be a terminal, too: pipes and files only
  * get the result.
  */
-export function canBeDrawnOn({
+export function canRedrawSteps({
   stdout,
   stderr,
   env,

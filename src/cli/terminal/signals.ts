@@ -19,7 +19,7 @@ export interface InterruptHandlers {
  * Installs the program's only signal handlers. A second signal always ends the process at once.
  * @returns an `AbortSignal` that the first signal aborts
  */
-export function ownSignals({ cleansUp, onCleanUp, onExit }: InterruptHandlers): AbortSignal {
+export function installSignalHandlers({ cleansUp, onCleanUp, onExit }: InterruptHandlers): AbortSignal {
   const controller = new AbortController();
   let terminatedAt = Number.NEGATIVE_INFINITY;
   for (const name of signals)

@@ -1,5 +1,5 @@
 import { styleText } from 'node:util';
-import { terminalText } from '../../support/terminal-text.ts';
+import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Style } from '../spec.ts';
 
 /** The part of stdout or stderr that printing needs. */
@@ -35,6 +35,6 @@ export function wantsColor(
  * Removes harmful control sequences from text for a terminal, since much of it comes from apps and servers. A pipe gets
  * the text unchanged, as from `cat`.
  */
-export function textFor(stream: { isTTY?: boolean }, text: string, color: boolean): string {
-  return stream.isTTY === true ? terminalText(text, color) : text;
+export function sanitizeFor(stream: { isTTY?: boolean }, text: string, color: boolean): string {
+  return stream.isTTY === true ? sanitizeForTerminal(text, color) : text;
 }

@@ -3,13 +3,13 @@ import type { TaskLines } from '../../apps/tasks/stream-reader.ts';
 import type { CommandContext } from '../spec.ts';
 import { jsonText } from './output.ts';
 import { createSourceColors } from './source-colors.ts';
-import { textFor } from './style.ts';
+import { sanitizeFor } from './style.ts';
 
 /**
  * Prints the output of tasks, each line after the name of its task; lines from stderr are marked.
  * @returns a function that writes its lines at once. It resolves when `stdout` has taken them, and rejects if it can't.
  */
-export function taskLinePrinter(
+export function createTaskLinePrinter(
   { output }: Pick<CommandContext, 'output'>,
   stdout: NodeJS.WritableStream & { isTTY?: boolean } = process.stdout,
 ): (lines: TaskLines) => Promise<void> {
@@ -29,7 +29,7 @@ export function taskLinePrinter(
     if (!stdout.isTTY) return `${[head, ...rest].join(`\n${prefix}`)}${end}`;
     // A task's colours must end with their line.
     return [head, ...rest.map((line) => prefix + line)]
-      .map((line) => textFor(stdout, line + end, output.color))
+      .map((line) => sanitizeFor(stdout, line + end, output.color))
       .join('');
   };
   return (lines) =>

@@ -1,24 +1,24 @@
 import { readFile, statfs } from 'node:fs/promises';
 import {
-  cgroupsOf,
+  chooseSuitableImageSet,
   type EngineTraits,
+  findImageSetProblems,
   type ImageSet,
   imageSets,
-  imagesOf,
-  referencesOf,
-  suitableSet,
-  unsuitable,
+  listImageReferences,
+  listNeededImages,
+  readCgroupVersion,
 } from '../../components/image-sets.ts';
 import type { ClusterConfig } from '../../config/types.ts';
-import type { EngineFacts } from '../../runtime/docker/engine/client.ts';
+import type { EngineInfo } from '../../runtime/docker/engine/client.ts';
 import { describeEndpoint } from '../../runtime/docker/engine/endpoint.ts';
-import { type Engine, openEngine } from '../../runtime/docker/engine/engine.ts';
+import { type DockerEngine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { engineMessage, statusOf } from '../../runtime/docker/engine/errors.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
-import { isObject } from '../../support/is-object.ts';
-import { attempt, type Check, type Finding } from './check.ts';
+import { isObject } from '../../support/values/is-object.ts';
+import { type DoctorCheck, type DoctorFinding, runCheck } from './check.ts';
 import { checkNodeImage } from './node-image.ts';
 
 export interface DockerDoctorInput {
@@ -30,7 +30,7 @@ export interface DockerDoctorInput {
 }
 
 /** The parts of the engine's `GET /info` that matter; old engines leave some out. */
-export interface EngineInfo {
+export interface DockerHostInfo {
   CgroupVersion?: string;
   CgroupDriver?: string;
   /** false: the kernel or its cgroups have no such controller. */
@@ -46,7 +46,7 @@ export interface EngineInfo {
   NoProxy?: string;
 }
 
-const kinds: Readonly<Record<keyof EngineInfo, (value: unknown) => boolean>> = (() => {
+const fieldValidators: Readonly<Record<keyof DockerHostInfo, (value: unknown) => boolean>> = (() => {
   const [text, number] = [(value: unknown) => typeof value === 'string', (value: unknown) => typeof value === 'number'];
   return {
     CgroupVersion: text,
@@ -68,26 +68,26 @@ const kinds: Readonly<Record<keyof EngineInfo, (value: unknown) => boolean>> = (
  * Picks the valid fields of the response, since any program may be listening at Docker's address.
  * @throws Error if the response isn't an object
  */
-function readInfo(answer: unknown): EngineInfo {
-  if (!isObject(answer)) throw new Error('its description of itself is invalid');
-  const validFields = Object.entries(kinds).filter(([name, isValid]) => isValid(answer[name]));
-  return Object.fromEntries(validFields.map(([name]) => [name, answer[name]]));
+function readInfo(response: unknown): DockerHostInfo {
+  if (!isObject(response)) throw new Error('its description of itself is invalid');
+  const validFields = Object.entries(fieldValidators).filter(([name, isValid]) => isValid(response[name]));
+  return Object.fromEntries(validFields.map(([name]) => [name, response[name]]));
 }
 
 const gigabyte = 1e9;
 /** What three nodes with upstream programs need; each runs ZooKeeper and Marathon as JVMs. */
-const realNeeds = { memory: 4 * gigabyte, disk: 5 * gigabyte };
+const upstreamNeeds = { memory: 4 * gigabyte, disk: 5 * gigabyte };
 
 /**
  * Checks whether this user's Docker engine suits clusters in general, and each set of images. It never throws: a check
  * that fails to run is reported as a warning. Registries are only contacted if `network` is set.
  */
-export async function checkDocker(input: DockerDoctorInput): Promise<Check[]> {
-  let engine: Engine;
-  let facts: Awaited<ReturnType<Engine['facts']>>;
+export async function checkDocker(input: DockerDoctorInput): Promise<DoctorCheck[]> {
+  let engine: DockerEngine;
+  let engineInfo: Awaited<ReturnType<DockerEngine['version']>>;
   try {
     engine = openEngine(input.env);
-    facts = await engine.facts();
+    engineInfo = await engine.version();
   } catch (error) {
     const hint = error instanceof DevclusterError ? error.hint : undefined;
     return [
@@ -99,31 +99,36 @@ export async function checkDocker(input: DockerDoctorInput): Promise<Check[]> {
       },
     ];
   }
-  const checks: Check[] = [{ name: 'docker', ...whoAnswers(facts, describeEndpoint(engine.endpoint)) }];
-  let info: EngineInfo = {};
-  const unreadable = await attempt('docker-machine', async () => {
+  const checks: DoctorCheck[] = [
+    { name: 'docker', ...checkEngineVersion(engineInfo, describeEndpoint(engine.endpoint)) },
+  ];
+  let info: DockerHostInfo = {};
+  const unreadable = await runCheck('docker-machine', async () => {
     info = await engine.with(async (docker) => readInfo(await docker.info()));
     return undefined;
   });
   if (unreadable) return [...checks, unreadable];
-  const traits: EngineTraits = { arch: facts.arch, cgroups: cgroupsOf(info) };
-  const made = await Promise.all([
-    attempt('docker-machine', async () => machine(info, traits)),
-    attempt('docker-ports', async () => ports((await engine.machine()).sharesNetwork)),
-    attempt('docker-image', () => checkNodeImage(engine, facts, statePaths(input.env))),
-    attempt('docker-memory', async () => memory(info)),
-    attempt('docker-disk', () => disk(engine, info)),
-    attempt('docker-proxy', async () => proxies(info)),
-    attempt('limits', () => limits()),
+  const traits: EngineTraits = { arch: engineInfo.arch, cgroups: readCgroupVersion(info) };
+  const completed = await Promise.all([
+    runCheck('docker-machine', async () => checkDockerHost(info, traits)),
+    runCheck('docker-ports', async () => checkPortForwarding((await engine.machine()).sharesNetwork)),
+    runCheck('docker-image', () => checkNodeImage(engine, engineInfo, statePaths(input.env))),
+    runCheck('docker-memory', async () => checkDockerMemory(info)),
+    runCheck('docker-disk', () => checkDockerDisk(engine, info)),
+    runCheck('docker-proxy', async () => checkProxies(info)),
+    runCheck('limits', () => checkSystemLimits()),
     ...Object.entries(imageSets).map(([name, set]) =>
-      attempt(`images-${name}`, () => suitability(engine, name as keyof typeof imageSets, set, traits)),
+      runCheck(`images-${name}`, () => checkImageSet(engine, name as keyof typeof imageSets, set, traits)),
     ),
-    ...(input.network ? [attempt('registry', () => registry(engine, input, traits))] : []),
+    ...(input.network ? [runCheck('registry', () => checkRegistries(engine, input, traits))] : []),
   ]);
-  return [...checks, ...made.flatMap((check) => check ?? [])];
+  return [...checks, ...completed.flatMap((check) => check ?? [])];
 }
 
-export function whoAnswers({ version, apiVersion, os, arch, podman }: EngineFacts, where: string): Finding {
+export function checkEngineVersion(
+  { version, apiVersion, os, arch, podman }: EngineInfo,
+  where: string,
+): DoctorFinding {
   const title = `${podman ? 'Podman' : 'Docker'} ${version} (API ${apiVersion}, ${os}/${arch}) answers at ${where}`;
   if (!podman) return { state: 'ok', title };
   return {
@@ -133,7 +138,7 @@ export function whoAnswers({ version, apiVersion, os, arch, podman }: EngineFact
   };
 }
 
-export function machine(info: EngineInfo, { cgroups }: EngineTraits): Finding {
+export function checkDockerHost(info: DockerHostInfo, { cgroups }: EngineTraits): DoctorFinding {
   const rootless = (info.SecurityOptions ?? []).some((option) => option.includes('name=rootless'));
   const desktop = /docker desktop/i.test(info.OperatingSystem ?? '');
   const title = `The Docker host: ${info.OperatingSystem ?? 'unknown'}, ${cgroups === 'none' ? 'no cgroups' : `cgroup ${cgroups}`}, storage ${info.Driver ?? 'unknown'}${rootless ? ', rootless' : ''}`;
@@ -152,7 +157,7 @@ export function machine(info: EngineInfo, { cgroups }: EngineTraits): Finding {
   return { state: info.Driver === 'vfs' || cgroups === 'none' ? 'warning' : 'note', title, hint: hints.join(' ') };
 }
 
-function ports(sharesNetwork: boolean): Finding {
+function checkPortForwarding(sharesNetwork: boolean): DoctorFinding {
   if (sharesNetwork)
     return {
       state: 'ok',
@@ -165,33 +170,37 @@ function ports(sharesNetwork: boolean): Finding {
   };
 }
 
-export function memory({ MemTotal: total, NCPU: cpus }: EngineInfo): Finding | undefined {
+export function checkDockerMemory({ MemTotal: total, NCPU: cpus }: DockerHostInfo): DoctorFinding | undefined {
   if (total === undefined) return undefined;
   const title = `The Docker host has ${(total / gigabyte).toFixed(1)} GB of memory and ${cpus ?? '?'} CPUs`;
-  if (total >= realNeeds.memory) return { state: 'ok', title };
+  if (total >= upstreamNeeds.memory) return { state: 'ok', title };
   return {
     state: total >= gigabyte ? 'note' : 'warning',
     title,
-    hint: `Three nodes of upstream programs need some ${realNeeds.memory / gigabyte} GB (Marathon's JVMs most of it); the embedded servers need 0.3 GB. Docker Desktop sets it under Resources.`,
+    hint: `Three nodes of upstream programs need some ${upstreamNeeds.memory / gigabyte} GB (Marathon's JVMs most of it); the embedded servers need 0.3 GB. Docker Desktop sets it under Resources.`,
   };
 }
 
-async function disk(engine: Engine, info: EngineInfo): Promise<Finding | undefined> {
+async function checkDockerDisk(engine: DockerEngine, info: DockerHostInfo): Promise<DoctorFinding | undefined> {
   if (info.DockerRootDir === undefined || !(await engine.machine()).isThisMachine) return undefined;
   const volume = await statfs(info.DockerRootDir).catch(() => undefined);
   // This user has no access to Docker's folder.
   if (!volume) return undefined;
   const free = volume.bavail * volume.bsize;
   const title = `${(free / gigabyte).toFixed(1)} GB free for images and containers (${info.DockerRootDir})`;
-  if (free >= realNeeds.disk) return { state: 'ok', title };
+  if (free >= upstreamNeeds.disk) return { state: 'ok', title };
   return {
     state: free >= gigabyte / 2 ? 'note' : 'warning',
     title,
-    hint: adaptCommands`Images of upstream programs take some ${realNeeds.disk / gigabyte} GB, the embedded one 0.14 GB. \`devcluster images prune\` removes old ones of ours, \`docker system df\` shows the rest.`,
+    hint: adaptCommands`Images of upstream programs take some ${upstreamNeeds.disk / gigabyte} GB, the embedded one 0.14 GB. \`devcluster images prune\` removes old ones of ours, \`docker system df\` shows the rest.`,
   };
 }
 
-export function proxies({ HttpProxy: http, HttpsProxy: https, NoProxy: no }: EngineInfo): Finding | undefined {
+export function checkProxies({
+  HttpProxy: http,
+  HttpsProxy: https,
+  NoProxy: no,
+}: DockerHostInfo): DoctorFinding | undefined {
   if (!http && !https) return undefined;
   return {
     state: 'note',
@@ -205,7 +214,7 @@ function withoutPassword(url: string): string {
 }
 
 /** Reads the host machine's limits. An engine in a virtual machine has its own, which aren't checked. */
-async function limits(): Promise<Finding | undefined> {
+async function checkSystemLimits(): Promise<DoctorFinding | undefined> {
   const [instances, files] = await Promise.all([
     readFile('/proc/sys/fs/inotify/max_user_instances', 'utf8').then(Number, () => undefined),
     readFile('/proc/self/limits', 'utf8').then(
@@ -217,7 +226,7 @@ async function limits(): Promise<Finding | undefined> {
   return judgeLimits(instances, files);
 }
 
-export function judgeLimits(instances: number | undefined, files: number | undefined): Finding {
+export function judgeLimits(instances: number | undefined, files: number | undefined): DoctorFinding {
   const title = `Limits: ${files ?? '?'} open files, ${instances ?? '?'} inotify instances per user`;
   const hints = [
     ...(files !== undefined && files < 1024 ? ['Raise the number of open files (ulimit -n 4096).'] : []),
@@ -228,25 +237,30 @@ export function judgeLimits(instances: number | undefined, files: number | undef
   return hints.length === 0 ? { state: 'ok', title } : { state: 'warning', title, hint: hints.join(' ') };
 }
 
-async function suitability(
-  engine: Engine,
+async function checkImageSet(
+  engine: DockerEngine,
   name: keyof typeof imageSets,
   set: ImageSet,
   traits: EngineTraits,
-): Promise<Finding> {
-  const wanted = referencesOf(set);
+): Promise<DoctorFinding> {
+  const references = listImageReferences(set);
   const here = await engine.with(async (docker) => {
     const all: unknown = await docker.listImages();
     if (!Array.isArray(all)) throw new Error('its list of images is invalid');
     return new Set(all.flatMap((image: { RepoTags?: string[] | null } | null) => image?.RepoTags ?? []));
   });
-  const there = wanted.filter((reference) => here.has(reference)).length;
-  return judgeSet(name, set, traits, `${there} of ${wanted.length} images are pulled`);
+  const pulledCount = references.filter((reference) => here.has(reference)).length;
+  return judgeImageSet(name, set, traits, `${pulledCount} of ${references.length} images are pulled`);
 }
 
-export function judgeSet(name: keyof typeof imageSets, set: ImageSet, traits: EngineTraits, here: string): Finding {
-  const problems = unsuitable(name, traits);
-  const chosen = suitableSet(traits) === name ? ', chosen by default' : '';
+export function judgeImageSet(
+  name: keyof typeof imageSets,
+  set: ImageSet,
+  traits: EngineTraits,
+  here: string,
+): DoctorFinding {
+  const problems = findImageSetProblems(name, traits);
+  const chosen = chooseSuitableImageSet(traits) === name ? ', chosen by default' : '';
   if (problems.length > 0)
     return {
       state: 'note',
@@ -257,9 +271,15 @@ export function judgeSet(name: keyof typeof imageSets, set: ImageSet, traits: En
 }
 
 /** Registries are queried through the engine, which has its own network settings for them. */
-async function registry(engine: Engine, { config }: DockerDoctorInput, traits: EngineTraits): Promise<Finding> {
-  const references = imagesOf(config, 'mesos', suitableSet(traits)).map(({ reference }) => reference);
-  const asked = await engine.with((docker) =>
+async function checkRegistries(
+  engine: DockerEngine,
+  { config }: DockerDoctorInput,
+  traits: EngineTraits,
+): Promise<DoctorFinding> {
+  const references = listNeededImages(config, 'mesos', chooseSuitableImageSet(traits)).map(
+    ({ reference }) => reference,
+  );
+  const results = await engine.with((docker) =>
     Promise.all(
       [...new Set(references)].map(async (reference) => {
         try {
@@ -272,11 +292,11 @@ async function registry(engine: Engine, { config }: DockerDoctorInput, traits: E
       }),
     ),
   );
-  const failures = asked.flatMap((failure) => failure ?? []);
-  if (failures.length === 0) return { state: 'ok', title: `The registries have all ${asked.length} images` };
+  const failures = results.flatMap((failure) => failure ?? []);
+  if (failures.length === 0) return { state: 'ok', title: `The registries have all ${results.length} images` };
   return {
     state: 'warning',
-    title: `${failures.length} of ${asked.length} images can't be pulled`,
+    title: `${failures.length} of ${results.length} images can't be pulled`,
     hint: `${failures.join('; ')}. You can set a mirror by images.registry; the embedded servers need no images from registries.`,
   };
 }

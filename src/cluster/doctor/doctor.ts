@@ -6,16 +6,16 @@ import { dirname } from 'node:path';
 import { applyDefaults } from '../../config/defaults.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
-import { whyNotFree } from '../../runtime/places/free-port.ts';
-import { tellsOwners } from '../../runtime/process/access.ts';
+import { findBindError } from '../../runtime/allocation/free-port.ts';
+import { canIdentifyPeers } from '../../runtime/process/access.ts';
 import { findPrograms } from '../../runtime/process/programs.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { describeContention } from '../../support/contention.ts';
 import { messageOf } from '../../support/errors.ts';
-import { openFileView } from '../../support/file-view.ts';
-import { describeFullDisk, findFullDisk, fullDiskHint } from '../full-disk.ts';
-import { describeMissingUdp } from '../udp-check.ts';
-import { attempt, type Check, type Finding } from './check.ts';
+import { openFileView } from '../../support/files/file-view.ts';
+import { describeContention } from '../../support/time/cpu-contention.ts';
+import { describeMissingUdp } from '../dns/udp-check.ts';
+import { describeFullDisk, findFullDisk, fullDiskHint } from '../state/full-disk.ts';
+import { type DoctorCheck, type DoctorFinding, runCheck } from './check.ts';
 
 export interface DoctorInput {
   /** Measures the cluster's trash. It is only called if the disk is full. */
@@ -34,8 +34,8 @@ export interface DoctorInput {
 const megabyte = 1024 * 1024;
 
 /** Runs all checks of `doctor`, and never throws: a check that fails to run becomes a warning. */
-export async function runChecks(input: DoctorInput): Promise<Check[]> {
-  const checks: Record<string, () => Finding | Promise<Finding>> = {
+export async function runChecks(input: DoctorInput): Promise<DoctorCheck[]> {
+  const checks: Record<string, () => DoctorFinding | Promise<DoctorFinding>> = {
     // With an unsupported version of Node.js, the command ends before it gets here.
     node: () => ({ state: 'ok', title: `Node.js ${process.versions.node}` }),
     state: () => checkStateFolder(input.root),
@@ -49,14 +49,14 @@ export async function runChecks(input: DoctorInput): Promise<Check[]> {
       : { 'dns-port': () => checkDnsPort(input.plan), names: () => checkNames(input.env) }),
     zookeeper: () => checkZooKeeper(input.env),
   };
-  const own = Object.entries(checks).map(([name, check]) => attempt(name, check));
+  const own = Object.entries(checks).map(([name, check]) => runCheck(name, check));
   const made = await Promise.all([...own, runDockerChecks(input)]);
   return made.flat().flatMap((check) => check ?? []);
 }
 
-async function runDockerChecks({ env, network = false, config }: DoctorInput): Promise<Check[]> {
-  let checks: Check[] = [];
-  const failure = await attempt('docker', async () => {
+async function runDockerChecks({ env, network = false, config }: DoctorInput): Promise<DoctorCheck[]> {
+  let checks: DoctorCheck[] = [];
+  const failure = await runCheck('docker', async () => {
     const { checkDocker } = await import('./docker.ts');
     checks = await checkDocker({ env, network, config: config ?? applyDefaults({}, 'doctor') });
     return undefined;
@@ -64,7 +64,7 @@ async function runDockerChecks({ env, network = false, config }: DoctorInput): P
   return failure ? [failure] : checks;
 }
 
-async function checkStateFolder(root: string): Promise<Finding> {
+async function checkStateFolder(root: string): Promise<DoctorFinding> {
   const folder = nearestFolder(root);
   try {
     if (!(await stat(folder)).isDirectory()) throw new Error(`${folder} is not a folder`);
@@ -84,7 +84,7 @@ function nearestFolder(path: string): string {
   return existsSync(path) || dirname(path) === path ? path : nearestFolder(dirname(path));
 }
 
-async function checkDisk({ root, trashBytes = async () => 0 }: DoctorInput): Promise<Finding> {
+async function checkDisk({ root, trashBytes = async () => 0 }: DoctorInput): Promise<DoctorFinding> {
   const full = await findFullDisk(root);
   if (full)
     return {
@@ -115,21 +115,21 @@ export function readVmStat(text: string): number {
   return numberAfter('page size of') * pages.reduce((sum, count) => sum + count);
 }
 
-function checkMemory(): Finding {
+function checkMemory(): DoctorFinding {
   const available = Math.round(availableMemory() / megabyte);
   const title = `${available} MB of ${Math.round(totalmem() / megabyte)} MB memory free`;
   if (available >= 400) return { state: 'ok', title };
   return { state: 'warning', title, hint: 'A cluster of three nodes needs about 250 MB, plus what its apps use.' };
 }
 
-function checkAccess(config: DoctorInput['config']): Finding {
+function checkAccess(config: DoctorInput['config']): DoctorFinding {
   if (config?.network.share)
     return {
       state: 'note',
       title: 'Everybody who reaches its ports may use the cluster',
       hint: 'Because of network.share, or an address in network.publish that others can reach.',
     };
-  if (tellsOwners()) return { state: 'ok', title: 'Local clusters answer only your own processes' };
+  if (canIdentifyPeers()) return { state: 'ok', title: 'Local clusters answer only your own processes' };
   return {
     state: 'note',
     title: 'Others who are logged in here can use local clusters',
@@ -137,7 +137,7 @@ function checkAccess(config: DoctorInput['config']): Finding {
   };
 }
 
-function checkLoad(): Finding {
+function checkLoad(): DoctorFinding {
   const perCore = loadavg()[0]! / availableParallelism();
   const overload = describeContention(perCore);
   if (!overload) return { state: 'ok', title: 'The machine is not overloaded' };
@@ -148,8 +148,8 @@ function checkLoad(): Finding {
   };
 }
 
-async function checkLoopback(): Promise<Finding> {
-  const failure = await whyNotFree('127.1.2.3', 0, 'tcp');
+async function checkLoopback(): Promise<DoctorFinding> {
+  const failure = await findBindError('127.1.2.3', 0, 'tcp');
   if (!failure) return { state: 'ok', title: 'Every node gets a loopback address of its own' };
   return {
     state: 'note',
@@ -158,8 +158,8 @@ async function checkLoopback(): Promise<Finding> {
   };
 }
 
-async function checkDnsPort(plan: ClusterPlan | undefined): Promise<Finding> {
-  const port = plan?.nodes[0]?.site.published.dns.port;
+async function checkDnsPort(plan: ClusterPlan | undefined): Promise<DoctorFinding> {
+  const port = plan?.nodes[0]?.allocation.published.dns.port;
   if (plan) {
     const missingUdp = await describeMissingUdp(plan);
     if (missingUdp) return { state: 'note', ...missingUdp };
@@ -167,7 +167,7 @@ async function checkDnsPort(plan: ClusterPlan | undefined): Promise<Finding> {
   }
   const hint = "This only affects tools that can't use another port.";
   if (plan) return { state: 'note', title: `Mesos-DNS of '${plan.name}' has port ${port}, not 53`, hint };
-  const failure = await whyNotFree('127.1.2.3', 53, 'tcp');
+  const failure = await findBindError('127.1.2.3', 53, 'tcp');
   if (!failure) return { state: 'ok', title: 'Mesos-DNS may listen on port 53' };
   return { state: 'note', title: `As a local process, Mesos-DNS will use a port other than 53 (${failure})`, hint };
 }
@@ -175,7 +175,7 @@ async function checkDnsPort(plan: ClusterPlan | undefined): Promise<Finding> {
 /**
  * Checks, with a trial mount, whether tasks can get the private files through which they resolve the cluster's names.
  */
-async function checkNames({ PATH = '' }: DoctorInput['env']): Promise<Finding> {
+async function checkNames({ PATH = '' }: DoctorInput['env']): Promise<DoctorFinding> {
   try {
     (await openFileView([{ source: '/dev/null', target: '/etc/hosts' }], PATH)).close();
     return { state: 'ok', title: "Tasks of local clusters resolve the cluster's DNS names like any others" };
@@ -191,7 +191,7 @@ async function checkNames({ PATH = '' }: DoctorInput['env']): Promise<Finding> {
 }
 
 /** Only clusters with the upstream ZooKeeper need an installation, so a missing one is just a note. */
-function checkZooKeeper(env: DoctorInput['env']): Finding {
+function checkZooKeeper(env: DoctorInput['env']): DoctorFinding {
   try {
     const version = findPrograms([{ component: 'zookeeper' }], undefined, env)?.zookeeper?.version;
     return {

@@ -1,18 +1,22 @@
-import type { EngineFacts } from '../../runtime/docker/engine/client.ts';
-import type { Engine } from '../../runtime/docker/engine/engine.ts';
+import type { EngineInfo } from '../../runtime/docker/engine/client.ts';
+import type { DockerEngine } from '../../runtime/docker/engine/engine.ts';
 import { hasImage, officialSource, preferredImage } from '../../runtime/docker/images/embedded-image.ts';
 import { failureFile, readFailure } from '../../runtime/docker/images/failed-checks.ts';
 import { describeUnusable } from '../../runtime/docker/images/provide.ts';
 import type { StatePaths } from '../../runtime/paths.ts';
-import type { Finding } from './check.ts';
+import type { DoctorFinding } from './check.ts';
 
 /** Reports the result of the check that the nodes' image had when it was built; builds nothing. */
-export async function checkNodeImage(engine: Engine, facts: EngineFacts, paths: StatePaths): Promise<Finding> {
-  const { reference, source } = preferredImage(facts);
+export async function checkNodeImage(
+  engine: DockerEngine,
+  engineInfo: EngineInfo,
+  paths: StatePaths,
+): Promise<DoctorFinding> {
+  const { reference, source } = preferredImage(engineInfo);
   const origin = source.kind === 'machine' ? "with this machine's Node.js" : `based on ${source.base}`;
   if (await engine.with((docker) => hasImage(docker, reference)))
     return { state: 'ok', title: `The nodes' image ${origin} has passed its check (${reference})` };
-  const file = failureFile(paths, facts, reference);
+  const file = failureFile(paths, engineInfo, reference);
   const reason = await readFailure(file);
   if (reason === undefined)
     return { state: 'note', title: `The nodes' image ${origin} is built and checked by the next \`up\` in Docker` };

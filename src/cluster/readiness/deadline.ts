@@ -1,7 +1,7 @@
 import type { NodePlan } from '../../plan/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
+import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 
 /**
@@ -9,26 +9,26 @@ import { DevclusterError } from '../../support/errors.ts';
  * on requests to hanging nodes at that deadline. It still waits for units to start, since the clean-up after a failure
  * must find them.
  */
-export function holdTimeout(runtime: Runtime, seconds: number): { runtime: Runtime; deadline: number } {
+export function enforceHardDeadline(runtime: Runtime, seconds: number): { runtime: Runtime; deadline: number } {
   const deadline = performance.now() + seconds * 1000;
-  const inTime = (node: NodePlan, what: string, request: () => Promise<void>) => {
-    const late = () =>
+  const awaitInTime = (node: NodePlan, what: string, request: () => Promise<void>) => {
+    const createTimeoutError = () =>
       new DevclusterError('timeout', 'NOT_READY', `${node.name} did not ${what} within the timeout of ${seconds} s`, {
         hint: adaptCommands(
           'Give it longer with --timeout. `devcluster status` shows what runs now, and `devcluster start` starts the rest.',
         ),
         details: { service: node.name, reason: `it did not ${what} in time`, pending: [], log: [] },
       });
-    return byDeadline(request(), deadline + graceMs, late);
+    return withDeadline(request(), deadline + graceMs, createTimeoutError);
   };
   return {
     deadline,
     runtime: {
       ...runtime,
       startService: (plan, node, component) =>
-        inTime(node, `start ${component}`, () => runtime.startService(plan, node, component)),
-      resume: (plan, node) => inTime(node, 'resume', () => runtime.resume(plan, node)),
-      partition: (plan, node, isCut) => inTime(node, 'reconnect', () => runtime.partition(plan, node, isCut)),
+        awaitInTime(node, `start ${component}`, () => runtime.startService(plan, node, component)),
+      resume: (plan, node) => awaitInTime(node, 'resume', () => runtime.resume(plan, node)),
+      partition: (plan, node, isCut) => awaitInTime(node, 'reconnect', () => runtime.partition(plan, node, isCut)),
     },
   };
 }

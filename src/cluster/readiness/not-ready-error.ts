@@ -2,12 +2,12 @@ import { servicesOf } from '../../plan/services.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import type { Runtime } from '../../runtime/types.ts';
+import { withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { contention, describeContention } from '../../support/contention.ts';
-import { byDeadline } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { findFullDisk } from '../full-disk.ts';
-import { signOf, withoutNoise } from './signs.ts';
+import { describeContention, readCpuContention } from '../../support/time/cpu-contention.ts';
+import { findFullDisk } from '../state/full-disk.ts';
+import { findKnownCause, removeLogNoise } from './known-causes.ts';
 import type { ReadinessFailure, ReadinessOptions } from './state.ts';
 
 type FailedWait = Pick<ReadinessOptions, 'plan' | 'deadline'> & { runtime: Runtime };
@@ -28,13 +28,13 @@ export async function createNotReadyError(wait: FailedWait, failure: ReadinessFa
   const { component, reason, pending } = failure;
   const node = wait.plan.nodes.find(({ name }) => name === failure.node)!;
   const culprit = component ? `${node.name}/${component}` : node.name;
-  const fullLog = await lastLines(wait, { node, component });
+  const fullLog = await readLastLogLines(wait, { node, component });
   const isUpstream = servicesOf(node).some((service) => service.component === component && service.engine === 'mesos');
-  const log = (isUpstream ? withoutNoise(fullLog) : fullLog).slice(-logLinesToShow);
+  const log = (isUpstream ? removeLogNoise(fullLog) : fullLog).slice(-logLinesToShow);
   const lines = describeWaitFailure(culprit, failure);
   if (log.length > 0) lines.push(`The last log lines of ${culprit}:`, ...log.map((line) => `  ${line}`));
 
-  const sign = component && isUpstream ? signOf(component, [reason, ...fullLog]) : undefined;
+  const sign = component && isUpstream ? findKnownCause(component, [reason, ...fullLog]) : undefined;
   const { kind, code, hint } = (await isDiskFull(wait.runtime, node)) ? diskFullCause() : findCause(failure, sign);
   const details = { service: culprit, reason, pending, log };
   return new DevclusterError(kind, code, lines.join('\n'), { hint, details });
@@ -45,7 +45,7 @@ async function findDockerOutage({ runtime, plan, deadline }: FailedWait): Promis
   const inspectDeadline = (deadline ?? Number.POSITIVE_INFINITY) + inspectGraceMs;
   const inspection = runtime.inspect(plan, { servicesOn: [] });
   try {
-    await byDeadline(inspection, inspectDeadline, () => new Error('no answer'));
+    await withDeadline(inspection, inspectDeadline, () => new Error('no answer'));
     return undefined;
   } catch (error) {
     return error instanceof DevclusterError && error.code === 'NO_DOCKER' ? error : undefined;
@@ -58,20 +58,20 @@ function describeWaitFailure(culprit: string, { component, reason, pending, limi
   const within = `${limit.seconds} s for ${limit.of === 'service' ? 'this service' : 'everything'}`;
   const lines = [`${culprit} did not get ready in time, ${within}: ${reason}`];
   const others = pending.map(({ service }) => service).filter((service) => service !== culprit);
-  if (others.length > 0) lines.push(`Not ready either: ${shortList(others)}`);
-  const overload = describeContention(contention());
+  if (others.length > 0) lines.push(`Not ready either: ${formatShortList(others)}`);
+  const overload = describeContention(readCpuContention());
   if (overload) lines.push(`Possible cause: ${overload}`);
   return lines;
 }
 
-function shortList(words: readonly string[], most = 5): string {
+function formatShortList(words: readonly string[], most = 5): string {
   const rest = words.length - most;
   return rest > 1 ? `${words.slice(0, most).join(', ')} and ${rest} more` : words.join(', ');
 }
 
 /** Services report a full disk in different ways, or not at all, so it is checked here. */
 async function isDiskFull(runtime: Runtime, node: NodePlan): Promise<boolean> {
-  return runtime.kind === 'process' && (await findFullDisk(node.site.dataDir)) !== undefined;
+  return runtime.kind === 'process' && (await findFullDisk(node.allocation.dataDir)) !== undefined;
 }
 
 function diskFullCause() {
@@ -83,7 +83,7 @@ function diskFullCause() {
  * Chooses the error's kind, code and hint. Nodes report why a service exited only as text, so that text is searched.
  * @param sign the cause that an upstream program's log shows
  */
-function findCause(failure: ReadinessFailure, sign: ReturnType<typeof signOf>) {
+function findCause(failure: ReadinessFailure, sign: ReturnType<typeof findKnownCause>) {
   const { reason } = failure;
   if (sign) return { kind: 'missing', ...sign } as const;
   if (/EADDRINUSE|address already in use/i.test(reason)) {
@@ -100,10 +100,10 @@ function findCause(failure: ReadinessFailure, sign: ReturnType<typeof signOf>) {
     );
     return { kind: 'missing', code: 'DATA_DAMAGED', hint } as const;
   }
-  return generalHint(failure);
+  return generalCause(failure);
 }
 
-function generalHint({ limit }: ReadinessFailure) {
+function generalCause({ limit }: ReadinessFailure) {
   if (!limit) {
     const hint = adaptCommands('Its log says why; `devcluster up --keep-failed` keeps everything for a closer look.');
     return { kind: 'timeout', code: 'SERVICE_FAILED', hint } as const;
@@ -113,7 +113,7 @@ function generalHint({ limit }: ReadinessFailure) {
   return { kind: 'timeout', code: 'NOT_READY', hint } as const;
 }
 
-async function lastLines(
+async function readLastLogLines(
   { runtime, plan }: FailedWait,
   part: { node: NodePlan; component: Component | undefined },
 ): Promise<string[]> {

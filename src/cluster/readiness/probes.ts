@@ -1,18 +1,18 @@
 import { type Health, notReady, type ProbeLimits } from '../../components/definition.ts';
-import { definitions } from '../../components/index.ts';
+import { componentDefinitions } from '../../components/index.ts';
 import type { NodePlan, ServicePlan } from '../../plan/types.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
 
 /** Checks, in the service's own protocol, whether the service is ready. Never throws. */
 export async function probe(service: ServicePlan, node: NodePlan, limits: ProbeLimits): Promise<Health> {
   try {
-    return await definitions[service.component].probe(service.probe, limits, node.site);
+    return await componentDefinitions[service.component].probe(service.probe, limits, node.allocation);
   } catch (error) {
-    return notReady(explain(error));
+    return notReady(describeProbeError(error));
   }
 }
 
-function explain(error: unknown): string {
+function describeProbeError(error: unknown): string {
   switch (systemCode(error)) {
     case 'ECONNREFUSED':
       return 'it does not listen yet';

@@ -2,16 +2,23 @@
 // Marathon, when the leading master lists it (the master's "register"). Events from the runtime trigger probes early;
 // polling covers lost events.
 import type { Health } from '../../components/definition.ts';
-import { definitions } from '../../components/index.ts';
+import { componentDefinitions } from '../../components/index.ts';
 import { servicesOf, unitOf } from '../../plan/services.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import { type Component, components, componentTable } from '../../protocols/components.ts';
 import type { UnitEvent } from '../../runtime/types.ts';
-import { createScope } from '../../support/scope.ts';
-import { withResolvers } from '../../support/settle.ts';
-import { trace } from '../../support/trace.ts';
-import { startLimits } from './limits.ts';
-import { type Check, fail, isPending, type ReadinessOptions, type ReadinessResult, type Wait } from './state.ts';
+import { withResolvers } from '../../support/async/promises.ts';
+import { createScope } from '../../support/async/scope.ts';
+import { trace } from '../../support/logging/trace.ts';
+import {
+  failWait,
+  isPending,
+  type ReadinessOptions,
+  type ReadinessResult,
+  type ReadinessWait,
+  type ServiceCheck,
+} from './state.ts';
+import { startTimeoutChecks } from './timeouts.ts';
 
 export interface Readiness {
   /** Resolves when every service is ready by its own protocol, or when one has failed. @throws on abort */
@@ -23,7 +30,7 @@ export interface Readiness {
 }
 
 /** A service that exits this often before it is ready won't become ready by another attempt. */
-const mostExits = 3;
+const maxExits = 3;
 const probeTimeoutMs = 2_000;
 
 /** Starts to wait for the services. All timers and probes end when there is a result. */
@@ -31,10 +38,10 @@ export function awaitReady(options: ReadinessOptions): Readiness {
   const { promise: result, resolve, reject } = withResolvers<ReadinessResult>();
   const { signal, eventsOnlyMs } = options;
   const scope = createScope();
-  const checks = checksOf(options);
+  const checks = createChecks(options);
   const present = components.filter((component) => awaited(checks, component).length > 0);
-  const shown = options.progress.steps(present.map((component) => componentTable[component].title));
-  const steps = new Map(present.map((component, i) => [component, shown[i]!]));
+  const progressSteps = options.progress.steps(present.map((component) => componentTable[component].title));
+  const steps = new Map(present.map((component, i) => [component, progressSteps[i]!]));
   const end = () => {
     for (const step of steps.values()) step.fail();
     steps.clear();
@@ -49,15 +56,15 @@ export function awaitReady(options: ReadinessOptions): Readiness {
     end();
   };
   const known = { reported: new Set<string>(), register: undefined, isStarting: false };
-  const wait: Wait = { options, begunMs: performance.now(), checks, steps, scope, finish, ...known };
+  const wait: ReadinessWait = { options, startedMs: performance.now(), checks, steps, scope, finish, ...known };
   signal.addEventListener('abort', onAbort, { signal: scope.signal });
   if (signal.aborted) onAbort();
-  const unprompted = setTimeout(() => askAll(wait), eventsOnlyMs);
+  const pollingTimer = setTimeout(() => pollAllServices(wait), eventsOnlyMs);
   scope.defer(() => {
-    for (const timer of [unprompted, ...checks.map(({ timer }) => timer)]) clearTimeout(timer);
+    for (const timer of [pollingTimer, ...checks.map(({ timer }) => timer)]) clearTimeout(timer);
   });
-  startLimits(wait);
-  report(wait);
+  startTimeoutChecks(wait);
+  reportProgress(wait);
   return {
     result,
     event: (event) => onEvent(wait, event),
@@ -71,17 +78,17 @@ export function awaitReady(options: ReadinessOptions): Readiness {
   };
 }
 
-function checksOf({ plan, nodes, only }: ReadinessOptions): Check[] {
+function createChecks({ plan, nodes, only }: ReadinessOptions): ServiceCheck[] {
   const checks = plan.nodes.flatMap((node) =>
-    servicesOf(node).map((service): Check => {
+    servicesOf(node).map((service): ServiceCheck => {
       const { component } = service;
       return {
         id: `${node.name}/${component}`,
         node,
         service,
         awaited: nodes.some(({ name }) => name === node.name) && (!only || only.includes(component)),
-        prompted: false,
-        works: definitions[component].registration?.each === true,
+        reportedReady: false,
+        isHealthy: componentDefinitions[component].registration?.each === true,
         leads: false,
         reason: 'it is starting',
         exits: 0,
@@ -94,18 +101,18 @@ function checksOf({ plan, nodes, only }: ReadinessOptions): Check[] {
   );
 }
 
-const keepsRegister = ({ service }: Check) => definitions[service.component].keepsRegister === true;
+const keepsRegister = ({ service }: ServiceCheck) => componentDefinitions[service.component].keepsRegister === true;
 
-function awaited(checks: readonly Check[], component: Component): Check[] {
+function awaited(checks: readonly ServiceCheck[], component: Component): ServiceCheck[] {
   return checks.filter((check) => check.awaited && check.service.component === component);
 }
 
-function onEvent(wait: Wait, event: UnitEvent): void {
+function onEvent(wait: ReadinessWait, event: UnitEvent): void {
   const { checks, scope } = wait;
   if (scope.closed) return;
   const ofUnit = checks.filter((check) => check.awaited && unitOf(check.node, check.service).id === event.unit);
   const end = (node: NodePlan, component: Component | undefined, reason: string) =>
-    fail(wait, { node: node.name, component, reason, limit: undefined });
+    failWait(wait, { node: node.name, component, reason, limit: undefined });
   if (event.type === 'unit-exited') {
     if (ofUnit[0]) end(ofUnit[0].node, undefined, event.reason);
     return;
@@ -113,60 +120,61 @@ function onEvent(wait: Wait, event: UnitEvent): void {
   const check = ofUnit.find(({ service }) => service.component === event.component);
   if (!check) return;
   trace(`event ${event.type} ${check.id}`);
-  const { registration } = definitions[event.component];
+  const { registration } = componentDefinitions[event.component];
   if (event.type === 'service-ready') {
-    check.prompted = true;
+    check.reportedReady = true;
     if (isPending(check)) check.notReadyMs = performance.now();
-    for (const each of checks) if (each === check || (registration && keepsRegister(each))) void ask(wait, each);
+    for (const each of checks)
+      if (each === check || (registration && keepsRegister(each))) void pollService(wait, each);
     return;
   }
-  check.prompted = false;
+  check.reportedReady = false;
   check.readyMs = undefined;
-  check.works = registration?.each === true;
+  check.isHealthy = registration?.each === true;
   // The known register still lists the service that has exited.
   wait.register = undefined;
   check.reason = event.reason;
-  report(wait);
-  if (++check.exits >= mostExits) end(check.node, event.component, event.reason);
-  else askAll(wait);
+  reportProgress(wait);
+  if (++check.exits >= maxExits) end(check.node, event.component, event.reason);
+  else pollAllServices(wait);
 }
 
 /** Probes a service repeatedly, for as long as its response is needed. */
-async function ask(wait: Wait, check: Check): Promise<void> {
-  const { options, scope, begunMs } = wait;
-  if (scope.closed || !isWanted(wait, check)) return;
-  check.askAgain = check.asking;
-  if (check.asking) return;
+async function pollService(wait: ReadinessWait, check: ServiceCheck): Promise<void> {
+  const { options, scope, startedMs } = wait;
+  if (scope.closed || !needsProbe(wait, check)) return;
+  check.probeAgain = check.isProbing;
+  if (check.isProbing) return;
   clearTimeout(check.timer);
-  check.asking = true;
-  const askedMs = performance.now();
+  check.isProbing = true;
+  const probedMs = performance.now();
   const health = await options.probe(check.service, check.node, { timeoutMs: probeTimeoutMs, signal: scope.signal });
   if (scope.closed) return;
-  take(wait, check, health, askedMs);
-  check.asking = false;
+  applyProbeResult(wait, check, health, probedMs);
+  check.isProbing = false;
   // The pause is 1% of the time so far: a quick start is noticed quickly, and a slow program isn't slowed by probes.
-  const pauseMs = Math.min(Math.max(25, (performance.now() - begunMs) / 100), 200);
-  check.timer = setTimeout(() => void ask(wait, check), check.askAgain ? 0 : pauseMs);
+  const pauseMs = Math.min(Math.max(25, (performance.now() - startedMs) / 100), 200);
+  check.timer = setTimeout(() => void pollService(wait, check), check.probeAgain ? 0 : pauseMs);
 }
 
-function askAll(wait: Wait): void {
-  for (const check of wait.checks) if (!check.asking) void ask(wait, check);
+function pollAllServices(wait: ReadinessWait): void {
+  for (const check of wait.checks) if (!check.isProbing) void pollService(wait, check);
 }
 
 /**
  * A service is probed until it is healthy. Masters are also probed for their register while a healthy service still has
  * to appear in it: only the leader, or all masters if no leader is known.
  */
-function isWanted(wait: Wait, check: Check): boolean {
-  if (isPending(check) && !check.works) return mayBeReady(wait, check);
+function needsProbe(wait: ReadinessWait, check: ServiceCheck): boolean {
+  if (isPending(check) && !check.isHealthy) return mayBeReady(wait, check);
   if (!keepsRegister(check) || (wait.register && !check.leads)) return false;
-  return wait.checks.some((each) => isPending(each) && each.works && mayBeReady(wait, each));
+  return wait.checks.some((each) => isPending(each) && each.isHealthy && mayBeReady(wait, each));
 }
 
 /** Without an event, a service can't be ready before at least one service of each component that it needs. */
-function mayBeReady({ options, begunMs, checks }: Wait, { prompted, service }: Check): boolean {
-  if (prompted) return true;
-  if (performance.now() - begunMs < options.eventsOnlyMs) return false;
+function mayBeReady({ options, startedMs, checks }: ReadinessWait, { reportedReady, service }: ServiceCheck): boolean {
+  if (reportedReady) return true;
+  if (performance.now() - startedMs < options.eventsOnlyMs) return false;
   return service.after.every((component) => {
     const needed = awaited(checks, component);
     return needed.length === 0 || !needed.every(isPending);
@@ -174,25 +182,32 @@ function mayBeReady({ options, begunMs, checks }: Wait, { prompted, service }: C
 }
 
 /** Updates what is known of a service, and of the services whose readiness depends on the leading master's register. */
-function take(wait: Wait, check: Check, health: Health, askedMs: number): void {
-  const { works: workedBefore, leads: ledBefore } = check;
-  check.works = health.ready;
+function applyProbeResult(wait: ReadinessWait, check: ServiceCheck, health: Health, probedMs: number): void {
+  const { isHealthy: workedBefore, leads: ledBefore } = check;
+  check.isHealthy = health.ready;
   check.leads = health.ready && health.leader;
   if (!health.ready) check.reason = health.reason;
   else if (isPending(check)) reportNewWarnings(wait, check, health.troubles ?? []);
 
   const affectsRegister = keepsRegister(check) && (check.leads || ledBefore);
   if (affectsRegister) updateRegister(wait, check, health);
-  const affected = wait.checks.filter((each) => isPending(each) && (each === check || (affectsRegister && each.works)));
-  for (const each of affected) judge(wait, each, askedMs);
-  report(wait);
+  const affected = wait.checks.filter(
+    (each) => isPending(each) && (each === check || (affectsRegister && each.isHealthy)),
+  );
+  for (const each of affected) updateReadiness(wait, each, probedMs);
+  reportProgress(wait);
 
   // Other services may have been waiting for this change.
-  if (check.works !== workedBefore || check.leads !== ledBefore || !affected.every(isPending)) askAll(wait);
+  if (check.isHealthy !== workedBefore || check.leads !== ledBefore || !affected.every(isPending))
+    pollAllServices(wait);
 }
 
 /** Servers that share their data have the same warnings, so each warning is reported once. */
-function reportNewWarnings({ reported, options }: Wait, check: Check, warnings: readonly string[]): void {
+function reportNewWarnings(
+  { reported, options }: ReadinessWait,
+  check: ServiceCheck,
+  warnings: readonly string[],
+): void {
   for (const warning of warnings.filter((each) => !reported.has(each))) {
     options.progress.warn(`${check.id}: ${warning}`);
     reported.add(warning);
@@ -200,36 +215,36 @@ function reportNewWarnings({ reported, options }: Wait, check: Check, warnings: 
 }
 
 /** @param master a master that leads, or has just stopped leading */
-function updateRegister(wait: Wait, master: Check, health: Health): void {
+function updateRegister(wait: ReadinessWait, master: ServiceCheck, health: Health): void {
   wait.register = health.ready && health.leader ? health.register : undefined;
   for (const each of wait.checks) if (each !== master && keepsRegister(each)) each.leads = false;
 }
 
 /** Marks a service as ready, or notes what it still lacks. */
-function judge({ register, options, begunMs }: Wait, check: Check, askedMs: number): void {
+function updateReadiness({ register, options, startedMs }: ReadinessWait, check: ServiceCheck, probedMs: number): void {
   const { component } = check.service;
-  const { registration } = definitions[component];
-  if (check.works && registration && !(register && registration.isIn(register, check.node.site)))
+  const { registration } = componentDefinitions[component];
+  if (check.isHealthy && registration && !(register && registration.isIn(register, check.node.allocation)))
     check.reason = registration.missing;
-  else if (check.works && keepsRegister(check) && !register)
+  else if (check.isHealthy && keepsRegister(check) && !register)
     check.reason = `no ${componentTable[component].label} leads`;
-  else if (check.works) {
+  else if (check.isHealthy) {
     check.readyMs = performance.now();
     trace(`ready ${check.id}${check.leads ? ' (leader)' : ''}`);
-    options.progress.detail(`${check.id} was ready after ${((check.readyMs - begunMs) / 1000).toFixed(2)} s`);
+    options.progress.detail(`${check.id} was ready after ${((check.readyMs - startedMs) / 1000).toFixed(2)} s`);
     return;
   }
-  check.notReadyMs = askedMs;
+  check.notReadyMs = probedMs;
 }
 
 /** Shows what each component is waiting for, and ends the wait when all services are ready. */
-function report({ checks, steps, finish }: Wait): void {
+function reportProgress({ checks, steps, finish }: ReadinessWait): void {
   for (const [component, step] of steps) {
     const all = awaited(checks, component);
     const waiting = all.find(isPending);
     if (waiting) step.update(`${waiting.id}: ${waiting.reason}`);
     else {
-      step.done(summaryOf(component, all));
+      step.done(summarizeComponent(component, all));
       steps.delete(component);
     }
   }
@@ -238,10 +253,10 @@ function report({ checks, steps, finish }: Wait): void {
   finish({ ready: true, leaders: Object.fromEntries(leaders), checks });
 }
 
-function summaryOf(component: Component, checks: readonly Check[]): string {
+function summarizeComponent(component: Component, checks: readonly ServiceCheck[]): string {
   const leader = checks.find(({ leads }) => leads)?.node.name;
   const { length } = checks;
   if (leader) return `${length === 1 ? 'on' : 'led by'} ${leader}`;
-  if (definitions[component].registration?.each) return `${length} registered`;
+  if (componentDefinitions[component].registration?.each) return `${length} registered`;
   return `on ${length} node${length === 1 ? '' : 's'}`;
 }

@@ -1,8 +1,8 @@
-import type { Health, ProbeLimits, Register } from '../../components/definition.ts';
+import type { Health, MasterRegistry, ProbeLimits } from '../../components/definition.ts';
 import type { ClusterPlan, NodePlan, ServicePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
-import type { Progress, Step } from '../../support/progress.ts';
-import type { Scope } from '../../support/scope.ts';
+import type { Scope } from '../../support/async/scope.ts';
+import type { Progress, Step } from '../../support/logging/progress.ts';
 
 export interface ReadinessOptions {
   plan: ClusterPlan;
@@ -47,16 +47,16 @@ export interface ReadinessFailure {
 export type Leaders = Partial<Record<Component, string>>;
 
 export type ReadinessResult =
-  | { ready: true; leaders: Leaders; checks: readonly Check[] }
+  | { ready: true; leaders: Leaders; checks: readonly ServiceCheck[] }
   | { ready: false; failure: ReadinessFailure };
 
 /** The state of a wait for services. */
-export interface Wait {
+export interface ReadinessWait {
   readonly options: ReadinessOptions;
   /** By `performance.now()`. */
-  readonly begunMs: number;
+  readonly startedMs: number;
   /** Dependencies first, so that a cause comes before its consequences. */
-  readonly checks: readonly Check[];
+  readonly checks: readonly ServiceCheck[];
   /** The progress steps of the components that aren't ready yet. */
   readonly steps: Map<Component, Step>;
   /** Closed when there is a result. */
@@ -65,25 +65,25 @@ export interface Wait {
   /** The services' warnings that the user has already seen. */
   readonly reported: Set<string>;
   /** The agents and frameworks that the leading master listed last; undefined if no master is known to lead. */
-  register: Register | undefined;
+  register: MasterRegistry | undefined;
   /** Whether the runtime is still starting units, which suspends the timeouts of single services. */
   isStarting: boolean;
 }
 
 /** A service, and what is known of its readiness. */
-export interface Check {
+export interface ServiceCheck {
   readonly id: string;
   readonly node: NodePlan;
   readonly service: ServicePlan;
   /** False for a master that is only probed to learn which of the awaited services have registered. */
   readonly awaited: boolean;
   /** Whether an event has reported the service as ready. */
-  prompted: boolean;
+  reportedReady: boolean;
   /**
    * Whether its last probe succeeded; true for services that are only checked by their registration. To be ready, the
    * service may also have to register with the leading master.
    */
-  works: boolean;
+  isHealthy: boolean;
   leads: boolean;
   /** Why it isn't ready, as a part of a sentence. */
   reason: string;
@@ -93,16 +93,16 @@ export interface Check {
   exits: number;
   /** How much of the service's own timeout is used up. */
   waitedMs: number;
-  asking?: boolean;
-  askAgain?: boolean | undefined;
+  isProbing?: boolean;
+  probeAgain?: boolean | undefined;
   timer?: NodeJS.Timeout;
 }
 
-export function isPending({ awaited, readyMs }: Check): boolean {
+export function isPending({ awaited, readyMs }: ServiceCheck): boolean {
   return awaited && readyMs === undefined;
 }
 
-export function fail({ checks, finish }: Wait, failure: Omit<ReadinessFailure, 'pending'>): void {
+export function failWait({ checks, finish }: ReadinessWait, failure: Omit<ReadinessFailure, 'pending'>): void {
   const pending = checks.filter(isPending).map(({ id, reason }) => ({ service: id, reason }));
   finish({ ready: false, failure: { ...failure, pending } });
 }

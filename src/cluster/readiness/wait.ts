@@ -3,8 +3,8 @@ import type { ClusterConfig } from '../../config/types.ts';
 import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
-import { settleAll } from '../../support/settle.ts';
-import { holdTimeout } from './deadline.ts';
+import { settleAll } from '../../support/async/promises.ts';
+import { enforceHardDeadline } from './deadline.ts';
 import { createNotReadyError } from './not-ready-error.ts';
 import { awaitReady } from './readiness.ts';
 import type { ReadinessOptions, ReadinessResult } from './state.ts';
@@ -12,11 +12,11 @@ import type { ReadinessOptions, ReadinessResult } from './state.ts';
 export interface WaitOptions extends Omit<ReadinessOptions, 'eventsOnlyMs' | 'contention'> {
   runtime: Runtime;
   /** Is set for a timeout that the user gave. Other timeouts are stretched on a busy machine. */
-  isRealTime?: boolean;
+  isHardDeadline?: boolean;
 }
 
 /** Returns the timeout for a whole start, in seconds. The default is extended for programs that start slowly. */
-export function timeLimit({ timeouts }: ClusterConfig, plan: ClusterPlan): number {
+export function computeStartTimeout({ timeouts }: ClusterConfig, plan: ClusterPlan): number {
   if (timeouts.up !== settings['timeouts.up'].default) return timeouts.up;
   const slowest = plan.nodes.flatMap(servicesOf).map(({ startSeconds }) => startSeconds ?? 0);
   return timeouts.up + Math.max(0, ...slowest);
@@ -32,7 +32,9 @@ export async function startAndWait(
   given: WaitOptions,
   start: (runtime: Runtime) => Promise<void>,
 ): Promise<Extract<ReadinessResult, { ready: true }>> {
-  const options = given.isRealTime ? { ...given, ...holdTimeout(given.runtime, given.timeoutSeconds) } : given;
+  const options = given.isHardDeadline
+    ? { ...given, ...enforceHardDeadline(given.runtime, given.timeoutSeconds) }
+    : given;
   const { runtime, plan, signal } = options;
   const stopWaiting = new AbortController();
   const readiness = awaitReady({

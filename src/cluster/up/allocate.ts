@@ -1,22 +1,22 @@
 // The step of `up` in which the runtime reserves the cluster's allocation: the addresses, ports and folders of its nodes.
-import { presentIn } from '../../config/present.ts';
+import { listEnabledComponents } from '../../config/enabled-components.ts';
 import type { ClusterConfig, Engine } from '../../config/types.ts';
-import type { NodeSite, Site } from '../../plan/types.ts';
-import type { Runtime, SiteRequest } from '../../runtime/types.ts';
+import type { Allocation, NodeAllocation } from '../../plan/types.ts';
+import type { AllocationRequest, Runtime } from '../../runtime/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { trace } from '../../support/trace.ts';
-import { realComponents } from '../choose.ts';
+import { trace } from '../../support/logging/trace.ts';
+import { withCredentials } from '../access/credentials.ts';
 import type { ClusterContext } from '../context.ts';
-import { withCredentials } from '../credentials.ts';
-import { canFallBack, insteadOfDocker } from '../fall-back.ts';
-import { reportMissing, reportMove } from '../missing-parts.ts';
-import { type ClusterRecord, isPlanned } from '../record.ts';
+import { reportMissingParts, reportSubnetChange } from '../nodes/missing-parts.ts';
+import { type ClusterRecord, isPlanned } from '../state/record.ts';
+import { listUpstreamComponents } from './choose-runtime.ts';
+import { canFallBack, fallBackToProcesses } from './docker-fallback.ts';
 import type { UpRun } from './run.ts';
 
 /** A cluster whose addresses and ports are reserved. Its record isn't stored yet. */
 export interface AllocatedCluster {
-  record: ClusterRecord & { site: Site };
+  record: ClusterRecord & { allocation: Allocation };
   runtime: Runtime;
 }
 
@@ -24,14 +24,17 @@ export interface AllocatedCluster {
 export async function allocateAddresses({ context, previous, record: initial }: UpRun): Promise<AllocatedCluster> {
   const { progress } = context;
   const { record, runtime, reserved } = await reserveWithFallback(context, initial, previous !== undefined);
-  const site = withCredentials(reserved, record.site, record.config, record.runtime);
+  const allocation = withCredentials(reserved, record.allocation, record.config, record.runtime);
   trace('places reserved');
 
-  if (initial.site) reportMove(progress, initial.site, site);
-  const alreadyReported = previous?.site?.remarks ?? [];
-  for (const warning of site.remarks) if (!alreadyReported.includes(warning)) progress.note(warning);
+  if (initial.allocation) reportSubnetChange(progress, initial.allocation, allocation);
+  const alreadyReported = previous?.allocation?.warnings ?? [];
+  for (const warning of allocation.warnings) if (!alreadyReported.includes(warning)) progress.note(warning);
 
-  return { runtime, record: { ...record, site, leftPlaces: findRemovedNodeAllocations(record, site) } };
+  return {
+    runtime,
+    record: { ...record, allocation, removedNodeAllocations: findRemovedNodeAllocations(record, allocation) },
+  };
 }
 
 /**
@@ -43,14 +46,15 @@ async function reserveWithFallback(
   context: ClusterContext,
   record: ClusterRecord,
   existed: boolean,
-): Promise<{ record: ClusterRecord; runtime: Runtime; reserved: Site }> {
+): Promise<{ record: ClusterRecord; runtime: Runtime; reserved: Allocation }> {
   const { progress, records, signal } = context;
   const runtime = await context.runtime(record.runtime);
-  if (existed && record.phase !== 'creating' && isPlanned(record)) await reportMissing(context, runtime, record.plan);
+  if (existed && record.phase !== 'creating' && isPlanned(record))
+    await reportMissingParts(context, runtime, record.plan);
   try {
     return { record, runtime, reserved: await reserveInRuntime(runtime, record, existed) };
   } catch (error) {
-    const fallback = canFallBack(record, existed) ? insteadOfDocker(record, error) : undefined;
+    const fallback = canFallBack(record, existed) ? fallBackToProcesses(record, error) : undefined;
     if (!fallback || signal.aborted) throw error;
     progress.note(fallback.explanation);
     await runtime
@@ -66,35 +70,35 @@ async function reserveWithFallback(
  * old ones: after `down --keep-data`, or if it was never ready. Task ports stay the same even then, because an agent
  * with data refuses to start with other ones.
  */
-async function reserveInRuntime(runtime: Runtime, record: ClusterRecord, existed: boolean): Promise<Site> {
-  const { name, config, engine, site, leftPlaces = [], phase } = record;
-  const request = { ...siteRequest(config, engine), canFallBack: canFallBack(record, existed) };
+async function reserveInRuntime(runtime: Runtime, record: ClusterRecord, existed: boolean): Promise<Allocation> {
+  const { name, config, engine, allocation, removedNodeAllocations = [], phase } = record;
+  const request = { ...buildAllocationRequest(config, engine), canFallBack: canFallBack(record, existed) };
   try {
-    const known = site && { ...site, nodes: [...site.nodes, ...leftPlaces] };
+    const known = allocation && { ...allocation, nodes: [...allocation.nodes, ...removedNodeAllocations] };
     return await runtime.reserve(request, known);
   } catch (error) {
     const isTaken = error instanceof DevclusterError && error.kind === 'conflict';
     const mayMove = !existed || phase === 'creating';
-    if (!isTaken || !mayMove || !site) throw error;
+    if (!isTaken || !mayMove || !allocation) throw error;
     // An unfinished `up` may have left nodes running at the old addresses.
     if (existed) await runtime.remove(name, { keepData: true });
-    const hasAgents = presentIn(config).includes('mesos-agent');
-    return runtime.reserve({ ...request, keptTaskPorts: hasAgents ? site.nodes : undefined });
+    const hasAgents = listEnabledComponents(config).includes('mesos-agent');
+    return runtime.reserve({ ...request, keptTaskPorts: hasAgents ? allocation.nodes : undefined });
   }
 }
 
 /** The allocations to remember for nodes that have left the cluster. They are useless once the cluster has moved. */
-function findRemovedNodeAllocations(record: ClusterRecord, current: Site): NodeSite[] | undefined {
-  const known = [...(record.site?.nodes ?? []), ...(record.leftPlaces ?? [])];
-  const findCurrent = ({ name }: NodeSite) => current.nodes.find((node) => node.name === name);
+function findRemovedNodeAllocations(record: ClusterRecord, current: Allocation): NodeAllocation[] | undefined {
+  const known = [...(record.allocation?.nodes ?? []), ...(record.removedNodeAllocations ?? [])];
+  const findCurrent = ({ name }: NodeAllocation) => current.nodes.find((node) => node.name === name);
   const hasMoved = known.some((node) => (findCurrent(node) ?? node).address !== node.address);
   const removed = known.filter((node) => !findCurrent(node));
   return hasMoved || removed.length === 0 ? undefined : removed;
 }
 
 /** What a runtime needs to know to reserve ports and addresses for a cluster. */
-export function siteRequest(config: ClusterConfig, engine: Engine): SiteRequest {
-  const upstream = realComponents(config, engine);
+export function buildAllocationRequest(config: ClusterConfig, engine: Engine): AllocationRequest {
+  const upstream = listUpstreamComponents(config, engine);
   return {
     cluster: config.name,
     nodes: config.nodes.map(({ name, control, taskPorts }) => ({
@@ -102,7 +106,7 @@ export function siteRequest(config: ClusterConfig, engine: Engine): SiteRequest 
       control,
       ...(taskPorts === undefined ? {} : { taskPorts }),
     })),
-    components: presentIn(config),
+    components: listEnabledComponents(config),
     ports: config.ports,
     fixedPorts: config.network.fixedPorts,
     dockerNetworks: config.network.dockerNetworks,

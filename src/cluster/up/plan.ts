@@ -1,12 +1,12 @@
 // The steps of `up` that replace a cluster's previous plan with the new one.
 import { makePlan } from '../../plan/plan.ts';
-import { settleAll } from '../../support/settle.ts';
-import { trace } from '../../support/trace.ts';
-import { comparePlans, type PlanChanges } from '../changes.ts';
+import { settleAll } from '../../support/async/promises.ts';
+import { trace } from '../../support/logging/trace.ts';
 import type { OpenCluster } from '../context.ts';
-import { keptOn } from '../kept-on.ts';
-import type { PlannedRecord } from '../record.ts';
+import { findAppsWithDataOn } from '../data/app-data.ts';
+import type { PlannedRecord } from '../state/record.ts';
 import type { AllocatedCluster } from './allocate.ts';
+import { comparePlans, type PlanChanges } from './config-changes.ts';
 import type { UpRun } from './run.ts';
 
 /** A cluster with its new plan. */
@@ -31,7 +31,7 @@ export async function stopRemovedNodes(
 ): Promise<void> {
   const oldPlan = previous?.plan;
   if (!oldPlan || removedNodes.length === 0) return;
-  const appsWithData = await keptOn(oldPlan, removedNodes);
+  const appsWithData = await findAppsWithDataOn(oldPlan, removedNodes);
   const nodes = oldPlan.nodes.filter(({ name }) => removedNodes.includes(name));
   await settleAll(nodes.map((node) => runtime.stop(oldPlan, node)));
 

@@ -3,14 +3,14 @@ import { dirname } from 'node:path';
 import { applyDefaults } from '../../config/defaults.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
-import { refuseSeed } from '../app-time.ts';
-import { refuseConflicts, refuseOtherData } from '../changes.ts';
-import { chooseRuntimeAndEngine } from '../choose.ts';
 import type { ClusterContext } from '../context.ts';
-import { refuseOtherOwner } from '../owner.ts';
-import { type ClusterRecord, newRecord } from '../record.ts';
-import { existingOf, hasDataWithoutRecord } from '../undo-up.ts';
+import { assertSeedIsSupported } from '../nodes/determinism.ts';
+import { assertSameOwner } from '../state/owner.ts';
+import { type ClusterRecord, newRecord } from '../state/record.ts';
+import { chooseRuntimeAndEngine } from './choose-runtime.ts';
+import { assertClusterCanChange, assertKeptDataIsUsable } from './config-changes.ts';
 import type { UpOptions, UpRun } from './run.ts';
+import { findExistingState, hasDataWithoutRecord } from './undo.ts';
 
 /**
  * A new cluster's record is stored here, before anything is started, so that `down` can remove whatever follows.
@@ -20,13 +20,13 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const { loaded, owner } = options;
   const startedMs = performance.now();
   const stored = await context.records.read(loaded.config.name);
-  refuseOtherOwner(stored, owner);
+  assertSameOwner(stored, owner);
 
   const config = applyStoredOverrides(loaded, stored);
   const kept = stored?.phase === 'kept' ? stored : undefined;
   const previous = kept ? undefined : stored;
-  if (previous) refuseConflicts(previous, config);
-  if (kept) refuseOtherData(kept, config);
+  if (previous) assertClusterCanChange(previous, config);
+  if (kept) assertKeptDataIsUsable(kept, config);
 
   const record: ClusterRecord = {
     ...(previous ?? (await createInitialRecord(context, config, kept))),
@@ -36,11 +36,11 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     overrides: { ...stored?.overrides, ...loaded.overrides },
     ...(owner && { owner }),
   };
-  refuseSeed(config, record.engine);
+  assertSeedIsSupported(config, record.engine);
   if (!previous) await context.records.write(record);
 
   const timings = { startedMs, pullSeconds: 0, imagesMs: startedMs };
-  return { context, options, previous, record, existing: existingOf(record), timings };
+  return { context, options, previous, record, existing: findExistingState(record), timings };
 }
 
 /**
@@ -61,10 +61,12 @@ async function createInitialRecord(
 ): Promise<ClusterRecord> {
   // Kept data belongs to one runtime and engine, so reuse both.
   const desired = kept ? { ...config, runtime: kept.runtime, engine: kept.engine } : config;
-  const { runtime, engine, explanation } = chooseRuntimeAndEngine(desired, await context.survey(desired));
+  const { runtime, engine, explanation } = chooseRuntimeAndEngine(desired, await context.detectDocker(desired));
   if (explanation) context.progress.note(explanation);
 
   const record = newRecord({ name: config.name, runtime, engine, config });
   if (kept || (await hasDataWithoutRecord(context, record))) record.hasData = true;
-  return kept?.site ? { ...record, site: kept.site, leftPlaces: kept.leftPlaces } : record;
+  return kept?.allocation
+    ? { ...record, allocation: kept.allocation, removedNodeAllocations: kept.removedNodeAllocations }
+    : record;
 }

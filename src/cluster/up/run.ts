@@ -1,9 +1,9 @@
 import type { LoadedConfig } from '../../config/load.ts';
 import type { PullPolicy } from '../../runtime/types.ts';
 import type { ClusterContext } from '../context.ts';
-import type { ClusterOwner } from '../owner.ts';
-import type { ClusterRecord } from '../record.ts';
-import type { Existing } from '../undo-up.ts';
+import type { ClusterOwner } from '../state/owner.ts';
+import type { ClusterRecord } from '../state/record.ts';
+import type { ExistingState } from './undo.ts';
 
 export interface UpOptions {
   loaded: LoadedConfig;
@@ -25,7 +25,7 @@ export interface UpRun {
   readonly previous: ClusterRecord | undefined;
   /** The record with the new configuration, before any step has changed the allocation or the plan. */
   readonly record: ClusterRecord;
-  readonly existing: Existing;
+  readonly existing: ExistingState;
   readonly timings: UpTimings;
 }
 

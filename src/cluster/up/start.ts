@@ -1,22 +1,22 @@
 // The steps of `up` that make the running cluster match its stored plan.
 import type { UnitStatus } from '../../runtime/types.ts';
-import { trace } from '../../support/trace.ts';
-import { pullImages } from '../images.ts';
-import { breakDown, breakdownLines, momentsOf } from '../readiness/start-up.ts';
+import { trace } from '../../support/logging/trace.ts';
+import { findStartActions, runStartActions, type StartAction } from '../nodes/start-actions.ts';
+import { stopIfFirstReleaseRuns } from '../nodes/stop-nodes.ts';
+import { analyzeStartup, collectStartupTimings, formatStartupReport } from '../readiness/startup-report.ts';
 import type { Leaders } from '../readiness/state.ts';
-import { startAndWait, timeLimit, type WaitOptions } from '../readiness/wait.ts';
-import { findRenewals, type Renewal, renewNodes, withoutSteps } from '../renew-nodes.ts';
-import { stopFirstRelease } from '../stop-nodes.ts';
-import { doWork, findWork, type Work } from '../work.ts';
+import { computeStartTimeout, startAndWait, type WaitOptions } from '../readiness/wait.ts';
 import type { PlannedCluster } from './plan.ts';
+import { pullImages } from './pull-images.ts';
+import { findUnitsToRestart, runRollingRestart, type UnitRestart, withoutSteps } from './rolling-restart.ts';
 import type { UpRun } from './run.ts';
 
 /** How the running cluster differs from its plan. */
 export interface PendingWork {
   /** What has to be started, resumed or reconnected. */
-  actions: readonly Work[];
+  actions: readonly StartAction[];
   /** The running units that have to be restarted. */
-  restarts: readonly Renewal[];
+  restarts: readonly UnitRestart[];
   /** The ids of outdated units that run a newer devcluster, and are left for that version's next `up`. */
   deferredUnits: readonly string[];
 }
@@ -32,11 +32,11 @@ export async function pullMissingImages(
 export async function findPendingWork(run: UpRun, cluster: PlannedCluster): Promise<PendingWork> {
   const { plan, outdatedUnits } = cluster.record;
   const statuses = await inspectAfterStoppingIncompatibleNodes(run, cluster);
-  const { renewals, newer } = findRenewals(plan, statuses, outdatedUnits);
+  const { restarts, newer } = findUnitsToRestart(plan, statuses, outdatedUnits);
   const deferredUnits = outdatedUnits.filter((id) => newer.includes(id));
   if (deferredUnits.length > 0)
     run.context.progress.note(`${deferredUnits.join(', ')} of a newer devcluster: changed by its next \`up\``);
-  return { actions: findWork(plan.nodes, statuses), restarts: renewals, deferredUnits };
+  return { actions: findStartActions(plan.nodes, statuses), restarts: restarts, deferredUnits };
 }
 
 /** A cluster without a previous plan has no units yet, so the runtime isn't queried. */
@@ -46,7 +46,7 @@ async function inspectAfterStoppingIncompatibleNodes(
 ): Promise<UnitStatus[]> {
   if (!previous?.plan) return [];
   const statuses = await runtime.inspect(record.plan);
-  const wereStopped = await stopFirstRelease(context, runtime, previous.plan, statuses);
+  const wereStopped = await stopIfFirstReleaseRuns(context, runtime, previous.plan, statuses);
   return wereStopped ? runtime.inspect(record.plan) : statuses;
 }
 
@@ -58,9 +58,9 @@ export function restartOutdatedUnits(
   run: UpRun,
   cluster: PlannedCluster,
   { actions, restarts }: PendingWork,
-): Promise<readonly Work[]> {
+): Promise<readonly StartAction[]> {
   const stillOutdated = new Set(cluster.record.outdatedUnits);
-  return renewNodes(restarts, actions, buildWaitOptions(run, cluster), async ({ id }) => {
+  return runRollingRestart(restarts, actions, buildWaitOptions(run, cluster), async ({ id }) => {
     stillOutdated.delete(id);
     await run.context.records.write({ ...cluster.record, outdatedUnits: [...stillOutdated] });
     run.timings.imagesMs = performance.now();
@@ -72,7 +72,7 @@ export async function startAndWaitUntilReady(
   run: UpRun,
   cluster: PlannedCluster,
   pending: PendingWork,
-  remainingActions: readonly Work[],
+  remainingActions: readonly StartAction[],
 ): Promise<Leaders> {
   const { progress, signal } = run.context;
   const { plan } = cluster.record;
@@ -88,9 +88,9 @@ export async function startAndWaitUntilReady(
 
   const { leaders, checks } = await startAndWait(options, (runtime) => {
     const startedMs = performance.now();
-    return doWork(runtime, plan, remainingActions, {
+    return runStartActions(runtime, plan, remainingActions, {
       signal,
-      onAsked() {
+      onBeforeStart() {
         firstStartMs = performance.now();
       },
       onStarted({ id }) {
@@ -102,9 +102,9 @@ export async function startAndWaitUntilReady(
   trace('ready');
 
   if (wasAnythingDown) {
-    const services = momentsOf(checks, unitStartsMs);
-    const breakdown = breakDown({ imagesMs, askedMs: firstStartMs, readyMs: performance.now(), services });
-    for (const line of breakdownLines(breakdown)) progress.detail(line);
+    const services = collectStartupTimings(checks, unitStartsMs);
+    const breakdown = analyzeStartup({ imagesMs, firstStartMs: firstStartMs, readyMs: performance.now(), services });
+    for (const line of formatStartupReport(breakdown)) progress.detail(line);
   }
   return leaders;
 }
@@ -118,8 +118,8 @@ function buildWaitOptions(
   return {
     runtime,
     plan,
-    timeoutSeconds: givenTimeout ?? timeLimit(config, plan),
-    isRealTime: givenTimeout !== undefined,
+    timeoutSeconds: givenTimeout ?? computeStartTimeout(config, plan),
+    isHardDeadline: givenTimeout !== undefined,
     serviceTimeoutSeconds: config.timeouts.service,
     progress: context.progress,
     signal: context.signal,

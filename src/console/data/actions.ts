@@ -12,7 +12,7 @@ const podPath = (id: string) => `marathon/v2/pods${encodeURI(id)}`;
  * Sends a change of an app or pod. If the only deployments in the way are its own, the change is forced, since people
  * change a stuck app in order to fix it.
  */
-async function change<T>(id: string, force: boolean, send: (force: boolean) => Promise<T>): Promise<T> {
+async function sendChange<T>(id: string, force: boolean, send: (force: boolean) => Promise<T>): Promise<T> {
   try {
     return await send(force);
   } catch (error) {
@@ -27,38 +27,40 @@ async function change<T>(id: string, force: boolean, send: (force: boolean) => P
 }
 
 /** What can be done to apps and pods alike. */
-export interface Operations {
+export interface WorkloadOperations {
   scale(instances: number, force: boolean): Promise<unknown>;
   /** Replaces all instances. */
   restart(force: boolean): Promise<unknown>;
   remove(force: boolean): Promise<unknown>;
 }
 
-export function appOperations(id: string): Operations {
+export function appOperations(id: string): WorkloadOperations {
   return {
     scale: (instances, force) =>
-      change(id, force, (anyway) => sendJson('PUT', `${appPath(id)}?force=${anyway}`, { instances })),
-    restart: (force) => change(id, force, (anyway) => sendJson('POST', `${appPath(id)}/restart?force=${anyway}`)),
-    remove: (force) => change(id, force, (anyway) => sendJson('DELETE', `${appPath(id)}?force=${anyway}`)),
+      sendChange(id, force, (isForced) => sendJson('PUT', `${appPath(id)}?force=${isForced}`, { instances })),
+    restart: (force) =>
+      sendChange(id, force, (isForced) => sendJson('POST', `${appPath(id)}/restart?force=${isForced}`)),
+    remove: (force) => sendChange(id, force, (isForced) => sendJson('DELETE', `${appPath(id)}?force=${isForced}`)),
   };
 }
 
 /** Marathon has no partial updates of pods. Putting the same definition again restarts a pod. */
-export function podOperations({ version: _, ...spec }: PodJson): Operations {
+export function podOperations({ version: _, ...spec }: PodJson): WorkloadOperations {
   const put = (instances: number, force: boolean) =>
-    change(spec.id, force, (anyway) =>
-      sendJson('PUT', `${podPath(spec.id)}?force=${anyway}`, { ...spec, scaling: { kind: 'fixed', instances } }),
+    sendChange(spec.id, force, (isForced) =>
+      sendJson('PUT', `${podPath(spec.id)}?force=${isForced}`, { ...spec, scaling: { kind: 'fixed', instances } }),
     );
   return {
     scale: put,
     restart: (force) => put(spec.scaling.instances, force),
-    remove: (force) => change(spec.id, force, (anyway) => sendJson('DELETE', `${podPath(spec.id)}?force=${anyway}`)),
+    remove: (force) =>
+      sendChange(spec.id, force, (isForced) => sendJson('DELETE', `${podPath(spec.id)}?force=${isForced}`)),
   };
 }
 
 /** Goes back to a version that Marathon has kept. */
 export function restoreVersion(id: string, version: string, force: boolean): Promise<unknown> {
-  return change(id, force, (anyway) => sendJson('PUT', `${appPath(id)}?force=${anyway}`, { version }));
+  return sendChange(id, force, (isForced) => sendJson('PUT', `${appPath(id)}?force=${isForced}`, { version }));
 }
 
 /** @param text the definition as JSON; the server validates it */
@@ -68,8 +70,8 @@ export function createApp(text: string): Promise<unknown> {
 
 /** Fields that the definition leaves out get their defaults. */
 export function replaceApp(id: string, text: string, force: boolean, query = ''): Promise<unknown> {
-  return change(id, force, (anyway) =>
-    sendJson('PUT', `${appPath(id)}?partialUpdate=false&force=${anyway}${query}`, text),
+  return sendChange(id, force, (isForced) =>
+    sendJson('PUT', `${appPath(id)}?partialUpdate=false&force=${isForced}${query}`, text),
   );
 }
 
@@ -78,11 +80,11 @@ export function createPod(text: string): Promise<unknown> {
 }
 
 export function replacePod(id: string, text: string, force: boolean, query = ''): Promise<unknown> {
-  return change(id, force, (anyway) => sendJson('PUT', `${podPath(id)}?force=${anyway}${query}`, text));
+  return sendChange(id, force, (isForced) => sendJson('PUT', `${podPath(id)}?force=${isForced}${query}`, text));
 }
 
 /** Resets the launch delay of an app whose tasks failed too often. */
-export function tryNow(id: string): Promise<unknown> {
+export function resetLaunchDelay(id: string): Promise<unknown> {
   return sendJson('DELETE', `marathon/v2/queue${encodeURI(id)}/delay`);
 }
 

@@ -31,23 +31,23 @@ export const agents = signal<readonly Agent[] | undefined>(undefined);
 export const agentNames = signal<ReadonlyMap<string, string>>(new Map());
 
 const burstMs = 300;
-const againMs = 1000;
-let planned = false;
+const retryMs = 1000;
+let isScheduled = false;
 
 // From the first subscription on, agents are requested again whenever Mesos reports a change.
 mesosChanges.subscribe(() => {
-  if (planned) return;
-  planned = true;
-  setTimeout(look, agents.peek() ? burstMs : 0);
+  if (isScheduled) return;
+  isScheduled = true;
+  setTimeout(refreshAgents, agents.peek() ? burstMs : 0);
 });
 
-async function look(): Promise<void> {
-  planned = false;
+async function refreshAgents(): Promise<void> {
+  isScheduled = false;
   try {
     await readAgents();
   } catch {
-    planned = true;
-    setTimeout(look, againMs);
+    isScheduled = true;
+    setTimeout(refreshAgents, retryMs);
   }
 }
 

@@ -8,13 +8,13 @@ export interface LoggedEvent {
   readonly event: unknown;
 }
 
-const mostEvents = 2000;
+const maxEvents = 2000;
 
 /** The newest events, oldest first. */
 export const events = signal<readonly LoggedEvent[]>([]);
 let count = 0;
 
-export function noteEvent(source: LoggedEvent['source'], type: string, event: unknown): void {
+export function logEvent(source: LoggedEvent['source'], type: string, event: unknown): void {
   count += 1;
-  events.value = [...events.peek().slice(1 - mostEvents), { number: count, at: Date.now(), source, type, event }];
+  events.value = [...events.peek().slice(1 - maxEvents), { number: count, at: Date.now(), source, type, event }];
 }

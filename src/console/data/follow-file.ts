@@ -1,6 +1,6 @@
-import { droppedNotice, readPiece } from '../../apps/tasks/files.ts';
+import { droppedNotice, readTextChunk } from '../../apps/tasks/files.ts';
 import { maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
-import { untilAnswered } from './requests.ts';
+import { retryRequest } from './requests.ts';
 
 export interface FollowOptions {
   signal: AbortSignal;
@@ -16,21 +16,21 @@ export interface FollowOptions {
 
 /** How much of a long file's end is read at first. */
 const tailBytes = 16 * maxReadBytes;
-const lookMs = 500;
+const pollMs = 500;
 
 /** Reads the end of a file, and then what is added to it, until the signal aborts or the writer has ended. */
 export async function followFile(readOnce: ReadFile, file: string, options: FollowOptions): Promise<void> {
   const { signal, live, onSkipped, onText, onFailure } = options;
-  const read: ReadFile = (...request) => untilAnswered(() => readOnce(...request), signal, onFailure);
+  const read: ReadFile = (...request) => retryRequest(() => readOnce(...request), signal, onFailure);
   const tail = await findTail(read, file);
   let { offset, size } = tail;
   onSkipped(tail.skippedBytes);
   const emit = createChunkEmitter(file, offset > 0, onText);
   while (!signal.aborted) {
-    const piece = await readPiece(read, file, offset);
-    if (piece.next > offset) {
-      offset = piece.next;
-      emit(piece);
+    const chunk = await readTextChunk(read, file, offset);
+    if (chunk.next > offset) {
+      offset = chunk.next;
+      emit(chunk);
       // Report that the initial content was read, since a busy program may never let the page reach the end.
       if (offset >= size) onText('');
       continue;
@@ -74,26 +74,27 @@ async function waitForSizeChange(
   { signal, live }: FollowOptions,
 ): Promise<number> {
   for (;;) {
-    await lookAgain(signal);
+    await waitForNextPoll(signal);
     const { offset: size } = await read(file, -1);
     if (size !== knownSize || !live() || signal.aborted) return size;
   }
 }
 
 /** Waits for one polling interval and, if the tab is hidden, until it is visible again. */
-function lookAgain(signal: AbortSignal): Promise<void> {
+function waitForNextPoll(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {
       clearTimeout(timer);
-      document.removeEventListener('visibilitychange', look);
+      document.removeEventListener('visibilitychange', check);
       signal.removeEventListener('abort', done);
       resolve();
     };
-    const look = () => {
-      if (document.visibilityState === 'hidden' && !signal.aborted) document.addEventListener('visibilitychange', look);
+    const check = () => {
+      if (document.visibilityState === 'hidden' && !signal.aborted)
+        document.addEventListener('visibilitychange', check);
       else done();
     };
-    const timer = setTimeout(look, lookMs);
+    const timer = setTimeout(check, pollMs);
     signal.addEventListener('abort', done);
   });
 }

@@ -4,15 +4,15 @@ import { computed, signal } from '@preact/signals';
 import { type Component, componentTable } from '../../protocols/components.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
-import { happeningsBetween, isAlone, leaderOf, outageOf } from '../model/cluster.ts';
-import { joinStale, nothingStale, type Stale, staleBy } from '../model/staleness.ts';
+import { isIsolated, leaderOf, listClusterChanges, outageOf } from '../model/cluster.ts';
+import { findStaleData, joinStale, nothingStale, type Stale } from '../model/staleness.ts';
 import { mesosChanges } from './agents.ts';
 import { drafts } from './drafts.ts';
-import { noteEvent } from './event-log.ts';
+import { logEvent } from './event-log.ts';
 import { reloadIfOutdated } from './other-build.ts';
 import { messageOf } from './requests.ts';
-import { brought } from './router.ts';
-import { cluster, happenings, note, refresh, watched } from './store.ts';
+import { movedState } from './router.ts';
+import { cluster, clusterChanges, pickAppsToPoll, recordClusterChange, refreshStore } from './store.ts';
 
 /** Which connections are lost; meanwhile the page shows the last known state. */
 export interface Connection {
@@ -43,57 +43,58 @@ const everything: Stale = { ids: 'all', deployments: true };
 /** Events come in bursts; the changed data is requested once for each. */
 const burstMs = 40;
 const retryMs = 1000;
-const watchMs = 2000;
+const pollMs = 2000;
 
 let stale = nothingStale;
 let timer: ReturnType<typeof setTimeout> | undefined;
 let dueAt = 0;
-let working = false;
-let watching: ReadonlySet<string> | undefined;
+let isRefreshing = false;
+let polledIds: ReadonlySet<string> | undefined;
 
 export function markStale(more: Stale): void {
   stale = joinStale(stale, more);
-  schedule(burstMs);
+  scheduleRefresh(burstMs);
 }
 
 /** Schedules a refresh in `ms`, unless one is running or is due earlier. */
-function schedule(ms: number): void {
+function scheduleRefresh(ms: number): void {
   const at = performance.now() + ms;
-  if (working || (timer !== undefined && dueAt <= at)) return;
+  if (isRefreshing || (timer !== undefined && dueAt <= at)) return;
   clearTimeout(timer);
   dueAt = at;
-  timer = setTimeout(work, ms);
+  timer = setTimeout(refreshStale, ms);
 }
 
-async function work(): Promise<void> {
+async function refreshStale(): Promise<void> {
   timer = undefined;
-  working = true;
-  const asked = stale;
+  isRefreshing = true;
+  const requested = stale;
   stale = nothingStale;
-  const begun = performance.now();
-  let whole = true;
+  const startedAt = performance.now();
+  let isComplete = true;
   try {
-    if (asked.ids === 'all' || asked.ids.size > 0 || asked.deployments) whole = await refresh(asked);
-    else if (document.visibilityState === 'visible') whole = await refresh({ ids: watching ?? new Set() });
-    regain();
+    if (requested.ids === 'all' || requested.ids.size > 0 || requested.deployments)
+      isComplete = await refreshStore(requested);
+    else if (document.visibilityState === 'visible') isComplete = await refreshStore({ ids: polledIds ?? new Set() });
+    markAppsReadable();
   } catch (error) {
-    whole = false;
-    lose('apps', messageOf(error));
+    isComplete = false;
+    markLost('apps', messageOf(error));
   }
   // In a busy cluster, leave time for handling the user's input.
-  const pause = whole ? Math.max(burstMs, performance.now() - begun) : retryMs;
-  if (!whole) stale = joinStale(stale, asked);
-  working = false;
-  if (stale.ids === 'all' || stale.ids.size > 0 || stale.deployments) schedule(pause);
+  const pause = isComplete ? Math.max(burstMs, performance.now() - startedAt) : retryMs;
+  if (!isComplete) stale = joinStale(stale, requested);
+  isRefreshing = false;
+  if (stale.ids === 'all' || stale.ids.size > 0 || stale.deployments) scheduleRefresh(pause);
   else {
-    watching = watched();
-    if (watching) schedule(watchMs);
+    polledIds = pickAppsToPoll();
+    if (polledIds) scheduleRefresh(pollMs);
   }
 }
 
 /** The server sends something every 5 s, at least a heartbeat. */
-const silentMs = 12_000;
-let heardAt = 0;
+const heartbeatTimeoutMs = 12_000;
+let lastSeenAt = 0;
 let failures = 0;
 
 /**
@@ -107,12 +108,12 @@ const hiddenMs = 10_000;
 /**
  * Subscribes to the cluster's events, and reconnects after failures. A hidden tab gives up its stream for another tab.
  */
-export function listen(): void {
+export function subscribeToEvents(): void {
   tabs.postMessage('opened');
   const events = new EventSource('api/events');
-  heardAt = Date.now();
+  lastSeenAt = Date.now();
   const watch = setInterval(() => {
-    if (Date.now() - heardAt <= silentMs) return;
+    if (Date.now() - lastSeenAt <= heartbeatTimeoutMs) return;
     // A silent server isn't merely restarting, so this counts as two failures, which lets the page move at once.
     failures += 1;
     fail();
@@ -125,143 +126,143 @@ export function listen(): void {
   tabs.onmessage = () => {
     if (document.visibilityState === 'visible') return;
     end();
-    const looking = setInterval(markStale, hiddenMs, everything);
+    const polling = setInterval(markStale, hiddenMs, everything);
     const resume = () => {
-      clearInterval(looking);
-      listen();
+      clearInterval(polling);
+      subscribeToEvents();
     };
     document.addEventListener('visibilitychange', resume, { once: true });
   };
   const fail = () => {
     end();
     failures += 1;
-    lose('console');
-    setTimeout(listen, retryMs);
-    void moveOn();
+    markLost('console');
+    setTimeout(subscribeToEvents, retryMs);
+    void failOverToOtherConsole();
   };
   events.onopen = () => {
     if (connection.peek().console !== 'connecting') void reloadIfOutdated();
     failures = 0;
-    connect({ console: 'connected' });
+    updateConnection({ console: 'connected' });
     markStale(everything);
   };
   events.onerror = fail;
-  events.addEventListener('beat', hear);
-  events.addEventListener('cluster', ({ data }) => takeCluster(JSON.parse(data) as ConsoleCluster));
+  events.addEventListener('beat', recordHeartbeat);
+  events.addEventListener('cluster', ({ data }) => onClusterUpdate(JSON.parse(data) as ConsoleCluster));
   events.addEventListener('connection', ({ data }) => {
     const { source: from, state } = JSON.parse(data) as { source: 'marathon' | 'mesos'; state: 'connected' | 'lost' };
-    if (state === 'lost') return lose(from);
-    connect({ [from]: 'connected' });
+    if (state === 'lost') return markLost(from);
+    updateConnection({ [from]: 'connected' });
     if (from === 'mesos') mesosChanges.value++;
     else markStale(everything);
   });
   events.addEventListener('marathon', ({ data }) => {
-    hear();
+    recordHeartbeat();
     const event = JSON.parse(data) as MarathonEvent;
-    noteEvent('marathon', event.eventType, event);
-    const more = staleBy(event);
+    logEvent('marathon', event.eventType, event);
+    const more = findStaleData(event);
     if (more !== nothingStale) markStale(more);
   });
   events.addEventListener('mesos', ({ data }) => {
     // The first event is the whole state, which isn't needed here.
     if (data.startsWith('{"type":"SUBSCRIBED"') || data.startsWith('{"type":"HEARTBEAT"')) return;
     const event = JSON.parse(data) as { type: string };
-    noteEvent('mesos', event.type, event);
+    logEvent('mesos', event.type, event);
     mesosChanges.value++;
   });
 }
 
-function hear(): void {
-  heardAt = Date.now();
+function recordHeartbeat(): void {
+  lastSeenAt = Date.now();
 }
 
-function lose(what: 'console' | 'marathon' | 'mesos' | 'apps' | 'cutOff', how: string | true = 'lost'): void {
+function markLost(what: 'console' | 'marathon' | 'mesos' | 'apps' | 'cutOff', how: string | true = 'lost'): void {
   const now = connection.peek();
   connection.value = { ...now, [what]: how, lostAt: now.lostAt ?? Date.now() };
 }
 
 /** Clears the error about the apps, after they were read successfully. */
-function regain(): void {
+function markAppsReadable(): void {
   const { apps, ...now } = connection.peek();
   if (apps === undefined) return;
   connection.value = now;
-  settle();
+  clearLostAtIfRecovered();
 }
 
-function connect(changes: Partial<Connection>): void {
+function updateConnection(changes: Partial<Connection>): void {
   connection.value = { ...connection.peek(), ...changes };
-  settle();
+  clearLostAtIfRecovered();
 }
 
-function settle(): void {
+function clearLostAtIfRecovered(): void {
   const { lostAt: _, ...now } = connection.peek();
   if (now.console === 'connected' && now.marathon !== 'lost' && now.mesos !== 'lost' && !now.apps && !now.cutOff)
     connection.value = now;
 }
 
 /** The page waits for this many attempts before it moves, so that the user can read why. */
-const readableAttempts = 3;
+const attemptsBeforeMove = 3;
 /** The cluster as this page's console reports it while it reaches no other node; otherwise undefined. */
-let lonely: ConsoleCluster | undefined;
+let isolatedView: ConsoleCluster | undefined;
 
-function takeCluster(now: ConsoleCluster): void {
-  const wasAlone = lonely !== undefined;
-  lonely = isAlone(now, location.origin) ? now : undefined;
+function onClusterUpdate(now: ConsoleCluster): void {
+  const wasAlone = isolatedView !== undefined;
+  isolatedView = isIsolated(now, location.origin) ? now : undefined;
   // Until it is known who is cut off, the last known state is better.
-  if (!lonely || !cluster.peek()) show(now);
-  if (lonely && !wasAlone) void whileAlone();
+  if (!isolatedView || !cluster.peek()) showCluster(now);
+  if (isolatedView && !wasAlone) void watchIsolation();
 }
 
 /** Finds out whether the other nodes are down or this page's is cut off, and then moves to one of them. */
-async function whileAlone(): Promise<void> {
-  for (let attempt = 1; lonely; attempt++) {
-    const answers = await askOthers();
-    if (!lonely || connection.peek().console === 'lost') break;
-    const cutOff = answers.length > 0;
-    if (cutOff) lose('cutOff', true);
+async function watchIsolation(): Promise<void> {
+  for (let attempt = 1; isolatedView; attempt++) {
+    const responses = await probeOtherConsoles();
+    if (!isolatedView || connection.peek().console === 'lost') break;
+    const cutOff = responses.length > 0;
+    if (cutOff) markLost('cutOff', true);
     else {
-      connect({ cutOff });
-      show(lonely);
+      updateConnection({ cutOff });
+      showCluster(isolatedView);
     }
-    const next = answers.find(({ ok }) => ok);
-    if (next && attempt > readableAttempts && connection.peek().marathon === 'lost') moveTo(next.origin);
+    const next = responses.find(({ ok }) => ok);
+    if (next && attempt > attemptsBeforeMove && connection.peek().marathon === 'lost') moveTo(next.origin);
     await new Promise((resolve) => setTimeout(resolve, retryMs));
   }
-  lonely = undefined;
-  connect({ cutOff: false });
+  isolatedView = undefined;
+  updateConnection({ cutOff: false });
 }
 
-function show(now: ConsoleCluster): void {
+function showCluster(now: ConsoleCluster): void {
   const before = cluster.peek();
   cluster.value = now;
-  if (before) for (const each of happeningsBetween(before, now, titleOf)) note(each);
+  if (before) for (const each of listClusterChanges(before, now, componentTitle)) recordClusterChange(each);
 }
 
-export function titleOf(component: string): string {
+export function componentTitle(component: string): string {
   return componentTable[component as Component]?.label ?? component;
 }
 
 /** After this many failures, the page moves to another console even if no Marathon leads there. */
-const patientFailures = 20;
+const maxFailuresBeforeMove = 20;
 
 /** Probes the consoles of the other nodes. Returns those that respond; `ok` says whether they have apps to show. */
-async function askOthers(): Promise<{ origin: string; ok: boolean }[]> {
+async function probeOtherConsoles(): Promise<{ origin: string; ok: boolean }[]> {
   const origins = (cluster.peek()?.consoles ?? []).map((url) => new URL(url).origin);
-  const ask = async (origin: string) => {
+  const probe = async (origin: string) => {
     const { ok } = await fetch(`${origin}/ready`, { signal: AbortSignal.timeout(2000) });
     return [{ origin, ok }];
   };
   const others = origins.filter((origin) => origin !== location.origin);
-  return (await Promise.all(others.map((each) => ask(each).catch(() => [])))).flat();
+  return (await Promise.all(others.map((each) => probe(each).catch(() => [])))).flat();
 }
 
 /** Moves to another node's console when this page's is gone. */
-async function moveOn(): Promise<void> {
-  const answers = await askOthers();
+async function failOverToOtherConsole(): Promise<void> {
+  const responses = await probeOtherConsoles();
   if (connection.peek().console !== 'lost') return;
-  connection.value = { ...connection.peek(), others: answers.length > 0 };
+  connection.value = { ...connection.peek(), others: responses.length > 0 };
   // Keep showing the last known state until another console has apps to show.
-  const next = answers.find(({ ok }) => ok) ?? (failures > patientFailures ? answers[0] : undefined);
+  const next = responses.find(({ ok }) => ok) ?? (failures > maxFailuresBeforeMove ? responses[0] : undefined);
   // One failure isn't enough, since a console that is only restarting responds to the next attempt.
   if (next && failures >= 2) moveTo(next.origin);
 }
@@ -272,7 +273,7 @@ async function moveOn(): Promise<void> {
  */
 function moveTo(origin: string): void {
   if (drafts.size > 0) return;
-  const seen = JSON.stringify([cluster.peek(), happenings.peek()]);
+  const seen = JSON.stringify([cluster.peek(), clusterChanges.peek()]);
   location.replace(`${origin}/${location.hash || '#'}#${encodeURIComponent(seen)}`);
 }
 
@@ -280,6 +281,6 @@ function moveTo(origin: string): void {
  * Restores the state that the page brought in its URL from another node's console. Browsers share no storage between
  * origins.
  */
-export function arrive(): void {
-  if (brought !== undefined) [cluster.value, happenings.value] = JSON.parse(brought);
+export function restoreMovedState(): void {
+  if (movedState !== undefined) [cluster.value, clusterChanges.value] = JSON.parse(movedState);
 }

@@ -13,8 +13,8 @@ export async function readApps(): Promise<ReadonlyMap<string, AppInfo>> {
 /** The requested apps; undefined stands for those that don't exist (any more). */
 export async function readSomeApps(ids: Iterable<string>): Promise<ReadonlyMap<string, AppInfo | undefined>> {
   const read = async (id: string) => {
-    const answer = await unlessMissing(getJson<{ app: AppInfo }>(`marathon/v2/apps/${id.slice(1)}`), undefined);
-    return [id, answer?.app] as const;
+    const response = await unlessMissing(getJson<{ app: AppInfo }>(`marathon/v2/apps/${id.slice(1)}`), undefined);
+    return [id, response?.app] as const;
   };
   return new Map(await Promise.all([...ids].map(read)));
 }
@@ -37,8 +37,8 @@ export function readInfo(): Promise<MarathonInfo> {
   return getJson('marathon/v2/info');
 }
 
-async function unlessMissing<T, D>(answer: Promise<T>, otherwise: D): Promise<T | D> {
-  return answer.catch((error: unknown) => {
+async function unlessMissing<T, D>(request: Promise<T>, otherwise: D): Promise<T | D> {
+  return request.catch((error: unknown) => {
     if (error instanceof RequestError && error.status === 404) return otherwise;
     throw error;
   });

@@ -8,14 +8,14 @@ const scriptOf = (page: Document) => page.querySelector('script[type=module]')?.
  * drafts, which older releases don't restore.
  */
 export async function reloadIfOutdated(): Promise<void> {
-  const served = await servedPage().catch(() => undefined);
+  const served = await fetchServedPage().catch(() => undefined);
   const script = served && scriptOf(served);
   if (!script || script === scriptOf(document)) return;
   const restoresDrafts = served.querySelector('meta[name=drafts]') !== null;
   if (drafts.size === 0 || (restoresDrafts && handOverDrafts())) location.reload();
 }
 
-async function servedPage(): Promise<Document | undefined> {
-  const answer = await fetch('./', { cache: 'no-store' });
-  return answer.ok ? new DOMParser().parseFromString(await answer.text(), 'text/html') : undefined;
+async function fetchServedPage(): Promise<Document | undefined> {
+  const response = await fetch('./', { cache: 'no-store' });
+  return response.ok ? new DOMParser().parseFromString(await response.text(), 'text/html') : undefined;
 }

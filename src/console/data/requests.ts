@@ -35,7 +35,7 @@ export function isNotFoundOnAgent(error: unknown): boolean {
 
 /** @param path below `/api/`, such as `marathon/v2/apps` */
 export function getJson<T>(path: string, signal?: AbortSignal): Promise<T> {
-  return askJson<T>('GET', path, undefined, signal);
+  return requestJson<T>('GET', path, undefined, signal);
 }
 
 export function sendJson<T>(
@@ -44,11 +44,11 @@ export function sendJson<T>(
   body?: unknown,
   signal?: AbortSignal,
 ): Promise<T> {
-  return askJson<T>(method, path, body, signal);
+  return requestJson<T>(method, path, body, signal);
 }
 
-async function askJson<T>(method: string, path: string, body?: unknown, signal?: AbortSignal): Promise<T> {
-  const response = await ask(method, path, body, signal);
+async function requestJson<T>(method: string, path: string, body?: unknown, signal?: AbortSignal): Promise<T> {
+  const response = await sendRequest(method, path, body, signal);
   const text = await response.text();
   try {
     return (text ? JSON.parse(text) : undefined) as T;
@@ -58,7 +58,12 @@ async function askJson<T>(method: string, path: string, body?: unknown, signal?:
 }
 
 /** @throws RequestError unless the status is 2xx */
-export async function ask(method: string, path: string, body?: unknown, signal?: AbortSignal): Promise<Response> {
+export async function sendRequest(
+  method: string,
+  path: string,
+  body?: unknown,
+  signal?: AbortSignal,
+): Promise<Response> {
   const response = await fetch(`api/${path}`, {
     method,
     headers: { Accept: 'application/json', ...(body === undefined ? {} : { 'Content-Type': 'application/json' }) },
@@ -86,26 +91,26 @@ function toError(status: number, text: string, sent: unknown): RequestError {
   }
 }
 
-const againMs = 1000;
+const retryMs = 1000;
 
 /**
  * Repeats a request until it succeeds, since most failures are temporary.
  * @param onFailure called after each failure
  * @throws RequestError if the server rejects the request with a 4xx status
  */
-export async function untilAnswered<T>(
-  ask: () => Promise<T>,
+export async function retryRequest<T>(
+  attempt: () => Promise<T>,
   signal: AbortSignal,
   onFailure: (error: unknown) => void = () => {},
 ): Promise<T> {
   for (;;) {
     try {
-      return await ask();
+      return await attempt();
     } catch (error) {
-      const isRefused = error instanceof RequestError && error.status >= 400 && error.status < 500;
-      if (signal.aborted || isRefused) throw error;
+      const isRejected = error instanceof RequestError && error.status >= 400 && error.status < 500;
+      if (signal.aborted || isRejected) throw error;
       onFailure(error);
-      await new Promise((resolve) => setTimeout(resolve, againMs));
+      await new Promise((resolve) => setTimeout(resolve, retryMs));
     }
   }
 }

@@ -2,18 +2,18 @@
 import { signal } from '@preact/signals';
 import { formatQuery, formatRoute, parseQuery, parseRoute, type Query, type Route } from '../model/routes.ts';
 
-const [, here = '', behind] = location.hash.split('#');
-if (behind !== undefined) history.replaceState(null, '', `#${here}`);
+const [, here = '', encodedState] = location.hash.split('#');
+if (encodedState !== undefined) history.replaceState(null, '', `#${here}`);
 history.replaceState('seen', '');
 /** The state that the page has brought from another node's console, after a second `#` in the URL. */
-export const brought = behind === undefined ? undefined : decodeURIComponent(behind);
+export const movedState = encodedState === undefined ? undefined : decodeURIComponent(encodedState);
 
 export const route = signal<Route>(parseRoute(location.hash));
 /** What is searched for and filtered by on the page, so that a link or a reload shows the same. */
 export const query = signal<Query>(parseQuery(location.hash));
 
 /** Changes of the URL are debounced, since browsers limit their rate. */
-const settleMs = 300;
+const debounceMs = 300;
 let writing: ReturnType<typeof setTimeout> | undefined;
 
 /** How far the pages were scrolled when they were left, by their addresses. */
@@ -22,14 +22,14 @@ const scrolled = new Map<string, number>();
 addEventListener('hashchange', ({ oldURL }) => {
   clearTimeout(writing);
   const next = parseRoute(location.hash);
-  const samePlace = next.page === route.peek().page;
+  const isSamePage = next.page === route.peek().page;
   route.value = next;
   query.value = parseQuery(location.hash);
   // Every visited entry of the history is marked, so a mark means that the user went back or forward.
   const isBack = history.state === 'seen';
   history.replaceState('seen', '');
   const main = document.querySelector('main');
-  if (samePlace || !main) return;
+  if (isSamePage || !main) return;
   // As after following a link: keyboards and screen readers start at the top of the new page.
   scrolled.set(oldURL, main.scrollTop);
   main.scrollTo(0, 0);
@@ -39,7 +39,7 @@ addEventListener('hashchange', ({ oldURL }) => {
   if (isBack && top) requestAnimationFrame(() => main.scrollTo(0, top));
 });
 
-export function go(to: Route): void {
+export function navigate(to: Route): void {
   location.hash = formatRoute(to);
 }
 
@@ -47,10 +47,10 @@ export function go(to: Route): void {
  * Returns a function that opens a page, unless the user has navigated elsewhere in the meantime.
  * @returns a function that opens a page, unless the reader has meanwhile gone to another one
  */
-export function fromHere(): typeof go {
+export function createGuardedNavigate(): typeof navigate {
   const here = route.peek();
   return (to) => {
-    if (route.peek() === here) go(to);
+    if (route.peek() === here) navigate(to);
   };
 }
 
@@ -60,5 +60,5 @@ export function setQuery(changes: Query): void {
   clearTimeout(writing);
   writing = setTimeout(() => {
     history.replaceState(history.state, '', location.hash.replace(/\?.*$/, '') + formatQuery(query.peek()));
-  }, settleMs);
+  }, debounceMs);
 }

@@ -1,7 +1,7 @@
 // Reads the files in a task's sandbox through its agent's files API.
 import { lastLines } from '../../apps/tasks/files.ts';
 import type { ReadFile } from '../../protocols/mesos/files.ts';
-import { ask, getJson, RequestError } from './requests.ts';
+import { getJson, RequestError, sendRequest } from './requests.ts';
 
 /** A task's folder on its agent. */
 export interface Sandbox {
@@ -43,7 +43,7 @@ export function fileReader({ agentId, path }: Sandbox, signal?: AbortSignal): Re
 }
 
 /** @param folder an absolute path of the agent's files */
-export function browse(agentId: string, folder: string, signal?: AbortSignal): Promise<FileEntry[]> {
+export function listFolder(agentId: string, folder: string, signal?: AbortSignal): Promise<FileEntry[]> {
   return getJson(`agents/${agentId}/files/browse?${new URLSearchParams({ path: folder })}`, signal);
 }
 
@@ -52,35 +52,40 @@ export function downloadUrl(agentId: string, path: string): string {
   return `api/agents/${agentId}/files/download?${new URLSearchParams({ path })}`;
 }
 
-const shownLines = 10;
+const lastLineCount = 10;
 /** How long to wait for an agent that hangs. A later response is used at the next update. */
-const patienceMs = 1000;
-const mostKept = 500;
+const readTimeoutMs = 1000;
+const maxCachedReads = 500;
 const reads = new Map<string, Promise<readonly string[]>>();
 /** For each app, the last lines of its most recent task whose output could be read. */
-const known = new Map<string, readonly string[]>();
+const lastLinesByApp = new Map<string, readonly string[]>();
 
 /**
  * Reads the last lines of a task that has ended. They don't change any more, so they are cached. While they can't be
  * read, the lines of the app's previous task are used, since a crashing app mostly writes the same again.
  */
-export function lastLinesOfEnded(taskId: string, sandbox: Sandbox): Promise<readonly string[]> {
-  if (reads.size >= mostKept) reads.clear();
+export function readLastLinesOfEndedTask(taskId: string, sandbox: Sandbox): Promise<readonly string[]> {
+  if (reads.size >= maxCachedReads) reads.clear();
   const app = taskId.replace(/\..*/, '');
-  const read = reads.get(taskId) ?? lastLines(fileReader(sandbox, AbortSignal.timeout(10_000)), shownLines);
+  const read = reads.get(taskId) ?? lastLines(fileReader(sandbox, AbortSignal.timeout(10_000)), lastLineCount);
   reads.set(taskId, read);
   read.then(
-    (lines) => known.set(app, lines),
+    (lines) => lastLinesByApp.set(app, lines),
     () => reads.delete(taskId),
   );
-  const before = () => known.get(app) ?? [];
-  const late = new Promise<readonly string[]>((resolve) => setTimeout(() => resolve(before()), patienceMs));
+  const before = () => lastLinesByApp.get(app) ?? [];
+  const late = new Promise<readonly string[]>((resolve) => setTimeout(() => resolve(before()), readTimeoutMs));
   return Promise.race([read.catch(before), late]);
 }
 
 /** The beginning of a file as text, for a preview. */
-export async function readStart(agentId: string, path: string, bytes: number, signal: AbortSignal): Promise<string> {
-  const response = await ask(
+export async function readFileStart(
+  agentId: string,
+  path: string,
+  bytes: number,
+  signal: AbortSignal,
+): Promise<string> {
+  const response = await sendRequest(
     'GET',
     `agents/${agentId}/files/download?${new URLSearchParams({ path })}`,
     undefined,

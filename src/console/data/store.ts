@@ -1,28 +1,28 @@
 // The page's state as signals: the cluster, Marathon's apps, pods and deployments, and the diagnoses of apps that don't
 // run. live.ts decides when to refresh it.
 import { batch, computed, signal } from '@preact/signals';
+import { listNodeCapacities } from '../../apps/diagnosis/capacity.ts';
+import { type Diagnosis, diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
+import { diagnoseLostNode, type FindTaskNode } from '../../apps/diagnosis/lost-nodes.ts';
+import { type FindPastEnd, indexPastEnds, taskBefore } from '../../apps/diagnosis/past-ends.ts';
 import { lastCheckFailure } from '../../apps/tasks/files.ts';
-import { causeByNode, type FindPlace } from '../../apps/troubles/lost-nodes.ts';
-import { type EndOf, pastEnds, taskBefore } from '../../apps/troubles/past-ends.ts';
-import { roomOf } from '../../apps/troubles/room.ts';
-import { findTroubles, type Trouble } from '../../apps/troubles/trouble.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { keepEqual, withChanges } from '../model/changes.ts';
-import { absentAgents, type Happening } from '../model/cluster.ts';
-import { findPlaceIn, foreseeApp, foreseePod, placeOf } from '../model/places.ts';
+import { absentAgents, type ClusterChange } from '../model/cluster.ts';
+import { createNodeFinder, markLostContainers, markLostTasks, toNodeState } from '../model/down-nodes.ts';
 import { joinStale, type Stale } from '../model/staleness.ts';
-import { type MesosTask, placeOfTask } from '../model/tasks.ts';
+import { locateSandbox, type MesosTask } from '../model/tasks.ts';
 import { type Workload, workloadOfApp, workloadOfPod } from '../model/workloads.ts';
 import { agentNames, agents, readAgents } from './agents.ts';
 import { readApps, readDeployments, readInfo, readPods, readQueue, readSomeApps } from './marathon.ts';
 import { getJson } from './requests.ts';
-import { fileReader, lastLinesOfEnded, sandboxOf } from './sandbox.ts';
+import { fileReader, readLastLinesOfEndedTask, sandboxOf } from './sandbox.ts';
 
 type Queue = readonly (QueueItem | QueuePodItem)[];
 /** A diagnosis with the time at which it was made, in ms since 1970. */
-export type FoundTrouble = Trouble & { foundAt: number };
+export type TimedDiagnosis = Diagnosis & { foundAt: number };
 
 /** The last known state. It stays when the cluster is gone, until there is a newer one. */
 export const cluster = signal<ConsoleCluster | undefined>(undefined);
@@ -32,44 +32,47 @@ export const deployments = signal<readonly DeploymentInfo[]>([]);
 export const queue = signal<Queue>([]);
 /** Marathon's id as a framework of Mesos. */
 export const frameworkId = signal<string | undefined>(undefined);
-const marathonTroubles = signal<ReadonlyMap<string, FoundTrouble>>(new Map());
+const marathonDiagnoses = signal<ReadonlyMap<string, TimedDiagnosis>>(new Map());
 /** Whether the apps have been read at least once. */
 export const loaded = signal(false);
-export const happenings = signal<readonly (Happening & { at: number })[]>([]);
+export const clusterChanges = signal<readonly (ClusterChange & { at: number })[]>([]);
 
 /**
  * The nodes' states as JSON, so that dependent signals aren't recomputed whenever anything else in the cluster changes.
  */
-const places = computed(() => JSON.stringify((cluster.value?.nodes ?? []).map(placeOf)));
-export const findPlace = computed(() => findPlaceIn(JSON.parse(places.value), agentNames.value));
+const nodeStatesJson = computed(() => JSON.stringify((cluster.value?.nodes ?? []).map(toNodeState)));
+export const findNode = computed(() => createNodeFinder(JSON.parse(nodeStatesJson.value), agentNames.value));
 
 /** Marathon's apps and pods, with the tasks of dead nodes marked as unreachable before Marathon learns of them. */
-export const apps = computed(() => foresee(marathonApps.value, foreseeApp));
-export const pods = computed(() => foresee(marathonPods.value, foreseePod));
+export const apps = computed(() => adjustForDownNodes(marathonApps.value, markLostTasks));
+export const pods = computed(() => adjustForDownNodes(marathonPods.value, markLostContainers));
 /** Why apps and pods don't run as they should, by their ids. */
-export const troubles = computed<ReadonlyMap<string, FoundTrouble>>(() => {
-  const all = new Map(marathonTroubles.value);
+export const diagnoses = computed<ReadonlyMap<string, TimedDiagnosis>>(() => {
+  const all = new Map(marathonDiagnoses.value);
   for (const item of [...marathonApps.value.values(), ...marathonPods.value.values()]) {
-    const diagnosis = causeByNode(item, all.get(item.id), findPlace.value);
+    const diagnosis = diagnoseLostNode(item, all.get(item.id), findNode.value);
     if (diagnosis) all.set(item.id, { ...diagnosis, foundAt: Date.now() });
   }
   return all;
 });
 
-function foresee<T>(items: ReadonlyMap<string, T>, change: (item: T, find: FindPlace) => T): ReadonlyMap<string, T> {
-  return new Map([...items].map(([id, item]) => [id, change(item, findPlace.value)]));
+function adjustForDownNodes<T>(
+  items: ReadonlyMap<string, T>,
+  change: (item: T, find: FindTaskNode) => T,
+): ReadonlyMap<string, T> {
+  return new Map([...items].map(([id, item]) => [id, change(item, findNode.value)]));
 }
 
 /** The last row of each app, so that unchanged ones aren't rendered again. */
-const rows = new WeakMap<object, { diagnosis: Trouble | undefined; find: FindPlace; workload: Workload }>();
+const rows = new WeakMap<object, { diagnosis: Diagnosis | undefined; find: FindTaskNode; workload: Workload }>();
 
 export const workloads = computed<readonly Workload[]>(() => {
-  const find = findPlace.value;
+  const find = findNode.value;
   const rowOf = <T extends { id: string }>(
     item: T,
-    make: (item: T, diagnosis: Trouble | undefined, find: FindPlace) => Workload,
+    make: (item: T, diagnosis: Diagnosis | undefined, find: FindTaskNode) => Workload,
   ) => {
-    const diagnosis = troubles.value.get(item.id);
+    const diagnosis = diagnoses.value.get(item.id);
     const last = rows.get(item);
     if (last && last.diagnosis === diagnosis && last.find === find) return last.workload;
     const workload = make(item, diagnosis, find);
@@ -82,27 +85,27 @@ export const workloads = computed<readonly Workload[]>(() => {
   ];
 });
 
-export function note(happening: Happening): void {
-  happenings.value = [{ ...happening, at: Date.now() }, ...happenings.value].slice(0, 200);
+export function recordClusterChange(change: ClusterChange): void {
+  clusterChanges.value = [{ ...change, at: Date.now() }, ...clusterChanges.value].slice(0, 200);
 }
 
 /** For more apps than this, one request for all of them is cheaper. */
-const mostSingly = 6;
+const maxSingleFetches = 6;
 
 /**
  * Fetches what is stale from Marathon.
  * @returns whether all requests succeeded; if one for anything but the apps fails, its old result stays
  * @throws RequestError if the apps can't be read; the old state stays
  */
-export async function refresh({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
+export async function refreshStore({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
   const at = Date.now();
-  const all = ids === 'all' || ids.size > mostSingly;
+  const all = ids === 'all' || ids.size > maxSingleFetches;
   // An unknown id may be a pod's; pods are always requested together.
   const maybePods = all || [...ids].some((id) => !marathonApps.peek().has(id));
-  let whole = true;
+  let isComplete = true;
   const orKnown = <T>(request: Promise<T>, known: T) =>
     request.catch(() => {
-      whole = false;
+      isComplete = false;
       return known;
     });
   const [nextApps, nextPods, nextQueue, nextDeployments, info] = await Promise.all([
@@ -113,7 +116,7 @@ export async function refresh({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
     all || !frameworkId.peek() ? orKnown(readInfo(), undefined) : undefined,
   ]);
   if (info) frameworkId.value = info.frameworkId;
-  const explained = explain({
+  const diagnosing = queueDiagnosis({
     apps: nextApps,
     pods: nextPods,
     queue: nextQueue,
@@ -122,7 +125,8 @@ export async function refresh({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
     requestedIds: all ? 'all' : ids,
   });
   // A page that has just opened shows the apps with their reasons, if these come soon.
-  if (!loaded.peek()) await Promise.race([explained, new Promise((resolve) => setTimeout(resolve, reasonsMs))]);
+  if (!loaded.peek())
+    await Promise.race([diagnosing, new Promise((resolve) => setTimeout(resolve, firstDiagnosisTimeoutMs))]);
   batch(() => {
     marathonApps.value = keepEqual(marathonApps.peek(), nextApps);
     marathonPods.value = keepEqual(marathonPods.peek(), nextPods);
@@ -130,66 +134,66 @@ export async function refresh({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
     deployments.value = nextDeployments;
     loaded.value = true;
   });
-  return whole;
+  return isComplete;
 }
 
-const reasonsMs = 1000;
+const firstDiagnosisTimeoutMs = 1000;
 /** The newest snapshot that hasn't been diagnosed yet. */
-let unexplained: Answers | undefined;
-let explaining: Promise<void> | undefined;
+let queuedSnapshot: MarathonSnapshot | undefined;
+let runningDiagnosis: Promise<void> | undefined;
 /** The apps as they were when the current diagnoses were made. */
-let explainedApps: Answers['apps'] = new Map();
+let diagnosedApps: MarathonSnapshot['apps'] = new Map();
 
 /** Queues a snapshot for diagnosis, which may take seconds. The old diagnoses stay until then. */
-function explain(answers: Answers): Promise<void> {
+function queueDiagnosis(snapshot: MarathonSnapshot): Promise<void> {
   const { ids: requestedIds } = joinStale(
-    { ids: answers.requestedIds, deployments: false },
-    { ids: unexplained?.requestedIds ?? new Set(), deployments: false },
+    { ids: snapshot.requestedIds, deployments: false },
+    { ids: queuedSnapshot?.requestedIds ?? new Set(), deployments: false },
   );
-  unexplained = { ...answers, requestedIds };
-  explaining ??= explainAll().finally(() => {
-    explaining = undefined;
+  queuedSnapshot = { ...snapshot, requestedIds };
+  runningDiagnosis ??= diagnoseQueued().finally(() => {
+    runningDiagnosis = undefined;
   });
-  return explaining;
+  return runningDiagnosis;
 }
 
-async function explainAll(): Promise<void> {
-  while (unexplained) {
-    const answers = unexplained;
-    unexplained = undefined;
-    const found = await findAll(answers);
-    const { apps, queue, requestedIds } = answers;
+async function diagnoseQueued(): Promise<void> {
+  while (queuedSnapshot) {
+    const snapshot = queuedSnapshot;
+    queuedSnapshot = undefined;
+    const found = await diagnoseSnapshot(snapshot);
+    const { apps, queue, requestedIds } = snapshot;
     // A new leader of Marathon hasn't declined any offers yet, so it can't say why an app waits. Keep the old reason.
     const isUnoffered = (id: string) =>
       queue.some(
         (item) =>
           'app' in item &&
           item.app.id === id &&
-          item.app.version === explainedApps.get(id)?.version &&
+          item.app.version === diagnosedApps.get(id)?.version &&
           item.processedOffersSummary.processedOffersCount === 0,
       );
-    for (const [id, old] of marathonTroubles.peek()) {
+    for (const [id, old] of marathonDiagnoses.peek()) {
       // A crashing app that wasn't fetched this time keeps its diagnosis.
       const isUnread = !found.has(id) && apps.has(id) && requestedIds !== 'all' && !requestedIds.has(id);
       if (old.kind === 'ended' ? isUnread : old.kind === 'unplaced' && isUnoffered(id)) found.set(id, old);
     }
-    marathonTroubles.value = found;
-    explainedApps = apps;
+    marathonDiagnoses.value = found;
+    diagnosedApps = apps;
   }
 }
 
-let lastWatched = '';
+let lastPolledId = '';
 
 /**
  * Picks the next few diagnosed apps to poll, in rotation. Polling is needed because events report neither launch
  * delays, nor what apps wait for, nor that a task keeps running.
  * @returns undefined if there is nothing to poll
  */
-export function watched(): ReadonlySet<string> | undefined {
-  const all = [...marathonTroubles.peek().keys()].sort();
+export function pickAppsToPoll(): ReadonlySet<string> | undefined {
+  const all = [...marathonDiagnoses.peek().keys()].sort();
   if (all.length === 0 && queue.peek().length === 0) return undefined;
-  const next = [...all.filter((id) => id > lastWatched), ...all].slice(0, mostSingly);
-  lastWatched = next.at(-1) ?? '';
+  const next = [...all.filter((id) => id > lastPolledId), ...all].slice(0, maxSingleFetches);
+  lastPolledId = next.at(-1) ?? '';
   return new Set(next);
 }
 
@@ -198,16 +202,16 @@ export function watched(): ReadonlySet<string> | undefined {
  * a while.
  */
 let remembered: readonly MesosTask[] = [];
-const mostRemembered = 1000;
+const maxRememberedTasks = 1000;
 /** The ids of the tasks that existed when that list was fetched. While they stay the same, no task can have ended. */
-let askedFor = '';
+let fetchedForTaskIds = '';
 
-async function readEnds(present: string): Promise<EndOf> {
-  if (askedFor !== present) {
-    const { tasks } = await getJson<{ tasks: MesosTask[] }>(`mesos/tasks?limit=${mostRemembered}&order=desc`);
+async function readEnds(present: string): Promise<FindPastEnd> {
+  if (fetchedForTaskIds !== present) {
+    const { tasks } = await getJson<{ tasks: MesosTask[] }>(`mesos/tasks?limit=${maxRememberedTasks}&order=desc`);
     const ids = new Set(tasks.map(({ id }) => id));
-    remembered = [...tasks, ...remembered.filter(({ id }) => !ids.has(id))].slice(0, mostRemembered);
-    askedFor = present;
+    remembered = [...tasks, ...remembered.filter(({ id }) => !ids.has(id))].slice(0, maxRememberedTasks);
+    fetchedForTaskIds = present;
   }
   return knownEnds();
 }
@@ -216,12 +220,12 @@ async function readEnds(present: string): Promise<EndOf> {
  * Looks up how tasks ended. If a new master doesn't know a task, its predecessor is used, since a crashing app mostly
  * ends the same way.
  */
-function knownEnds(): EndOf {
-  const endOf = pastEnds(remembered);
+function knownEnds(): FindPastEnd {
+  const endOf = indexPastEnds(remembered);
   return (taskId) => endOf(taskId) ?? endOf(taskBefore(taskId) ?? '');
 }
 
-interface Answers {
+interface MarathonSnapshot {
   apps: ReadonlyMap<string, AppInfo>;
   pods: ReadonlyMap<string, PodStatus>;
   queue: Queue;
@@ -231,30 +235,32 @@ interface Answers {
   requestedIds: Stale['ids'];
 }
 
-async function findAll(answers: Answers): Promise<Map<string, FoundTrouble>> {
+async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string, TimedDiagnosis>> {
   const foundAt = Date.now();
-  const [appList, podList] = [[...answers.apps.values()], [...answers.pods.values()]];
+  const [appList, podList] = [[...snapshot.apps.values()], [...snapshot.pods.values()]];
   const findSandbox = (taskId: string) => {
-    const place = placeOfTask(taskId, appList, podList);
+    const location = locateSandbox(taskId, appList, podList);
     const framework = frameworkId.peek();
-    return place && framework ? sandboxOf(place.agentId, framework, place.executorId, place.folder) : undefined;
+    return location && framework
+      ? sandboxOf(location.agentId, framework, location.executorId, location.folder)
+      : undefined;
   };
   const evidence = {
     async lines(taskId: string) {
       const sandbox = findSandbox(taskId);
-      return sandbox ? lastLinesOfEnded(taskId, sandbox) : [];
+      return sandbox ? readLastLinesOfEndedTask(taskId, sandbox) : [];
     },
     async checkFailure(taskId: string) {
       const sandbox = findSandbox(taskId);
       return sandbox && lastCheckFailure(fileReader(sandbox, AbortSignal.timeout(1000))).catch(() => undefined);
     },
-    nodes: async () => roomOf(agents.peek() ?? (await readAgents())),
+    nodes: async () => listNodeCapacities(agents.peek() ?? (await readAgents())),
     ends: () => readEnds(appList.flatMap(({ tasks = [] }) => tasks.map(({ id }) => id)).join()).catch(knownEnds),
     absent: async () => absentAgents(cluster.peek()),
-    nodeAt: (host: string) => findPlace.peek()(host)?.name,
+    nodeAt: (host: string) => findNode.peek()(host)?.name,
   };
-  const current = await findTroubles({ ...answers, apps: appList, pods: podList }, evidence);
-  const before = marathonTroubles.peek();
+  const current = await diagnoseApps({ ...snapshot, apps: appList, pods: podList }, evidence);
+  const before = marathonDiagnoses.peek();
   return new Map(
     current.map((diagnosis) => {
       const old = before.get(diagnosis.app);

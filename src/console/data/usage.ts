@@ -4,7 +4,7 @@ import { type ContainerStatistics, sampleOf, type UsageSample } from '../model/u
 import { getJson } from './requests.ts';
 
 const sampleMs = 2000;
-const mostSamples = 450;
+const maxSamples = 450;
 
 export interface Usage {
   samples: readonly UsageSample[];
@@ -23,7 +23,7 @@ async function sample(agentId: string): Promise<void> {
   for (const each of all) {
     const { cpus_soft_limit, cpus_limit = 0, mem_soft_limit_bytes, mem_limit_bytes = 0 } = each.statistics;
     next.set(each.executor_id, {
-      samples: [...(next.get(each.executor_id)?.samples ?? []), sampleOf(each)].slice(-mostSamples),
+      samples: [...(next.get(each.executor_id)?.samples ?? []), sampleOf(each)].slice(-maxSamples),
       cpus: cpus_soft_limit ?? cpus_limit,
       memory: mem_soft_limit_bytes ?? mem_limit_bytes,
     });
@@ -35,11 +35,11 @@ async function sample(agentId: string): Promise<void> {
 export function useSamples(agentIds: readonly string[]): void {
   const ids = [...new Set(agentIds)].sort();
   useEffect(() => {
-    const look = () => {
+    const sampleIfVisible = () => {
       if (document.visibilityState === 'visible') for (const id of ids) sample(id).catch(() => {});
     };
-    look();
-    const timer = setInterval(look, sampleMs);
+    sampleIfVisible();
+    const timer = setInterval(sampleIfVisible, sampleMs);
     return () => clearInterval(timer);
   }, [ids.join()]);
 }

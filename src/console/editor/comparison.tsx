@@ -3,7 +3,7 @@ import { MergeView } from '@codemirror/merge';
 import { EditorState } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';
 import { useEffect, useRef } from 'preact/hooks';
-import { editorTheme, placeIn } from './theme.ts';
+import { createShadowMount, editorTheme } from './theme.ts';
 
 /** Two texts side by side, with the differences marked and unchanged parts folded. */
 export function Comparison({ before, after }: { before: string; after: string }) {
@@ -20,7 +20,7 @@ export function Comparison({ before, after }: { before: string; after: string })
       ],
     });
     const view = new MergeView({
-      ...placeIn(box.current as HTMLDivElement),
+      ...createShadowMount(box.current as HTMLDivElement),
       a: side(before, 'Left side'),
       b: side(after, 'Right side'),
       collapseUnchanged: { margin: 2, minSize: 4 },

@@ -1,7 +1,7 @@
 import { type CompletionContext, type CompletionResult, snippet } from '@codemirror/autocomplete';
 import type { SyntaxNode } from '@lezer/common';
 import { fieldAt, templateOf } from './fields.ts';
-import { pathAround, textOf, treeUpTo } from './json-places.ts';
+import { pathAround, textOf, treeUpTo } from './json-paths.ts';
 
 /** Completes the names of missing members, with their descriptions, and the values of those that have only a few. */
 export function completeDefinition(context: CompletionContext): CompletionResult | null {

@@ -8,10 +8,10 @@ import { drawSelection, EditorView, highlightActiveLine, keymap, lineNumbers } f
 import { useEffect, useRef } from 'preact/hooks';
 import type { FieldErrors } from '../../protocols/marathon/types.ts';
 import { completeDefinition } from './completion.ts';
-import { placeOfField } from './json-places.ts';
-import { findMistakes } from './mistakes.ts';
-import { editorTheme, placeIn } from './theme.ts';
-import { words } from './words.ts';
+import { inlineDiagnostics } from './inline-diagnostics.ts';
+import { findFieldRange } from './json-paths.ts';
+import { lintDefinition } from './lint.ts';
+import { createShadowMount, editorTheme } from './theme.ts';
 
 interface JsonEditorProps {
   /** The initial text; later changes of it are ignored. */
@@ -32,14 +32,14 @@ export function JsonEditor({ text, label, errors, app, onChange, onSave }: JsonE
   const handlers = useRef({ onChange, onSave });
   handlers.current = { onChange, onSave };
   /** The server's errors as long as the text is the one that they are about. */
-  const refused = useRef<readonly Diagnostic[]>([]);
+  const serverErrors = useRef<readonly Diagnostic[]>([]);
   useEffect(() => {
     const save = () => {
       handlers.current.onSave();
       return true;
     };
     const view = new EditorView({
-      ...placeIn(box.current as HTMLDivElement),
+      ...createShadowMount(box.current as HTMLDivElement),
       state: EditorState.create({
         doc: text,
         extensions: [
@@ -57,16 +57,16 @@ export function JsonEditor({ text, label, errors, app, onChange, onSave }: JsonE
           json(),
           // The linter runs shortly after a change and replaces all diagnostics, so it has to repeat the server's
           // errors.
-          linter((shown) => [...findMistakes(shown.state), ...refused.current], { delay: 400 }),
+          linter((lintedView) => [...lintDefinition(lintedView.state), ...serverErrors.current], { delay: 400 }),
           lintGutter(),
-          words,
+          inlineDiagnostics,
           app ? autocompletion({ override: [completeDefinition] }) : [],
           keymap.of([...closeBracketsKeymap, ...completionKeymap, ...lintKeymap, ...historyKeymap, ...defaultKeymap]),
           EditorView.lineWrapping,
           EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' }),
           EditorView.updateListener.of((update) => {
             if (!update.docChanged) return;
-            refused.current = [];
+            serverErrors.current = [];
             handlers.current.onChange(update.state.doc.toString());
           }),
           editorTheme,
@@ -81,13 +81,13 @@ export function JsonEditor({ text, label, errors, app, onChange, onSave }: JsonE
     if (!view) return;
     const found = errors.map(
       ({ path, errors: messages }): Diagnostic => ({
-        ...placeOfField(view.state, path),
+        ...findFieldRange(view.state, path),
         severity: 'error',
         message: messages.join('\n'),
       }),
     );
-    refused.current = found;
-    view.dispatch(setDiagnostics(view.state, [...findMistakes(view.state), ...found]));
+    serverErrors.current = found;
+    view.dispatch(setDiagnostics(view.state, [...lintDefinition(view.state), ...found]));
     const first = found[0];
     if (first) view.dispatch({ selection: { anchor: first.from }, scrollIntoView: true });
   }, [errors]);

@@ -54,7 +54,7 @@ export const editorTheme = [
  * Creates the shadow root in which to mount an editor. There CodeMirror uses constructed style sheets; elsewhere it
  * would add `<style>` elements, which the page's content security policy forbids.
  */
-export function placeIn(box: HTMLElement): { parent: ShadowRoot; root: ShadowRoot } {
+export function createShadowMount(box: HTMLElement): { parent: ShadowRoot; root: ShadowRoot } {
   const root = box.shadowRoot ?? box.attachShadow({ mode: 'open' });
   root.replaceChildren();
   return { parent: root, root };

@@ -6,17 +6,17 @@ import { query, setQuery } from '../data/router.ts';
 import { formatTime } from '../model/format.ts';
 import { SearchField } from '../parts/search-field.tsx';
 
-const mostShown = 500;
+const maxRows = 500;
 
 /** The live events of Marathon and Mesos. */
 export function EventsView() {
   const { search: searched = '' } = query.value;
   const [held, setHeld] = useState<readonly LoggedEvent[]>();
   const all = held ?? events.value;
-  const wanted = searched.trim().toLowerCase();
+  const needle = searched.trim().toLowerCase();
   const matching = all
-    .filter((each) => wanted === '' || `${each.type} ${JSON.stringify(each.event)}`.toLowerCase().includes(wanted))
-    .slice(-mostShown)
+    .filter((each) => needle === '' || `${each.type} ${JSON.stringify(each.event)}`.toLowerCase().includes(needle))
+    .slice(-maxRows)
     .reverse();
   return (
     <>
@@ -32,7 +32,7 @@ export function EventsView() {
         </button>
       </search>
       <section class="panel events" aria-label="Events, the newest first">
-        {matching.length === 0 && <p class="empty">{wanted ? 'No event matches.' : 'Nothing has happened yet.'}</p>}
+        {matching.length === 0 && <p class="empty">{needle ? 'No event matches.' : 'Nothing has happened yet.'}</p>}
         {matching.map((each) => (
           <details key={each.number}>
             <summary>

@@ -37,7 +37,7 @@ function useFrameworks() {
   return useResource((signal) => getJson<Frameworks>('mesos/frameworks', signal), [mesosChanges.value]);
 }
 
-function amounts({ cpus, mem, disk }: AgentResources): string {
+function formatResources({ cpus, mem, disk }: AgentResources): string {
   return [`${formatCpus(cpus)} cpus`, formatMemory(mem), ...(disk ? [`${formatMemory(disk)} disk`] : [])].join(', ');
 }
 
@@ -67,7 +67,7 @@ const frameworkColumns: Column<Framework>[] = [
   { title: 'Roles', cell: ({ roles, role }) => (roles ?? [role]).join(', ') },
   { title: 'Tasks', number: true, cell: ({ tasks }) => tasks.length },
   { title: 'Ended', number: true, cell: ({ completed_tasks: ended }) => ended.length },
-  { title: 'Uses', cell: ({ used_resources: used }) => amounts(used) },
+  { title: 'Uses', cell: ({ used_resources: used }) => formatResources(used) },
   registered,
   ownId,
 ];
@@ -92,8 +92,8 @@ const agentColumns: Column<Agent>[] = [
     title: 'State',
     cell: ({ active }) => <span class={`condition ${active ? 'good' : 'bad'}`}>{active ? 'active' : 'lost'}</span>,
   },
-  { title: 'Uses', cell: ({ used_resources: used }) => amounts(used) },
-  { title: 'Has', cell: ({ resources }) => amounts(resources) },
+  { title: 'Uses', cell: ({ used_resources: used }) => formatResources(used) },
+  { title: 'Has', cell: ({ resources }) => formatResources(resources) },
   {
     title: 'Attributes',
     cell: ({ attributes }) =>
@@ -129,7 +129,7 @@ const roleColumns: Column<Role>[] = [
   { title: 'Name', cell: ({ name }) => <strong>{name}</strong> },
   { title: 'Weight', number: true, cell: ({ weight }) => weight },
   { title: 'Frameworks', number: true, cell: ({ frameworks }) => frameworks.length },
-  { title: 'Has', cell: ({ resources }) => amounts(resources) },
+  { title: 'Has', cell: ({ resources }) => formatResources(resources) },
 ];
 
 export function RolesView() {
@@ -151,7 +151,7 @@ export function RolesView() {
 const offerColumns: Column<Offer & { to: string }>[] = [
   { title: 'To', cell: ({ to }) => <strong>{to}</strong> },
   { title: 'Of', cell: ({ slave_id: agent }) => agentNames.value.get(agent) ?? agent },
-  { title: 'Offers', cell: ({ resources }) => amounts(resources) },
+  { title: 'Offers', cell: ({ resources }) => formatResources(resources) },
   ownId,
 ];
 

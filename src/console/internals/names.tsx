@@ -23,7 +23,7 @@ const columns: Column<NameRecord>[] = [
   { title: 'Answer', cell: ({ host }) => <span class="mono">{host}</span> },
 ];
 
-const mostShown = 500;
+const maxRows = 500;
 
 function listRecords({ Records }: ZoneTransfer): NameRecord[] {
   return Object.entries(Records).flatMap(([kind, byName]) =>
@@ -57,14 +57,12 @@ export function NamesView() {
       </search>
       <Listing
         label="Names"
-        items={{ value: matching?.slice(0, mostShown), error }}
+        items={{ value: matching?.slice(0, maxRows), error }}
         columns={columns}
         keyOf={keyOf}
         empty={searched ? 'No name matches.' : 'Mesos-DNS has no names.'}
       />
-      {matching && matching.length > mostShown && (
-        <p class="soft">{matching.length - mostShown} more; search for them.</p>
-      )}
+      {matching && matching.length > maxRows && <p class="soft">{matching.length - maxRows} more; search for them.</p>}
     </>
   );
 }

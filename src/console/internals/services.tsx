@@ -1,21 +1,21 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Component } from '../../protocols/components.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
-import { isObject } from '../../support/is-object.ts';
+import { isObject } from '../../support/values/is-object.ts';
 import { agents } from '../data/agents.ts';
-import { titleOf } from '../data/live.ts';
-import { ask, getJson, messageOf, untilAnswered } from '../data/requests.ts';
+import { componentTitle } from '../data/live.ts';
+import { getJson, messageOf, retryRequest, sendRequest } from '../data/requests.ts';
 import { cluster } from '../data/store.ts';
-import { allLines, appendText, type LogLines, noLines, rejoin } from '../model/log-lines.ts';
+import { allLines, appendText, type LogLines, mergeOverlappingLog, noLines } from '../model/log-lines.ts';
 import { formatRoute } from '../model/routes.ts';
 import { Choices } from '../parts/choices.tsx';
-import { Facts } from '../parts/facts.tsx';
+import { DescriptionList } from '../parts/description-list.tsx';
 import { Loading } from '../parts/loading.tsx';
 import { LogView } from '../parts/log-view.tsx';
 import { visible } from '../parts/time.tsx';
 import { useResource } from '../parts/use-resource.ts';
 
-interface Place {
+interface ServiceRef {
   node: string;
   component: Component;
 }
@@ -29,10 +29,10 @@ const views = [
 export function ServicesView({ item }: { item: string | undefined }) {
   const [view, setView] = useState<'log' | 'settings'>('log');
   const known = cluster.value;
-  const place = known && placeOf(known, item);
+  const service = known && findService(known, item);
   if (!known) return <Loading what="the services" />;
-  if (!place) return <p class="panel empty">No services of devcluster’s are here.</p>;
-  const name = `${place.node}/${place.component}`;
+  if (!service) return <p class="panel empty">No services of devcluster’s are here.</p>;
+  const name = `${service.node}/${service.component}`;
   return (
     <div class="service">
       <nav class="panel" aria-label="Services">
@@ -46,7 +46,7 @@ export function ServicesView({ item }: { item: string | undefined }) {
                     href={formatRoute({ page: 'internals', section: 'services', item: `${node}/${component}` })}
                     aria-current={name === `${node}/${component}` ? 'page' : undefined}
                   >
-                    {titleOf(component)}
+                    {componentTitle(component)}
                   </a>
                 </li>
               ))}
@@ -54,27 +54,27 @@ export function ServicesView({ item }: { item: string | undefined }) {
           </section>
         ))}
       </nav>
-      <section class="panel filling" aria-label={`${titleOf(place.component)} on ${place.node}`}>
+      <section class="panel filling" aria-label={`${componentTitle(service.component)} on ${service.node}`}>
         <header>
           <h2>
-            {titleOf(place.component)} on {place.node}
+            {componentTitle(service.component)} on {service.node}
           </h2>
           <Choices label="About the service" options={views} chosen={view} onChoose={setView} />
         </header>
-        {view === 'log' ? <ServiceLog key={name} {...place} /> : <Settings key={name} {...place} />}
+        {view === 'log' ? <ServiceLog key={name} {...service} /> : <Settings key={name} {...service} />}
       </section>
     </div>
   );
 }
 
-function placeOf({ nodes }: ConsoleCluster, item: string | undefined): Place | undefined {
+function findService({ nodes }: ConsoleCluster, item: string | undefined): ServiceRef | undefined {
   const all = nodes.flatMap(({ name, services }) => services.map(({ component }) => ({ node: name, component })));
   return all.find(({ node, component }) => `${node}/${component}` === item) ?? all[0];
 }
 
 const tailBytes = 500_000;
 
-function ServiceLog({ node, component }: Place) {
+function ServiceLog({ node, component }: ServiceRef) {
   const [log, setLog] = useState<LogLines>(noLines);
   const [error, setError] = useState<string>();
   useEffect(() => {
@@ -87,7 +87,7 @@ function ServiceLog({ node, component }: Place) {
     };
     let known = log;
     const follow = async () => {
-      const response = await ask('GET', `logs/${node}/${component}?bytes=${tailBytes}`, undefined, signal);
+      const response = await sendRequest('GET', `logs/${node}/${component}?bytes=${tailBytes}`, undefined, signal);
       const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
       // Each connection starts with the tail of the log, which may overlap the lines that are already shown.
       const before = known;
@@ -96,18 +96,18 @@ function ServiceLog({ node, component }: Place) {
         const { done, value } = (await reader?.read()) ?? { done: true, value: undefined };
         if (done) return;
         if (known === before) again = appendText(again, value);
-        known = known === before ? rejoin(before, again) : appendText(known, value);
+        known = known === before ? mergeOverlappingLog(before, again) : appendText(known, value);
         setLog(known);
       }
     };
-    untilAnswered(follow, signal, fail).catch(fail);
+    retryRequest(follow, signal, fail).catch(fail);
     return () => ended.abort();
   }, [node, component, visible.value]);
   return <LogView lines={allLines(log)} label="Log" empty={error} />;
 }
 
 /** The path of a service's settings in its API; undefined if it doesn't have one. */
-function settingsPath({ node, component }: Place): string | undefined {
+function settingsPath({ node, component }: ServiceRef): string | undefined {
   switch (component) {
     case 'marathon':
       return 'marathon/v2/info';
@@ -124,28 +124,28 @@ function settingsPath({ node, component }: Place): string | undefined {
   }
 }
 
-function Settings(place: Place) {
-  const path = settingsPath(place);
+function Settings(service: ServiceRef) {
+  const path = settingsPath(service);
   const { value, error } = useResource(
     async (signal) => (path === undefined ? {} : getJson<Record<string, unknown>>(path, signal)),
     [path],
   );
-  if (path === undefined) return <p class="empty">{titleOf(place.component)} doesn’t publish its settings.</p>;
+  if (path === undefined) return <p class="empty">{componentTitle(service.component)} doesn’t publish its settings.</p>;
   if (!value) return error ? <p class="empty">{error}</p> : <Loading />;
-  const leader = place.component === 'marathon' || place.component === 'mesos-master';
+  const leader = service.component === 'marathon' || service.component === 'mesos-master';
   return (
     <div class="content-scroll padded">
       {leader && <p class="soft">Of the one that leads; the others have the same, but for their addresses.</p>}
-      <Facts kind="mono" entries={settingsIn(value)} />
+      <DescriptionList kind="mono" entries={flattenSettings(value)} />
     </div>
   );
 }
 
 /** The settings that have a value, by dotted names. */
-function settingsIn(value: Readonly<Record<string, unknown>>, prefix = ''): [string, string][] {
+function flattenSettings(value: Readonly<Record<string, unknown>>, prefix = ''): [string, string][] {
   return Object.entries(value).flatMap(([name, each]): [string, string][] => {
     if (each === null || each === '') return [];
-    if (isObject(each)) return settingsIn(each, prefix === '' && name === 'flags' ? '' : `${prefix}${name}.`);
+    if (isObject(each)) return flattenSettings(each, prefix === '' && name === 'flags' ? '' : `${prefix}${name}.`);
     return [[prefix + name, typeof each === 'string' ? each : JSON.stringify(each)]];
   });
 }

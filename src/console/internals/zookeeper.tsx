@@ -1,7 +1,7 @@
 import { getJson } from '../data/requests.ts';
 import { formatBytes, formatDate } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
-import { Facts } from '../parts/facts.tsx';
+import { DescriptionList } from '../parts/description-list.tsx';
 import { Loading } from '../parts/loading.tsx';
 import { useResource } from '../parts/use-resource.ts';
 
@@ -56,7 +56,7 @@ export function ZooKeeperView({ path }: { path: string }) {
               <span class="soft">{formatBytes(value.size)}</span>
             </header>
             <pre class="content">{textOf(value)}</pre>
-            <Facts
+            <DescriptionList
               kind="content"
               entries={Object.entries(value.stat).map(([name, fact]) => [
                 name,

@@ -5,12 +5,12 @@ import { timeOfLine } from '../../apps/tasks/line-time.ts';
 import { type OutputChunk, parseTaskId } from '../../protocols/console-activity.ts';
 import { type ActivityEntry, appOfEntry } from '../../protocols/marathon/activity.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
-import { terminalText } from '../../support/terminal-text.ts';
+import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { formatBytes, formatTime } from './format.ts';
 import type { Query } from './routes.ts';
 
 /** A line of output, or an entry of the history. */
-export interface Row {
+export interface ActivityRow {
   readonly key: string;
   readonly kind: 'stdout' | 'stderr' | 'skipped' | 'good' | 'bad' | 'plain';
   /** In ms since 1970. */
@@ -29,12 +29,12 @@ export interface Row {
 /** How far a file was received, and when. */
 export type Position = Pick<OutputChunk, 'next' | 'at'>;
 
-const longestLine = 2000;
+const maxLineLength = 2000;
 /** Output that is at most this old when it is read gets the time of reading as its time. */
 const recentMs = 3000;
 
 /** The lines of a chunk that weren't received before. */
-export function rowsOfChunk(chunk: OutputChunk, before: Position | undefined): Row[] {
+export function rowsOfChunk(chunk: OutputChunk, before: Position | undefined): ActivityRow[] {
   const { agent, task, stream, offset, since, at: readAt } = chunk;
   const known = before?.next ?? 0;
   const repeated = since === undefined ? 0 : Math.max(0, known - offset);
@@ -46,20 +46,21 @@ export function rowsOfChunk(chunk: OutputChunk, before: Position | undefined): R
   const key = `${task} ${stream} ${offset} ${readAt}`;
   let at = isOld ? earliest : readAt;
   const lines = (stream === 'stderr' ? withoutAgentLines(text) : text).match(/[^\n]*\n|[^\n]+/g) ?? [];
-  const rows = lines.map((line, i): Row => {
+  const rows = lines.map((line, i): ActivityRow => {
     const stated = (isOld && timeOfLine(line)) || 0;
     // A time in the line that is outside this range is about something else, or in another time zone.
     const isDated = stated > at - 1000 && stated <= readAt;
     if (isDated) at = Math.max(at, stated);
-    const shown = terminalText(line.slice(0, longestLine), false).trimEnd() + (line.length > longestLine ? ' …' : '');
-    return { ...source, key: `${key} ${i}`, kind: stream, at, isUndated: isOld && !isDated, text: shown };
+    const formatted =
+      sanitizeForTerminal(line.slice(0, maxLineLength), false).trimEnd() + (line.length > maxLineLength ? ' …' : '');
+    return { ...source, key: `${key} ${i}`, kind: stream, at, isUndated: isOld && !isDated, text: formatted };
   });
   if (offset <= known) return rows;
   const notice = `${formatBytes(offset - known)} of ${stream} skipped`;
   return [{ ...source, key, kind: 'skipped', at: rows[0]?.at ?? at, isUndated: isOld, text: notice }, ...rows];
 }
 
-export function rowOfEntry(entry: ActivityEntry, nodeAt: (address: string) => string | undefined): Row {
+export function rowOfEntry(entry: ActivityEntry, nodeAt: (address: string) => string | undefined): ActivityRow {
   const isCrash = entry.type === 'crash';
   const { subject, text, tone } = describeActivity(isCrash ? { ...entry, line: '' } : entry, {
     nodeAt,
@@ -72,39 +73,39 @@ export function rowOfEntry(entry: ActivityEntry, nodeAt: (address: string) => st
     at: Date.parse(entry.at),
     app,
     text: app === '/' ? `${subject} ${text}` : text,
-    ...(isCrash && { line: terminalText(entry.line ?? '', false), task: entry.taskId, agent: entry.agentId }),
+    ...(isCrash && { line: sanitizeForTerminal(entry.line ?? '', false), task: entry.taskId, agent: entry.agentId }),
   };
 }
 
-export function isEntry({ kind }: Row): boolean {
+export function isEntry({ kind }: ActivityRow): boolean {
   return kind === 'good' || kind === 'bad' || kind === 'plain';
 }
 
-export function byTime(rows: readonly Row[]): Row[] {
+export function sortByTime(rows: readonly ActivityRow[]): ActivityRow[] {
   return rows.toSorted((a, b) => a.at - b.at);
 }
 
 /**
  * Keeps at most `limit` rows. The streams with the most lines lose their oldest, so that a busy one displaces no other.
  */
-export function trimFairly(rows: readonly Row[], most: number): readonly Row[] {
-  if (rows.length <= most) return rows;
-  const streamOf = ({ task, kind }: Row) => `${task} ${kind}`;
+export function trimFairly(rows: readonly ActivityRow[], limit: number): readonly ActivityRow[] {
+  if (rows.length <= limit) return rows;
+  const streamOf = ({ task, kind }: ActivityRow) => `${task} ${kind}`;
   const counts = new Map<string, number>();
   const newer = rows.toReversed().map((row) => {
     const count = counts.get(streamOf(row)) ?? 0;
     counts.set(streamOf(row), count + 1);
     return count;
   });
-  const limit = Math.max(1, Uint32Array.from(newer).sort()[most] ?? 0);
-  return rows.filter((_, i) => (newer[rows.length - 1 - i] ?? 0) < limit).slice(-most);
+  const perStreamLimit = Math.max(1, Uint32Array.from(newer).sort()[limit] ?? 0);
+  return rows.filter((_, i) => (newer[rows.length - 1 - i] ?? 0) < perStreamLimit).slice(-limit);
 }
 
 /**
  * Builds the filter for a query. `app` lists apps or groups, separated by commas. `text` lists words that must be
  * present, or absent if they begin with `-`.
  */
-export function filterOf({ app = '', show = '', text = '' }: Query): (row: Row) => boolean {
+export function buildRowFilter({ app = '', show = '', text = '' }: Query): (row: ActivityRow) => boolean {
   const groups = app.split(',').filter(Boolean);
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   return (row) => {

@@ -4,7 +4,7 @@ import { type Condition, needsAttention, type Workload } from './workloads.ts';
 
 export const healths = ['any', 'healthy', 'unhealthy', 'unchecked'] as const;
 
-export interface Filter {
+export interface AppFilter {
   /** Words that must all be in the id or in a label, `key=value` included. */
   text: string;
   /** The app must be in one of these; empty: any. */
@@ -16,15 +16,15 @@ export interface Filter {
   group: string;
 }
 
-export type Row =
-  | { kind: 'group'; id: string; depth: number; open: boolean; apps: number; troubled: number }
+export type AppListRow =
+  | { kind: 'group'; id: string; depth: number; open: boolean; apps: number; needingAttention: number }
   | { kind: 'app'; id: string; depth: number; workload: Workload };
 
-export function isFiltered({ text, conditions, health, label }: Filter): boolean {
+export function isFiltered({ text, conditions, health, label }: AppFilter): boolean {
   return text.trim() !== '' || conditions.length > 0 || health !== 'any' || label !== '';
 }
 
-export function matches(workload: Workload, filter: Filter): boolean {
+export function matches(workload: Workload, filter: AppFilter): boolean {
   const { id, condition, labels } = workload;
   if (!isWithin(id, filter.group)) return false;
   if (filter.conditions.length > 0 && !filter.conditions.includes(condition)) return false;
@@ -36,7 +36,7 @@ export function matches(workload: Workload, filter: Filter): boolean {
   return words.every((word) => searched.includes(word));
 }
 
-function fitsHealth({ healthy, unhealthy }: Workload, health: Filter['health']): boolean {
+function fitsHealth({ healthy, unhealthy }: Workload, health: AppFilter['health']): boolean {
   if (health === 'any') return true;
   if (health === 'unchecked') return healthy === undefined;
   if (health === 'unhealthy') return unhealthy > 0;
@@ -57,19 +57,19 @@ interface Group {
   id: string;
   groups: Map<string, Group>;
   apps: Workload[];
-  troubled: number;
+  needingAttention: number;
   count: number;
 }
 
 /** The visible rows of the tree of groups, each group followed by its contents. */
-export function rowsOf(workloads: readonly Workload[], closed: ReadonlySet<string>, base = '/'): Row[] {
-  const root = treeOf(workloads, base);
-  const rows: Row[] = [];
+export function listVisibleRows(workloads: readonly Workload[], closed: ReadonlySet<string>, base = '/'): AppListRow[] {
+  const root = buildGroupTree(workloads, base);
+  const rows: AppListRow[] = [];
   const add = (group: Group, depth: number) => {
     for (const inner of [...group.groups.values()].sort(byId)) {
       const open = !closed.has(inner.id);
-      const { id, count: apps, troubled } = inner;
-      rows.push({ kind: 'group', id, depth, open, apps, troubled });
+      const { id, count: apps, needingAttention } = inner;
+      rows.push({ kind: 'group', id, depth, open, apps, needingAttention });
       if (open) add(inner, depth + 1);
     }
     for (const workload of group.apps.sort(byId)) rows.push({ kind: 'app', id: workload.id, depth, workload });
@@ -78,19 +78,19 @@ export function rowsOf(workloads: readonly Workload[], closed: ReadonlySet<strin
   return rows;
 }
 
-function treeOf(workloads: readonly Workload[], base: string): Group {
-  const make = (id: string): Group => ({ id, groups: new Map(), apps: [], troubled: 0, count: 0 });
+function buildGroupTree(workloads: readonly Workload[], base: string): Group {
+  const make = (id: string): Group => ({ id, groups: new Map(), apps: [], needingAttention: 0, count: 0 });
   const root = make(base);
   const skipped = base === '/' ? 0 : base.split('/').length - 1;
   for (const workload of workloads) {
-    const troubled = needsAttention(workload) ? 1 : 0;
+    const needingAttention = needsAttention(workload) ? 1 : 0;
     let group = root;
     for (const name of workload.id.split('/').slice(1 + skipped, -1)) {
       const next = group.groups.get(name) ?? make(`${group.id === '/' ? '' : group.id}/${name}`);
       group.groups.set(name, next);
       group = next;
       group.count += 1;
-      group.troubled += troubled;
+      group.needingAttention += needingAttention;
     }
     group.apps.push(workload);
   }

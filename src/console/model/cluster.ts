@@ -1,25 +1,25 @@
 import type { ConsoleCluster, ConsoleNode } from '../../protocols/console.ts';
 import { findOutage, type Outage } from '../../protocols/outage.ts';
-import { isSilent, placeOf } from './places.ts';
+import { isUnresponsive, toNodeState } from './down-nodes.ts';
 
 /** A change of the cluster that the user should see. */
-export interface Happening {
+export interface ClusterChange {
   readonly tone: 'bad' | 'good' | 'plain';
   readonly text: string;
 }
 
 /** What happened between two states of the cluster. */
-export function happeningsBetween(
+export function listClusterChanges(
   before: ConsoleCluster,
   after: ConsoleCluster,
   titleOf: (component: string) => string,
-): Happening[] {
-  const nodes = after.nodes.flatMap((node): Happening[] => {
+): ClusterChange[] {
+  const nodes = after.nodes.flatMap((node): ClusterChange[] => {
     const old = before.nodes.find(({ name }) => name === node.name);
     if (!old) return [{ tone: 'good', text: `${node.name} is new` }];
     if (node.state === undefined) {
-      const { down } = placeOf(node);
-      if (placeOf(old).down === down) return [];
+      const { down } = toNodeState(node);
+      if (toNodeState(old).down === down) return [];
       return [
         down
           ? { tone: 'bad', text: `${node.name} doesn’t answer` }
@@ -33,7 +33,7 @@ export function happeningsBetween(
   const leaders = [...new Set(after.nodes.flatMap(({ services }) => services.map(({ component }) => component)))];
   return [
     ...nodes,
-    ...leaders.flatMap((component): Happening[] => {
+    ...leaders.flatMap((component): ClusterChange[] => {
       const [was, is] = [leaderOf(before, component), leaderOf(after, component)];
       if (was === is) return [];
       if (is === undefined) return [{ tone: 'bad', text: `${titleOf(component)}: ${was} doesn’t lead any more` }];
@@ -55,7 +55,7 @@ export function outageOf({ name: cluster, nodes, target }: ConsoleCluster): Outa
   const outage = findOutage(
     nodes.map(({ name, state, services }) => ({
       name,
-      state: state ?? (isSilent({ services }) ? 'unreachable' : 'running'),
+      state: state ?? (isUnresponsive({ services }) ? 'unreachable' : 'running'),
       services: services.map(({ component, state }) => ({
         component,
         // ZooKeeper and Marathon also don't respond during an election, so they may not be stopped.
@@ -84,12 +84,12 @@ export function nodeServing({ nodes }: ConsoleCluster, origin: string): ConsoleN
  * Whether the console at this origin reaches none of the nodes that should be running: they are down, or its own node
  * is cut off.
  */
-export function isAlone(cluster: ConsoleCluster, origin: string): boolean {
+export function isIsolated(cluster: ConsoleCluster, origin: string): boolean {
   const self = nodeServing(cluster, origin);
   const others = cluster.nodes.filter(
     (node) => node !== self && (node.state === undefined || node.state === 'running') && node.services.length > 0,
   );
-  return self !== undefined && others.length > 0 && others.every(isSilent);
+  return self !== undefined && others.length > 0 && others.every(isUnresponsive);
 }
 
 /** The name of the node with the leading service of this kind. */

@@ -1,4 +1,4 @@
-import { isCurrent } from '../../apps/troubles/cause.ts';
+import { isCurrent } from '../../apps/diagnosis/cause.ts';
 import type { AppInfo, DeploymentActionName, DeploymentInfo, MarathonEvent } from '../../protocols/marathon/types.ts';
 
 const verbs: Readonly<Record<DeploymentActionName, string>> = {
@@ -34,7 +34,7 @@ function classifyStep(step: number, currentStep: number): Step['state'] {
  * Counts an app's running instances: `now` those of the current definition that pass any health checks, `old` those of
  * earlier definitions.
  */
-export function generationsOf(app: AppInfo | undefined): { now: number; old: number } | undefined {
+export function countInstancesByVersion(app: AppInfo | undefined): { now: number; old: number } | undefined {
   if (!app) return undefined;
   const up = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
   const current = up.filter(({ version }) => isCurrent(app, version));
@@ -46,14 +46,14 @@ export function generationsOf(app: AppInfo | undefined): { now: number; old: num
 }
 
 /** A deployment that ended while the page was open. */
-export interface Ended {
+export interface EndedDeployment {
   id: string;
   at: string;
   good: boolean;
   ids: readonly string[];
 }
 
-export function endedBy(event: MarathonEvent): Ended | undefined {
+export function toEndedDeployment(event: MarathonEvent): EndedDeployment | undefined {
   if (event.eventType !== 'deployment_success' && event.eventType !== 'deployment_failed') return undefined;
   const ids = event.plan.steps.flatMap(({ actions }) => actions.map(({ app, pod }) => app ?? pod ?? ''));
   return { id: event.id, at: event.timestamp, good: event.eventType === 'deployment_success', ids: [...new Set(ids)] };

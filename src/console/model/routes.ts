@@ -42,7 +42,7 @@ export type Route =
   | { page: 'internals'; section: Section; item?: string };
 
 /** Maps the names of tabs in upstream Marathon's web interface to the console's, so that its links work. */
-const originalTabs: Readonly<Record<string, AppTab>> = {
+const upstreamTabs: Readonly<Record<string, AppTab>> = {
   configuration: 'definition',
   debug: 'tasks',
   instances: 'tasks',
@@ -70,8 +70,8 @@ export function parseRoute(hash: string): Route {
     .split('/')
     .map((part) => decode(part));
   if (first === 'newapp' || first === 'new') return { page: 'new' };
-  if (first === 'group' && second) return { page: 'apps', group: absolute(second) };
-  if (first === 'apps' && second) return appRoute(absolute(second), third, fourth);
+  if (first === 'group' && second) return { page: 'apps', group: toAbsoluteId(second) };
+  if (first === 'apps' && second) return appRoute(toAbsoluteId(second), third, fourth);
   if (first === 'activity') return { page: 'activity' };
   if (first === 'output' && second && third) return { page: 'output', agent: second, task: third };
   if (first === 'deployments') return { page: 'deployments' };
@@ -82,7 +82,7 @@ export function parseRoute(hash: string): Route {
 }
 
 function appRoute(id: string, third: string | undefined, fourth: string | undefined): Route {
-  const tab = appTabs.find((each) => each === third) ?? originalTabs[third ?? 'instances'];
+  const tab = appTabs.find((each) => each === third) ?? upstreamTabs[third ?? 'instances'];
   if (tab) return { page: 'app', id, tab };
   const view = taskViews.find((each) => each === fourth);
   return { page: 'app', id, tab: 'tasks', ...(third ? { task: third } : {}), ...(view ? { view } : {}) };
@@ -110,7 +110,7 @@ function hash(...parts: string[]): string {
   return `#/${parts.map(encodeURIComponent).join('/')}`;
 }
 
-export function absolute(id: string): string {
+export function toAbsoluteId(id: string): string {
   return id.startsWith('/') ? id : `/${id}`;
 }
 

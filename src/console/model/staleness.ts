@@ -18,7 +18,7 @@ export function joinStale(a: Stale, b: Stale): Stale {
  * What has to be requested again after an event of Marathon. Events name what changed, but not all that follows from it
  * (counts, delays, the last failure), so the page never computes an app's state from them.
  */
-export function staleBy(event: MarathonEvent): Stale {
+export function findStaleData(event: MarathonEvent): Stale {
   const only = (id: string): Stale => ({ ids: new Set([id]), deployments: false });
   switch (event.eventType) {
     case 'status_update_event':

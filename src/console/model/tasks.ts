@@ -1,9 +1,9 @@
 // Merges what Marathon and Mesos know about tasks into the rows that the page shows.
 import { shortId } from '../../apps/deployments/instance-progress.ts';
-import { describeEnd, isCurrent } from '../../apps/troubles/cause.ts';
-import { ends } from '../../apps/troubles/lost-nodes.ts';
-import { startsOf } from '../../apps/troubles/past-ends.ts';
-import { safePath } from '../../protocols/marathon/definition/path-id.ts';
+import { describeEnd, isCurrent } from '../../apps/diagnosis/cause.ts';
+import { terminalStatePattern } from '../../apps/diagnosis/lost-nodes.ts';
+import { startsOf } from '../../apps/diagnosis/past-ends.ts';
+import { toSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
 
@@ -58,7 +58,7 @@ export function listTaskRows(
 
 /** The tasks of an app: the present ones, then those that have ended, newest first. */
 export function tasksOfApp(app: AppInfo, remembered: readonly MesosTask[]): TaskRow[] {
-  const prefix = `${safePath(app.id)}.`;
+  const prefix = `${toSafePath(app.id)}.`;
   const byId = new Map(remembered.filter(({ id }) => id.startsWith(prefix)).map((task) => [task.id, task]));
   const failure = app.lastTaskFailure;
   const now = (app.tasks ?? []).map((task) => {
@@ -66,7 +66,9 @@ export function tasksOfApp(app: AppInfo, remembered: readonly MesosTask[]): Task
     return { ...fromMarathon(task, byId.get(task.id), message), mem: app.mem, old: !isCurrent(app, task.version) };
   });
   const present = new Set(now.map(({ id }) => id));
-  const ended = [...byId.values()].filter(({ id, state }) => !present.has(id) && ends.test(state)).map(fromMesos);
+  const ended = [...byId.values()]
+    .filter(({ id, state }) => !present.has(id) && terminalStatePattern.test(state))
+    .map(fromMesos);
   return [
     // Sorting by instance keeps the row of a crashing instance in the same position.
     ...now.sort((a, b) => (a.instance < b.instance ? -1 : 1)),
@@ -105,15 +107,15 @@ function instanceOf(taskId: string): string {
 }
 
 function endText(state: string, message = ''): string | undefined {
-  if (!ends.test(state)) return undefined;
+  if (!terminalStatePattern.test(state)) return undefined;
   // Mesos sends this message when the agent of a lost task has returned.
   if (message.startsWith('Executor did not reregister')) return 'lost with its node';
   return state === 'TASK_KILLED' ? undefined : describeEnd(message) || undefined;
 }
 
 function fromMarathon(task: Task, known: MesosTask | undefined, message: string | undefined): TaskRow {
-  const asked = task.healthCheckResults.some(({ alive, lastFailure }) => alive || lastFailure !== undefined);
-  const live = !ends.test(task.state);
+  const wasChecked = task.healthCheckResults.some(({ alive, lastFailure }) => alive || lastFailure !== undefined);
+  const live = !terminalStatePattern.test(task.state);
   return {
     id: task.id,
     instance: instanceOf(task.id),
@@ -123,7 +125,7 @@ function fromMarathon(task: Task, known: MesosTask | undefined, message: string 
     agentId: task.slaveId,
     host: task.host,
     ports: task.ports,
-    healthy: asked && live ? task.healthCheckResults.every(({ alive }) => alive) : undefined,
+    healthy: wasChecked && live ? task.healthCheckResults.every(({ alive }) => alive) : undefined,
     startedAt: time(task.startedAt ?? task.stagedAt) ?? startTimeOf(known),
     endedAt: live ? undefined : endOf(known),
     live,
@@ -152,13 +154,13 @@ function fromMesos(task: MesosTask): TaskRow {
 }
 
 /** The containers of a pod's instances. They share an executor, and each has a folder in its sandbox. */
-export function tasksOfPod(pod: PodStatus): TaskRow[] {
+function tasksOfPod(pod: PodStatus): TaskRow[] {
   return pod.instances.flatMap((instance) =>
     instance.containers.flatMap((container): TaskRow[] => {
       const id = container.containerId;
       if (id === undefined) return [];
       const healthy = container.conditions.find(({ name }) => name === 'healthy');
-      const live = !ends.test(container.status);
+      const live = !terminalStatePattern.test(container.status);
       return [
         {
           id,
@@ -182,7 +184,7 @@ export function tasksOfPod(pod: PodStatus): TaskRow[] {
 }
 
 /** The sandbox of a task that has ended; undefined if Marathon doesn't know it. */
-export function placeOfTask(
+export function locateSandbox(
   taskId: string,
   apps: readonly AppInfo[],
   pods: readonly PodStatus[],
@@ -229,7 +231,7 @@ export function lastVersionThatRan(
   remembered: readonly MesosTask[],
 ): string | undefined {
   const earlier = versions.filter((version) => version < lastConfigChangeAt);
-  const prefix = `${safePath(id)}.`;
+  const prefix = `${toSafePath(id)}.`;
   const began = [
     ...tasks.filter(({ state }) => state === 'TASK_RUNNING').map(({ version }) => Date.parse(version ?? '')),
     // Only first starts count, since an instance that was started again has crashed.

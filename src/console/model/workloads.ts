@@ -1,7 +1,7 @@
-import { isWell, unhealthyTasks } from '../../apps/troubles/cause.ts';
-import { type FindPlace, isThere } from '../../apps/troubles/lost-nodes.ts';
-import { demandOfPod } from '../../apps/troubles/pod-cause.ts';
-import type { Trouble } from '../../apps/troubles/trouble.ts';
+import { isFullyRunning, unhealthyTasks } from '../../apps/diagnosis/cause.ts';
+import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
+import { type FindTaskNode, usesResources } from '../../apps/diagnosis/lost-nodes.ts';
+import { demandOfPod } from '../../apps/diagnosis/pod-cause.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 
@@ -28,19 +28,19 @@ export interface Workload {
   readonly deploying: boolean;
 }
 
-export function workloadOfApp(app: AppInfo, diagnosis: Trouble | undefined, findPlace: FindPlace): Workload {
-  const there = (app.tasks ?? []).filter(isThere);
+export function workloadOfApp(app: AppInfo, diagnosis: Diagnosis | undefined, findNode: FindTaskNode): Workload {
+  const there = (app.tasks ?? []).filter(usesResources);
   return {
     id: app.id,
     pod: false,
-    condition: conditionOf(diagnosis, isWell(app), app.instances),
+    condition: conditionOf(diagnosis, isFullyRunning(app), app.instances),
     instances: app.instances,
     running: app.tasksRunning ?? 0,
     healthy: (app.healthChecks ?? []).length > 0 ? (app.tasksHealthy ?? 0) : undefined,
     unhealthy: unhealthyTasks(app).length,
     cpus: app.cpus,
     mem: app.mem,
-    nodes: namesOf(there.map(({ host, slaveId }) => findPlace(host, slaveId)?.name ?? host)),
+    nodes: namesOf(there.map(({ host, slaveId }) => findNode(host, slaveId)?.name ?? host)),
     labels: app.labels,
     deploying: (app.deployments ?? []).length > 0,
   };
@@ -51,7 +51,7 @@ export function needsAttention({ condition }: Pick<Workload, 'condition'>): bool
   return condition === 'failing' || condition === 'waiting';
 }
 
-function conditionOf(diagnosis: Trouble | undefined, settled: boolean, instances: number): Condition {
+function conditionOf(diagnosis: Diagnosis | undefined, settled: boolean, instances: number): Condition {
   switch (diagnosis?.kind) {
     case 'ended':
     case 'unhealthy':
@@ -67,23 +67,23 @@ function conditionOf(diagnosis: Trouble | undefined, settled: boolean, instances
   }
 }
 
-export function workloadOfPod(pod: PodStatus, diagnosis: Trouble | undefined, findPlace: FindPlace): Workload {
+export function workloadOfPod(pod: PodStatus, diagnosis: Diagnosis | undefined, findNode: FindTaskNode): Workload {
   const { id, spec, status, instances } = pod;
   const { cpus, mem } = demandOfPod(pod);
-  const wanted = spec.scaling.instances;
+  const desired = spec.scaling.instances;
   const whole = instances.filter(({ containers }) => containers.every(({ status: each }) => each === 'TASK_RUNNING'));
   return {
     id,
     pod: true,
-    condition: conditionOf(diagnosis, status === 'STABLE' && whole.length === wanted, wanted),
-    instances: wanted,
+    condition: conditionOf(diagnosis, status === 'STABLE' && whole.length === desired, desired),
+    instances: desired,
     running: whole.length,
     healthy: undefined,
     unhealthy: 0,
     cpus,
     mem,
     nodes: namesOf(
-      whole.map(({ agentHostname = '', agentId }) => findPlace(agentHostname, agentId)?.name ?? agentHostname),
+      whole.map(({ agentHostname = '', agentId }) => findNode(agentHostname, agentId)?.name ?? agentHostname),
     ),
     labels: spec.labels ?? {},
     deploying: false,
@@ -95,6 +95,6 @@ function namesOf(nodes: readonly string[]): string[] {
 }
 
 /** Computes the seconds until the next launch, `seconds` after the diagnosis was made. */
-export function secondsLeft(diagnosis: Trouble, seconds: number): number {
+export function secondsLeft(diagnosis: Diagnosis, seconds: number): number {
   return diagnosis.kind === 'ended' ? Math.max(0, diagnosis.nextTrySeconds - Math.floor(seconds)) : 0;
 }

@@ -2,11 +2,11 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import './activity.css';
 import { partialNotice } from '../../apps/activity/partial.ts';
 import { restartsOf } from '../../apps/activity/restarts.ts';
-import { activity, activityRows, followActivity, unreadable } from '../data/activity.ts';
+import { activity, activityRows, followActivity, unreadableSources } from '../data/activity.ts';
 import { isMarathonUnavailable } from '../data/live.ts';
 import { query, setQuery } from '../data/router.ts';
-import { apps, findPlace, loaded, pods, workloads } from '../data/store.ts';
-import { filterOf, type Row } from '../model/activity.ts';
+import { apps, findNode, loaded, pods, workloads } from '../data/store.ts';
+import { type ActivityRow, buildRowFilter } from '../model/activity.ts';
 import { plural } from '../model/format.ts';
 import { ActivityStream, hueOf } from '../parts/activity-stream.tsx';
 import { Choices } from '../parts/choices.tsx';
@@ -70,9 +70,9 @@ function AppChoices({ chosen }: { chosen: readonly string[] }) {
 
 function Timeline() {
   const { app, show = '', text = '' } = query.value;
-  const [held, setHeld] = useState<readonly Row[]>();
+  const [held, setHeld] = useState<readonly ActivityRow[]>();
   const all = held ?? activityRows.value;
-  const rows = useMemo(() => all.filter(filterOf(query.value)), [all, app, show, text]);
+  const rows = useMemo(() => all.filter(buildRowFilter(query.value)), [all, app, show, text]);
   const empty = all.length > 0 ? 'Nothing matches the filters.' : describeEmptyHistory();
   return (
     <section class="panel log" aria-label="Activity">
@@ -100,7 +100,7 @@ function Timeline() {
         {[
           held && 'Paused: new lines are shown when you go on.',
           activity.value?.partial && partialNotice,
-          ...unreadable.value.map(describeUnreadable),
+          ...unreadableSources.value.map(describeUnreadable),
         ]
           .filter(Boolean)
           .join(' ')}
@@ -118,6 +118,6 @@ function describeUnreadable(source: string): string {
   if (source === 'marathon') return 'The history can’t be read at the moment.';
   if (source === 'mesos') return 'New tasks can’t be found at the moment.';
   const tasks = [...apps.value.values()].flatMap((app) => app.tasks ?? []);
-  const node = findPlace.value(tasks.find(({ slaveId }) => slaveId === source)?.host ?? '', source)?.name;
+  const node = findNode.value(tasks.find(({ slaveId }) => slaveId === source)?.host ?? '', source)?.name;
   return `The output of tasks on ${node ?? 'a node'} can’t be read at the moment.`;
 }

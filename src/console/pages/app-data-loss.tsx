@@ -10,8 +10,8 @@ export function DataLossNote({ id }: { id: string }) {
   const [app, pod] = [apps.value.get(id), pods.value.get(id)];
   const declared = declaredVolumes(pod?.spec ?? app ?? {});
   const agents = pod?.instances.map(({ agentId }) => agentId) ?? app?.tasks?.map(({ slaveId }) => slaveId) ?? [];
-  const known = knownFate(declared.every(({ isOnRootDisk }) => isOnRootDisk));
-  const [asked, setAsked] = useState<DataLoss['fate']>('trash');
+  const known = findKnownOutcome(declared.every(({ isOnRootDisk }) => isOnRootDisk));
+  const [probedOutcome, setProbedOutcome] = useState<DataLoss['fate']>('trash');
   useEffect(() => {
     if (declared.length === 0 || known) return;
     const leaving = new AbortController();
@@ -19,17 +19,18 @@ export function DataLossNote({ id }: { id: string }) {
       getJson(`agents/${agent}${trashPath}`, leaving.signal).catch((error: unknown) => {
         // Agents of older releases have no trash, and so no such route.
         const isOlder = isNotFoundOnAgent(error);
-        if (!leaving.signal.aborted) setAsked((fate) => (isOlder || fate === 'older' ? 'older' : 'later'));
+        if (!leaving.signal.aborted)
+          setProbedOutcome((outcome) => (isOlder || outcome === 'older' ? 'older' : 'later'));
       });
     return () => leaving.abort();
   }, [id]);
   if (declared.length === 0) return null;
-  const parts = describeLoss({ app: id, fate: known ?? asked }).split('`');
+  const parts = describeLoss({ app: id, fate: known ?? probedOutcome }).split('`');
   return <p>{parts.map((part, i) => (i % 2 === 1 ? <code key={part}>{part}</code> : part))}</p>;
 }
 
 /** What happens to the data, if that is known without querying the agents. */
-function knownFate(isOnRootDisk: boolean): DataLoss['fate'] | undefined {
+function findKnownOutcome(isOnRootDisk: boolean): DataLoss['fate'] | undefined {
   const { target, nodes = [] } = cluster.value ?? {};
   if (target !== undefined) return 'target';
   const services = nodes.flatMap((node) => node.services);

@@ -3,7 +3,7 @@ import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { replaceApp, replacePod } from '../data/actions.ts';
 import { getJson } from '../data/requests.ts';
 import { apps, pods } from '../data/store.ts';
-import { writtenDefinition } from '../model/definitions.ts';
+import { formatDefinition } from '../model/definitions.ts';
 import { DefinitionForm } from './definition-form.tsx';
 
 /** Shows and edits the definition of an app or pod. */
@@ -13,7 +13,7 @@ export function DefinitionTab({ id }: { id: string }) {
   const definition = app ?? pod?.spec;
   if (!definition) return null;
   const latest = async () =>
-    writtenDefinition(
+    formatDefinition(
       app
         ? (await getJson<{ app: AppInfo }>(`marathon/v2/apps${encodeURI(id)}`)).app
         : await getJson<PodJson>(`marathon/v2/pods${encodeURI(id)}`),
@@ -21,7 +21,7 @@ export function DefinitionTab({ id }: { id: string }) {
   return (
     <DefinitionForm
       name={id}
-      text={writtenDefinition(definition)}
+      text={formatDefinition(definition)}
       kind={app ? 'app' : 'pod'}
       action="Save and deploy"
       latest={latest}

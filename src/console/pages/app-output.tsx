@@ -1,6 +1,6 @@
 import { sandboxOf } from '../data/sandbox.ts';
 import { apps, frameworkId, pods } from '../data/store.ts';
-import { useAllOutput } from '../data/written.ts';
+import { useAllOutput } from '../data/task-output.ts';
 import { allLines } from '../model/log-lines.ts';
 import { listTaskRows } from '../model/tasks.ts';
 import { LogView } from '../parts/log-view.tsx';

@@ -1,8 +1,8 @@
 import { computed } from '@preact/signals';
 import { useRef } from 'preact/hooks';
-import { nodeOf } from '../data/places.ts';
-import { go } from '../data/router.ts';
-import { apps, pods, troubles } from '../data/store.ts';
+import { findNodeName } from '../data/addresses.ts';
+import { navigate } from '../data/router.ts';
+import { apps, diagnoses, pods } from '../data/store.ts';
 import { usage, useSamples } from '../data/usage.ts';
 import { formatDuration, formatMemory, formatState } from '../model/format.ts';
 import { formatRoute, type TaskView } from '../model/routes.ts';
@@ -12,7 +12,7 @@ import { now } from '../parts/time.tsx';
 import { TaskPanel } from '../task/task-panel.tsx';
 
 /** At most this many former instances are listed. The others can only be reached by their URLs. */
-const shownGone = 3;
+const maxGoneRows = 3;
 
 interface TasksTabProps {
   id: string;
@@ -32,19 +32,19 @@ export function TasksTab({ id, remembered, chosen, view }: TasksTabProps) {
   const here = instances.filter((row) => present.has(row.id));
   const gone = instances.filter((row) => !present.has(row.id));
   const selected = useSelected(id, rows, here, chosen);
-  const shown = [...here, ...gone.slice(0, shownGone)];
-  if (selected && !shown.some(({ instance }) => instance === selected.instance)) shown.push(selected);
+  const visibleRows = [...here, ...gone.slice(0, maxGoneRows)];
+  if (selected && !visibleRows.some(({ instance }) => instance === selected.instance)) visibleRows.push(selected);
   useSamples(here.flatMap(({ agentId, live }) => (live && agentId ? [agentId] : [])));
   if (rows.length === 0 && !remembered && !pod) return <Loading what="the tasks" />;
   return (
     <>
       <section class="panel scrolls" aria-label="Tasks">
-        {shown.length === 0 ? (
+        {visibleRows.length === 0 ? (
           <p class="empty">
             {app?.instances === 0 ? 'It is suspended: its number of instances is 0.' : 'No task has started yet.'}
           </p>
         ) : (
-          <TaskTable id={id} rows={shown} selected={selected?.instance} />
+          <TaskTable id={id} rows={visibleRows} selected={selected?.instance} />
         )}
       </section>
       {chosen !== undefined && !selected && remembered && (
@@ -76,12 +76,12 @@ function useSelected(id: string, rows: readonly TaskRow[], here: readonly TaskRo
     rows.find((row) => row.id === taskId) ?? (current && current.id === taskId ? current : undefined);
   const isKept = current && (here.length === 0 || here.some(({ instance }) => instance === current.instance));
   const kept = isKept ? find(current.id) : undefined;
-  last.current = chosen === undefined ? (kept ?? explainingTask(id, rows)) : find(chosen);
+  last.current = chosen === undefined ? (kept ?? pickMostRelevantTask(id, rows)) : find(chosen);
   return last.current;
 }
 
-function explainingTask(id: string, rows: readonly TaskRow[]): TaskRow | undefined {
-  const diagnosis = troubles.value.get(id);
+function pickMostRelevantTask(id: string, rows: readonly TaskRow[]): TaskRow | undefined {
+  const diagnosis = diagnoses.value.get(id);
   const culprit = diagnosis?.kind === 'ended' ? rows.find((row) => row.id === diagnosis.taskId) : undefined;
   return culprit ?? rows.find((row) => row.healthy === false) ?? rows[0];
 }
@@ -106,7 +106,7 @@ function TaskTable({ id, rows, selected }: { id: string; rows: readonly TaskRow[
             class="choosable"
             aria-selected={row.instance === selected}
             onClick={({ target }) => {
-              if (!(target as Element).closest('a')) go({ page: 'app', id, tab: 'tasks', task: row.id });
+              if (!(target as Element).closest('a')) navigate({ page: 'app', id, tab: 'tasks', task: row.id });
             }}
           >
             <td>
@@ -115,7 +115,7 @@ function TaskTable({ id, rows, selected }: { id: string; rows: readonly TaskRow[
             <td>
               <State id={id} row={row} />
             </td>
-            <td>{nodeOf(row.host ?? '', row.agentId)}</td>
+            <td>{findNodeName(row.host ?? '', row.agentId)}</td>
             <td>
               {row.ports.map((port) => (
                 <a key={port} class="port" href={`http://${row.host}:${port}/`} target="_blank" rel="noreferrer">
@@ -126,7 +126,7 @@ function TaskTable({ id, rows, selected }: { id: string; rows: readonly TaskRow[
             <td class="count">
               <Memory row={row} />
             </td>
-            <td class="count">{lasted(row)}</td>
+            <td class="count">{describeRunTime(row)}</td>
           </tr>
         ))}
       </tbody>
@@ -135,7 +135,7 @@ function TaskTable({ id, rows, selected }: { id: string; rows: readonly TaskRow[
 }
 
 function State({ id, row }: { id: string; row: TaskRow }) {
-  const diagnosis = troubles.value.get(id);
+  const diagnosis = diagnoses.value.get(id);
   // A restarted task of a crashing instance isn't shown as healthy until its diagnosis is gone.
   const isRetry = row.live && diagnosis?.kind === 'ended' && diagnosis.taskId.startsWith(`${row.instance}.`);
   const state = isRetry ? 'trying again' : stateOf(row);
@@ -172,7 +172,7 @@ function Memory({ row: { executorId, live, mem } }: { row: TaskRow }) {
 
 const seconds = computed(() => now.value / 1000);
 
-function lasted({ startedAt, endedAt, live }: TaskRow): string {
+function describeRunTime({ startedAt, endedAt, live }: TaskRow): string {
   if (live) return startedAt === undefined ? '' : `up ${formatDuration(seconds.value - startedAt / 1000)}`;
   if (endedAt === undefined) return '';
   return `ended ${formatDuration(seconds.value - endedAt / 1000)} ago`;

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { apps, pods } from '../data/store.ts';
 import { readVersion, readVersions } from '../data/versions.ts';
-import { writtenDefinition } from '../model/definitions.ts';
+import { formatDefinition } from '../model/definitions.ts';
 import { formatDate } from '../model/format.ts';
 import { Comparison } from '../parts/comparison.tsx';
 import { Loading } from '../parts/loading.tsx';
@@ -12,25 +12,25 @@ import { useResource } from '../parts/use-resource.ts';
 /** Earlier versions of an app or pod, compared with the current one. */
 export function VersionsTab({ id }: { id: string }) {
   const app = apps.value.get(id);
-  const now = app ?? pods.value.get(id)?.spec;
+  const current = app ?? pods.value.get(id)?.spec;
   const [chosen, setChosen] = useState<string>();
-  const { value: versions, error } = useResource((signal) => readVersions(id, !app, signal), [id, now?.version]);
-  const shown = chosen ?? versions?.find((version) => version !== now?.version);
+  const { value: versions, error } = useResource((signal) => readVersions(id, !app, signal), [id, current?.version]);
+  const selected = chosen ?? versions?.find((version) => version !== current?.version);
   const { value: old } = useResource(
-    async (signal) => (shown === undefined ? undefined : readVersion(id, !app, shown, signal)),
-    [id, shown],
+    async (signal) => (selected === undefined ? undefined : readVersion(id, !app, selected, signal)),
+    [id, selected],
   );
   if (error && !versions) return <p class="panel empty">{error}</p>;
-  if (!versions || !now) return <Loading what="the versions" />;
+  if (!versions || !current) return <Loading what="the versions" />;
   return (
     <div class="versions">
       <ol class="panel" aria-label="Versions">
         {versions.map((version) => (
           <li key={version}>
-            <button type="button" aria-pressed={version === shown} onClick={() => setChosen(version)}>
+            <button type="button" aria-pressed={version === selected} onClick={() => setChosen(version)}>
               <strong>{formatDate(version)}</strong>
               <span class="soft small">
-                {version === now.version ? (
+                {version === current.version ? (
                   'now'
                 ) : (
                   <>
@@ -43,23 +43,25 @@ export function VersionsTab({ id }: { id: string }) {
         ))}
       </ol>
       <section class="panel editor-panel" aria-label="What has changed since">
-        {old && shown !== undefined && old.version === shown ? (
+        {old && selected !== undefined && old.version === selected ? (
           <>
             <header>
               <span>
-                {shown === now.version ? 'This is the current version.' : 'Left: this version. Right: the current one.'}
+                {selected === current.version
+                  ? 'This is the current version.'
+                  : 'Left: this version. Right: the current one.'}
               </span>
               <span class="grow" />
-              {shown !== now.version && (
-                <button type="button" class="button" onClick={() => restore(now, shown)}>
+              {selected !== current.version && (
+                <button type="button" class="button" onClick={() => restore(current, selected)}>
                   Restore it
                 </button>
               )}
             </header>
-            <Comparison before={writtenDefinition(old)} after={writtenDefinition(now)} />
+            <Comparison before={formatDefinition(old)} after={formatDefinition(current)} />
           </>
         ) : (
-          (shown === undefined && <p class="empty">There are no earlier versions.</p>) || <Loading />
+          (selected === undefined && <p class="empty">There are no earlier versions.</p>) || <Loading />
         )}
       </section>
     </div>

@@ -1,12 +1,12 @@
 import { useState } from 'preact/hooks';
 import { DataLossNote } from './app-data-loss.tsx';
 import './app.css';
-import { appOperations, type Operations, podOperations } from '../data/actions.ts';
-import { addressOf, nameInDns } from '../data/places.ts';
+import { appOperations, podOperations, type WorkloadOperations } from '../data/actions.ts';
+import { findAppUrl, findDnsName } from '../data/addresses.ts';
 import { sendJson } from '../data/requests.ts';
-import { fromHere } from '../data/router.ts';
-import { apps, loaded, pods, refresh, troubles, workloads } from '../data/store.ts';
-import { earlierInstances } from '../data/versions.ts';
+import { createGuardedNavigate } from '../data/router.ts';
+import { apps, diagnoses, loaded, pods, refreshStore, workloads } from '../data/store.ts';
+import { findEarlierInstanceCount } from '../data/versions.ts';
 import { formatCpus, formatMemory } from '../model/format.ts';
 import { appTabs, formatRoute, type Route } from '../model/routes.ts';
 import { type MesosTasks, rememberedTasks } from '../model/tasks.ts';
@@ -14,15 +14,15 @@ import type { Workload } from '../model/workloads.ts';
 import { Copyable } from '../parts/copyable.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
-import { perform } from '../parts/notices.tsx';
-import { toneOf, Why } from '../parts/sentence.tsx';
+import { performAction } from '../parts/notices.tsx';
+import { DiagnosisText, toneOf } from '../parts/sentence.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import { DefinitionTab } from './app-definition.tsx';
+import { DiagnosisPanel } from './app-diagnosis.tsx';
 import { OutputTab } from './app-output.tsx';
 import { TasksTab } from './app-tasks.tsx';
-import { TroublePanel } from './app-trouble.tsx';
 import { VersionsTab } from './app-versions.tsx';
-import { LeftDraft } from './new.tsx';
+import { OrphanedDraft } from './new.tsx';
 
 type AppRoute = Extract<Route, { page: 'app' }>;
 
@@ -48,7 +48,7 @@ export function AppPage({ route }: { route: AppRoute }) {
   return (
     <div class="page app-page">
       <Heading workload={workload} />
-      <TroublePanel id={id} remembered={tasks ?? []} />
+      <DiagnosisPanel id={id} remembered={tasks ?? []} />
       <nav class="choices tabs" aria-label="About the app">
         {appTabs.map((each) => (
           <a
@@ -70,17 +70,17 @@ export function AppPage({ route }: { route: AppRoute }) {
 
 /** Shown for an unknown app. It fetches the app first, since the app may have just been created. */
 function Missing({ id }: { id: string }) {
-  const { value: isAsked } = useResource(async () => {
-    await refresh({ ids: new Set([id]) });
+  const { value: isFetched } = useResource(async () => {
+    await refreshStore({ ids: new Set([id]) });
     return true;
   }, [id]);
-  if (!isAsked) return <LoadingFromMarathon what={id} />;
+  if (!isFetched) return <LoadingFromMarathon what={id} />;
   return (
     <div class="page">
       <p class="panel empty">
         There is no app {id} (any more). <a href="#/apps">See those there are</a>
       </p>
-      <LeftDraft id={id} />
+      <OrphanedDraft id={id} />
     </div>
   );
 }
@@ -88,9 +88,9 @@ function Missing({ id }: { id: string }) {
 function Heading({ workload }: { workload: Workload }) {
   const { id, condition, instances, running, healthy, cpus, mem, deploying } = workload;
   const app = apps.value.get(id);
-  const address = app && addressOf(app);
-  const name = nameInDns(id);
-  const diagnosis = troubles.value.get(id);
+  const address = app && findAppUrl(app);
+  const name = findDnsName(id);
+  const diagnosis = diagnoses.value.get(id);
   return (
     <>
       <header>
@@ -119,7 +119,7 @@ function Heading({ workload }: { workload: Workload }) {
         )}
         {diagnosis && toneOf(diagnosis) === 'starting' && (
           <span class="soft">
-            <Why diagnosis={diagnosis} />
+            <DiagnosisText diagnosis={diagnosis} />
           </span>
         )}
       </p>
@@ -146,11 +146,11 @@ function Crumbs({ id }: { id: string }) {
 
 function Actions({ workload }: { workload: Workload }) {
   const { id, instances } = workload;
-  const [asking, ask] = useState<'scale' | 'remove'>();
-  const close = () => ask(undefined);
+  const [openDialog, setOpenDialog] = useState<'scale' | 'remove'>();
+  const close = () => setOpenDialog(undefined);
   const pod = pods.value.get(id)?.spec;
   const { scale, restart, remove } = pod ? podOperations(pod) : appOperations(id);
-  const resume = async (force: boolean) => scale(await earlierInstances(id, pod !== undefined), force);
+  const resume = async (force: boolean) => scale(await findEarlierInstanceCount(id, pod !== undefined), force);
   return (
     <div class="line">
       {instances === 0 && (
@@ -158,12 +158,12 @@ function Actions({ workload }: { workload: Workload }) {
           type="button"
           class="button"
           title="Starts as many instances as it had"
-          onClick={() => perform(`${id} is resumed`, resume)}
+          onClick={() => performAction(`${id} is resumed`, resume)}
         >
           Resume
         </button>
       )}
-      <button type="button" class="button" onClick={() => ask('scale')}>
+      <button type="button" class="button" onClick={() => setOpenDialog('scale')}>
         Scale
       </button>
       {instances > 0 && (
@@ -172,7 +172,7 @@ function Actions({ workload }: { workload: Workload }) {
             type="button"
             class="button"
             title="Replaces all instances by new ones"
-            onClick={() => perform(`${id} is being restarted`, restart)}
+            onClick={() => performAction(`${id} is being restarted`, restart)}
           >
             Restart
           </button>
@@ -180,25 +180,25 @@ function Actions({ workload }: { workload: Workload }) {
             type="button"
             class="button"
             title="Ends all instances; the app stays"
-            onClick={() => perform(`${id} is suspended`, (force) => scale(0, force))}
+            onClick={() => performAction(`${id} is suspended`, (force) => scale(0, force))}
           >
             Suspend
           </button>
         </>
       )}
-      <button type="button" class="button danger" onClick={() => ask('remove')}>
+      <button type="button" class="button danger" onClick={() => setOpenDialog('remove')}>
         Remove
       </button>
-      {asking === 'scale' && <Scale workload={workload} scale={scale} onClose={close} />}
-      {asking === 'remove' && (
+      {openDialog === 'scale' && <Scale workload={workload} scale={scale} onClose={close} />}
+      {openDialog === 'remove' && (
         <Dialog
           title={`Remove ${id}?`}
           action="Remove"
           danger
           onClose={close}
           onDo={async () => {
-            const go = fromHere();
-            const done = await perform(`${id} is being removed`, remove);
+            const go = createGuardedNavigate();
+            const done = await performAction(`${id} is being removed`, remove);
             if (done) go({ page: 'apps' });
             return done;
           }}
@@ -213,18 +213,18 @@ function Actions({ workload }: { workload: Workload }) {
 
 interface ScaleProps {
   workload: Workload;
-  scale: Operations['scale'];
+  scale: WorkloadOperations['scale'];
   onClose(): void;
 }
 
 function Scale({ workload: { id, instances }, scale, onClose }: ScaleProps) {
-  const [wanted, setWanted] = useState(String(Math.max(1, instances)));
+  const [desired, setDesired] = useState(String(Math.max(1, instances)));
   return (
     <Dialog
       title={`How many instances of ${id}?`}
       action="Scale"
       onClose={onClose}
-      onDo={() => perform(`${id} is being scaled to ${wanted}`, (force) => scale(Number(wanted), force))}
+      onDo={() => performAction(`${id} is being scaled to ${desired}`, (force) => scale(Number(desired), force))}
     >
       <input
         class="field"
@@ -232,8 +232,8 @@ function Scale({ workload: { id, instances }, scale, onClose }: ScaleProps) {
         min="0"
         required
         aria-label="Instances"
-        value={wanted}
-        onInput={(event) => setWanted(event.currentTarget.value)}
+        value={desired}
+        onInput={(event) => setDesired(event.currentTarget.value)}
       />
     </Dialog>
   );

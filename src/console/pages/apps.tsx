@@ -2,19 +2,27 @@ import { computed, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { SearchField } from '../parts/search-field.tsx';
 import './apps.css';
-import { go, query, route, setQuery } from '../data/router.ts';
-import { cluster, loaded, troubles, workloads } from '../data/store.ts';
-import { type Filter, healths, isFiltered, matches, offeredLabels, type Row, rowsOf } from '../model/app-list.ts';
+import { navigate, query, route, setQuery } from '../data/router.ts';
+import { cluster, diagnoses, loaded, workloads } from '../data/store.ts';
+import {
+  type AppFilter,
+  type AppListRow,
+  healths,
+  isFiltered,
+  listVisibleRows,
+  matches,
+  offeredLabels,
+} from '../model/app-list.ts';
+import { toNodeState } from '../model/down-nodes.ts';
 import { formatCpus, formatMemory, plural } from '../model/format.ts';
-import { placeOf } from '../model/places.ts';
 import { formatRoute } from '../model/routes.ts';
 import { type Condition, conditions, type Workload } from '../model/workloads.ts';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
-import { Why } from '../parts/sentence.tsx';
+import { DiagnosisText } from '../parts/sentence.tsx';
 import { VirtualRows } from '../parts/virtual-rows.tsx';
 import { Attention } from './attention.tsx';
 
-const filter = computed<Filter>(() => {
+const filter = computed<AppFilter>(() => {
   const { search = '', state = '', health, label = '' } = query.value;
   return {
     text: search,
@@ -26,9 +34,9 @@ const filter = computed<Filter>(() => {
 });
 const closed = signal<ReadonlySet<string>>(new Set());
 
-const shown = computed(() => workloads.value.filter((workload) => matches(workload, filter.value)));
+const matchingWorkloads = computed(() => workloads.value.filter((workload) => matches(workload, filter.value)));
 const rows = computed(() =>
-  rowsOf(shown.value, isFiltered(filter.value) ? new Set() : closed.value, filter.value.group),
+  listVisibleRows(matchingWorkloads.value, isFiltered(filter.value) ? new Set() : closed.value, filter.value.group),
 );
 const labels = computed(() => offeredLabels(workloads.value));
 const rowHeight = 38;
@@ -65,7 +73,7 @@ function Summary() {
   const all = workloads.value;
   const running = all.reduce((sum, { running: each }) => sum + each, 0);
   const nodes = cluster.value?.nodes ?? [];
-  const up = nodes.filter((node) => !placeOf(node).down).length;
+  const up = nodes.filter((node) => !toNodeState(node).down).length;
   const where = ` on ${up < nodes.length ? `${up} of ` : ''}${plural(nodes.length, 'node')}`;
   return (
     <span class="soft">
@@ -98,8 +106,8 @@ function Toolbar() {
         value={text}
         onSearch={(search) => setQuery({ search })}
         onEnter={() => {
-          const [only, ...others] = shown.value;
-          if (only && others.length === 0) go({ page: 'app', id: only.id, tab: 'tasks' });
+          const [only, ...others] = matchingWorkloads.value;
+          if (only && others.length === 0) navigate({ page: 'app', id: only.id, tab: 'tasks' });
         }}
       />
       <select
@@ -178,7 +186,7 @@ function List() {
     <div
       class="panel app-table"
       role="table"
-      aria-label={plural(shown.value.length, 'app')}
+      aria-label={plural(matchingWorkloads.value.length, 'app')}
       aria-rowcount={list.length + 1}
     >
       <div class="app-row heads" role="row">
@@ -193,12 +201,12 @@ function List() {
   );
 }
 
-function ListRow({ row }: { row: Row | undefined }) {
+function ListRow({ row }: { row: AppListRow | undefined }) {
   if (!row) return null;
   return row.kind === 'group' ? <GroupRow row={row} /> : <AppRow workload={row.workload} depth={row.depth} />;
 }
 
-function GroupRow({ row }: { row: Extract<Row, { kind: 'group' }> }) {
+function GroupRow({ row }: { row: Extract<AppListRow, { kind: 'group' }> }) {
   const toggle = () => {
     const next = new Set(closed.peek());
     if (!next.delete(row.id)) next.add(row.id);
@@ -214,7 +222,7 @@ function GroupRow({ row }: { row: Extract<Row, { kind: 'group' }> }) {
           {lastPart(row.id)}
         </button>
         <span class="count">{row.apps}</span>
-        {row.troubled > 0 && !row.open && <span class="badge bad">{row.troubled}</span>}
+        {row.needingAttention > 0 && !row.open && <span class="badge bad">{row.needingAttention}</span>}
       </span>
     </div>
   );
@@ -222,7 +230,7 @@ function GroupRow({ row }: { row: Extract<Row, { kind: 'group' }> }) {
 
 function AppRow({ workload, depth }: { workload: Workload; depth: number }) {
   const { id, condition, instances, running, healthy, cpus, mem, nodes, pod, deploying } = workload;
-  const diagnosis = troubles.value.get(id);
+  const diagnosis = diagnoses.value.get(id);
   const all = healthy ?? running;
   return (
     <div class="app-row" role="row">
@@ -239,7 +247,7 @@ function AppRow({ workload, depth }: { workload: Workload; depth: number }) {
       </span>
       {diagnosis ? (
         <span role="cell" class="reason">
-          <Why diagnosis={diagnosis} />
+          <DiagnosisText diagnosis={diagnosis} />
         </span>
       ) : (
         <>

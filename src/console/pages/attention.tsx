@@ -1,36 +1,36 @@
 import { useState } from 'preact/hooks';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
-import { type FoundTrouble, troubles, workloads } from '../data/store.ts';
+import { diagnoses, type TimedDiagnosis, workloads } from '../data/store.ts';
 import { formatRoute } from '../model/routes.ts';
-import { NextTry, toneOf, Why } from '../parts/sentence.tsx';
+import { DiagnosisText, NextTry, toneOf } from '../parts/sentence.tsx';
 
-const shownAtFirst = 6;
+const initialCount = 6;
 
 /** What needs attention, and why; shown first. */
 export function Attention({ group }: { group: string }) {
   const [all, setAll] = useState(false);
-  const shown = [...troubles.value.values()]
+  const urgent = [...diagnoses.value.values()]
     .filter((diagnosis) => toneOf(diagnosis) !== 'starting' && isWithin(diagnosis.app, group))
     .sort((a, b) => toneOf(a).localeCompare(toneOf(b)) || a.app.localeCompare(b.app));
-  if (shown.length === 0) return null;
+  if (urgent.length === 0) return null;
   return (
     <section class="attention" aria-labelledby="attention">
-      <h2 id="attention">{shown.length === 1 ? 'One app needs attention' : `${shown.length} apps need attention`}</h2>
+      <h2 id="attention">{urgent.length === 1 ? 'One app needs attention' : `${urgent.length} apps need attention`}</h2>
       <ul>
-        {shown.slice(0, all ? undefined : shownAtFirst).map((diagnosis) => (
+        {urgent.slice(0, all ? undefined : initialCount).map((diagnosis) => (
           <Item key={diagnosis.app} diagnosis={diagnosis} />
         ))}
       </ul>
-      {shown.length > shownAtFirst && !all && (
+      {urgent.length > initialCount && !all && (
         <button type="button" class="button small" onClick={() => setAll(true)}>
-          Show all {shown.length}
+          Show all {urgent.length}
         </button>
       )}
     </section>
   );
 }
 
-function Item({ diagnosis }: { diagnosis: FoundTrouble }) {
+function Item({ diagnosis }: { diagnosis: TimedDiagnosis }) {
   const workload = workloads.value.find(({ id }) => id === diagnosis.app);
   const app = { page: 'app', id: diagnosis.app } as const;
   return (
@@ -46,7 +46,7 @@ function Item({ diagnosis }: { diagnosis: FoundTrouble }) {
         </div>
       </div>
       <p>
-        <Why diagnosis={diagnosis} />
+        <DiagnosisText diagnosis={diagnosis} />
       </p>
       <div class="line actions">
         <a class="button small" href={formatRoute({ ...app, tab: 'tasks' })}>

@@ -1,16 +1,16 @@
 import { useState } from 'preact/hooks';
-import { unknownFieldsOf } from '../../protocols/marathon/definition/unknown-fields.ts';
+import { findUnknownFields } from '../../protocols/marathon/definition/unknown-fields.ts';
 import type { FieldErrors } from '../../protocols/marathon/types.ts';
-import { isObject } from '../../support/is-object.ts';
-import { jsonFault } from '../../support/json-fault.ts';
+import { findJsonSyntaxError } from '../../support/text/json-syntax.ts';
+import { isObject } from '../../support/values/is-object.ts';
 import { drafts } from '../data/drafts.ts';
 import { messageOf, RequestError } from '../data/requests.ts';
-import { fromHere, route } from '../data/router.ts';
+import { createGuardedNavigate, route } from '../data/router.ts';
 import { deployments } from '../data/store.ts';
 import { describeLock } from '../model/deployments.ts';
-import { absolute, formatRoute, type Route } from '../model/routes.ts';
+import { formatRoute, type Route, toAbsoluteId } from '../model/routes.ts';
 import { Comparison } from '../parts/comparison.tsx';
-import { add } from '../parts/notices.tsx';
+import { showNotice } from '../parts/notices.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
 
 const JsonEditor = onDemand('the editor', () =>
@@ -33,7 +33,7 @@ interface DefinitionFormProps {
   onSave(text: string, force: boolean): Promise<Route>;
 }
 
-interface Refusal {
+interface SaveError {
   message: string;
   hint?: string | undefined;
   fields: readonly FieldErrors[];
@@ -54,56 +54,57 @@ export function DefinitionForm({ name, text, kind, action, proposed, latest, onS
   // Changes made elsewhere show up as long as nothing was typed here.
   const [base, setBase] = useState(drafts.get(name)?.base ?? text);
   const [written, setWritten] = useState(drafts.get(name)?.written ?? text);
-  const [saveError, setRefusal] = useState<Refusal>();
+  const [saveError, setSaveError] = useState<SaveError>();
   const [busy, setBusy] = useState(false);
   /** Counts the resets of the editor. */
-  const [begun, setBegun] = useState(0);
+  const [resetCount, setResetCount] = useState(0);
   const changed = written !== base;
   if (!changed && base !== text) {
     setBase(text);
     setWritten(text);
-    setBegun(begun + 1);
+    setResetCount(resetCount + 1);
   }
   const write = (next: string) => {
     // The error was about the text before this change.
-    setRefusal(undefined);
+    setSaveError(undefined);
     setWritten(next);
     if (next === base) drafts.delete(name);
     else drafts.set(name, { base, written: next });
   };
   const save = async ({ force = false, ignoring = false } = {}) => {
     // Marathon would take the last of two members with one name.
-    const fault = jsonFault(written);
-    if (fault) return setRefusal({ message: `The definition is not JSON: ${fault.what}`, fields: noErrors });
+    const fault = findJsonSyntaxError(written);
+    if (fault) return setSaveError({ message: `The definition is not JSON: ${fault.what}`, fields: noErrors });
     const ignored = force || ignoring ? [] : ignoredFields(written);
     if (ignored.length > 0)
-      return setRefusal({ message: 'Marathon would ignore a part of this', fields: ignored, ignored: true });
-    const go = fromHere();
+      return setSaveError({ message: 'Marathon would ignore a part of this', fields: ignored, ignored: true });
+    const go = createGuardedNavigate();
     const here = route.peek();
     setBusy(true);
-    setRefusal(undefined);
+    setSaveError(undefined);
     try {
       const theirs = force ? undefined : await latest?.();
       if (theirs !== undefined && theirs !== base) {
-        setRefusal({ message: 'It has been changed since you began', fields: noErrors, theirs });
+        setSaveError({ message: 'It has been changed since you began', fields: noErrors, theirs });
       } else {
         const next = await onSave(written, force);
         if (drafts.get(name)?.written === written) drafts.delete(name);
         go(next);
       }
     } catch (error) {
-      setRefusal(toRefusal(error, written));
+      setSaveError(toSaveError(error, written));
       // The user has left the form and can't see its error, so show a notice.
-      if (route.peek() !== here) add({ tone: 'bad', text: `Your draft of ${name} isn’t saved: ${messageOf(error)}` });
+      if (route.peek() !== here)
+        showNotice({ tone: 'bad', text: `Your draft of ${name} isn’t saved: ${messageOf(error)}` });
     }
     setBusy(false);
   };
   const reset = (to: string) => {
-    setRefusal(undefined);
+    setSaveError(undefined);
     setBase(to);
     setWritten(to);
     drafts.delete(name);
-    setBegun(begun + 1);
+    setResetCount(resetCount + 1);
   };
   return (
     <section class="panel editor-panel" aria-label="Definition">
@@ -127,7 +128,7 @@ export function DefinitionForm({ name, text, kind, action, proposed, latest, onS
         <SaveErrorPanel saveError={saveError} action={action} written={written} onSave={save} onReset={reset} />
       )}
       <JsonEditor
-        key={begun}
+        key={resetCount}
         text={written}
         label={`Definition of the ${kind}`}
         // The editor marks ignored fields by itself.
@@ -141,7 +142,7 @@ export function DefinitionForm({ name, text, kind, action, proposed, latest, onS
 }
 
 interface SaveErrorPanelProps {
-  saveError: Refusal;
+  saveError: SaveError;
   /** The label of the form's button. */
   action: string;
   /** The text in the editor. */
@@ -205,17 +206,17 @@ function Conflict({ theirs, mine }: { theirs: string; mine: string }) {
 function ignoredFields(text: string): FieldErrors[] {
   const definition: unknown = JSON.parse(text);
   return isObject(definition)
-    ? unknownFieldsOf(definition).map(({ path, warning }) => ({ path, errors: [warning] }))
+    ? findUnknownFields(definition).map(({ path, warning }) => ({ path, errors: [warning] }))
     : [];
 }
 
 /** @param text the rejected definition, which is valid JSON */
-function toRefusal(error: unknown, text: string): Refusal {
+function toSaveError(error: unknown, text: string): SaveError {
   if (!(error instanceof RequestError)) return { message: messageOf(error), fields: noErrors };
   const { message, hint, fields, lockedBy, status } = error;
   if (lockedBy.length > 0) return { message: describeLock(lockedBy, deployments.peek()), fields, locked: true };
   // Marathon also says “Invalid JSON” about valid JSON with wrong types.
   if (status !== 409) return { message: fields.length > 0 ? 'The definition isn’t valid' : message, hint, fields };
   const { id } = JSON.parse(text) as { id: string };
-  return { message, fields: [{ path: '/id', errors: ['is taken: choose another one'] }], existing: absolute(id) };
+  return { message, fields: [{ path: '/id', errors: ['is taken: choose another one'] }], existing: toAbsoluteId(id) };
 }

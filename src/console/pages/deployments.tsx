@@ -2,15 +2,15 @@ import './deployments.css';
 import type { DeploymentInfo, MarathonEvent } from '../../protocols/marathon/types.ts';
 import { stopDeployment } from '../data/actions.ts';
 import { events } from '../data/event-log.ts';
-import { apps, deployments, loaded, troubles, workloads } from '../data/store.ts';
-import { endedBy, generationsOf, type Step, stepsOf } from '../model/deployments.ts';
+import { apps, deployments, diagnoses, loaded, workloads } from '../data/store.ts';
+import { countInstancesByVersion, type Step, stepsOf, toEndedDeployment } from '../model/deployments.ts';
 import { formatTime, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { Meter } from '../parts/meter.tsx';
-import { perform } from '../parts/notices.tsx';
+import { performAction } from '../parts/notices.tsx';
 import { undo } from '../parts/restore.ts';
-import { toneOf, Why } from '../parts/sentence.tsx';
+import { DiagnosisText, toneOf } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 
 export function DeploymentsPage() {
@@ -53,7 +53,7 @@ function Deployment({ deployment }: { deployment: DeploymentInfo }) {
           type="button"
           class="button small"
           title="Leaves everything as it is now"
-          onClick={() => perform(`${title}: the deployment was stopped`, () => stopDeployment(id))}
+          onClick={() => performAction(`${title}: the deployment was stopped`, () => stopDeployment(id))}
         >
           Stop
         </button>
@@ -88,10 +88,10 @@ function StepItem({ step: { state, actions } }: { step: Step }) {
 
 function Progress({ id }: { id: string }) {
   const workload = workloads.value.find((each) => each.id === id);
-  const diagnosis = troubles.value.get(id);
+  const diagnosis = diagnoses.value.get(id);
   if (!workload) return null;
   const { instances } = workload;
-  const { now: up, old } = generationsOf(apps.value.get(id)) ?? { now: workload.running, old: 0 };
+  const { now: up, old } = countInstancesByVersion(apps.value.get(id)) ?? { now: workload.running, old: 0 };
   const text = `${up} of ${instances} ${old > 0 ? 'new ones ' : ''}up`;
   return (
     <>
@@ -102,7 +102,7 @@ function Progress({ id }: { id: string }) {
       </span>
       {diagnosis && (
         <span class={`step-reason ${toneOf(diagnosis)}`}>
-          <Why diagnosis={diagnosis} />
+          <DiagnosisText diagnosis={diagnosis} />
         </span>
       )}
     </>
@@ -112,7 +112,7 @@ function Progress({ id }: { id: string }) {
 /** Deployments that ended while the page was open; Marathon itself doesn't keep them. */
 function Earlier() {
   const ended = events.value.flatMap(({ source, event }) =>
-    source === 'marathon' ? (endedBy(event as MarathonEvent) ?? []) : [],
+    source === 'marathon' ? (toEndedDeployment(event as MarathonEvent) ?? []) : [],
   );
   if (ended.length === 0) return null;
   return (

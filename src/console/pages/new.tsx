@@ -3,7 +3,7 @@ import './app.css';
 import { createApp, createPod } from '../data/actions.ts';
 import { drafts } from '../data/drafts.ts';
 import { apps, loaded, pods } from '../data/store.ts';
-import { absolute, type Route } from '../model/routes.ts';
+import { type Route, toAbsoluteId } from '../model/routes.ts';
 import { Choices } from '../parts/choices.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { DefinitionForm } from './definition-form.tsx';
@@ -36,7 +36,7 @@ const kinds = [
 ] as const;
 
 /** The id, or with a number behind it if that is taken. */
-function freeId(id: string): string {
+function findFreeId(id: string): string {
   const isTaken = (each: string) => apps.value.has(each) || pods.value.has(each);
   for (let number = 1; ; number++) {
     const candidate = number === 1 ? id : `${id}-${number}`;
@@ -47,11 +47,11 @@ function freeId(id: string): string {
 async function create(kind: 'app' | 'pod', text: string): Promise<Route> {
   await (kind === 'app' ? createApp : createPod)(text);
   const { id } = JSON.parse(text) as { id: string };
-  return { page: 'app', id: absolute(id), tab: 'tasks' };
+  return { page: 'app', id: toAbsoluteId(id), tab: 'tasks' };
 }
 
 /** The draft for an app or pod that somebody has removed meanwhile, if there is one. */
-export function LeftDraft({ id }: { id: string }) {
+export function OrphanedDraft({ id }: { id: string }) {
   const [draft] = useState(drafts.get(id));
   if (!draft) return null;
   const kind = 'containers' in JSON.parse(draft.base) ? 'pod' : 'app';
@@ -71,7 +71,7 @@ export function NewPage() {
       <DefinitionForm
         key={kind}
         name={`new ${kind}`}
-        text={`${JSON.stringify({ ...examples[kind], id: freeId(examples[kind].id) }, null, 2)}\n`}
+        text={`${JSON.stringify({ ...examples[kind], id: findFreeId(examples[kind].id) }, null, 2)}\n`}
         kind={kind}
         action="Create"
         proposed

@@ -1,22 +1,22 @@
 import { useState } from 'preact/hooks';
 import './nodes.css';
-import { isThere } from '../../apps/troubles/lost-nodes.ts';
+import { usesResources } from '../../apps/diagnosis/lost-nodes.ts';
 import type { ConsoleCluster, ConsoleNode, ConsoleService } from '../../protocols/console.ts';
 import { actOnNode, type NodeAction } from '../data/actions.ts';
+import { findNodeName } from '../data/addresses.ts';
 import { type Agent, agents } from '../data/agents.ts';
-import { isMarathonUnavailable, titleOf } from '../data/live.ts';
-import { nodeOf } from '../data/places.ts';
-import { apps, cluster, happenings, loaded, pods } from '../data/store.ts';
+import { componentTitle, isMarathonUnavailable } from '../data/live.ts';
+import { apps, cluster, clusterChanges, loaded, pods } from '../data/store.ts';
 import { outageOf } from '../model/cluster.ts';
+import { toNodeState } from '../model/down-nodes.ts';
 import { formatCpus, formatMemory, formatTime, plural } from '../model/format.ts';
-import { placeOf } from '../model/places.ts';
 import { formatRoute } from '../model/routes.ts';
 import { Choices } from '../parts/choices.tsx';
 import { Copyable } from '../parts/copyable.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Loading } from '../parts/loading.tsx';
 import { Meter } from '../parts/meter.tsx';
-import { perform } from '../parts/notices.tsx';
+import { performAction } from '../parts/notices.tsx';
 
 export function NodesPage() {
   const known = cluster.value;
@@ -35,7 +35,7 @@ export function NodesPage() {
           <Node key={node.name} node={node} known={known} />
         ))}
       </ul>
-      <Happenings canFail={target === undefined && outageOf(known) === undefined} />
+      <ClusterChanges canFail={target === undefined && outageOf(known) === undefined} />
     </div>
   );
 }
@@ -50,7 +50,7 @@ const stateTones: Readonly<Record<string, string>> = {
 
 function Node({ node, known }: { node: ConsoleNode; known: ConsoleCluster }) {
   const { name, address, services, state } = node;
-  const { down } = placeOf(node);
+  const { down } = toNodeState(node);
   const agent = agents.value?.find(({ attributes, hostname }) => attributes.node === name || hostname === address);
   return (
     <li class="panel node" aria-label={name}>
@@ -80,7 +80,7 @@ function Service({ service: { component, state, leader }, node }: { service: Con
         class={`condition ${toneOfService(state)}`}
         href={formatRoute({ page: 'internals', section: 'services', item: `${node}/${component}` })}
       >
-        {titleOf(component)}
+        {componentTitle(component)}
         {state === 'down' && ' is down'}
       </a>
       {leader && <span class="badge busy">leads</span>}
@@ -98,21 +98,21 @@ function describeTaskCount(count: number): string {
   return isMarathonUnavailable.value ? 'Tasks unknown' : 'Loading its tasks…';
 }
 
-const shownApps = 6;
+const maxListedApps = 6;
 
 /** The resources in use on a node. */
 function Load({ agent, name, down }: { agent: Agent | undefined; name: string; down: boolean }) {
-  const isHere = (host = '', agentId?: string) => nodeOf(host, agentId) === name;
+  const isHere = (host = '', agentId?: string) => findNodeName(host, agentId) === name;
   const ofApps = [...apps.value.values()].map(({ id, tasks = [] }) => ({
     id,
-    count: tasks.filter((task) => isThere(task) && isHere(task.host, task.slaveId)).length,
+    count: tasks.filter((task) => usesResources(task) && isHere(task.host, task.slaveId)).length,
   }));
   // Each container of a pod is a task.
   const ofPods = [...pods.value.values()].map(({ id, instances }) => ({
     id,
     count: instances
       .flatMap(({ agentHostname, agentId, containers }) => (isHere(agentHostname, agentId) ? containers : []))
-      .filter(({ status }) => isThere({ state: status })).length,
+      .filter(({ status }) => usesResources({ state: status })).length,
   }));
   const here = [...ofApps, ...ofPods].filter(({ count }) => count > 0);
   const tasks = here.reduce((sum, { count }) => sum + count, 0);
@@ -146,13 +146,13 @@ function Load({ agent, name, down }: { agent: Agent | undefined; name: string; d
       )}
       <p>
         <strong>{describeTaskCount(tasks)}</strong>{' '}
-        {here.slice(0, shownApps).map(({ id, count }) => (
+        {here.slice(0, maxListedApps).map(({ id, count }) => (
           <a key={id} href={formatRoute({ page: 'app', id, tab: 'tasks' })}>
             {id}
             {count > 1 && ` ×${count}`}
           </a>
         ))}
-        {here.length > shownApps && <span class="soft">and {plural(here.length - shownApps, 'more app')}</span>}
+        {here.length > maxListedApps && <span class="soft">and {plural(here.length - maxListedApps, 'more app')}</span>}
       </p>
     </div>
   );
@@ -167,10 +167,10 @@ const actions: Readonly<Record<NodeAction, { title: string; means: string; done:
   start: { title: 'Start', means: 'Starts whatever isn’t running', done: 'is being started' },
 };
 
-function offered(node: ConsoleNode): NodeAction[] {
+function listPossibleActions(node: ConsoleNode): NodeAction[] {
   const { state } = node;
   // The console can't tell why a container doesn't respond, so it offers every remedy.
-  if (state === undefined && placeOf(node).down) return ['start', 'resume', 'heal'];
+  if (state === undefined && toNodeState(node).down) return ['start', 'resume', 'heal'];
   if (state === 'paused') return ['resume', 'kill'];
   if (state === 'partitioned') return ['heal', 'kill'];
   if (state === 'failed' || state === 'stopped') return ['start'];
@@ -179,25 +179,31 @@ function offered(node: ConsoleNode): NodeAction[] {
 
 function Faults({ node, known }: { node: ConsoleNode; known: ConsoleCluster }) {
   const { name } = node;
-  const isOtherDown = known.nodes.some((other) => other !== node && placeOf(other).down);
-  const [asking, ask] = useState(false);
-  const act = (action: NodeAction) => perform(`${name} ${actions[action].done}`, () => actOnNode(name, action));
+  const isOtherDown = known.nodes.some((other) => other !== node && toNodeState(other).down);
+  const [isConfirming, setConfirming] = useState(false);
+  const act = (action: NodeAction) => performAction(`${name} ${actions[action].done}`, () => actOnNode(name, action));
   return (
     <footer class="line">
-      {offered(node).map((action) => (
+      {listPossibleActions(node).map((action) => (
         <button
           key={action}
           type="button"
           class={`button small ${action === 'kill' ? 'danger' : ''}`}
           title={actions[action].means}
-          onClick={() => (action === 'kill' ? ask(true) : act(action))}
+          onClick={() => (action === 'kill' ? setConfirming(true) : act(action))}
         >
           {actions[action].title}
           <span class="unseen"> {name}</span>
         </button>
       ))}
-      {asking && (
-        <Dialog title={`Kill ${name}?`} action="Kill" danger onClose={() => ask(false)} onDo={() => act('kill')}>
+      {isConfirming && (
+        <Dialog
+          title={`Kill ${name}?`}
+          action="Kill"
+          danger
+          onClose={() => setConfirming(false)}
+          onDo={() => act('kill')}
+        >
           <p>
             Everything on it ends at once, as in a power cut.{' '}
             {isOtherDown
@@ -214,7 +220,7 @@ function Faults({ node, known }: { node: ConsoleNode; known: ConsoleCluster }) {
 /** Shows the command line for faults that the console can't inject itself. */
 function Commands({ cluster, node }: { cluster: string; node: ConsoleNode }) {
   const { name } = node;
-  const possible = offered(node);
+  const possible = listPossibleActions(node);
   const [chosen, choose] = useState<NodeAction>('kill');
   const action = possible.includes(chosen) ? chosen : (possible[0] as NodeAction);
   return (
@@ -230,18 +236,18 @@ function Commands({ cluster, node }: { cluster: string; node: ConsoleNode }) {
   );
 }
 
-function Happenings({ canFail }: { canFail: boolean }) {
+function ClusterChanges({ canFail }: { canFail: boolean }) {
   return (
     <section class="panel" aria-labelledby="happenings">
       <header>
         <h2 id="happenings">What happened</h2>
         <span class="soft">since you opened this page</span>
       </header>
-      {happenings.value.length === 0 ? (
+      {clusterChanges.value.length === 0 ? (
         <p class="empty">Nothing yet.{canFail && ' Kill a node, and watch the others take over.'}</p>
       ) : (
         <ol class="happenings" aria-live="polite">
-          {happenings.value.map(({ at, tone, text }) => (
+          {clusterChanges.value.map(({ at, tone, text }) => (
             <li key={at + text}>
               <time class="soft">{formatTime(at)}</time>
               <span class={`condition ${tone}`}>{text}</span>

@@ -1,6 +1,6 @@
 import { parseTaskId } from '../../protocols/console-activity.ts';
 import { isNotFoundOnAgent } from '../data/requests.ts';
-import { browse, sandboxOf } from '../data/sandbox.ts';
+import { listFolder, sandboxOf } from '../data/sandbox.ts';
 import { apps, frameworkId, pods } from '../data/store.ts';
 import { formatRoute } from '../model/routes.ts';
 import { listTaskRows } from '../model/tasks.ts';
@@ -15,7 +15,7 @@ export function TaskOutputPage({ agent, task }: { agent: string; task: string })
   const { value: files, error } = useResource(
     async (signal) => {
       if (frameworkId.value === undefined) return undefined;
-      return browse(agent, sandbox.path, signal).catch((error: unknown) => {
+      return listFolder(agent, sandbox.path, signal).catch((error: unknown) => {
         if (isNotFoundOnAgent(error)) return [];
         throw error;
       });

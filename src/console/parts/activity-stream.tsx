@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { isEntry, type Row } from '../model/activity.ts';
+import { type ActivityRow, isEntry } from '../model/activity.ts';
 import { formatDate, formatTime } from '../model/format.ts';
 import { splitMatches } from '../model/log-lines.ts';
 import { formatRoute } from '../model/routes.ts';
@@ -14,7 +14,7 @@ export function hueOf(app: string): Record<string, number> {
 }
 
 interface StreamProps {
-  rows: readonly Row[];
+  rows: readonly ActivityRow[];
   /** The word to highlight. */
   marked: string;
   empty: string;
@@ -47,7 +47,7 @@ export function ActivityStream({ rows, marked, empty, isPaused, onPause, onResum
     box.current?.focus();
     setMore({ of: rows, count: count + pageRows, fromEnd: scrollHeight - scrollTop });
   };
-  const shown = rows.slice(-count);
+  const visibleRows = rows.slice(-count);
   return (
     <div
       ref={box}
@@ -70,8 +70,8 @@ export function ActivityStream({ rows, marked, empty, isPaused, onPause, onResum
           Show earlier lines
         </button>
       )}
-      {shown.map((row, i) => (
-        <Line key={row.key} row={row} before={shown[i - 1]} marked={marked} />
+      {visibleRows.map((row, i) => (
+        <Line key={row.key} row={row} before={visibleRows[i - 1]} marked={marked} />
       ))}
     </div>
   );
@@ -79,7 +79,7 @@ export function ActivityStream({ rows, marked, empty, isPaused, onPause, onResum
 
 const dayOf = (at: number) => new Date(at).toDateString();
 
-function Line({ row, before, marked }: { row: Row; before: Row | undefined; marked: string }) {
+function Line({ row, before, marked }: { row: ActivityRow; before: ActivityRow | undefined; marked: string }) {
   const { kind, at, isUndated, app, text, line, task, agent } = row;
   const mark = (all: string) =>
     splitMatches(all, marked).map((part, i) => (i % 2 ? <mark key={i}>{part}</mark> : part));

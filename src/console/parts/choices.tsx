@@ -12,9 +12,9 @@ interface ChoicesProps<T extends string> {
 export function Choices<T extends string>({ label, options, chosen, onChoose }: ChoicesProps<T>) {
   return (
     <fieldset class="choices" aria-label={label}>
-      {options.map(([option, shown]) => (
+      {options.map(([option, content]) => (
         <button key={option} type="button" aria-pressed={option === chosen} onClick={() => onChoose(option)}>
-          {shown}
+          {content}
         </button>
       ))}
     </fieldset>

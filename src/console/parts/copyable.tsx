@@ -11,13 +11,13 @@ export function Copyable({ text }: { text: string }) {
         class="button plain small"
         aria-label={`Copy ${text}`}
         onClick={async ({ currentTarget }) => {
-          const shown = currentTarget.previousElementSibling as Element;
+          const codeElement = currentTarget.previousElementSibling as Element;
           // Browsers offer the clipboard only to local pages and over HTTPS. Elsewhere the text is at least selected.
           await navigator.clipboard?.writeText(text).then(
             () => setCopied(true),
             () => {},
           );
-          getSelection()?.selectAllChildren(shown);
+          getSelection()?.selectAllChildren(codeElement);
         }}
         onBlur={() => setCopied(false)}
       >

@@ -21,7 +21,7 @@ addEventListener('hashchange', () => {
   for (const { id } of notices.peek()) setTimeout(dismiss, briefMs, id);
 });
 
-export function add(notice: Omit<Notice, 'id'>): void {
+export function showNotice(notice: Omit<Notice, 'id'>): void {
   const id = ++count;
   notices.value = [...notices.peek(), { ...notice, id }].slice(-4);
   if (notice.tone === 'good') setTimeout(dismiss, briefMs, id);
@@ -36,22 +36,22 @@ function dismiss(id: number): void {
  * @param done the message on success, in the past tense
  * @returns whether it succeeded
  */
-export async function perform(
+export async function performAction(
   done: string,
   action: (force: boolean) => Promise<unknown>,
   force = false,
 ): Promise<boolean> {
   try {
     await action(force);
-    add({ tone: 'good', text: done });
+    showNotice({ tone: 'good', text: done });
     return true;
   } catch (error) {
     const locked = error instanceof RequestError && error.lockedBy.length > 0 && !force;
-    add({
+    showNotice({
       tone: 'bad',
       text: locked ? describeLock(error.lockedBy, deployments.peek()) : messageOf(error),
       hint: error instanceof RequestError ? error.hint : undefined,
-      action: locked ? { title: 'Stop it and do this', run: () => void perform(done, action, true) } : undefined,
+      action: locked ? { title: 'Stop it and do this', run: () => void performAction(done, action, true) } : undefined,
     });
     return false;
   }

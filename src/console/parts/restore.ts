@@ -13,7 +13,7 @@ import { messageOf } from '../data/requests.ts';
 import { apps, pods } from '../data/store.ts';
 import { readVersion } from '../data/versions.ts';
 import { formatDate } from '../model/format.ts';
-import { add, perform } from './notices.tsx';
+import { performAction, showNotice } from './notices.tsx';
 
 const relabelling = `&${definitionRollbackParameter}=true`;
 
@@ -24,19 +24,21 @@ const relabelling = `&${definitionRollbackParameter}=true`;
 export async function restore(current: StoredVersion, version: string): Promise<void> {
   const { id } = current;
   const isPod = 'containers' in current;
-  const wanted = await readVersion(id, isPod, version).catch((error) => add({ tone: 'bad', text: messageOf(error) }));
-  if (!wanted) return;
-  const path = labelledFolder(wanted, current);
-  if (differInSourceOnly(current, wanted) && (path !== undefined || commitOf(wanted) !== commitOf(current)))
-    return add({
+  const target = await readVersion(id, isPod, version).catch((error) =>
+    showNotice({ tone: 'bad', text: messageOf(error) }),
+  );
+  if (!target) return;
+  const path = labelledFolder(target, current);
+  if (differInSourceOnly(current, target) && (path !== undefined || commitOf(target) !== commitOf(current)))
+    return showNotice({
       tone: 'bad',
       text: `Nothing was changed: that version of ${id} has the same definition, and the console can’t restore files`,
-      hint: checkoutHint(wanted, path === undefined ? undefined : { path }),
+      hint: checkoutHint(target, path === undefined ? undefined : { path }),
     });
-  const plan = planRestore(current, wanted, path === undefined ? undefined : { path }, new Date());
-  const isDone = await perform(`${id} goes back to ${formatDate(version)}`, (force) => {
+  const plan = planRestore(current, target, path === undefined ? undefined : { path }, new Date());
+  const isDone = await performAction(`${id} goes back to ${formatDate(version)}`, (force) => {
     if (plan.kind === 'stored' && !isPod) return restoreVersion(id, version, force);
-    const text = JSON.stringify(plan.kind === 'stored' ? wanted : plan.definition);
+    const text = JSON.stringify(plan.kind === 'stored' ? target : plan.definition);
     return (isPod ? replacePod : replaceApp)(id, text, force, plan.kind === 'relabelled' ? relabelling : '');
   });
   if (isDone && plan.kind === 'relabelled' && plan.mismatch) warn(plan.mismatch);
@@ -45,7 +47,7 @@ export async function restore(current: StoredVersion, version: string): Promise<
 /** Reverts a deployment, and warns of apps whose folder may have other files than their restored version. */
 export async function undo(deployment: string, ids: readonly string[], title: string): Promise<void> {
   const before = ids.flatMap((id) => apps.peek().get(id) ?? pods.peek().get(id)?.spec ?? []);
-  await perform(`${title}: the previous state is being restored`, async () => {
+  await performAction(`${title}: the previous state is being restored`, async () => {
     const { version } = (await undoDeployment(deployment)) as { version: string };
     for (const current of before.filter((each) => labelledFolder(each) !== undefined)) {
       const isPod = 'containers' in current;
@@ -60,5 +62,5 @@ export async function undo(deployment: string, ids: readonly string[], title: st
 }
 
 function warn({ message, hint }: SourceMismatch): void {
-  add({ tone: 'bad', text: `Only the definition is restored: ${message}`, hint });
+  showNotice({ tone: 'bad', text: `Only the definition is restored: ${message}`, hint });
 }

@@ -1,5 +1,5 @@
-import type { Trouble } from '../../apps/troubles/trouble.ts';
-import type { FoundTrouble } from '../data/store.ts';
+import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
+import type { TimedDiagnosis } from '../data/store.ts';
 import { secondsLeft } from '../model/workloads.ts';
 import { now } from './time.tsx';
 
@@ -9,22 +9,22 @@ export function Sentence({ text }: { text: string }) {
 }
 
 /** Shows why an app doesn't run, without the counts and delays that change with each attempt. */
-export function Why({ diagnosis: { sentence } }: { diagnosis: Trouble }) {
-  return <Sentence text={capital(sentence.replace(/ after \d+ starts(?=[,;]|$)|; next try in \d+ s$/g, ''))} />;
+export function DiagnosisText({ diagnosis: { sentence } }: { diagnosis: Diagnosis }) {
+  return <Sentence text={capitalize(sentence.replace(/ after \d+ starts(?=[,;]|$)|; next try in \d+ s$/g, ''))} />;
 }
 
 /** Counts down to the next launch of a crashing app. */
-export function NextTry({ diagnosis }: { diagnosis: FoundTrouble }) {
+export function NextTry({ diagnosis }: { diagnosis: TimedDiagnosis }) {
   if (diagnosis.kind !== 'ended') return null;
   const left = secondsLeft(diagnosis, diagnosis.nextTrySeconds > 0 ? (now.value - diagnosis.foundAt) / 1000 : 0);
   return <span class="countdown">{left > 0 ? `next try in ${left} s` : 'trying again'}</span>;
 }
 
-export function toneOf(diagnosis: Trouble): 'failing' | 'waiting' | 'starting' {
+export function toneOf(diagnosis: Diagnosis): 'failing' | 'waiting' | 'starting' {
   if (diagnosis.kind === 'ended' || diagnosis.kind === 'unhealthy') return 'failing';
   return diagnosis.kind === 'unplaced' ? 'waiting' : 'starting';
 }
 
-function capital(text: string): string {
+function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

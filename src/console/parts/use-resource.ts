@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { messageOf, untilAnswered } from '../data/requests.ts';
+import { messageOf, retryRequest } from '../data/requests.ts';
 
 export interface Resource<T> {
   /** The last result. It stays while a newer one is loading, or if that fails. */
@@ -8,7 +8,7 @@ export interface Resource<T> {
 }
 
 /** Data that a page needs besides the store; requested again when `keys` change. */
-export function useResource<T>(ask: (signal: AbortSignal) => Promise<T>, keys: readonly unknown[]): Resource<T> {
+export function useResource<T>(load: (signal: AbortSignal) => Promise<T>, keys: readonly unknown[]): Resource<T> {
   const [resource, setResource] = useState<Resource<T>>({ value: undefined, error: undefined });
   useEffect(() => {
     const ended = new AbortController();
@@ -16,7 +16,7 @@ export function useResource<T>(ask: (signal: AbortSignal) => Promise<T>, keys: r
     const report = (error: unknown) => {
       if (!signal.aborted) setResource((old) => ({ value: old.value, error: messageOf(error) }));
     };
-    untilAnswered(() => ask(signal), signal, report).then((value) => {
+    retryRequest(() => load(signal), signal, report).then((value) => {
       if (!signal.aborted) setResource({ value, error: undefined });
     }, report);
     return () => ended.abort();

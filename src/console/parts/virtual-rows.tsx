@@ -9,27 +9,29 @@ interface VirtualRowsProps {
 }
 
 /** Rows rendered beyond the window, so that scrolling doesn't show gaps. */
-const spare = 12;
+const overscanRows = 12;
 
 /** A long list that renders only its visible rows. It scrolls with its nearest scrollable ancestor. */
 export function VirtualRows({ count, height, row }: VirtualRowsProps) {
   const box = useRef<HTMLDivElement>(null);
   const [[first, last], setRange] = useState<readonly [number, number]>([0, 40]);
   useLayoutEffect(() => {
-    const look = () => {
+    const updateRange = () => {
       const top = box.current?.getBoundingClientRect().top ?? 0;
-      const from = Math.max(0, Math.floor(-top / height) - spare);
-      const to = Math.ceil((innerHeight - top) / height) + spare;
+      const from = Math.max(0, Math.floor(-top / height) - overscanRows);
+      const to = Math.ceil((innerHeight - top) / height) + overscanRows;
       // Rendered again only when the spare rows are used up.
-      setRange((old) => (Math.abs(old[0] - from) < spare / 2 && Math.abs(old[1] - to) < spare / 2 ? old : [from, to]));
+      setRange((old) =>
+        Math.abs(old[0] - from) < overscanRows / 2 && Math.abs(old[1] - to) < overscanRows / 2 ? old : [from, to],
+      );
     };
-    look();
+    updateRange();
     // In the capture phase, since scroll events don't bubble.
-    document.addEventListener('scroll', look, { capture: true, passive: true });
-    addEventListener('resize', look);
+    document.addEventListener('scroll', updateRange, { capture: true, passive: true });
+    addEventListener('resize', updateRange);
     return () => {
-      document.removeEventListener('scroll', look, { capture: true });
-      removeEventListener('resize', look);
+      document.removeEventListener('scroll', updateRange, { capture: true });
+      removeEventListener('resize', updateRange);
     };
   }, [height]);
   const end = Math.min(count, last);

@@ -1,8 +1,8 @@
 import type { AppInfo, EnvValue, Task } from '../../protocols/marathon/types.ts';
-import { nodeOf } from '../data/places.ts';
+import { findNodeName } from '../data/addresses.ts';
 import { formatDate, formatState } from '../model/format.ts';
 import type { TaskRow } from '../model/tasks.ts';
-import { Facts } from '../parts/facts.tsx';
+import { DescriptionList } from '../parts/description-list.tsx';
 
 /** The environment of a task: the definition's variables, and those that Marathon adds. */
 export function Environment({ env, task }: { env: Readonly<Record<string, EnvValue>>; task: TaskRow }) {
@@ -19,7 +19,7 @@ export function Environment({ env, task }: { env: Readonly<Record<string, EnvVal
           Nothing. Variables in <code>env</code> of the definition appear here.
         </p>
       ) : (
-        <Facts
+        <DescriptionList
           kind="mono"
           entries={Object.entries(env).map(([name, value]) => [
             name,
@@ -28,7 +28,7 @@ export function Environment({ env, task }: { env: Readonly<Record<string, EnvVal
         />
       )}
       <h3>From Marathon, among others</h3>
-      <Facts kind="mono" entries={given} />
+      <DescriptionList kind="mono" entries={given} />
     </div>
   );
 }
@@ -39,10 +39,10 @@ function classOfHealth(result: Task['healthCheckResults'][number] | undefined): 
 }
 
 export function Details({ row, task, app }: { row: TaskRow; task: Task | undefined; app: AppInfo | undefined }) {
-  const facts: [string, string | undefined][] = [
+  const entries: [string, string | undefined][] = [
     ['State', formatState(row.state)],
     ['Task', row.id],
-    ['Node', nodeOf(row.host ?? '', row.agentId)],
+    ['Node', findNodeName(row.host ?? '', row.agentId)],
     ['Agent', row.agentId],
     ['Addresses', task?.ipAddresses.map(({ ipAddress }) => ipAddress).join(', ')],
     ['Ports', row.ports.join(', ') || undefined],
@@ -52,7 +52,7 @@ export function Details({ row, task, app }: { row: TaskRow; task: Task | undefin
   ];
   return (
     <div class="content-scroll padded">
-      <Facts entries={facts.filter(([, value]) => value)} />
+      <DescriptionList entries={entries.filter(([, value]) => value)} />
       {(app?.healthChecks ?? []).map((check, i) => {
         const result = task?.healthCheckResults[i];
         return (

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { browse, downloadUrl, type FileEntry, readStart, type Sandbox } from '../data/sandbox.ts';
+import { downloadUrl, type FileEntry, listFolder, readFileStart, type Sandbox } from '../data/sandbox.ts';
 import { formatBytes } from '../model/format.ts';
 import { allLines, appendText, noLines } from '../model/log-lines.ts';
 import { Loading } from '../parts/loading.tsx';
@@ -7,20 +7,20 @@ import { LogView } from '../parts/log-view.tsx';
 import { Ago } from '../parts/time.tsx';
 import { useResource } from '../parts/use-resource.ts';
 
-const shownBytes = 1_000_000;
+const previewBytes = 1_000_000;
 
 /** The files in a task's sandbox, with previews. */
 export function Files({ sandbox }: { sandbox: Sandbox }) {
   const [folder, setFolder] = useState('');
   const [file, setFile] = useState<FileEntry>();
   const { value: entries, error } = useResource(
-    (signal) => browse(sandbox.agentId, sandbox.path + folder, signal),
+    (signal) => listFolder(sandbox.agentId, sandbox.path + folder, signal),
     [sandbox.agentId, sandbox.path, folder],
   );
   if (file) return <Content sandbox={sandbox} file={file} onBack={() => setFile(undefined)} />;
   return (
     <div class="content-scroll">
-      <Place folder={folder} onOpen={setFolder} />
+      <Breadcrumbs folder={folder} onOpen={setFolder} />
       {error && <p class="empty">{error}</p>}
       {!entries && !error && <Loading what="the files" />}
       {!error && entries?.length === 0 && <p class="empty">Nothing is in here.</p>}
@@ -53,7 +53,7 @@ export function Files({ sandbox }: { sandbox: Sandbox }) {
   );
 }
 
-function Place({ folder, onOpen }: { folder: string; onOpen(folder: string): void }) {
+function Breadcrumbs({ folder, onOpen }: { folder: string; onOpen(folder: string): void }) {
   const parts = folder.split('/').slice(1);
   return (
     <nav class="line place" aria-label="Folder">
@@ -101,7 +101,7 @@ function Entry({ entry, agentId, onOpen }: { entry: FileEntry; agentId: string; 
 
 function Content({ sandbox, file, onBack }: { sandbox: Sandbox; file: FileEntry; onBack(): void }) {
   const { value, error } = useResource(
-    (signal) => readStart(sandbox.agentId, file.path, shownBytes, signal),
+    (signal) => readFileStart(sandbox.agentId, file.path, previewBytes, signal),
     [sandbox.agentId, file.path],
   );
   return (
@@ -117,7 +117,7 @@ function Content({ sandbox, file, onBack }: { sandbox: Sandbox; file: FileEntry;
           <strong>{nameOf(file)}</strong>
           <span class="soft small">
             {formatBytes(file.size)}
-            {file.size > shownBytes && `, the first ${formatBytes(shownBytes)} are shown`}
+            {file.size > previewBytes && `, the first ${formatBytes(previewBytes)} are shown`}
           </span>
         </>
       }

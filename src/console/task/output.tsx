@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 import { downloadUrl, type Sandbox } from '../data/sandbox.ts';
-import { useFile, type Written } from '../data/written.ts';
+import { type FileOutput, useFollowedFile } from '../data/task-output.ts';
 import { allLines, noLines } from '../model/log-lines.ts';
 import { Choices } from '../parts/choices.tsx';
 import { LogView } from '../parts/log-view.tsx';
@@ -10,7 +10,10 @@ type Stream = (typeof streams)[number];
 
 /** The live output of a task. */
 export function Output({ sandbox, live, failed }: { sandbox: Sandbox; live: boolean; failed: boolean }) {
-  const written = { stdout: useFile(sandbox, 'stdout', live), stderr: useFile(sandbox, 'stderr', live) };
+  const written = {
+    stdout: useFollowedFile(sandbox, 'stdout', live),
+    stderr: useFollowedFile(sandbox, 'stderr', live),
+  };
   const [chosen, choose] = useState<Stream>();
   /** The stream that was shown first stays selected, whatever is written to the other one. */
   const first = useRef<Stream>(undefined);
@@ -47,13 +50,13 @@ export function Output({ sandbox, live, failed }: { sandbox: Sandbox; live: bool
  * Chooses the stream to show first, once both have been read. For a failed task that is stderr, where programs say why
  * they ended.
  */
-function firstStream({ stdout, stderr }: Record<Stream, Written>, failed: boolean): Stream | undefined {
+function firstStream({ stdout, stderr }: Record<Stream, FileOutput>, failed: boolean): Stream | undefined {
   if (!stdout.known || !stderr.known) return undefined;
   if (stderr.log !== noLines && (failed || stdout.log === noLines)) return 'stderr';
   return stdout.log === noLines ? undefined : 'stdout';
 }
 
-function Title({ stream, log }: { stream: Stream; log: Written['log'] }) {
+function Title({ stream, log }: { stream: Stream; log: FileOutput['log'] }) {
   return (
     <>
       {stream}

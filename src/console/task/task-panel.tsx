@@ -1,14 +1,14 @@
-import { startsOf } from '../../apps/troubles/past-ends.ts';
+import { startsOf } from '../../apps/diagnosis/past-ends.ts';
 import type { AppInfo, EnvValue } from '../../protocols/marathon/types.ts';
 import './task.css';
 import { killTask } from '../data/actions.ts';
-import { go } from '../data/router.ts';
+import { navigate } from '../data/router.ts';
 import { sandboxOf } from '../data/sandbox.ts';
 import { frameworkId } from '../data/store.ts';
 import { formatState } from '../model/format.ts';
 import { formatRoute, type TaskView, taskViews } from '../model/routes.ts';
 import type { TaskRow } from '../model/tasks.ts';
-import { perform } from '../parts/notices.tsx';
+import { performAction } from '../parts/notices.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
 import { Details, Environment } from './details.tsx';
 import { Files } from './files.tsx';
@@ -61,7 +61,9 @@ export function TaskPanel({ id, row, starts, view, app, env }: TaskPanelProps) {
             type="button"
             class="button small"
             title="Ends the task, and starts another one in its place"
-            onClick={() => perform(`${row.name} is being restarted`, (force) => killTask(id, row.id, false, force))}
+            onClick={() =>
+              performAction(`${row.name} is being restarted`, (force) => killTask(id, row.id, false, force))
+            }
           >
             Restart this task
           </button>
@@ -79,7 +81,7 @@ function Starts({ id, row, starts, view }: Pick<TaskPanelProps, 'id' | 'row' | '
       class="field starts"
       aria-label="Start"
       value={row.id}
-      onChange={({ currentTarget: { value: task } }) => go({ page: 'app', id, tab: 'tasks', task, view })}
+      onChange={({ currentTarget: { value: task } }) => navigate({ page: 'app', id, tab: 'tasks', task, view })}
     >
       {starts.map((each) => (
         <option key={each.id} value={each.id}>

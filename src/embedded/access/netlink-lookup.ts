@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import type { Endpoint } from '../../support/network.ts';
+import type { Endpoint } from '../../support/net/network.ts';
 import type { SocketLookup } from './socket-lookup.ts';
 import type { SocketOwner } from './socket-table.ts';
 
@@ -21,10 +21,10 @@ const script = `
     print $type == 20 && $state != 10 ? "$uid $inode\\n" : "\\n";
   }`;
 
-interface Question {
+interface PendingLookup {
   local: Endpoint;
   remote: Endpoint;
-  answer(owner: SocketOwner | undefined | Promise<SocketOwner | undefined>): void;
+  resolve(owner: SocketOwner | undefined | Promise<SocketOwner | undefined>): void;
 }
 
 export interface NetlinkLookup {
@@ -35,11 +35,11 @@ export interface NetlinkLookup {
 /**
  * Finds sockets in microseconds, while reading the system's table takes milliseconds for each connection.
  * @param perl the path of Perl; if it doesn't exist or doesn't work, everything is looked up in the table
- * @param inTable used when the kernel doesn't find a socket
+ * @param lookUpInTable used when the kernel doesn't find a socket
  */
-export function createNetlinkLookup(perl: string, inTable: SocketLookup): NetlinkLookup {
-  const waiting: Question[] = [];
-  const toTable = ({ local, remote, answer }: Question) => answer(inTable(local, remote));
+export function createNetlinkLookup(perl: string, lookUpInTable: SocketLookup): NetlinkLookup {
+  const waiting: PendingLookup[] = [];
+  const fallBackToTable = ({ local, remote, resolve }: PendingLookup) => resolve(lookUpInTable(local, remote));
   let child: ChildProcess | undefined = spawn(perl, ['-e', script], {
     stdio: ['pipe', 'pipe', 'ignore'],
     cwd: '/',
@@ -47,30 +47,30 @@ export function createNetlinkLookup(perl: string, inTable: SocketLookup): Netlin
   });
   const { stdin, stdout } = child;
   // The child ends with this process, because its input is closed then.
-  for (const held of [child, stdin, stdout] as { unref?(): void }[]) held?.unref?.();
-  const end = () => {
+  for (const handle of [child, stdin, stdout] as { unref?(): void }[]) handle?.unref?.();
+  const onChildExit = () => {
     child = undefined;
-    for (const question of waiting.splice(0)) toTable(question);
+    for (const pending of waiting.splice(0)) fallBackToTable(pending);
   };
-  child.once('error', end).once('exit', end);
+  child.once('error', onChildExit).once('exit', onChildExit);
   stdin?.on('error', () => {});
   let rest = '';
   stdout?.setEncoding('latin1').on('data', (text: string) => {
     const lines = (rest + text).split('\n');
     rest = lines.pop() ?? '';
     for (const line of lines) {
-      const question = waiting.shift();
+      const pending = waiting.shift();
       const [uid, inode] = line.split(' ').map(Number);
-      if (question && uid !== undefined && inode !== undefined) question.answer({ uid, inode });
-      else if (question) toTable(question);
+      if (pending && uid !== undefined && inode !== undefined) pending.resolve({ uid, inode });
+      else if (pending) fallBackToTable(pending);
     }
   });
   return {
     lookup: (local, remote) =>
-      new Promise((answer) => {
-        const question = { local, remote, answer };
-        if (!child || local.address.includes(':')) return toTable(question);
-        waiting.push(question);
+      new Promise((resolve) => {
+        const pending = { local, remote, resolve };
+        if (!child || local.address.includes(':')) return fallBackToTable(pending);
+        waiting.push(pending);
         stdin?.write(`${remote.address} ${remote.port} ${local.address} ${local.port}\n`);
       }),
     close: () => void child?.kill(),

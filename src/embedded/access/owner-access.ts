@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
-import type { Logger } from '../../support/logger.ts';
-import type { Admission } from '../../support/network.ts';
-import { createOwnLookup } from './own-lookup.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Admission } from '../../support/net/network.ts';
+import { createAdaptiveSocketLookup } from './adaptive-lookup.ts';
 import type { SocketLookup } from './socket-lookup.ts';
 import type { SocketOwner } from './socket-table.ts';
-import { createTaskSockets } from './task-sockets.ts';
+import { createTaskSocketCheck } from './task-sockets.ts';
 
 export interface OwnerAccessOptions {
   /**
@@ -23,14 +23,17 @@ export interface OwnerAccessOptions {
  * What the client's socket says about a connection. `gone`: the socket is closed. `untraced`: no local socket was
  * found. `other-user`: the connection is only admitted if a task of the cluster holds the socket.
  */
-export type Verdict = 'admitted' | 'gone' | 'untraced' | 'other-user';
+export type ClientVerdict = 'admitted' | 'gone' | 'untraced' | 'other-user';
 
 /**
  * Classifies a connection by the client's socket. A closed socket is never admitted, since its owner is no longer
  * known.
  * @param owner.uid the user who may connect
  */
-export function judge(socket: SocketOwner | undefined, owner: { uid: number; fromWindows: boolean }): Verdict {
+export function classifyClientSocket(
+  socket: SocketOwner | undefined,
+  owner: { uid: number; fromWindows: boolean },
+): ClientVerdict {
   if (!socket) return owner.fromWindows ? 'admitted' : 'untraced';
   if (socket.inode === 0) return 'gone';
   return socket.uid === owner.uid || socket.uid === 0 ? 'admitted' : 'other-user';
@@ -41,13 +44,14 @@ export function judge(socket: SocketOwner | undefined, owner: { uid: number; fro
  * @returns a function that creates the check for one service, which logs only the first rejection of each user
  */
 export function createOwnerAccess(options: OwnerAccessOptions): (log: Logger) => Admission {
-  const lookup = options.lookup ?? createOwnLookup();
+  const lookup = options.lookup ?? createAdaptiveSocketLookup();
   const owner = { uid: options.uid ?? process.getuid?.() ?? 0, fromWindows: options.fromWindows ?? isMirroredWsl() };
   // Only root can run tasks as other users, and examine their processes.
-  const isHeldByTask = owner.uid === 0 && options.nodesDir ? createTaskSockets(options.nodesDir) : async () => false;
+  const isHeldByTask =
+    owner.uid === 0 && options.nodesDir ? createTaskSocketCheck(options.nodesDir) : async () => false;
   return (log) => {
     const reported = new Set<number | undefined>();
-    const refuse = (uid: number | undefined, address: string) => {
+    const reject = (uid: number | undefined, address: string) => {
       if (!reported.has(uid))
         log.warn('refused a connection: only processes of the user who created this cluster may use it', {
           ...(uid === undefined ? { from: address } : { uid }),
@@ -58,11 +62,11 @@ export function createOwnerAccess(options: OwnerAccessOptions): (log: Logger) =>
     };
     return async (local, remote) => {
       const socket = await lookup(local, remote);
-      const verdict = judge(socket, owner);
+      const verdict = classifyClientSocket(socket, owner);
       if (verdict === 'admitted') return true;
       if (verdict === 'gone') return false;
       if (socket && (await isHeldByTask(socket.inode))) return true;
-      return refuse(socket?.uid, remote.address);
+      return reject(socket?.uid, remote.address);
     };
   };
 }

@@ -1,15 +1,15 @@
 import { readFile } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
-import type { Endpoint } from '../../support/network.ts';
-import { findSockets, rowKey, type SocketOwner, type SocketTable, socketTables } from './socket-table.ts';
+import type { Endpoint } from '../../support/net/network.ts';
+import { findSockets, formatRowKey, type SocketOwner, type SocketTable, socketTables } from './socket-table.ts';
 
 /** Finds the socket at the other end of a local connection; undefined if there is none (any more). */
 export type SocketLookup = (local: Endpoint, remote: Endpoint) => Promise<SocketOwner | undefined>;
 
-interface Question {
+interface PendingLookup {
   local: Endpoint;
   remote: Endpoint;
-  answer(owner: SocketOwner | undefined): void;
+  resolve(owner: SocketOwner | undefined): void;
 }
 
 /**
@@ -18,43 +18,46 @@ interface Question {
  * @param readTable the text of a table; a rejection counts as an empty one
  */
 export function createSocketLookup(readTable: (table: SocketTable) => Promise<string> = readSystemTable): SocketLookup {
-  let waiting: Question[] = [];
-  let looking = false;
+  let waiting: PendingLookup[] = [];
+  let isProcessing = false;
 
-  const look = async () => {
-    looking = true;
+  const processQueue = async () => {
+    isProcessing = true;
     while (waiting.length > 0) {
       // Simultaneous connections are reported one after the other, so wait until all of them are in the batch.
       await setImmediate();
-      const asked = waiting;
+      const batch = waiting;
       waiting = [];
-      await answerAll(asked, readTable);
+      await resolveLookups(batch, readTable);
     }
-    looking = false;
+    isProcessing = false;
   };
 
   return (local, remote) =>
-    new Promise((answer) => {
-      waiting.push({ local, remote, answer });
-      if (!looking) void look();
+    new Promise((resolve) => {
+      waiting.push({ local, remote, resolve });
+      if (!isProcessing) void processQueue();
     });
 }
 
-async function answerAll(asked: readonly Question[], readTable: (table: SocketTable) => Promise<string>) {
-  let open = asked;
+async function resolveLookups(batch: readonly PendingLookup[], readTable: (table: SocketTable) => Promise<string>) {
+  let unresolved = batch;
   // Each table is read up to twice, since the system may skip a row when others near it disappear during the read.
   for (const table of [...socketTables, ...socketTables]) {
-    if (open.length === 0) return;
-    const keyed = open.map((question) => ({ question, key: rowKey(table, question.remote, question.local) }));
+    if (unresolved.length === 0) return;
+    const keyed = unresolved.map((pending) => ({
+      question: pending,
+      key: formatRowKey(table, pending.remote, pending.local),
+    }));
     const owners = findSockets(await readTable(table).catch(() => ''), new Set(keyed.map(({ key }) => key)));
-    open = keyed.flatMap(({ question, key }) => {
+    unresolved = keyed.flatMap(({ question: pending, key }) => {
       const owner = owners.get(key);
-      if (!owner) return [question];
-      question.answer(owner);
+      if (!owner) return [pending];
+      pending.resolve(owner);
       return [];
     });
   }
-  for (const question of open) question.answer(undefined);
+  for (const pending of unresolved) pending.resolve(undefined);
 }
 
 export function readSystemTable(table: SocketTable): Promise<string> {

@@ -1,5 +1,5 @@
 import { endianness } from 'node:os';
-import type { Endpoint } from '../../support/network.ts';
+import type { Endpoint } from '../../support/net/network.ts';
 
 /**
  * The system's tables of TCP connections: /proc/net/tcp has the sockets for IPv4, /proc/net/tcp6 those for IPv6, which
@@ -18,25 +18,25 @@ export interface SocketOwner {
  * Returns how the row of the socket at `from` that is connected to `to` begins, after the row's number. Both ends must
  * match, since sockets with different peers can share an address and port.
  */
-export function rowKey(table: SocketTable, from: Endpoint, to: Endpoint): string {
+export function formatRowKey(table: SocketTable, from: Endpoint, to: Endpoint): string {
   const end = ({ address, port }: Endpoint) =>
-    `${addressKey(table, address)}:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+    `${formatAddressKey(table, address)}:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   return `${end(from)} ${end(to)}`;
 }
 
 /** Finds the rows that begin with these keys in the text of a table. */
 export function findSockets(text: string, keys: ReadonlySet<string>): Map<string, SocketOwner> {
   const owners = new Map<string, SocketOwner>();
-  const [some = ''] = keys;
+  const [sampleKey = ''] = keys;
   for (let start = text.indexOf('\n') + 1; start < text.length; ) {
     const colon = text.indexOf(': ', start);
     if (colon < 0) break;
-    const key = text.slice(colon + 2, colon + 2 + some.length);
+    const key = text.slice(colon + 2, colon + 2 + sampleKey.length);
     const end = text.indexOf('\n', colon);
     const next = end < 0 ? text.length : end + 1;
     if (keys.has(key)) {
       const [, , , , , uid, , inode] = text
-        .slice(colon + 2 + some.length, next)
+        .slice(colon + 2 + sampleKey.length, next)
         .split(/\s+/)
         .map(Number);
       if (uid !== undefined && inode !== undefined) owners.set(key, { uid, inode });
@@ -47,7 +47,7 @@ export function findSockets(text: string, keys: ReadonlySet<string>): Map<string
 }
 
 /** The address as numbers of 32 bits, each printed in the machine's own byte order. */
-function addressKey(table: SocketTable, address: string): string {
+function formatAddressKey(table: SocketTable, address: string): string {
   const v4 = /^(?:::ffff:)?(\d+\.\d+\.\d+\.\d+)$/i.exec(address)?.[1];
   const bytes = v4 === undefined ? ipv6Bytes(address) : v4.split('.').map(Number);
   const all = table === 'tcp6' && v4 !== undefined ? [...Buffer.alloc(10), 0xff, 0xff, ...bytes] : bytes;

@@ -2,9 +2,9 @@ import { readdirSync } from 'node:fs';
 import { readdir, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { foreignTasks } from '../../protocols/mesos/foreign-tasks.ts';
-import { isAlive } from '../../support/process.ts';
-import { listProcesses, membersOf } from '../../support/process-tree.ts';
+import { listForeignTasks } from '../../protocols/mesos/foreign-tasks.ts';
+import { isAlive } from '../../support/processes/process.ts';
+import { findTreeMembers, listProcesses } from '../../support/processes/process-tree.ts';
 
 /**
  * Finds out whether a socket belongs to a task of the cluster that runs as another user. A process counts as a task's
@@ -13,30 +13,30 @@ import { listProcesses, membersOf } from '../../support/process-tree.ts';
  * @param nodesDir the folder with all nodes of the cluster
  * @returns a function that takes a socket's inode, and never rejects
  */
-export function createTaskSockets(nodesDir: string): (inode: number) => Promise<boolean> {
+export function createTaskSocketCheck(nodesDir: string): (inode: number) => Promise<boolean> {
   let last: Promise<unknown> = Promise.resolve();
   let next: Promise<ReadonlySet<string>> | undefined;
-  const look = async () => {
+  const scan = async () => {
     await last;
     await setImmediate();
     next = undefined;
-    return socketsOfTasks(nodesDir).catch(() => new Set<string>());
+    return listTaskSockets(nodesDir).catch(() => new Set<string>());
   };
   return async (inode) => {
-    if (!next) last = next = look();
+    if (!next) last = next = scan();
     return (await next).has(`socket:[${inode}]`);
   };
 }
 
 /** The open files of the tasks' processes, by their names in /proc. */
-async function socketsOfTasks(nodesDir: string): Promise<Set<string>> {
+async function listTaskSockets(nodesDir: string): Promise<Set<string>> {
   const leaders = readdirSync(nodesDir).flatMap((node) =>
-    foreignTasks(join(nodesDir, node, 'data', 'mesos-agent', 'meta')),
+    listForeignTasks(join(nodesDir, node, 'data', 'mesos-agent', 'meta')),
   );
   const held = new Set<string>();
   if (leaders.length === 0) return held;
-  for (const process of membersOf(await listProcesses([]), { leaders })) {
-    const files = await openFiles(process.pid);
+  for (const process of findTreeMembers(await listProcesses([]), { leaders })) {
+    const files = await listOpenFiles(process.pid);
     // The process is checked again, since another one may have its pid by now.
     if (isAlive(process)) for (const file of files) held.add(file);
   }
@@ -44,7 +44,7 @@ async function socketsOfTasks(nodesDir: string): Promise<Set<string>> {
 }
 
 /** @returns an empty list also for a process that has ended, or that this one may not examine */
-async function openFiles(pid: number): Promise<string[]> {
+async function listOpenFiles(pid: number): Promise<string[]> {
   const folder = `/proc/${pid}/fd`;
   const files = await readdir(folder).catch(() => []);
   return Promise.all(files.map((file) => readlink(join(folder, file)).catch(() => '')));

@@ -1,17 +1,17 @@
 import type { ServerResponse } from 'node:http';
 import { type ActivityMessage, parseTaskId } from '../../protocols/console-activity.ts';
-import { type Activity, activityRequest } from '../../protocols/marathon/activity.ts';
-import type { Clock } from '../../support/clock.ts';
-import { handled } from '../../support/http-server.ts';
-import { pause } from './events.ts';
-import { commonHeaders } from './rules.ts';
-import { json, type Services } from './services.ts';
-import { mesosEvents } from './sources.ts';
-import { type OutputFile, readRound } from './task-output.ts';
+import { type Activity, buildActivityPath } from '../../protocols/marathon/activity.ts';
+import { handled } from '../../support/http/server.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import { commonHeaders } from './browser-security.ts';
+import { createMesosEventSource } from './event-sources.ts';
+import { sleepOnClock } from './events.ts';
+import { readJsonResponse, type ServiceClient } from './service-client.ts';
+import { type OutputFile, pollOutputFiles } from './task-output.ts';
 
 /** The state of one page's activity stream, until the page disconnects. */
 interface Feed {
-  services: Services;
+  services: ServiceClient;
   clock: Clock;
   signal: AbortSignal;
   response: ServerResponse;
@@ -35,12 +35,12 @@ interface MasterEvent {
 }
 
 const pollMs = 500;
-const ended = /^TASK_(FINISHED|FAILED|KILLED|ERROR|LOST|DROPPED|GONE)/;
+const terminalState = /^TASK_(FINISHED|FAILED|KILLED|ERROR|LOST|DROPPED|GONE)/;
 /** The output of the last failed task is sent too, for at most this many apps. */
-const mostFailed = 20;
+const maxFailedApps = 20;
 
 /** Streams the history and the output of all apps as server-sent events, followed by whatever is added later. */
-export function streamActivity(services: Services, clock: Clock, response: ServerResponse): typeof handled {
+export function streamActivity(services: ServiceClient, clock: Clock, response: ServerResponse): typeof handled {
   const closed = new AbortController();
   response.once('close', () => closed.abort());
   response.writeHead(200, { ...commonHeaders, 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' });
@@ -68,7 +68,7 @@ async function poll(feed: Feed, source: string, step: (onSuccess: () => void) =>
   const onSuccess = () => report(true);
   while (!signal.aborted) {
     if (!response.writableNeedDrain) await step(onSuccess).then(onSuccess, () => report(false));
-    if (!signal.aborted) await pause(clock, pollMs, signal);
+    if (!signal.aborted) await sleepOnClock(clock, pollMs, signal);
   }
 }
 
@@ -77,11 +77,11 @@ function followHistory(feed: Feed): void {
   let partial = false;
   void poll(feed, 'marathon', async () => {
     if (partial) return;
-    const answer = await feed.services.marathon(activityRequest({ after }), { signal: feed.signal });
-    const { statusCode = 500 } = answer;
+    const response = await feed.services.marathon(buildActivityPath({ after }), { signal: feed.signal });
+    const { statusCode = 500 } = response;
     partial = statusCode >= 400 && statusCode < 500;
-    if (partial) answer.resume();
-    const entries = partial ? [] : (await json<Activity>(answer)).entries;
+    if (partial) response.resume();
+    const entries = partial ? [] : (await readJsonResponse<Activity>(response)).entries;
     const isAll = after === undefined;
     if (isAll || partial || entries.length > 0) send(feed, { type: 'history', entries, isAll, partial });
     after = Math.max(after ?? 0, ...entries.map(({ revision }) => revision));
@@ -93,55 +93,65 @@ function followTasks(feed: Feed): void {
   void poll(feed, 'mesos', async (onSuccess) => {
     const failed = new AbortController();
     let handling = Promise.resolve();
-    const inOrder = (handle: () => void | Promise<void>) => {
+    const enqueue = (handle: () => void | Promise<void>) => {
       handling = handling.then(handle).catch(() => failed.abort());
     };
-    const onConnected = () => inOrder(() => listTasks(feed).then(onSuccess));
-    const onEvent = (text: string) => inOrder(() => takeEvent(feed, JSON.parse(text)));
+    const onConnected = () => enqueue(() => syncTasks(feed).then(onSuccess));
+    const onEvent = (text: string) => enqueue(() => handleMasterEvent(feed, JSON.parse(text)));
     const abort = () => failed.abort();
     feed.signal.addEventListener('abort', abort);
-    await mesosEvents(feed.services, feed.clock)
+    await createMesosEventSource(feed.services, feed.clock)
       .follow({ onConnected, onEvent }, failed.signal)
       .finally(() => feed.signal.removeEventListener('abort', abort));
   });
 }
 
-async function takeEvent(feed: Feed, { type, task_added: added, task_updated: updated }: MasterEvent): Promise<void> {
+async function handleMasterEvent(
+  feed: Feed,
+  { type, task_added: added, task_updated: updated }: MasterEvent,
+): Promise<void> {
   // After a change of the leader, tasks only become known when their agents register again.
-  if (type === 'AGENT_ADDED') await listTasks(feed);
+  if (type === 'AGENT_ADDED') await syncTasks(feed);
   if (added) addTask(feed, added.task);
-  if (!updated || !ended.test(updated.state)) return;
+  if (!updated || !terminalState.test(updated.state)) return;
   const { task_id, timestamp } = updated.status;
-  for (const file of allFiles(feed)) if (file.task === task_id.value) file.endedAt ??= timeOf(feed, timestamp);
+  for (const file of allFiles(feed)) if (file.task === task_id.value) file.endedAt ??= toMillisOrNow(feed, timestamp);
 }
 
-async function listTasks(feed: Feed): Promise<void> {
-  const answer = await feed.services.mesos('/api/v1', {
+async function syncTasks(feed: Feed): Promise<void> {
+  const response = await feed.services.mesos('/api/v1', {
     method: 'POST',
     headers: { Accept: 'application/json', 'Content-Type': 'application/json' },
     body: JSON.stringify({ type: 'GET_TASKS' }),
     signal: feed.signal,
   });
-  const { get_tasks: known } = await json<{ get_tasks: { tasks?: Task[]; completed_tasks?: Task[] } }>(answer);
+  const { get_tasks: known } = await readJsonResponse<{ get_tasks: { tasks?: Task[]; completed_tasks?: Task[] } }>(
+    response,
+  );
   const { tasks = [], completed_tasks: completed = [] } = known;
-  const live = new Set(tasks.filter(({ state }) => !ended.test(state)).map(({ task_id }) => task_id.value));
+  const live = new Set(tasks.filter(({ state }) => !terminalState.test(state)).map(({ task_id }) => task_id.value));
   for (const file of allFiles(feed)) if (!live.has(file.task)) file.endedAt ??= feed.clock.now();
   const failed = completed.filter(({ state }) => state === 'TASK_FAILED');
   const lastFailed = new Map(failed.map((task) => [parseTaskId(task.task_id.value)?.app, task]));
-  for (const task of [...tasks, ...[...lastFailed.values()].slice(-mostFailed)]) addTask(feed, task);
+  for (const task of [...tasks, ...[...lastFailed.values()].slice(-maxFailedApps)]) addTask(feed, task);
 }
 
 function addTask(feed: Feed, { task_id, framework_id, agent_id, state, statuses = [] }: Task): void {
   const [task, agent] = [task_id.value, agent_id.value];
-  const place = parseTaskId(task);
-  if (!place) return;
+  const parsedId = parseTaskId(task);
+  if (!parsedId) return;
   const files = feed.files.get(agent) ?? followAgent(feed, agent);
-  const end = ended.test(state) ? { endedAt: timeOf(feed, statuses.at(-1)?.timestamp) } : {};
+  const end = terminalState.test(state) ? { endedAt: toMillisOrNow(feed, statuses.at(-1)?.timestamp) } : {};
   const followed = [...files].filter((file) => file.task === task);
   for (const file of followed) file.endedAt = end.endedAt;
   if (followed.length > 0) return;
-  const sandbox = `/frameworks/${framework_id.value}/executors/${place.executor}/runs/latest${place.folder}`;
-  const times = { emptyAt: timeOf(feed, statuses[0]?.timestamp), ...end, checkedAt: 0, changedAt: feed.clock.now() };
+  const sandbox = `/frameworks/${framework_id.value}/executors/${parsedId.executor}/runs/latest${parsedId.folder}`;
+  const times = {
+    emptyAt: toMillisOrNow(feed, statuses[0]?.timestamp),
+    ...end,
+    checkedAt: 0,
+    changedAt: feed.clock.now(),
+  };
   for (const stream of ['stdout', 'stderr'] as const)
     files.add({ agent, task, stream, path: `${sandbox}/${stream}`, size: 0, ...times });
 }
@@ -152,7 +162,7 @@ function followAgent(feed: Feed, agent: string): Set<OutputFile> {
   const files = new Set<OutputFile>();
   feed.files.set(agent, files);
   void poll(feed, agent, () =>
-    readRound(files, {
+    pollOutputFiles(files, {
       services,
       signal,
       now: () => clock.now(),
@@ -166,6 +176,6 @@ function allFiles({ files }: Feed): OutputFile[] {
   return [...files.values()].flatMap((each) => [...each]);
 }
 
-function timeOf({ clock }: Feed, seconds: number | undefined): number {
+function toMillisOrNow({ clock }: Feed, seconds: number | undefined): number {
   return seconds === undefined ? clock.now() : seconds * 1000;
 }

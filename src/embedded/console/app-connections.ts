@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
-import type { Clock } from '../../support/clock.ts';
 import { systemCode } from '../../support/errors.ts';
-import { HttpError } from '../../support/http-server.ts';
-import type { Network } from '../../support/network.ts';
-import type { AppInstances, Instance } from './app-instances.ts';
-import type { IsSilent } from './silent-nodes.ts';
+import { HttpError } from '../../support/http/server.ts';
+import type { Network } from '../../support/net/network.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import type { AppInstance, AppInstances } from './app-instances.ts';
+import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 
 /** One request to an app, for which several instances may be tried. */
 export interface Visit {
@@ -16,38 +16,41 @@ export interface Visit {
   failure?: { error: HttpError; at: number };
 }
 
-export interface Reached {
-  instance: Instance;
+export interface AppConnection {
+  instance: AppInstance;
   socket: Socket;
 }
 
 /** What the proxy needs to connect to an app. */
-export interface Surroundings {
+export interface AppProxyDependencies {
   instances: AppInstances;
-  isSilent: IsSilent;
+  isUnresponsive: UnresponsiveCheck;
   network: Network;
   clock: Clock;
 }
 
 /** After this time without a connection, the next instance is tried too: the node of the first may be dead. */
-const nextMs = 250;
+const tryNextAfterMs = 250;
 /** How long the last instance may take to accept the connection. */
-const lastMs = 5_000;
+const lastInstanceTimeoutMs = 5_000;
 
 /**
  * Connects to an instance that hasn't failed during this visit.
  * @returns undefined if the app doesn't exist @throws HttpError
  */
-export async function connectToApp(around: Surroundings, visit: Visit): Promise<Reached | undefined> {
+export async function connectToApp(
+  dependencies: AppProxyDependencies,
+  visit: Visit,
+): Promise<AppConnection | undefined> {
   let since: number | undefined;
   for (;;) {
-    const usable = await around.instances.of(visit.name, since);
+    const usable = await dependencies.instances.findUsable(visit.name, since);
     if (!usable) return undefined;
     const untried = usable.instances.filter((instance) => !visit.failed.has(addressOf(instance)));
-    const reached = await connectToAny(around, visit, untried);
-    if (reached) return reached;
+    const connection = await connectToAny(dependencies, visit, untried);
+    if (connection) return connection;
     const { failure } = visit;
-    if (!failure || usable.instances.length === 0) throw new HttpError(503, usable.lack);
+    if (!failure || usable.instances.length === 0) throw new HttpError(503, usable.emptyReason);
     if (untried.length === 0 && since === failure.at) throw failure.error;
     // The instances may have been replaced since Marathon listed them, so fetch a newer list.
     since = failure.at;
@@ -55,50 +58,59 @@ export async function connectToApp(around: Surroundings, visit: Visit): Promise<
 }
 
 /** Records that an instance doesn't respond. */
-export function noteFailure({ instances, clock }: Surroundings, visit: Visit, instance: Instance, error: Error): void {
+export function recordInstanceFailure(
+  { instances, clock }: AppProxyDependencies,
+  visit: Visit,
+  instance: AppInstance,
+  error: Error,
+): void {
   instances.failed(instance);
   visit.failed.add(addressOf(instance));
-  visit.failure = { error: new HttpError(502, unanswered(instance, error)), at: clock.monotonic() };
+  visit.failure = { error: new HttpError(502, describeConnectFailure(instance, error)), at: clock.monotonic() };
 }
 
 /** @returns the first connection that opens; undefined if none does */
-function connectToAny(around: Surroundings, visit: Visit, all: readonly Instance[]): Promise<Reached | undefined> {
-  const { network, clock } = around;
-  const left = [...all];
-  const opening = new Map<Socket, Instance>();
+function connectToAny(
+  dependencies: AppProxyDependencies,
+  visit: Visit,
+  all: readonly AppInstance[],
+): Promise<AppConnection | undefined> {
+  const { network, clock } = dependencies;
+  const untried = [...all];
+  const opening = new Map<Socket, AppInstance>();
   return new Promise((resolve) => {
     let cancel = () => {};
-    const finish = (reached?: Reached) => {
+    const finish = (connection?: AppConnection) => {
       cancel();
       for (const [socket, instance] of opening) {
-        noteFailure(around, visit, instance, new Error('it accepts no connection'));
+        recordInstanceFailure(dependencies, visit, instance, new Error('it accepts no connection'));
         socket.destroy();
       }
-      resolve(reached);
+      resolve(connection);
     };
     const tryNext = () => {
       cancel();
-      const instance = left.shift();
+      const instance = untried.shift();
       if (!instance) return finish();
       const socket = network.connect(instance.port, instance.host);
       opening.set(socket, instance);
-      cancel = clock.after(left.length > 0 ? nextMs : lastMs, tryNext);
+      cancel = clock.after(untried.length > 0 ? tryNextAfterMs : lastInstanceTimeoutMs, tryNext);
       socket.once('connect', () => {
         if (opening.delete(socket)) finish({ instance, socket });
       });
       socket.on('error', (error) => {
         if (!opening.delete(socket)) return;
-        noteFailure(around, visit, instance, error);
-        if (left.length > 0 || opening.size === 0) tryNext();
+        recordInstanceFailure(dependencies, visit, instance, error);
+        if (untried.length > 0 || opening.size === 0) tryNext();
       });
     };
     tryNext();
   });
 }
 
-const addressOf = ({ host, port }: Instance) => `${host}:${port}`;
+const addressOf = ({ host, port }: AppInstance) => `${host}:${port}`;
 
-function unanswered(instance: Instance, error: Error): string {
+function describeConnectFailure(instance: AppInstance, error: Error): string {
   const address = addressOf(instance);
   return systemCode(error) === 'ECONNREFUSED'
     ? `Nothing listens at ${address}. Unless the app is just starting, it must listen there: at $HOST or all addresses, on the port in $PORT0`

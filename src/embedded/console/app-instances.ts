@@ -1,9 +1,9 @@
 /** Looks up the instances of an app in Marathon, with a short-lived cache, for the console's proxy to apps. */
-import type { Clock } from '../../support/clock.ts';
-import { json, type Services } from './services.ts';
-import type { IsSilent } from './silent-nodes.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import { readJsonResponse, type ServiceClient } from './service-client.ts';
+import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 
-export interface Instance {
+export interface AppInstance {
   host: string;
   port: number;
 }
@@ -17,60 +17,64 @@ export interface AppInstances {
    * @returns undefined if the app doesn't exist
    * @throws HttpError if the request to Marathon fails
    */
-  of(name: string, since?: number): Promise<Usable | undefined>;
+  findUsable(name: string, since?: number): Promise<UsableInstances | undefined>;
   /** Reports that an instance doesn't respond, so that others are tried before it for a while. */
-  failed(instance: Instance): void;
+  failed(instance: AppInstance): void;
 }
 
-interface Usable {
-  instances: readonly Instance[];
+interface UsableInstances {
+  instances: readonly AppInstance[];
   /** The explanation for the user in case `instances` is empty. */
-  lack: string;
+  emptyReason: string;
 }
 
 /** Marathon's last response is reused for this long, since a page makes many requests at once. */
-const freshMs = 1_000;
+const cacheMs = 1_000;
 /**
  * If Marathon takes longer than this, its last response is used, so that apps stay reachable while it changes its
  * leader. Instances whose nodes take longer than this are tried last.
  */
 const waitMs = 250;
 /** An older response is never used, since another app may have got the port in the meantime. */
-const usableMs = 600_000;
+const maxStaleMs = 600_000;
 /** For this long, an instance that has failed is tried after the others. */
 const avoidMs = 5_000;
 
 /** A pending or completed lookup in Marathon, with the monotonic time of its request. */
-interface Answer<T> {
+interface TimedLookup<T> {
   at: number;
   app: T;
 }
 
-export function createAppInstances(services: Services, isSilent: IsSilent, clock: Clock): AppInstances {
-  const answers = new Map<string, Answer<Usable | undefined>>();
-  const questions = new Map<string, Answer<Promise<Usable | undefined>>>();
+export function createAppInstances(
+  services: ServiceClient,
+  isUnresponsive: UnresponsiveCheck,
+  clock: Clock,
+): AppInstances {
+  const results = new Map<string, TimedLookup<UsableInstances | undefined>>();
+  const pendingLookups = new Map<string, TimedLookup<Promise<UsableInstances | undefined>>>();
   const failures = new Map<string, number>();
 
-  const ask = (name: string) => {
+  const startLookup = (name: string) => {
     const at = clock.monotonic();
-    const question = { at, app: look(services, name) };
-    questions.set(name, question);
-    const forget = () => void (questions.get(name) === question && questions.delete(name));
-    question.app.then((app) => {
+    const lookup = { at, app: fetchUsableInstances(services, name) };
+    pendingLookups.set(name, lookup);
+    const forget = () => void (pendingLookups.get(name) === lookup && pendingLookups.delete(name));
+    lookup.app.then((app) => {
       forget();
-      for (const [old, answer] of answers) if (at - answer.at > usableMs) answers.delete(old);
-      if (at >= (answers.get(name)?.at ?? 0)) answers.set(name, { at, app });
+      for (const [old, result] of results) if (at - result.at > maxStaleMs) results.delete(old);
+      if (at >= (results.get(name)?.at ?? 0)) results.set(name, { at, app });
     }, forget);
-    return question;
+    return lookup;
   };
 
-  const find = async (name: string, since: number | undefined): Promise<Usable | undefined> => {
+  const find = async (name: string, since: number | undefined): Promise<UsableInstances | undefined> => {
     const now = clock.monotonic();
-    const last = answers.get(name);
-    if (last && last.at >= (since ?? now - freshMs)) return last.app;
-    const asked = questions.get(name);
-    const { at, app } = asked && asked.at >= (since ?? 0) ? asked : ask(name);
-    if (since !== undefined || !last?.app || now - last.at > usableMs) return app;
+    const last = results.get(name);
+    if (last && last.at >= (since ?? now - cacheMs)) return last.app;
+    const pending = pendingLookups.get(name);
+    const { at, app } = pending && pending.at >= (since ?? 0) ? pending : startLookup(name);
+    if (since !== undefined || !last?.app || now - last.at > maxStaleMs) return app;
     return new Promise((resolve) => {
       const useLast = () => resolve(last.app);
       const cancel = clock.after(Math.max(0, at + waitMs - now), useLast);
@@ -78,16 +82,17 @@ export function createAppInstances(services: Services, isSilent: IsSilent, clock
     });
   };
 
-  const hasFailed = ({ host, port }: Instance) =>
+  const hasFailed = ({ host, port }: AppInstance) =>
     clock.monotonic() - (failures.get(`${host}:${port}`) ?? Number.NEGATIVE_INFINITY) < avoidMs;
   return {
-    async of(name, since) {
+    async findUsable(name, since) {
       const found = await find(name, since);
       if (!found) return undefined;
       const hosts = [...new Set(found.instances.map(({ host }) => host))];
-      const silent = await Promise.all(hosts.map((host) => isSilent(host, waitMs)));
-      const isLast = (instance: Instance) => hasFailed(instance) || silent[hosts.indexOf(instance.host)] === true;
-      return { ...found, instances: byPreference(found.instances, isLast) };
+      const unresponsive = await Promise.all(hosts.map((host) => isUnresponsive(host, waitMs)));
+      const isLast = (instance: AppInstance) =>
+        hasFailed(instance) || unresponsive[hosts.indexOf(instance.host)] === true;
+      return { ...found, instances: moveToEnd(found.instances, isLast) };
     },
     failed({ host, port }) {
       const now = clock.monotonic();
@@ -98,7 +103,7 @@ export function createAppInstances(services: Services, isSilent: IsSilent, clock
 }
 
 /** Those for which `isLast` is false come first; otherwise the order stays. */
-function byPreference<T>(all: readonly T[], isLast: (one: T) => boolean): T[] {
+function moveToEnd<T>(all: readonly T[], isLast: (one: T) => boolean): T[] {
   return [...all].sort((a, b) => Number(isLast(a)) - Number(isLast(b)));
 }
 
@@ -107,41 +112,41 @@ interface App {
   tasks?: Task[];
 }
 
-interface Task extends Pick<Instance, 'host'> {
+interface Task extends Pick<AppInstance, 'host'> {
   id: string;
   state: string;
   ports?: number[];
   healthCheckResults?: { alive: boolean }[];
 }
 
-async function look(services: Services, name: string): Promise<Usable | undefined> {
+async function fetchUsableInstances(services: ServiceClient, name: string): Promise<UsableInstances | undefined> {
   const app = await findApp(services, name);
   if (!app) return undefined;
   const running = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
-  const well = running.filter(({ healthCheckResults = [] }) => healthCheckResults.every(({ alive }) => alive));
-  const sorted = well.sort((a, b) => (a.id < b.id ? -1 : 1));
+  const healthy = running.filter(({ healthCheckResults = [] }) => healthCheckResults.every(({ alive }) => alive));
+  const sorted = healthy.sort((a, b) => (a.id < b.id ? -1 : 1));
   // Tasks without health check results are used too, since a new leader of Marathon has checked none yet.
-  const instances = byPreference(sorted, ({ healthCheckResults = [] }) => healthCheckResults.length === 0).flatMap(
+  const instances = moveToEnd(sorted, ({ healthCheckResults = [] }) => healthCheckResults.length === 0).flatMap(
     ({ host, ports: [port] = [] }) => (port === undefined ? [] : { host, port }),
   );
-  const missing = well.length > 0 ? 'port' : `${running.length > 0 ? 'healthy' : 'running'} instance at the moment`;
-  return { instances, lack: `${app.id} has no ${missing}` };
+  const missing = healthy.length > 0 ? 'port' : `${running.length > 0 ? 'healthy' : 'running'} instance at the moment`;
+  return { instances, emptyReason: `${app.id} has no ${missing}` };
 }
 
 /** Parts of ids may contain dots, so a name may match other apps than the obvious one. */
-async function findApp(services: Services, name: string): Promise<App | undefined> {
-  const obvious = await appAt(services, `/${name.split('.').reverse().join('/')}`);
+async function findApp(services: ServiceClient, name: string): Promise<App | undefined> {
+  const obvious = await fetchApp(services, `/${name.split('.').reverse().join('/')}`);
   if (obvious || !name.includes('.')) return obvious;
-  const { apps } = await json<{ apps: App[] }>(await services.marathon('/v2/apps'));
+  const { apps } = await readJsonResponse<{ apps: App[] }>(await services.marathon('/v2/apps'));
   const match = apps.find(({ id }) => id.slice(1).split('/').reverse().join('.') === name);
-  return match && appAt(services, match.id);
+  return match && fetchApp(services, match.id);
 }
 
-async function appAt(services: Services, id: string): Promise<App | undefined> {
-  const answer = await services.marathon(`/v2/apps${id.split('/').map(encodeURIComponent).join('/')}`);
-  if (answer.statusCode === 404) {
-    answer.resume();
+async function fetchApp(services: ServiceClient, id: string): Promise<App | undefined> {
+  const response = await services.marathon(`/v2/apps${id.split('/').map(encodeURIComponent).join('/')}`);
+  if (response.statusCode === 404) {
+    response.resume();
     return undefined;
   }
-  return (await json<{ app: App }>(answer)).app;
+  return (await readJsonResponse<{ app: App }>(response)).app;
 }

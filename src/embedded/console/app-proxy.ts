@@ -1,7 +1,6 @@
 import { type IncomingMessage, type ServerResponse, request as startRequest } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { Cancel } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
 import {
   formatRequestHead,
@@ -14,10 +13,17 @@ import {
   relayResponse,
   removeHopByHop,
   sendReply,
-} from '../../support/http-proxy.ts';
-import { HttpError } from '../../support/http-server.ts';
-import { connectToApp, noteFailure, type Reached, type Surroundings, type Visit } from './app-connections.ts';
-import type { Instance } from './app-instances.ts';
+} from '../../support/http/reverse-proxy.ts';
+import { HttpError } from '../../support/http/server.ts';
+import type { Cancel } from '../../support/time/clock.ts';
+import {
+  type AppConnection,
+  type AppProxyDependencies,
+  connectToApp,
+  recordInstanceFailure,
+  type Visit,
+} from './app-connections.ts';
+import type { AppInstance } from './app-instances.ts';
 
 /** Forwards requests of browsers to apps by their names below `<cluster>.localhost`. */
 export interface AppProxy {
@@ -26,58 +32,61 @@ export interface AppProxy {
 }
 
 /** While an instance hasn't responded, its node is probed at this interval. */
-const silenceMs = 1_000;
+const probeIntervalMs = 1_000;
 
 /**
  * @param domain `<cluster>.localhost`
  * @param console the URL to redirect to if a request names no app
  */
-export function createAppProxy(place: { domain: string; console: string }, around: Surroundings): AppProxy {
-  const explain = (error: unknown): ProxyReply => {
-    const { status, body } = error instanceof HttpError ? error.answer : { status: 503, body: messageOf(error) };
+export function createAppProxy(
+  addresses: { domain: string; console: string },
+  dependencies: AppProxyDependencies,
+): AppProxy {
+  const toErrorReply = (error: unknown): ProxyReply => {
+    const { status, body } = error instanceof HttpError ? error.result : { status: 503, body: messageOf(error) };
     const text = typeof body === 'string' ? body : (body as { message?: string }).message;
-    return { status, text: `${text}. See ${place.console}` };
+    return { status, text: `${text}. See ${addresses.console}` };
   };
-  const connect = async (visit: Visit): Promise<Reached | ProxyReply> => {
+  const connect = async (visit: Visit): Promise<AppConnection | ProxyReply> => {
     try {
-      const reached = await connectToApp(around, visit);
-      return reached ?? { status: 404, text: `There is no app '${visit.name}'. See ${place.console}` };
+      const connection = await connectToApp(dependencies, visit);
+      return connection ?? { status: 404, text: `There is no app '${visit.name}'. See ${addresses.console}` };
     } catch (error) {
-      return explain(error);
+      return toErrorReply(error);
     }
   };
 
   return {
     async request(request, response) {
-      const name = appNamed(request, place);
+      const name = readAppName(request, addresses);
       if (typeof name !== 'string') return sendReply(response, name);
       const visit: Visit = { name, failed: new Set() };
       for (let mayRepeat = isRepeatable(request); ; mayRepeat = false) {
-        const reached = await connect(visit);
-        if ('status' in reached) return sendReply(response, reached);
-        const { socket, instance } = reached;
-        const answer = forward(request, response, socket);
-        const cancel = mayRepeat ? endIfSilent(around, instance, socket) : () => {};
-        const failure = await answer.finally(cancel);
+        const connection = await connect(visit);
+        if ('status' in connection) return sendReply(response, connection);
+        const { socket, instance } = connection;
+        const forwarding = forward(request, response, socket);
+        const cancel = mayRepeat ? closeIfNodeUnresponsive(dependencies, instance, socket) : () => {};
+        const failure = await forwarding.finally(cancel);
         if (!failure) return;
-        noteFailure(around, visit, instance, failure);
-        if (!mayRepeat) return sendReply(response, explain(visit.failure?.error));
+        recordInstanceFailure(dependencies, visit, instance, failure);
+        if (!mayRepeat) return sendReply(response, toErrorReply(visit.failure?.error));
       }
     },
 
     async upgrade(request, socket, head) {
-      const name = appNamed(request, place);
-      const reached = typeof name === 'string' ? await connect({ name, failed: new Set() }) : name;
-      if ('status' in reached) return rejectUpgrade(socket, reached);
-      const headers = [...unclaimed(request.rawHeaders), ...forwarded(request)];
+      const name = readAppName(request, addresses);
+      const connection = typeof name === 'string' ? await connect({ name, failed: new Set() }) : name;
+      if ('status' in connection) return rejectUpgrade(socket, connection);
+      const headers = [...removeForwardedHeaders(request.rawHeaders), ...buildForwardedHeaders(request)];
       const first = formatRequestHead(request.method ?? 'GET', request.url ?? '/', headers);
-      openTunnel(socket, reached.socket, Buffer.concat([first, head]));
+      openTunnel(socket, connection.socket, Buffer.concat([first, head]));
     },
   };
 }
 
 /** The name of the app that a request is for. */
-function appNamed({ headers }: IncomingMessage, { domain, console }: { domain: string; console: string }) {
+function readAppName({ headers }: IncomingMessage, { domain, console }: { domain: string; console: string }) {
   const host = (headers.host ?? '').replace(/:\d+$/, '').toLowerCase();
   if (host === domain) return { status: 302, text: `The console is at ${console}`, location: console };
   // A page with another host name may have pointed it here to access the apps.
@@ -89,10 +98,14 @@ function appNamed({ headers }: IncomingMessage, { domain, console }: { domain: s
  * Closes the connection if the instance's node turns out to be unresponsive.
  * @returns a function that stops watching the node
  */
-function endIfSilent({ isSilent, clock }: Surroundings, { host }: Instance, socket: Socket): Cancel {
+function closeIfNodeUnresponsive(
+  { isUnresponsive, clock }: AppProxyDependencies,
+  { host }: AppInstance,
+  socket: Socket,
+): Cancel {
   let isOver = false;
-  const cancel = clock.every(silenceMs, async () => {
-    if ((await isSilent(host)) && !isOver) socket.destroy(new Error('its node is silent'));
+  const cancel = clock.every(probeIntervalMs, async () => {
+    if ((await isUnresponsive(host)) && !isOver) socket.destroy(new Error('its node is silent'));
   });
   return () => {
     isOver = true;
@@ -108,14 +121,14 @@ function forward(request: IncomingMessage, response: ServerResponse, socket: Soc
       method: request.method,
       path: request.url,
       headers: [
-        ...removeHopByHop(unclaimed(request.rawHeaders)),
-        ...forwarded(request),
+        ...removeHopByHop(removeForwardedHeaders(request.rawHeaders)),
+        ...buildForwardedHeaders(request),
         ...listFramingHeaders(request),
       ],
       setHost: false,
     });
-    upstream.once('response', (answer) => {
-      relayResponse(answer, response, removeHopByHop(answer.rawHeaders));
+    upstream.once('response', (appResponse) => {
+      relayResponse(appResponse, response, removeHopByHop(appResponse.rawHeaders));
       resolve(undefined);
     });
     upstream.on('error', (error) => {
@@ -129,7 +142,7 @@ function forward(request: IncomingMessage, response: ServerResponse, socket: Soc
 }
 
 /** Headers that tell the app who made the request, and with which host name. */
-function forwarded({ socket, headers }: IncomingMessage): string[] {
+function buildForwardedHeaders({ socket, headers }: IncomingMessage): string[] {
   return [
     ...['X-Forwarded-For', socket.remoteAddress ?? ''],
     ...['X-Forwarded-Host', headers.host ?? ''],
@@ -138,6 +151,6 @@ function forwarded({ socket, headers }: IncomingMessage): string[] {
 }
 
 /** Removes the client's own forwarding headers, since apps trust the first value. */
-function unclaimed(raw: readonly string[]): string[] {
+function removeForwardedHeaders(raw: readonly string[]): string[] {
   return mapHeaders(raw, (name, value) => (/^(x-forwarded-.*|forwarded)$/.test(name) ? undefined : value));
 }

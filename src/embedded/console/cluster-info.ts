@@ -1,11 +1,11 @@
 import { componentTable } from '../../protocols/components.ts';
 import type { ConsoleCluster, ConsoleNode, ConsoleSettings } from '../../protocols/console.ts';
-import { HttpError } from '../../support/http-server.ts';
+import { HttpError } from '../../support/http/server.ts';
 import type { ProbeNodes } from './node-probe.ts';
-import { type Agent, addressOf, type Services, splitAddress } from './services.ts';
+import { getAgentAddress, type RegisteredAgent, type ServiceClient, splitAddress } from './service-client.ts';
 
 /** The wait for the leading master is short, since the cluster can be shown without its response. */
-const patienceMs = 300;
+const masterTimeoutMs = 300;
 
 /**
  * Returns a function that describes the cluster and the state of its nodes. Only the leading master knows the nodes
@@ -14,29 +14,29 @@ const patienceMs = 300;
  */
 export function createClusterInfo(
   { cluster }: ConsoleSettings,
-  services: Services,
+  services: ServiceClient,
   probeNodes: ProbeNodes,
 ): () => Promise<ConsoleCluster> {
-  let agents: readonly Agent[] = [];
+  let agents: readonly RegisteredAgent[] = [];
   return async () => {
-    const known = await services.agents(AbortSignal.timeout(patienceMs)).catch(() => []);
+    const known = await services.agents(AbortSignal.timeout(masterTimeoutMs)).catch(() => []);
     if (known.length > 0) agents = known;
-    const nodes = [...cluster.nodes, ...laterNodes(cluster.nodes, agents)];
+    const nodes = [...cluster.nodes, ...listAddedNodes(cluster.nodes, agents)];
     return { ...cluster, version: componentTable.console.version, nodes: await probeNodes(nodes) };
   };
 }
 
 /** Lists the nodes that were added after the console started: those of agents that aren't in `known`. */
-function laterNodes(known: readonly ConsoleNode[], agents: readonly Agent[]): ConsoleNode[] {
+function listAddedNodes(known: readonly ConsoleNode[], agents: readonly RegisteredAgent[]): ConsoleNode[] {
   const names = new Set(known.map(({ name }) => name));
   return agents
-    .filter((agent) => !names.has(nodeOf(agent)))
-    .map((agent) => agentNode(agent, known[0]))
+    .filter((agent) => !names.has(getNodeName(agent)))
+    .map((agent) => describeAddedNode(agent, known[0]))
     .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
 }
 
 /** Returns the agent's `node` attribute, which devcluster sets, or else its host name. */
-function nodeOf({ attributes, hostname }: Agent): string {
+function getNodeName({ attributes, hostname }: RegisteredAgent): string {
   return typeof attributes?.node === 'string' ? attributes.node : hostname;
 }
 
@@ -44,12 +44,12 @@ function nodeOf({ attributes, hostname }: Agent): string {
  * An added node runs the components that every node has. Their ports have the same offsets from the agent's port as on
  * a control node.
  */
-function agentNode(agent: Agent, model: ConsoleNode | undefined): ConsoleNode {
-  const [host, port] = splitAddress(addressOf(agent));
+function describeAddedNode(agent: RegisteredAgent, model: ConsoleNode | undefined): ConsoleNode {
+  const [host, port] = splitAddress(getAgentAddress(agent));
   const services = model?.services ?? [];
   const [, modelPort] = splitAddress(services.find(({ component }) => component === 'mesos-agent')?.address ?? '');
   return {
-    name: nodeOf(agent),
+    name: getNodeName(agent),
     address: host,
     control: false,
     services: services
@@ -62,10 +62,14 @@ function agentNode(agent: Agent, model: ConsoleNode | undefined): ConsoleNode {
 }
 
 /** The URL of the HTTP API of Mesos-DNS on a node. @throws HttpError 404 */
-export async function dnsUrl({ cluster }: ConsoleSettings, services: Services, name: string): Promise<string> {
+export async function findDnsApiUrl(
+  { cluster }: ConsoleSettings,
+  services: ServiceClient,
+  name: string,
+): Promise<string> {
   const nodes = cluster.nodes.some((node) => node.name === name)
     ? cluster.nodes
-    : laterNodes(cluster.nodes, await services.agents());
+    : listAddedNodes(cluster.nodes, await services.agents());
   const node = nodes.find((each) => each.name === name);
   const service = node?.services.find(({ component }) => component === 'mesos-dns');
   if (service) return `http://${service.address}`;

@@ -3,8 +3,8 @@ import { pipeline } from 'node:stream/promises';
 import { StringDecoder } from 'node:string_decoder';
 import { dockerLabels } from '../../protocols/docker-labels.ts';
 import { createDemultiplexer } from '../../protocols/docker-output.ts';
-import { HttpError } from '../../support/http-server.ts';
-import { connectionTo, listContainers, stream } from '../docker-engine.ts';
+import { HttpError } from '../../support/http/server.ts';
+import { createEngineConnection, listContainers, streamFromEngine } from '../docker-engine.ts';
 
 /**
  * Docker selects logs by lines, not by bytes, so the size is converted. The estimate is low on purpose, since only some
@@ -23,7 +23,7 @@ export async function openContainerLog(
   { cluster, node, component }: { cluster: string; node: string; component: string },
   bytes: number,
 ): Promise<(response: ServerResponse) => void> {
-  const engine = connectionTo(socketPath);
+  const engine = createEngineConnection(socketPath);
   const containers = await listContainers(engine, { [dockerLabels.cluster]: cluster, [dockerLabels.node]: node });
   const container = containers.find(({ Labels }) => {
     const runs = Labels[dockerLabels.component]?.split(',') ?? [];
@@ -33,13 +33,13 @@ export async function openContainerLog(
   // A node's host prefixes lines with the names of its services.
   const prefix = container.Labels[dockerLabels.kind] === 'node' ? `${component} | ` : '';
   const path = `/containers/${container.Id}/logs?stdout=1&stderr=${prefix ? 0 : 1}&follow=1&tail=${Math.ceil(bytes / bytesPerLine)}`;
-  const log = await stream(engine, path, undefined);
+  const log = await streamFromEngine(engine, path, undefined);
   // The pipeline reads only as fast as the client does, and ends when the client disconnects.
-  return (response) => void pipeline(log, (output) => ownLines(output, prefix), response).catch(() => {});
+  return (response) => void pipeline(log, (output) => filterLinesByPrefix(output, prefix), response).catch(() => {});
 }
 
 /** Yields the lines of Docker's stream that begin with the prefix, without the prefix. */
-async function* ownLines(output: AsyncIterable<Buffer>, prefix: string): AsyncGenerator<string> {
+async function* filterLinesByPrefix(output: AsyncIterable<Buffer>, prefix: string): AsyncGenerator<string> {
   const split = createDemultiplexer(false);
   // Chunks may end in the middle of a character.
   const text = new StringDecoder('utf8');
@@ -48,12 +48,12 @@ async function* ownLines(output: AsyncIterable<Buffer>, prefix: string): AsyncGe
     const { stdout, stderr } = split(chunk);
     const lines = `${rest}${text.write(Buffer.concat([...stdout, ...stderr]))}`.split(/(?<=\n)/);
     rest = lines.at(-1)?.endsWith('\n') ? '' : (lines.pop() ?? '');
-    yield own(lines);
+    yield filterLines(lines);
   }
   // The program's last line may have no end.
-  yield own([rest]);
+  yield filterLines([rest]);
 
-  function own(lines: readonly string[]): string {
+  function filterLines(lines: readonly string[]): string {
     return lines.flatMap((line) => (line.startsWith(prefix) ? [line.slice(prefix.length)] : [])).join('');
   }
 }

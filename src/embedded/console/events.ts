@@ -1,11 +1,11 @@
 import type { ServerResponse } from 'node:http';
 import type { ConsoleConnection } from '../../protocols/console.ts';
-import { createBackoff } from '../../support/backoff.ts';
-import type { Cancel, Clock } from '../../support/clock.ts';
+import { createBackoff } from '../../support/async/backoff.ts';
 import { messageOf } from '../../support/errors.ts';
-import { handled } from '../../support/http-server.ts';
-import type { Logger } from '../../support/logger.ts';
-import { commonHeaders } from './rules.ts';
+import { handled } from '../../support/http/server.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
+import { commonHeaders } from './browser-security.ts';
 
 /** A source of events, which are passed on unchanged. */
 export interface EventSource {
@@ -29,19 +29,19 @@ export interface EventHub {
 
 /** The delays before reconnecting to a source. They start over after each successful connection. */
 const reconnectPolicy = { firstMs: 50, maxMs: 1000 };
-const lookAgainMs = 1_000;
+const pollMs = 1_000;
 /** A heartbeat at this interval shows a page that the console is still there. */
-const beatMs = 5_000;
+const heartbeatMs = 5_000;
 /** A page that is this far behind was suspended, and starts over when it resumes. */
-const mostBehind = 32 << 20;
+const maxBufferedBytes = 32 << 20;
 
 /**
  * Distributes events to all open pages. The hub has one subscription to each source, and none while no page is open.
- * @param look a document that is polled, and sent to each new page and whenever it has changed
+ * @param polled a document that is polled, and sent to each new page and whenever it has changed
  */
 export function createEventHub(
   sources: readonly EventSource[],
-  look: { name: string; document: () => Promise<object> },
+  polled: { name: string; document: () => Promise<object> },
   clock: Clock,
   log: Logger,
 ): EventHub {
@@ -50,13 +50,13 @@ export function createEventHub(
   let following: AbortController | undefined;
   let stopBeats: Cancel = () => {};
   /** The document as it was sent last. */
-  let seen = '';
+  let lastDocument = '';
 
   const send = (event: string, data: string) => {
     const text = `event: ${event}\ndata: ${data}\n\n`;
     for (const page of pages) {
       page.write(text);
-      if (page.writableLength > mostBehind) page.destroy();
+      if (page.writableLength > maxBufferedBytes) page.destroy();
     }
   };
   const setConnection = (connection: ConsoleConnection) => {
@@ -83,31 +83,31 @@ export function createEventHub(
       }
       if (signal.aborted) return;
       if (connections.get(source.name)?.state !== 'lost') setConnection({ source: source.name, state: 'lost' });
-      await pause(clock, backoff.next(), signal);
+      await sleepOnClock(clock, backoff.next(), signal);
     }
   };
 
-  const keepLooking = async (signal: AbortSignal) => {
-    for (; !signal.aborted; await pause(clock, lookAgainMs, signal)) {
-      const text = await look.document().then(JSON.stringify, () => seen);
-      if (text === seen || signal.aborted) continue;
-      seen = text;
-      send(look.name, text);
+  const keepPolling = async (signal: AbortSignal) => {
+    for (; !signal.aborted; await sleepOnClock(clock, pollMs, signal)) {
+      const text = await polled.document().then(JSON.stringify, () => lastDocument);
+      if (text === lastDocument || signal.aborted) continue;
+      lastDocument = text;
+      send(polled.name, text);
     }
   };
 
   const begin = () => {
     following = new AbortController();
-    void keepLooking(following.signal);
+    void keepPolling(following.signal);
     for (const source of sources) void keepFollowing(source, following.signal);
-    stopBeats = clock.every(beatMs, () => send('beat', '{}'));
+    stopBeats = clock.every(heartbeatMs, () => send('beat', '{}'));
   };
   const end = () => {
     following?.abort();
     following = undefined;
     stopBeats();
     connections.clear();
-    seen = '';
+    lastDocument = '';
   };
 
   return {
@@ -120,7 +120,7 @@ export function createEventHub(
       response.write('retry: 500\n\n');
       for (const connection of connections.values())
         response.write(`event: connection\ndata: ${JSON.stringify(connection)}\n\n`);
-      if (seen !== '') response.write(`event: ${look.name}\ndata: ${seen}\n\n`);
+      if (lastDocument !== '') response.write(`event: ${polled.name}\ndata: ${lastDocument}\n\n`);
       pages.add(response);
       response.once('close', () => {
         pages.delete(response);
@@ -136,7 +136,7 @@ export function createEventHub(
   };
 }
 
-export function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+export function sleepOnClock(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {
       cancel();

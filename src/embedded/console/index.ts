@@ -1,11 +1,11 @@
 import { createServer } from 'node:http';
 import { hostname } from 'node:os';
 import { type ConsoleSettings, readConsoleSettings } from '../../protocols/console.ts';
+import { createScope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
-import { createHttpServer } from '../../support/http-server.ts';
-import { createScope } from '../../support/scope.ts';
+import { createHttpServer } from '../../support/http/server.ts';
 import type { ServiceContext, StartService } from '../service.ts';
-import type { Console } from './console.ts';
+import type { ConsoleServer } from './console.ts';
 
 /**
  * Starts the console's server, which serves the cluster's web UI, forwards its requests to the cluster's services, and
@@ -14,7 +14,7 @@ import type { Console } from './console.ts';
 export const start: StartService = async (context) => {
   const settings = readConsoleSettings(context.env);
   const scope = createScope();
-  let loading: Promise<Console> | undefined;
+  let loading: Promise<ConsoleServer> | undefined;
   const load = () => (loading ??= import('./console.ts').then(({ createConsole }) => createConsole(settings, context)));
   scope.defer(async () => (await loading)?.close());
   try {
@@ -27,7 +27,7 @@ export const start: StartService = async (context) => {
   return { exited: new Promise(() => {}), ready: Promise.resolve(), stop: () => scope.close() };
 };
 
-type Load = () => Promise<Console>;
+type Load = () => Promise<ConsoleServer>;
 type Defer = (undo: () => unknown) => void;
 
 async function listenForPages({ listen }: ConsoleSettings, context: ServiceContext, load: Load, defer: Defer) {
@@ -44,7 +44,7 @@ async function listenForPages({ listen }: ConsoleSettings, context: ServiceConte
     upgrade: async (request, socket, head) => (await load()).upgrade(request, socket, head),
     routes: [
       { method: 'GET', path: /^\/health$/, handler: () => ({ status: 200, body: '' }) },
-      { method: '*', path: /^/, handler: async (request, response) => (await load()).answer(request, response) },
+      { method: '*', path: /^/, handler: async (request, response) => (await load()).handleRequest(request, response) },
     ],
   });
   defer(() => server.close());

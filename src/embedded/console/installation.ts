@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../support/package-root.ts';
+import { packageRoot } from '../../support/package/package-root.ts';
 
 /** Returns the body of an error response if the package from which this console was started no longer exists. */
-export function missingInstallation(): { message: string; hint: string } | undefined {
+export function describeMissingInstallation(): { message: string; hint: string } | undefined {
   if (existsSync(join(packageRoot(), 'package.json'))) return undefined;
   return {
     message: `This console was started by the devcluster in ${packageRoot()}, which was moved or removed`,

@@ -4,15 +4,15 @@ import type { ServerResponse } from 'node:http';
 import { dirname, join } from 'node:path';
 import { components } from '../../protocols/components.ts';
 import type { ConsoleSettings } from '../../protocols/console.ts';
-import type { Clock } from '../../support/clock.ts';
-import { HttpError, type HttpRequest, handled } from '../../support/http-server.ts';
+import { HttpError, type HttpRequest, handled } from '../../support/http/server.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import { commonHeaders, contentPolicy } from './browser-security.ts';
 import { openContainerLog } from './container-logs.ts';
-import { commonHeaders, contentPolicy } from './rules.ts';
 
-const mostBytes = 10 << 20;
-const usualBytes = 64 << 10;
+const maxBytes = 10 << 20;
+const defaultBytes = 64 << 10;
 /** A log is polled at this interval, since file notifications aren't reliable on all systems. */
-const lookMs = 250;
+const pollMs = 250;
 
 /** Streams the end of a service's log, and then new lines until the client disconnects. */
 export async function streamLog(
@@ -22,8 +22,8 @@ export async function streamLog(
   clock: Clock,
 ): Promise<typeof handled> {
   const { node = '', component = '' } = request.params;
-  const wanted = Number(request.query.get('bytes') ?? usualBytes);
-  const bytes = Number.isFinite(wanted) ? Math.min(Math.max(0, wanted), mostBytes) : usualBytes;
+  const requestedBytes = Number(request.query.get('bytes') ?? defaultBytes);
+  const bytes = Number.isFinite(requestedBytes) ? Math.min(Math.max(0, requestedBytes), maxBytes) : defaultBytes;
   const write = await openLog(settings, { node, component }, bytes, clock);
   response.writeHead(200, {
     ...commonHeaders,
@@ -57,26 +57,31 @@ async function openLog(
   const path = join(nodesDir, node, 'logs', `${component}.log`);
   const file = isKnown && /^[\w-][\w.-]*$/.test(node) ? await open(path).catch(() => undefined) : undefined;
   if (!file) throw new HttpError(404, { message: `There is no log of ${node}/${component}` });
-  return (response) => void follow({ path, file }, bytes, response, clock);
+  return (response) => void followLogFile({ path, file }, bytes, response, clock);
 }
 
 /** Copies the last `bytes` of an open log, and then new lines. Continues with the next file when the log is rotated. */
-async function follow(log: { path: string; file: FileHandle }, bytes: number, response: ServerResponse, clock: Clock) {
+async function followLogFile(
+  log: { path: string; file: FileHandle },
+  bytes: number,
+  response: ServerResponse,
+  clock: Clock,
+) {
   const { path } = log;
   let { file } = log;
   try {
-    let at = await beginning(file, bytes);
+    let at = await findTailStart(file, bytes);
     while (!response.destroyed) {
-      at += await copy(file, at, response);
+      at += await copyNewBytes(file, at, response);
       const next = (await isCurrent(path, await file.stat())) ? undefined : await open(path).catch(() => undefined);
       if (!next) {
         // During a rotation the file is missing for a moment, but the folder only disappears when the node is removed.
         if (!existsSync(dirname(path))) break;
-        await new Promise<void>((resolve) => void clock.after(lookMs, resolve));
+        await new Promise<void>((resolve) => void clock.after(pollMs, resolve));
         continue;
       }
       // The old file may have new lines from before the rotation.
-      await copy(file, at, response);
+      await copyNewBytes(file, at, response);
       await file.close();
       file = next;
       at = 0;
@@ -95,7 +100,7 @@ async function isCurrent(path: string, { ino, dev }: Stats): Promise<boolean> {
 }
 
 /** The start of the first complete line in the last bytes. */
-async function beginning(file: FileHandle, bytes: number): Promise<number> {
+async function findTailStart(file: FileHandle, bytes: number): Promise<number> {
   const { size } = await file.stat();
   const from = Math.max(0, size - bytes);
   if (from === 0 || bytes === 0) return from;
@@ -105,18 +110,18 @@ async function beginning(file: FileHandle, bytes: number): Promise<number> {
 }
 
 /** @returns the number of bytes */
-async function copy(file: FileHandle, from: number, response: ServerResponse): Promise<number> {
+async function copyNewBytes(file: FileHandle, from: number, response: ServerResponse): Promise<number> {
   let copied = 0;
   for (;;) {
     const { bytesRead, buffer } = await file.read(Buffer.alloc(64 << 10), 0, 64 << 10, from + copied);
     if (bytesRead === 0 || response.destroyed) return copied;
     copied += bytesRead;
-    if (!response.write(buffer.subarray(0, bytesRead))) await drained(response);
+    if (!response.write(buffer.subarray(0, bytesRead))) await waitForDrain(response);
   }
 }
 
 /** Also resolves when the client disconnects. */
-function drained(response: ServerResponse): Promise<void> {
+function waitForDrain(response: ServerResponse): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {
       response.off('drain', done);

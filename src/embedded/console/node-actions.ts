@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { ConsoleSettings } from '../../protocols/console.ts';
-import { type HttpAnswer, HttpError } from '../../support/http-server.ts';
-import { packageRoot } from '../../support/package-root.ts';
-import { missingInstallation } from './installation.ts';
-import { commonHeaders } from './rules.ts';
+import { HttpError, type HttpResult } from '../../support/http/server.ts';
+import { packageRoot } from '../../support/package/package-root.ts';
+import { commonHeaders } from './browser-security.ts';
+import { describeMissingInstallation } from './installation.ts';
 
 /** The actions on nodes, with their commands. */
 const commands: Readonly<Record<string, readonly string[]>> = {
@@ -17,23 +17,23 @@ const commands: Readonly<Record<string, readonly string[]>> = {
  * This response means that the action is complete. For the console's own node it is sent earlier, since that node may
  * be about to end.
  */
-const accepted: HttpAnswer = { status: 202, headers: commonHeaders, body: {} };
+const accepted: HttpResult = { status: 202, headers: commonHeaders, body: {} };
 
 /**
  * Injects a fault into a node, or undoes one, by running the devcluster command, which also takes the cluster's lock.
  * @throws HttpError with the command's own message
  */
-export async function actOnNode(
+export async function runNodeAction(
   { cluster, nodesDir, node: self }: ConsoleSettings,
   { node = '', action = '' }: Readonly<Record<string, string>>,
-): Promise<HttpAnswer> {
+): Promise<HttpResult> {
   const command = commands[action];
   if (!command) throw new HttpError(404, { message: `There is no action '${action}' for nodes` });
   if (nodesDir === undefined || cluster.faults !== true)
     throw new HttpError(501, {
       message: cluster.faults === true ? "This console doesn't control nodes" : cluster.faults,
     });
-  const missing = missingInstallation();
+  const missing = describeMissingInstallation();
   if (missing) throw new HttpError(501, missing);
   // A name that begins with a hyphen would be taken for an option.
   const args = ['--json', '--cluster', cluster.name, ...command, '--', node];
@@ -56,13 +56,13 @@ export async function actOnNode(
     child.once('close', resolve);
   });
   if (code === 0) return accepted;
-  throw new HttpError(statuses[code ?? 1] ?? 500, explanation(output));
+  throw new HttpError(statusByExitCode[code ?? 1] ?? 500, parseCommandError(output));
 }
 
 /** The HTTP status for each exit code of the command. */
-const statuses: Readonly<Record<number, number>> = { 2: 400, 3: 501, 4: 504, 5: 404, 6: 409 };
+const statusByExitCode: Readonly<Record<number, number>> = { 2: 400, 3: 501, 4: 504, 5: 404, 6: 409 };
 
-function explanation(output: string): { message: string; hint?: string } {
+function parseCommandError(output: string): { message: string; hint?: string } {
   try {
     const { message, hint } = (JSON.parse(output) as { error: { message: string; hint?: string } }).error;
     return { message, ...(hint === undefined ? {} : { hint }) };

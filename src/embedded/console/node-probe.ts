@@ -2,21 +2,21 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Component } from '../../protocols/components.ts';
 import type { ConsoleNode, ConsoleService, ConsoleSettings } from '../../protocols/console.ts';
-import { fourLetterWord, serverMode } from '../../protocols/zookeeper/four-letter-word.ts';
-import type { Clock } from '../../support/clock.ts';
-import { httpCall } from '../../support/http-client.ts';
-import type { Network } from '../../support/network.ts';
-import { type ProcessIdentity, stateOf } from '../../support/process.ts';
-import { type Services, splitAddress } from './services.ts';
+import { parseServerMode, sendFourLetterWord } from '../../protocols/zookeeper/four-letter-word.ts';
+import { httpCall } from '../../support/http/client.ts';
+import type { Network } from '../../support/net/network.ts';
+import { type ProcessIdentity, readProcessState } from '../../support/processes/process.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import { type ServiceClient, splitAddress } from './service-client.ts';
 
 /** Adds the state of nodes and their services, and which services lead. */
 export type ProbeNodes = (nodes: readonly ConsoleNode[]) => Promise<ConsoleNode[]>;
 
 /** A service that takes longer to respond is shown as down. The timeout is extended on a busy machine. */
-const usualMs = 800;
+const baseTimeoutMs = 800;
 
 /** Paths that each service can serve with very little work. ZooKeeper has no HTTP server, and is probed with `srvr`. */
-const paths: Readonly<Partial<Record<Component, string>>> = {
+const probePaths: Readonly<Partial<Record<Component, string>>> = {
   'mesos-master': '/health',
   'mesos-agent': '/health',
   marathon: '/ping',
@@ -28,48 +28,48 @@ const paths: Readonly<Partial<Record<Component, string>>> = {
 export function createNodeProbe(
   { nodesDir }: ConsoleSettings,
   network: Network,
-  services: Services,
-  clock: Pick<Clock, 'patience'>,
+  services: ServiceClient,
+  clock: Pick<Clock, 'lagAllowanceMs'>,
 ): ProbeNodes {
-  const answerMs = () => usualMs + clock.patience();
-  const answers = async ({ component, address }: ConsoleService): Promise<'leader' | 'running' | 'down'> => {
-    const path = paths[component];
+  const getTimeoutMs = () => baseTimeoutMs + clock.lagAllowanceMs();
+  const probeService = async ({ component, address }: ConsoleService): Promise<'leader' | 'running' | 'down'> => {
+    const path = probePaths[component];
     try {
       if (path !== undefined) {
         const { status } = await httpCall(`http://${address}${path}`, {
           agent: network.httpAgent,
-          timeoutMs: answerMs(),
+          timeoutMs: getTimeoutMs(),
         });
         return status < 500 ? 'running' : 'down';
       }
       const [host, port] = splitAddress(address);
-      const mode = serverMode(await fourLetterWord('srvr', network.connect(port, host), answerMs()));
+      const mode = parseServerMode(await sendFourLetterWord('srvr', network.connect(port, host), getTimeoutMs()));
       if (mode === undefined) return 'down';
       return mode === 'leader' || mode === 'standalone' ? 'leader' : 'running';
     } catch {
       return 'down';
     }
   };
-  const leaders = async (): Promise<Set<string>> => {
+  const fetchLeaders = async (): Promise<Set<string>> => {
     // This timeout isn't extended: the page may learn the leaders later, but must see promptly that a node is gone.
-    const signal = AbortSignal.timeout(usualMs);
-    const answers = await Promise.allSettled([
+    const signal = AbortSignal.timeout(baseTimeoutMs);
+    const results = await Promise.allSettled([
       services.leadingMaster(signal).then((url) => new URL(url).host),
       services.leadingMarathon(signal),
     ]);
-    return new Set(answers.flatMap((each) => (each.status === 'fulfilled' ? (each.value ?? []) : [])));
+    return new Set(results.flatMap((each) => (each.status === 'fulfilled' ? (each.value ?? []) : [])));
   };
   return async (nodes) => {
-    const leading = leaders();
+    const leading = fetchLeaders();
     return Promise.all(
       nodes.map(async (node) => {
-        const state = nodesDir === undefined ? undefined : nodeState(nodesDir, node.name);
+        const state = nodesDir === undefined ? undefined : readNodeState(nodesDir, node.name);
         const runs = state === undefined || state === 'running' || state === 'partitioned';
         const probed = await Promise.all(
           node.services.map(async (service): Promise<ConsoleService> => {
-            const answer = runs ? await answers(service) : 'down';
-            const leads = answer === 'leader' || (answer === 'running' && (await leading).has(service.address));
-            return { ...service, state: answer === 'down' ? 'down' : 'running', ...(leads ? { leader: true } : {}) };
+            const result = runs ? await probeService(service) : 'down';
+            const leads = result === 'leader' || (result === 'running' && (await leading).has(service.address));
+            return { ...service, state: result === 'down' ? 'down' : 'running', ...(leads ? { leader: true } : {}) };
           }),
         );
         return { ...node, ...(state === undefined ? {} : { state }), services: probed };
@@ -79,10 +79,10 @@ export function createNodeProbe(
 }
 
 /** The state of a node that is a local process, from the cluster's files. */
-function nodeState(nodesDir: string, name: string): NonNullable<ConsoleNode['state']> {
+function readNodeState(nodesDir: string, name: string): NonNullable<ConsoleNode['state']> {
   const host = readJson<ProcessIdentity>(join(nodesDir, name, 'pid'));
   if (!host) return 'stopped';
-  const state = stateOf(host);
+  const state = readProcessState(host);
   if (state === undefined) return 'failed';
   if (state === 'T') return 'paused';
   return readJson<string[]>(join(nodesDir, '..', 'partitions.json'))?.includes(name) ? 'partitioned' : 'running';

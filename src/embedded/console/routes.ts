@@ -1,14 +1,14 @@
 import type { ConsoleCluster, ConsoleSettings } from '../../protocols/console.ts';
-import { HttpError, type HttpHandler, type HttpRequest, type handled } from '../../support/http-server.ts';
+import { HttpError, type HttpHandler, type HttpRequest, type handled } from '../../support/http/server.ts';
 import type { ServiceContext } from '../service.ts';
 import { streamActivity } from './activity.ts';
-import { dnsUrl } from './cluster-info.ts';
+import { commonHeaders } from './browser-security.ts';
+import { findDnsApiUrl } from './cluster-info.ts';
 import type { EventHub } from './events.ts';
 import { streamLog } from './logs.ts';
-import { actOnNode } from './node-actions.ts';
-import { passOn } from './proxy.ts';
-import { commonHeaders } from './rules.ts';
-import type { Services } from './services.ts';
+import { runNodeAction } from './node-actions.ts';
+import { proxyToService } from './proxy.ts';
+import type { ServiceClient } from './service-client.ts';
 import { readZnode } from './znodes.ts';
 
 /** A route of the console's API. The handler's `params` are still percent-encoded. */
@@ -18,44 +18,46 @@ export interface ApiRoute {
 }
 
 /** The services' own APIs, below the console's address. */
-export function serviceRoutes(settings: ConsoleSettings, services: Services): ApiRoute[] {
+export function createServiceRoutes(settings: ConsoleSettings, services: ServiceClient): ApiRoute[] {
   /** Returns the request's path and query without the path's first segments. */
-  const rest = ({ url }: HttpRequest, words: number) =>
+  const stripPrefix = ({ url }: HttpRequest, segmentCount: number) =>
     `/${url
       .split('/')
-      .slice(words + 1)
+      .slice(segmentCount + 1)
       .join('/')}`;
   return [
     {
       path: /^\/api\/marathon\//,
-      handler: (request, response) => passOn(request, response, (call) => services.marathon(rest(request, 2), call)),
+      handler: (request, response) =>
+        proxyToService(request, response, (call) => services.marathon(stripPrefix(request, 2), call)),
     },
     {
       path: /^\/api\/mesos\//,
-      handler: (request, response) => passOn(request, response, (call) => services.mesos(rest(request, 2), call)),
+      handler: (request, response) =>
+        proxyToService(request, response, (call) => services.mesos(stripPrefix(request, 2), call)),
     },
     {
       path: /^\/api\/agents\/(?<id>[^/]+)\//,
       handler(request, response) {
         const id = decodeURIComponent(request.params.id ?? '');
-        return passOn(request, response, (call) => services.agent(id, rest(request, 3), call));
+        return proxyToService(request, response, (call) => services.agent(id, stripPrefix(request, 3), call));
       },
     },
     {
       path: /^\/api\/dns\/(?<node>[^/]+)\//,
       async handler(request, response): Promise<typeof handled> {
-        const url = `${await dnsUrl(settings, services, request.params.node ?? '')}${rest(request, 3)}`;
-        return passOn(request, response, (call) => services.at('Mesos-DNS', url, call));
+        const url = `${await findDnsApiUrl(settings, services, request.params.node ?? '')}${stripPrefix(request, 3)}`;
+        return proxyToService(request, response, (call) => services.at('Mesos-DNS', url, call));
       },
     },
   ];
 }
 
 /** The console's own API. */
-export function ownRoutes(
+export function createConsoleRoutes(
   settings: ConsoleSettings,
   context: ServiceContext,
-  { services, cluster, events }: { services: Services; cluster: () => Promise<ConsoleCluster>; events: EventHub },
+  { services, cluster, events }: { services: ServiceClient; cluster: () => Promise<ConsoleCluster>; events: EventHub },
 ): ApiRoute[] {
   return [
     {
@@ -79,7 +81,7 @@ export function ownRoutes(
       handler({ method, params }) {
         if (method !== 'POST')
           throw new HttpError(405, { message: 'Actions on nodes require POST' }, { Allow: 'POST' });
-        return actOnNode(settings, params);
+        return runNodeAction(settings, params);
       },
     },
     { path: /^\/api\/activity$/, handler: (_request, response) => streamActivity(services, context.clock, response) },

@@ -3,9 +3,15 @@ import { type ClientRequest, type IncomingMessage, request as startRequest } fro
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createRecordDecoder, encodeRecord } from '../../protocols/recordio.ts';
-import { HttpError } from '../../support/http-server.ts';
-import type { Network } from '../../support/network.ts';
-import { addressOf, json, type Services, splitAddress, textOf } from './services.ts';
+import { HttpError } from '../../support/http/server.ts';
+import type { Network } from '../../support/net/network.ts';
+import {
+  getAgentAddress,
+  readJsonResponse,
+  readResponseText,
+  type ServiceClient,
+  splitAddress,
+} from './service-client.ts';
 
 /** A container's id, with those of the containers around it. */
 interface ContainerId {
@@ -15,7 +21,7 @@ interface ContainerId {
 
 const server = new WebSocketServer({ noServer: true, maxPayload: 1 << 20 });
 /** Starts bash if it is installed, and otherwise sh. No user settings are read, since a task has no home folder. */
-const shell = "export PS1='$ '; command -v bash >/dev/null && exec bash --norc; exec sh";
+const shellCommand = "export PS1='$ '; command -v bash >/dev/null && exec bash --norc; exec sh";
 
 /**
  * Connects a page to a shell in a task through nested containers of Mesos' agents, like `task exec` of Mesos' own
@@ -25,27 +31,31 @@ const shell = "export PS1='$ '; command -v bash >/dev/null && exec bash --norc; 
 export function openShell(
   upgrade: { request: IncomingMessage; socket: Duplex; head: Buffer },
   taskId: string,
-  { services, network, authorization }: { services: Services; network: Network; authorization: string | undefined },
+  {
+    services,
+    network,
+    authorization,
+  }: { services: ServiceClient; network: Network; authorization: string | undefined },
 ): void {
   server.handleUpgrade(upgrade.request, upgrade.socket, upgrade.head, async (page) => {
-    const gone = new AbortController();
-    page.once('close', () => gone.abort());
+    const disconnected = new AbortController();
+    page.once('close', () => disconnected.abort());
     page.on('error', () => {});
     // Messages that come before the shell is ready.
-    const early: Parameters<typeof take>[] = [];
-    let take = (data: Buffer, isBinary: boolean): void => void early.push([data, isBinary]);
-    page.on('message', (data: Buffer, isBinary) => take(data, isBinary));
+    const early: Parameters<typeof handleMessage>[] = [];
+    let handleMessage = (data: Buffer, isBinary: boolean): void => void early.push([data, isBinary]);
+    page.on('message', (data: Buffer, isBinary) => handleMessage(data, isBinary));
     try {
-      const { agent, parent } = await findTask(services, taskId, gone.signal);
+      const { agent, parent } = await findTask(services, taskId, disconnected.signal);
       const id: ContainerId = { value: randomUUID(), parent };
-      const output = await launch(services, agent, id, gone.signal);
+      const output = await launchShellSession(services, agent, id, disconnected.signal);
       const input = attachInput(network, agent, id, authorization);
-      gone.signal.addEventListener('abort', () => input.destroy());
-      take = (data, isBinary) => {
-        const io = isBinary ? typed(data) : control(data);
-        if (io) input.write(encodeRecord(JSON.stringify(attached({ type: 'PROCESS_IO', process_io: io }))));
+      disconnected.signal.addEventListener('abort', () => input.destroy());
+      handleMessage = (data, isBinary) => {
+        const io = isBinary ? toStdinMessage(data) : parseResizeMessage(data);
+        if (io) input.write(encodeRecord(JSON.stringify(toAttachInputCall({ type: 'PROCESS_IO', process_io: io }))));
       };
-      for (const message of early) take(...message);
+      for (const message of early) handleMessage(...message);
       await streamOutput(output, page);
       input.end();
       const ended = await services.at('The agent', `http://${agent}/api/v1`, {
@@ -53,10 +63,12 @@ export function openShell(
         headers: { 'Content-Type': 'application/json', Accept: 'application/json' },
         body: JSON.stringify({ type: 'WAIT_NESTED_CONTAINER', wait_nested_container: { container_id: id } }),
       });
-      const { wait_nested_container: end } = await json<{ wait_nested_container: { exit_status?: number } }>(ended);
-      page.send(JSON.stringify({ exit: exitCode(end.exit_status ?? 0) }));
+      const { wait_nested_container: end } = await readJsonResponse<{
+        wait_nested_container: { exit_status?: number };
+      }>(ended);
+      page.send(JSON.stringify({ exit: toExitCode(end.exit_status ?? 0) }));
     } catch (error) {
-      const body = error instanceof HttpError ? error.answer.body : undefined;
+      const body = error instanceof HttpError ? error.result.body : undefined;
       // If the agent is gone, no message is needed: the page itself shows that the connection has ended.
       if (page.readyState === page.OPEN && typeof body === 'object' && 'message' in body)
         page.send(JSON.stringify({ error: String(body.message) }));
@@ -67,14 +79,14 @@ export function openShell(
 
 /** Finds the agent and the container of a task. */
 async function findTask(
-  services: Services,
+  services: ServiceClient,
   taskId: string,
   signal: AbortSignal,
 ): Promise<{ agent: string; parent: ContainerId }> {
   const [{ tasks }, agents] = await Promise.all([
     services
       .mesos(`/tasks?task_id=${encodeURIComponent(taskId)}`, { signal })
-      .then((answer) => json<{ tasks: Task[] }>(answer)),
+      .then((response) => readJsonResponse<{ tasks: Task[] }>(response)),
     services.agents(signal),
   ]);
   const task = tasks.find(({ id }) => id === taskId);
@@ -83,7 +95,7 @@ async function findTask(
     ?.container_id;
   if (!task || !agent || !parent || task.state !== 'TASK_RUNNING')
     throw new HttpError(404, { message: `The task '${taskId}' is not running` });
-  return { agent: addressOf(agent), parent };
+  return { agent: getAgentAddress(agent), parent };
 }
 
 interface Task {
@@ -93,8 +105,8 @@ interface Task {
   statuses: { container_status?: { container_id?: ContainerId } }[];
 }
 
-async function launch(
-  services: Services,
+async function launchShellSession(
+  services: ServiceClient,
   agent: string,
   id: ContainerId,
   signal: AbortSignal,
@@ -103,11 +115,11 @@ async function launch(
     type: 'LAUNCH_NESTED_CONTAINER_SESSION',
     launch_nested_container_session: {
       container_id: id,
-      command: { value: shell, shell: true },
+      command: { value: shellCommand, shell: true },
       container: { type: 'MESOS', tty_info: {} },
     },
   };
-  const answer = await services.at('The agent', `http://${agent}/api/v1`, {
+  const response = await services.at('The agent', `http://${agent}/api/v1`, {
     method: 'POST',
     headers: {
       'Content-Type': 'application/json',
@@ -117,9 +129,9 @@ async function launch(
     body: JSON.stringify(call),
     signal,
   });
-  if (answer.statusCode === 200) return answer;
+  if (response.statusCode === 200) return response;
   throw new HttpError(502, {
-    message: `The agent can't start a shell in this task: ${(await textOf(answer)).slice(0, 300)}`,
+    message: `The agent can't start a shell in this task: ${(await readResponseText(response)).slice(0, 300)}`,
   });
 }
 
@@ -146,21 +158,21 @@ function attachInput(
     },
   });
   input.on('error', () => {});
-  input.on('response', (answer) => answer.resume());
-  input.write(encodeRecord(JSON.stringify(attached({ type: 'CONTAINER_ID', container_id: id }))));
+  input.on('response', (response) => response.resume());
+  input.write(encodeRecord(JSON.stringify(toAttachInputCall({ type: 'CONTAINER_ID', container_id: id }))));
   return input;
 }
 
-function attached(input: object): object {
+function toAttachInputCall(input: object): object {
   return { type: 'ATTACH_CONTAINER_INPUT', attach_container_input: input };
 }
 
-function typed(data: Buffer): object {
+function toStdinMessage(data: Buffer): object {
   return { type: 'DATA', data: { type: 'STDIN', data: data.toString('base64') } };
 }
 
 /** Converts the page's resize message to Mesos' format. Returns undefined for an invalid message. */
-function control(data: Buffer): object | undefined {
+function parseResizeMessage(data: Buffer): object | undefined {
   const [columns, rows] =
     /^\{\s*"resize"\s*:\s*\[\s*(\d+)\s*,\s*(\d+)\s*\]\s*\}$/.exec(data.toString('utf8'))?.slice(1) ?? [];
   if (columns === undefined) return undefined;
@@ -170,18 +182,18 @@ function control(data: Buffer): object | undefined {
 
 /** If a page reads more slowly than the task writes, the task has to wait. */
 async function streamOutput(output: IncomingMessage, page: WebSocket): Promise<void> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   const decode = createRecordDecoder((record) => {
     const { data } = JSON.parse(record.toString('utf8')) as { data?: { data?: string } };
-    if (data?.data) pieces.push(Buffer.from(data.data, 'base64'));
+    if (data?.data) chunks.push(Buffer.from(data.data, 'base64'));
   });
   for await (const chunk of output) {
     decode(chunk as Buffer);
-    if (pieces.length > 0) await new Promise((resolve) => page.send(Buffer.concat(pieces.splice(0)), resolve));
+    if (chunks.length > 0) await new Promise((resolve) => page.send(Buffer.concat(chunks.splice(0)), resolve));
   }
 }
 
 /** The exit code for a status from wait(2); 128 and the signal's number if a signal ended the command. */
-function exitCode(status: number): number {
+function toExitCode(status: number): number {
   return status & 0x7f ? 128 + (status & 0x7f) : status >> 8;
 }

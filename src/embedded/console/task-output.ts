@@ -1,7 +1,7 @@
 /** Polls the output files of tasks through their agent's files API, for the console's activity stream. */
 import type { OutputChunk } from '../../protocols/console-activity.ts';
 import { maxReadBytes } from '../../protocols/mesos/files.ts';
-import { json, type Services } from './services.ts';
+import { readJsonResponse, type ServiceClient } from './service-client.ts';
 
 /** A task's stdout or stderr that is being followed. Times are in ms since 1970. */
 export interface OutputFile extends Pick<OutputChunk, 'agent' | 'task' | 'stream'> {
@@ -16,8 +16,8 @@ export interface OutputFile extends Pick<OutputChunk, 'agent' | 'task' | 'stream
   changedAt: number;
 }
 
-interface Round {
-  services: Services;
+interface PollRound {
+  services: ServiceClient;
   signal: AbortSignal;
   now(): number;
   send(chunk: OutputChunk): void;
@@ -28,7 +28,7 @@ interface Round {
  * skips ahead to its last lines.
  */
 const roundBytes = 2 * maxReadBytes;
-const leastBytes = 2048;
+const minShareBytes = 2048;
 /** A file may send one line for each of these bytes in its share, which limits floods of very short lines. */
 const bytesPerLine = 128;
 /**
@@ -40,7 +40,7 @@ const idlePerRound = 16;
 const timeoutMs = 5000;
 
 /** Sends what is new in the files of one agent, and removes those of ended tasks from the set. */
-export async function readRound(files: Set<OutputFile>, round: Round): Promise<void> {
+export async function pollOutputFiles(files: Set<OutputFile>, round: PollRound): Promise<void> {
   const isIdle = (file: OutputFile) => file.endedAt === undefined && round.now() - file.changedAt > idleMs;
   const all = [...files].sort((a, b) => a.checkedAt - b.checkedAt);
   const changed: { file: OutputFile; isComplete: boolean }[] = [];
@@ -48,7 +48,7 @@ export async function readRound(files: Set<OutputFile>, round: Round): Promise<v
     const hasEnded = file.endedAt !== undefined;
     if (hasEnded) files.delete(file);
     file.checkedAt = round.now();
-    const { offset: size } = (await read(round, file, { offset: '-1' })) ?? {};
+    const { offset: size } = (await readFileRange(round, file, { offset: '-1' })) ?? {};
     if (!size) file.emptyAt = file.checkedAt;
     if (size === undefined) continue;
     // The task may have truncated it.
@@ -57,16 +57,16 @@ export async function readRound(files: Set<OutputFile>, round: Round): Promise<v
     if (size !== file.size) file.changedAt = round.now();
     file.size = size;
   }
-  const share = Math.min(maxReadBytes, Math.max(leastBytes, Math.floor(roundBytes / changed.length)));
-  for (const { file, isComplete } of changed) await sendNew(round, file, share, isComplete);
+  const share = Math.min(maxReadBytes, Math.max(minShareBytes, Math.floor(roundBytes / changed.length)));
+  for (const { file, isComplete } of changed) await sendNewOutput(round, file, share, isComplete);
 }
 
 /** @param isComplete whether a last line without a newline is sent too */
-async function sendNew(round: Round, file: OutputFile, share: number, isComplete: boolean): Promise<void> {
+async function sendNewOutput(round: PollRound, file: OutputFile, share: number, isComplete: boolean): Promise<void> {
   const { agent, task, stream, size, offset: sent = 0 } = file;
   const from = Math.max(sent, size - share);
   const range = { offset: String(from), length: String(size - from) };
-  const { offset = from, data = '' } = (await read(round, file, range)) ?? {};
+  const { offset = from, data = '' } = (await readFileRange(round, file, range)) ?? {};
   // The API replaces invalid UTF-8, which hides the length of the text in bytes.
   const isExact = !data.includes('\ufffd');
   const whole = isComplete || !isExact || offset > sent ? data : data.slice(0, data.lastIndexOf('\n') + 1);
@@ -82,12 +82,17 @@ async function sendNew(round: Round, file: OutputFile, share: number, isComplete
   round.send({ agent, task, stream, offset: start, next, text, ...first, at: file.endedAt ?? round.now() });
 }
 
-async function read({ services, signal }: Round, { agent, path }: OutputFile, range: Record<string, string>) {
+async function readFileRange(
+  { services, signal }: PollRound,
+  { agent, path }: OutputFile,
+  range: Record<string, string>,
+) {
   signal.throwIfAborted();
   const call = { signal: AbortSignal.timeout(timeoutMs) };
-  const answer = await services.agent(agent, `/files/read?${new URLSearchParams({ path, ...range })}`, call);
-  if (answer.statusCode !== 404 && answer.statusCode !== 400) return json<{ offset: number; data: string }>(answer);
+  const response = await services.agent(agent, `/files/read?${new URLSearchParams({ path, ...range })}`, call);
+  if (response.statusCode !== 404 && response.statusCode !== 400)
+    return readJsonResponse<{ offset: number; data: string }>(response);
   // The file doesn't exist yet, or no longer.
-  answer.resume();
+  response.resume();
   return undefined;
 }

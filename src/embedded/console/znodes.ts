@@ -1,21 +1,26 @@
 import { createZooKeeperClient } from '../../protocols/zookeeper/client.ts';
-import { isPath } from '../../protocols/zookeeper/connect-string.ts';
+import { isZnodePath } from '../../protocols/zookeeper/connect-string.ts';
 import { isZooKeeperError } from '../../protocols/zookeeper/errors.ts';
 import { messageOf } from '../../support/errors.ts';
-import { type HttpAnswer, HttpError } from '../../support/http-server.ts';
+import { HttpError, type HttpResult } from '../../support/http/server.ts';
 import type { ServiceContext } from '../service.ts';
-import { commonHeaders } from './rules.ts';
+import { commonHeaders } from './browser-security.ts';
 
-const sessionMs = 4_000;
-const mostBytes = 1 << 20;
+const sessionTimeoutMs = 4_000;
+const maxDataBytes = 1 << 20;
 
 /**
  * Reads a znode with its data and the names of its children. Each call opens a new session, since pages only request
  * znodes now and then.
  */
-export async function readZnode(servers: string, path: string, context: ServiceContext): Promise<HttpAnswer> {
-  if (!isPath(path)) throw new HttpError(400, { message: `'${path}' is not the path of a znode` });
-  const client = createZooKeeperClient({ ...context, servers, sessionTimeoutMs: sessionMs, renew: false });
+export async function readZnode(servers: string, path: string, context: ServiceContext): Promise<HttpResult> {
+  if (!isZnodePath(path)) throw new HttpError(400, { message: `'${path}' is not the path of a znode` });
+  const client = createZooKeeperClient({
+    ...context,
+    servers,
+    sessionTimeoutMs: sessionTimeoutMs,
+    replacesExpiredSession: false,
+  });
   try {
     const [{ data, stat }, children] = await Promise.all([client.getData(path), client.getChildren(path)]);
     const body = {
@@ -25,7 +30,7 @@ export async function readZnode(servers: string, path: string, context: ServiceC
         Object.entries(stat).map(([name, value]) => [name, typeof value === 'bigint' ? String(value) : value]),
       ),
       size: data?.length ?? 0,
-      data: shown(data ?? Buffer.alloc(0)),
+      data: formatData(data ?? Buffer.alloc(0)),
       children: children.sort(),
     };
     return { status: 200, headers: commonHeaders, body };
@@ -38,11 +43,11 @@ export async function readZnode(servers: string, path: string, context: ServiceC
 }
 
 /** Returns the data as text if it is valid UTF-8, and otherwise in base64. */
-function shown(data: Buffer): { text: string } | { base64: string } {
-  const cut = data.subarray(0, mostBytes);
+function formatData(data: Buffer): { text: string } | { base64: string } {
+  const cut = data.subarray(0, maxDataBytes);
   try {
     // The last character may be incomplete.
-    return { text: new TextDecoder('utf-8', { fatal: true }).decode(cut, { stream: data.length > mostBytes }) };
+    return { text: new TextDecoder('utf-8', { fatal: true }).decode(cut, { stream: data.length > maxDataBytes }) };
   } catch {
     return { base64: cut.toString('base64') };
   }

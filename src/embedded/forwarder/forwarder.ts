@@ -4,16 +4,16 @@ import { createServer, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import {
   type ForwardedNode,
-  type ForwarderAnswer,
-  type ForwarderQuestion,
+  type ForwarderRequest,
+  type ForwarderResponse,
   type ForwarderSpec,
   type ForwarderStatus,
   onLine,
 } from '../../protocols/port-forwarder.ts';
-import type { Clock } from '../../support/clock.ts';
-import type { Logger } from '../../support/logger.ts';
-import { type Admission, createNetwork, type Endpoint, type Network } from '../../support/network.ts';
-import type { PortForward } from '../../support/port-forward.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import { type Admission, createNetwork, type Endpoint, type Network } from '../../support/net/network.ts';
+import type { PortForward } from '../../support/net/port-forward.ts';
+import type { Clock } from '../../support/time/clock.ts';
 import { createNetlinkLookup } from '../access/netlink-lookup.ts';
 import { createOwnerAccess } from '../access/owner-access.ts';
 import { createSocketLookup } from '../access/socket-lookup.ts';
@@ -41,34 +41,38 @@ export async function startForwarder(
   const network = createNetwork(undefined, admission.admit);
   const dialler = createDialler(network);
   const options = { network: { connect: dialler.connect, listen: network.listen }, clock };
-  const tell = (problem?: string) => {
+  const reportStatus = (problem?: string) => {
     if (problem !== undefined) log.warn(problem);
-    const of = (ports: (node: Node) => NodePorts) => [...nodes.values()].flatMap((node) => ports(node).problems());
-    const status: ForwarderStatus = { services: of(({ services }) => services), tasks: of(({ tasks }) => tasks) };
+    const listProblems = (ports: (node: NodeForwarding) => NodePorts) =>
+      [...nodes.values()].flatMap((node) => ports(node).problems());
+    const status: ForwarderStatus = {
+      services: listProblems(({ services }) => services),
+      tasks: listProblems(({ tasks }) => tasks),
+    };
     report(status);
   };
   const isServed = (key: string): boolean => [...nodes.values()].some(({ tasks }) => tasks.holds(key));
   const createPorts = () => ({
-    services: createNodePorts(options, tell),
-    tasks: createNodePorts(options, tell, isServed),
+    services: createNodePorts(options, reportStatus),
+    tasks: createNodePorts(options, reportStatus, isServed),
   });
-  const nodes: ReadonlyMap<string, Node> = new Map(
-    spec.nodes.map((node) => [node.name, createNode(node, spec, createPorts())]),
+  const nodes: ReadonlyMap<string, NodeForwarding> = new Map(
+    spec.nodes.map((node) => [node.name, createNodeForwarding(node, spec, createPorts())]),
   );
-  const answer = async (question: ForwarderQuestion, host: Socket): Promise<ForwarderAnswer> => {
-    const { id, node } = question;
-    if ('taskPorts' in question) {
-      const problems = await nodes.get(node)?.tell(host, question.taskPorts, question.servicePorts ?? []);
+  const handleRequest = async (request: ForwarderRequest, host: Socket): Promise<ForwarderResponse> => {
+    const { id, node } = request;
+    if ('taskPorts' in request) {
+      const problems = await nodes.get(node)?.updatePorts(host, request.taskPorts, request.servicePorts ?? []);
       return { id, problems: problems ?? [`there is no node '${node}'`] };
     }
-    const { from, to } = question;
+    const { from, to } = request;
     return { id, admitted: (await dialler.hasDialled(from)) || (await admission.admit(to, from)) };
   };
-  const closeLinks = await listenForHosts(spec.socketPath, answer, log, (host) => {
-    for (const node of nodes.values()) node.left(host);
+  const closeLinks = await listenForHosts(spec.socketPath, handleRequest, log, (host) => {
+    for (const node of nodes.values()) node.onHostDisconnected(host);
   });
-  await Promise.all([...nodes.values()].map((node) => node.begin()));
-  tell();
+  await Promise.all([...nodes.values()].map((node) => node.openInitialPorts()));
+  reportStatus();
   return {
     close() {
       closeLinks();
@@ -85,29 +89,29 @@ function createAdmission({ owner, perl }: ForwarderSpec, log: Logger): { admit: 
   return { admit: createOwnerAccess({ uid: owner, lookup })(log), close };
 }
 
-interface Node {
+interface NodeForwarding {
   services: NodePorts;
   tasks: NodePorts;
   /**
    * Opens the ports that are open even before the node's host connects, so that clients find out that the node is down.
    */
-  begin(): Promise<unknown>;
+  openInitialPorts(): Promise<unknown>;
   /**
    * Opens the node's ports after its host has connected, or has reported other task ports.
    * @returns the reasons why some ports can't be opened
    */
-  tell(host: Socket, taskPorts: readonly number[], servicePorts: readonly number[]): Promise<string[]>;
+  updatePorts(host: Socket, taskPorts: readonly number[], servicePorts: readonly number[]): Promise<string[]>;
   /** Closes the ports that depend on the node's host, if the socket that has disconnected belongs to this node. */
-  left(host: Socket): void;
+  onHostDisconnected(host: Socket): void;
 }
 
-function createNode(
+function createNodeForwarding(
   spec: ForwardedNode,
   cluster: ForwarderSpec,
-  { services, tasks }: Pick<Node, 'services' | 'tasks'>,
-): Node {
+  { services, tasks }: Pick<NodeForwarding, 'services' | 'tasks'>,
+): NodeForwarding {
   const { address } = spec;
-  let present: Socket | undefined;
+  let connectedHost: Socket | undefined;
   const openServices = () =>
     services.set(spec.services.map(({ protocol, at, port }) => ({ protocol, at, to: () => ({ address, port }) })));
   const { begin, end } = spec.taskPorts ?? { begin: 0, end: -1 };
@@ -126,15 +130,16 @@ function createNode(
   return {
     services,
     tasks,
-    begin: () => Promise.all([present ? undefined : openServices(), spec.taskPorts ? openTasks([]) : undefined]),
-    async tell(host, taskPorts, servicePorts) {
-      present = host;
+    openInitialPorts: () =>
+      Promise.all([connectedHost ? undefined : openServices(), spec.taskPorts ? openTasks([]) : undefined]),
+    async updatePorts(host, taskPorts, servicePorts) {
+      connectedHost = host;
       await openServices();
       return openTasks(taskPorts, servicePorts);
     },
-    left(host) {
-      if (host !== present) return;
-      present = undefined;
+    onHostDisconnected(host) {
+      if (host !== connectedHost) return;
+      connectedHost = undefined;
       if (!spec.lasting) void services.set([]);
       void openTasks([]);
     },
@@ -167,22 +172,22 @@ function createDialler(network: Network): {
   connect: Network['connect'];
   hasDialled(from: Endpoint): Promise<boolean>;
 } {
-  const ends = new Set<string>();
-  const text = ({ address, port }: Endpoint) => `${address}:${port}`;
+  const localEndpoints = new Set<string>();
+  const formatEndpoint = ({ address, port }: Endpoint) => `${address}:${port}`;
   return {
     connect(port, host, options) {
       const socket = network.connect(port, host, options);
       socket.once('connect', () => {
-        const end = text({ address: socket.localAddress ?? '', port: socket.localPort ?? 0 });
-        ends.add(end);
-        socket.once('close', () => ends.delete(end));
+        const end = formatEndpoint({ address: socket.localAddress ?? '', port: socket.localPort ?? 0 });
+        localEndpoints.add(end);
+        socket.once('close', () => localEndpoints.delete(end));
       });
       return socket;
     },
     async hasDialled(from) {
       // The node's request may arrive before the 'connect' event of our own socket.
       await setImmediate();
-      return ends.has(text(from));
+      return localEndpoints.has(formatEndpoint(from));
     },
   };
 }
@@ -190,16 +195,16 @@ function createDialler(network: Network): {
 /** Accepts the connections of the node hosts. @returns a function that closes them and stops accepting */
 async function listenForHosts(
   path: string,
-  answer: (question: ForwarderQuestion, host: Socket) => Promise<ForwarderAnswer>,
+  handleRequest: (request: ForwarderRequest, host: Socket) => Promise<ForwarderResponse>,
   log: Logger,
-  onLeft: (host: Socket) => void,
+  onDisconnected: (host: Socket) => void,
 ): Promise<() => void> {
   const hosts = new Set<Socket>();
   const server = createServer((host) => {
     hosts.add(host);
     onLine(host, async (line) => {
       try {
-        const reply = await answer(JSON.parse(line) as ForwarderQuestion, host);
+        const reply = await handleRequest(JSON.parse(line) as ForwarderRequest, host);
         if (host.writable) host.write(`${JSON.stringify(reply)}\n`);
       } catch (error) {
         log.warn('a question without an answer', { error });
@@ -209,7 +214,7 @@ async function listenForHosts(
     host.on('error', () => {});
     host.once('close', () => {
       hosts.delete(host);
-      onLeft(host);
+      onDisconnected(host);
     });
   });
   rmSync(path, { force: true });

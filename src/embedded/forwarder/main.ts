@@ -1,6 +1,6 @@
 import type { ForwarderSpec } from '../../protocols/port-forwarder.ts';
-import { systemClock } from '../../support/clock.ts';
-import { createLogger } from '../../support/logger.ts';
+import { createLogger } from '../../support/logging/logger.ts';
+import { systemClock } from '../../support/time/clock.ts';
 import { createLogStream } from '../node-host/stream-log.ts';
 import { readProgramSpec } from '../program-spec.ts';
 import { startForwarder } from './forwarder.ts';

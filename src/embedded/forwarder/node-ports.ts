@@ -1,6 +1,6 @@
-import type { Cancel } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
-import { type ForwardOptions, openForward, type PortForward } from '../../support/port-forward.ts';
+import { type ForwardOptions, openForward, type PortForward } from '../../support/net/port-forward.ts';
+import type { Cancel } from '../../support/time/clock.ts';
 
 /** The ports that the forwarder has opened on the host machine for one node. */
 export interface NodePorts {
@@ -8,7 +8,7 @@ export interface NodePorts {
    * Opens and closes ports until exactly these are open.
    * @returns the reasons why some can't be opened yet; those ports are retried
    */
-  set(wanted: readonly PortForward[]): Promise<string[]>;
+  set(desired: readonly PortForward[]): Promise<string[]>;
   /** Returns the reasons why some of the desired ports can't be opened at the moment. */
   problems(): string[];
   /** Whether this node has opened the port with this key, or is about to. */
@@ -23,7 +23,7 @@ interface OpenPort {
 }
 
 /** A port that is in use is retried at this interval, since the other program may need it only for a moment. */
-const againMs = 1_000;
+const retryMs = 1_000;
 
 /**
  * @param onChange called with the reason when a port can't be opened, and with undefined once it is open
@@ -40,9 +40,9 @@ export function createNodePorts(
   return {
     problems,
     holds: (key) => open.has(key) && open.get(key)?.problem === undefined,
-    async set(wanted) {
+    async set(desired) {
       const keyed = new Map(
-        wanted.map((forward) => [`${forward.protocol} ${forward.at.address}:${forward.at.port}`, forward]),
+        desired.map((forward) => [`${forward.protocol} ${forward.at.address}:${forward.at.port}`, forward]),
       );
       for (const [key, port] of open) {
         if (keyed.has(key)) continue;
@@ -66,7 +66,7 @@ function keepOpen(forward: PortForward, options: ForwardOptions, onChange: (prob
       if (closed) undo();
     } catch (error) {
       problem = messageOf(error);
-      if (!closed) undo = options.clock.after(againMs, () => void attempt());
+      if (!closed) undo = options.clock.after(retryMs, () => void attempt());
     }
     if (closed || problem === port.problem) return;
     port.problem = problem;

@@ -1,9 +1,9 @@
-import type { ProxyReply } from '../../support/http-proxy.ts';
+import type { ProxyReply } from '../../support/http/reverse-proxy.ts';
 import type { Balancer } from './balancer.ts';
-import type { Backend, Instance } from './routes.ts';
+import type { Backend, BackendInstance } from './routes.ts';
 
 /** Why an instance didn't serve a request. */
-export interface Failure {
+export interface AttemptFailure {
   error: Error;
   /** `unsent`: there was no connection. `repeatable`: the request was sent, but sending it again does no harm. */
   kind: 'unsent' | 'repeatable' | 'final' | 'timeout';
@@ -13,11 +13,11 @@ export interface Failure {
  * Tries to serve a client with one instance. Resolves with undefined if that has worked, or if the client has
  * disconnected.
  */
-type Attempt = (instance: Instance, isFirst: boolean) => Promise<Failure | undefined>;
+type Attempt = (instance: BackendInstance, isFirst: boolean) => Promise<AttemptFailure | undefined>;
 
 /** If all instances refuse, Marathon may be about to report their successors, so they are tried for a while. */
 const retry = { everyMs: 100, forMs: 2_000 };
-const mostRepeats = 3;
+const maxRepeats = 3;
 
 /**
  * Tries the backend's instances one after the other. Each attempt uses the latest routes.
@@ -38,7 +38,7 @@ export async function tryInstances(
     const current = balancer.routes.byKey.get(backend.key);
     const instance = current && selectInstance(balancer, current, refusing, cookie);
     if (!instance) {
-      if (deadline === undefined || clock.monotonic() > deadline) return reply ?? describeShortage(backend);
+      if (deadline === undefined || clock.monotonic() > deadline) return reply ?? describeMissingInstances(backend);
       await new Promise<void>((resolve) => clock.after(retry.everyMs, resolve));
       refusing.length = 0;
       continue;
@@ -50,7 +50,7 @@ export async function tryInstances(
     if (failure.kind === 'unsent') {
       refusing.push(instance.address);
       balancer.failedAt.set(instance.address, clock.monotonic());
-    } else if (failure.kind !== 'repeatable' || ++repeats > mostRepeats) return reply;
+    } else if (failure.kind !== 'repeatable' || ++repeats > maxRepeats) return reply;
   }
 }
 
@@ -59,7 +59,7 @@ function selectInstance(
   { key, instances }: Backend,
   refusing: readonly string[],
   cookie: string | undefined,
-): Instance | undefined {
+): BackendInstance | undefined {
   const untried = refusing.length === 0 ? instances : instances.filter(({ address }) => !refusing.includes(address));
   const working = failedAt.size === 0 ? untried : untried.filter(({ address }) => !failedAt.has(address));
   const candidates = working.length > 0 ? working : untried;
@@ -70,12 +70,12 @@ function selectInstance(
   return candidates[turn % candidates.length];
 }
 
-function describeShortage({ name, hasTasks }: Backend): ProxyReply {
+function describeMissingInstances({ name, hasTasks }: Backend): ProxyReply {
   const text = `${name} has no ${hasTasks ? 'healthy' : 'running'} instance. \`devcluster apps\` says why.`;
   return { status: 503, text };
 }
 
-function describeFailure({ name }: Backend, { address }: Instance, { kind, error }: Failure): ProxyReply {
+function describeFailure({ name }: Backend, { address }: BackendInstance, { kind, error }: AttemptFailure): ProxyReply {
   const instance = `The instance of ${name} at ${address}`;
   if (kind === 'unsent') return { status: 503, text: `${instance} can't be reached: ${error.message}.` };
   if (kind === 'timeout') return { status: 504, text: `${instance} didn't respond in time.` };

@@ -28,7 +28,7 @@ interface Exchange {
 }
 
 /** This equals marathon-lb's `timeout connect`. */
-const connectMs = 3_000;
+const connectTimeoutMs = 3_000;
 /** For how long other instances are preferred to one that refused a connection. */
 const avoidMs = 2_000;
 
@@ -54,12 +54,14 @@ export function connectToInstance(
   options?: { allowHalfOpen: boolean; onread?: OnReadOpts },
 ): Socket {
   const socket = network.connect(port, host, options);
-  const cancel = clock.after(connectMs + clock.patience(), () => socket.destroy(new Error('it accepts no connection')));
+  const cancel = clock.after(connectTimeoutMs + clock.lagAllowanceMs(), () =>
+    socket.destroy(new Error('it accepts no connection')),
+  );
   return socket.once('connect', cancel).once('close', cancel);
 }
 
 /** Runs every second. Closes idle connections and those to lost instances, and drops outdated entries. */
-export function sweep({ routes, turns, failedAt, exchanges, agents, context }: Balancer): void {
+export function sweepConnections({ routes, turns, failedAt, exchanges, agents, context }: Balancer): void {
   // A lost node closes no connections. The data of a task that has ended may still be on its way to a slow client.
   for (const exchange of exchanges) {
     const isLost = !routes.liveAddresses.has(exchange.address) && exchange.client.writableLength === 0;

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import forge from 'node-forge';
 import { valueOr } from '../../support/errors.ts';
-import { readTextIfExists, writeFileAtomic } from '../../support/files.ts';
+import { readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
 
 const dayMs = 24 * 3600_000;
 /** Apple's systems refuse certificates that are valid for more than 825 days. */

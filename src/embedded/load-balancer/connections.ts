@@ -3,9 +3,15 @@ import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { messageOf } from '../../support/errors.ts';
-import { formatRequestHead, mapHeaders, type ProxyReply, rejectUpgrade, sendReply } from '../../support/http-proxy.ts';
+import {
+  formatRequestHead,
+  mapHeaders,
+  type ProxyReply,
+  rejectUpgrade,
+  sendReply,
+} from '../../support/http/reverse-proxy.ts';
 import type { Balancer } from './balancer.ts';
-import { type Frontend, routeCall, type Target } from './frontends.ts';
+import { type Frontend, type RouteTarget, routeCall } from './frontends.ts';
 import { proxyRequest } from './http-proxy.ts';
 import { proxyConnection, proxyUpgrade } from './tcp-proxy.ts';
 
@@ -111,7 +117,7 @@ function serveHttp(balancer: Balancer, server: Server, connectionEvent: string):
   return server;
 }
 
-function routeRequest(balancer: Balancer, { socket, headers, url = '/' }: IncomingMessage): Target | ProxyReply {
+function routeRequest(balancer: Balancer, { socket, headers, url = '/' }: IncomingMessage): RouteTarget | ProxyReply {
   const { routes, settings } = balancer;
   const port = socket.localPort ?? 0;
   const call = {

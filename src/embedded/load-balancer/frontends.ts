@@ -1,13 +1,13 @@
 /** Chooses the backend for an HTTP request by marathon-lb's rules, or the response if no app gets the request. */
 import { isIP } from 'node:net';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
-import type { ProxyReply } from '../../support/http-proxy.ts';
+import type { ProxyReply } from '../../support/http/reverse-proxy.ts';
 import type { Routes, ServiceBackend } from './routes.ts';
 
 /** How a port chooses the backend for a request. */
 export type Frontend = 'service' | 'http' | 'https' | 'admin' | 'appId' | 'browsers';
 
-export interface Call {
+export interface IncomingCall {
   frontend: Frontend;
   port: number;
   /** The value of the `Host` header. */
@@ -20,7 +20,7 @@ export interface Call {
 }
 
 /** The request as the app gets it. */
-export interface Target extends Pick<Call, 'host' | 'path' | 'port'> {
+export interface RouteTarget extends Pick<IncomingCall, 'host' | 'path' | 'port'> {
   backend: ServiceBackend;
   /** What the browser has appended to the virtual host: `.<cluster>.localhost:<port>`. */
   suffix?: string;
@@ -28,7 +28,7 @@ export interface Target extends Pick<Call, 'host' | 'path' | 'port'> {
 
 type FrontendSettings = Pick<BalancerSettings, 'browsers' | 'clusterNames'>;
 
-export function routeCall(routes: Routes, call: Call, settings: FrontendSettings): Target | ProxyReply {
+export function routeCall(routes: Routes, call: IncomingCall, settings: FrontendSettings): RouteTarget | ProxyReply {
   const name = call.host.replace(/:\d*$/, '').toLowerCase();
   const isForServicePort = call.frontend === 'http' && !routes.byHost.has(name) && routes.byPort.has(call.port);
   switch (isForServicePort ? 'service' : call.frontend) {
@@ -48,7 +48,12 @@ export function routeCall(routes: Routes, call: Call, settings: FrontendSettings
   }
 }
 
-function routeBrowser(routes: Routes, call: Call, name: string, { browsers }: FrontendSettings): Target | ProxyReply {
+function routeBrowser(
+  routes: Routes,
+  call: IncomingCall,
+  name: string,
+  { browsers }: FrontendSettings,
+): RouteTarget | ProxyReply {
   if (call.appId !== undefined && isLocalName(name)) return routeByAppId(routes, call);
   const virtualHost = removeDomain(name, browsers.domain);
   if (/^\d+$/.test(virtualHost)) return routeByPort(routes, call, Number(virtualHost));
@@ -61,7 +66,12 @@ function routeBrowser(routes: Routes, call: Call, name: string, { browsers }: Fr
 }
 
 /** As in marathon-lb, the rule of an app without instances lets a later rule have the request. */
-function routeByHost(routes: Routes, call: Call, name: string, secureOrigin?: string): Target | ProxyReply {
+function routeByHost(
+  routes: Routes,
+  call: IncomingCall,
+  name: string,
+  secureOrigin?: string,
+): RouteTarget | ProxyReply {
   const backends = routes.byHost.get(name);
   if (!backends) return describeUnknownHost(name);
   const matching = backends.filter((backend) => matchesPath(backend, call.path));
@@ -76,19 +86,23 @@ function matchesPath({ service: { path: rule } }: ServiceBackend, path: string):
   return rule.prefixes.some((prefix) => path.toLowerCase().startsWith(prefix.toLowerCase()));
 }
 
-function routeByAppId(routes: Routes, call: Call): Target | ProxyReply {
+function routeByAppId(routes: Routes, call: IncomingCall): RouteTarget | ProxyReply {
   const backend = routes.byAppId.get(call.appId ?? '');
   if (backend) return applyLabels(backend, call);
   return { status: 503, text: `X-Marathon-App-Id is '${call.appId ?? ''}', and no such app has a port in HTTP mode.` };
 }
 
-function routeByPort(routes: Routes, call: Call, port: number): Target | ProxyReply {
+function routeByPort(routes: Routes, call: IncomingCall, port: number): RouteTarget | ProxyReply {
   const backend = routes.byPort.get(port);
   if (backend?.service) return applyLabels(backend as ServiceBackend, { ...call, port });
   return { status: 503, text: `No app with the label HAPROXY_GROUP has the service port ${port}.` };
 }
 
-function applyLabels(backend: ServiceBackend, { host, path, port }: Call, virtualHost?: string): Target | ProxyReply {
+function applyLabels(
+  backend: ServiceBackend,
+  { host, path, port }: IncomingCall,
+  virtualHost?: string,
+): RouteTarget | ProxyReply {
   const { rootRedirect, strippedPrefix, virtualHosts } = backend.service;
   if (rootRedirect && virtualHost && path === '/') return redirectTo(rootRedirect);
   if (!strippedPrefix) return { backend, host, path, port };

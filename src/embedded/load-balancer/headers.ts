@@ -1,17 +1,17 @@
 import type { IncomingMessage } from 'node:http';
-import { mapHeaders, removeHopByHop } from '../../support/http-proxy.ts';
-import type { Target } from './frontends.ts';
-import type { Instance, Routes } from './routes.ts';
+import { mapHeaders, removeHopByHop } from '../../support/http/reverse-proxy.ts';
+import type { RouteTarget } from './frontends.ts';
+import type { BackendInstance, Routes } from './routes.ts';
 
 const cookieName = 'mesosphere_server_id';
 const cookiePattern = new RegExp(`(?:^|;)\\s*${cookieName}=([^;\\s]*)`);
 
-export function readStickyCookie({ headers }: IncomingMessage, { backend }: Target): string | undefined {
+export function readStickyCookie({ headers }: IncomingMessage, { backend }: RouteTarget): string | undefined {
   return backend.service.isSticky ? cookiePattern.exec(headers.cookie ?? '')?.[1] : undefined;
 }
 
 /** Builds the headers for the app: those in `raw`, followed by those that marathon-lb adds. */
-export function buildRequestHeaders(raw: readonly string[], request: IncomingMessage, target: Target): string[] {
+export function buildRequestHeaders(raw: readonly string[], request: IncomingMessage, target: RouteTarget): string[] {
   const { suffix } = target;
   const headers = mapHeaders(raw, (name, value) => {
     if (name === 'host') return undefined;
@@ -28,9 +28,9 @@ export function buildRequestHeaders(raw: readonly string[], request: IncomingMes
 /** @param newInstance the instance that has responded, unless the client's cookie names it already */
 export function buildResponseHeaders(
   raw: readonly string[],
-  { backend: { service }, suffix }: Target,
+  { backend: { service }, suffix }: RouteTarget,
   routes: Routes,
-  newInstance: Instance | undefined,
+  newInstance: BackendInstance | undefined,
 ): string[] {
   const own = removeHopByHop(raw);
   const headers = suffix ? mapHeaders(own, (name, value) => keepBrowserLocal(name, value, suffix, routes)) : own;

@@ -8,29 +8,29 @@ import {
   relayResponse,
   removeHopByHop,
   sendReply,
-} from '../../support/http-proxy.ts';
-import { type Failure, tryInstances } from './attempts.ts';
+} from '../../support/http/reverse-proxy.ts';
+import { type AttemptFailure, tryInstances } from './attempts.ts';
 import { type Balancer, connectToInstance } from './balancer.ts';
-import type { Target } from './frontends.ts';
+import type { RouteTarget } from './frontends.ts';
 import { buildRequestHeaders, buildResponseHeaders, readStickyCookie } from './headers.ts';
-import type { Instance } from './routes.ts';
+import type { BackendInstance } from './routes.ts';
 
 /** One request of a client, for which several instances may be tried. */
 interface Forwarding {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  readonly target: Target;
+  readonly target: RouteTarget;
   readonly headers: string[];
   readonly cookie: string | undefined;
   /** The body as far as it was read; undefined once that is too much to keep for another attempt. */
   chunks: Buffer[] | undefined;
 }
 
-const mostKeptBytes = 64 << 10;
+const maxReplayBytes = 64 << 10;
 
 export async function proxyRequest(
   balancer: Balancer,
-  target: Target,
+  target: RouteTarget,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -43,19 +43,19 @@ export async function proxyRequest(
   const forwarding: Forwarding = { request, response, target, headers, cookie, chunks: [] };
   const reply = await tryInstances(balancer, target.backend, cookie, (instance, isFirst) =>
     // An app may close an idle connection just as a request is sent, so only requests that can be repeated risk that.
-    send(balancer, forwarding, instance, isSafe && isFirst ? 'reusing' : 'fresh'),
+    sendToInstance(balancer, forwarding, instance, isSafe && isFirst ? 'reusing' : 'fresh'),
   );
   if (!reply) return;
   sendReply(response, reply);
   request.resume();
 }
 
-function send(
+function sendToInstance(
   balancer: Balancer,
   forwarding: Forwarding,
-  instance: Instance,
+  instance: BackendInstance,
   agent: keyof Balancer['agents'],
-): Promise<Failure | undefined> {
+): Promise<AttemptFailure | undefined> {
   const { request, response, target, headers, cookie } = forwarding;
   const { silenceMs } = balancer.settings;
   return new Promise((resolve) => {
@@ -106,7 +106,7 @@ function sendBody(forwarding: Forwarding, upstream: ClientRequest): void {
   let bytes = 0;
   const write = (chunk: Buffer) => {
     bytes += chunk.length;
-    if (bytes > mostKeptBytes) forwarding.chunks = undefined;
+    if (bytes > maxReplayBytes) forwarding.chunks = undefined;
     forwarding.chunks?.push(chunk);
     if (!upstream.write(chunk)) request.pause();
   };
@@ -123,8 +123,8 @@ function sendBody(forwarding: Forwarding, upstream: ClientRequest): void {
 async function classifyFailure(
   balancer: Balancer,
   { request, chunks }: Forwarding,
-  { instance, error, wasReused }: { instance: Instance; error: Error; wasReused: boolean },
-): Promise<Failure> {
+  { instance, error, wasReused }: { instance: BackendInstance; error: Error; wasReused: boolean },
+): Promise<AttemptFailure> {
   const code = systemCode(error);
   if (code === 'ETIMEDOUT') return { error, kind: 'timeout' };
   // Node.js also reports an orderly close as ECONNRESET, but without a system call.
@@ -136,7 +136,7 @@ async function classifyFailure(
   return { error, kind: wasUnread ? 'repeatable' : 'final' };
 }
 
-function hasStoppedListening({ context }: Balancer, instance: Instance): Promise<boolean> {
+function hasStoppedListening({ context }: Balancer, instance: BackendInstance): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = connectToInstance(context, instance);
     probe.on('error', (error) => resolve(systemCode(error) === 'ECONNREFUSED'));

@@ -1,10 +1,10 @@
 import { type BalancerHealth, type BalancerSettings, balancerVariable } from '../../protocols/marathon-lb/settings.ts';
-import { createHttpServer } from '../../support/http-server.ts';
-import { createScope, type Scope } from '../../support/scope.ts';
+import { createScope, type Scope } from '../../support/async/scope.ts';
+import { createHttpServer } from '../../support/http/server.ts';
 import type { StartService } from '../service.ts';
-import { type Balancer, createBalancer, sweep } from './balancer.ts';
+import { type Balancer, createBalancer, sweepConnections } from './balancer.ts';
 import { createConnections } from './connections.ts';
-import { createListeners, type Listeners, listen } from './listeners.ts';
+import { createListeners, type Listeners, listenForClients } from './listeners.ts';
 import { watchMarathon } from './marathon.ts';
 import { buildRoutes } from './routes.ts';
 
@@ -34,7 +34,7 @@ async function serveClients(balancer: Balancer, scope: Scope): Promise<Listeners
     connections.close();
     for (const agent of Object.values(balancer.agents)) agent.destroy();
   });
-  const forBrowsers = await listen(balancer, balancer.settings.browsers, connections.accept);
+  const forBrowsers = await listenForClients(balancer, balancer.settings.browsers, connections.accept);
   scope.defer(() => void forBrowsers.close());
   const listeners = createListeners(balancer, connections.accept);
   scope.defer(listeners.close);
@@ -58,7 +58,7 @@ function followApps(balancer: Balancer, listeners: Listeners, scope: Scope): voi
   if (context.watchTaskPorts) scope.defer(context.watchTaskPorts(listeners.yieldPorts));
   scope.defer(
     context.clock.every(sweepMs, () => {
-      sweep(balancer);
+      sweepConnections(balancer);
       listeners.update();
     }),
   );

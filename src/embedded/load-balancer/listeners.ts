@@ -1,5 +1,5 @@
 import { createServer, type Server, type Socket } from 'node:net';
-import { coalesce } from '../../support/coalesce.ts';
+import { coalesce } from '../../support/async/coalesce.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
 import type { Balancer } from './balancer.ts';
 
@@ -18,7 +18,7 @@ export interface Listeners {
   close(): Promise<void>;
 }
 
-export async function listen(
+export async function listenForClients(
   { context }: Balancer,
   at: { host: string; port: number },
   accept: (client: Socket) => void,
@@ -33,13 +33,13 @@ export function createListeners(balancer: Balancer, accept: (client: Socket) => 
   const open = new Map<number, Server>();
   const failures = new Map<number, string>();
   let taskPorts: readonly number[] = [];
-  let wanted = new Set<number>();
+  let desired = new Set<number>();
   let announced = '';
 
   const openPort = async (port: number) => {
     try {
-      const server = await listen(balancer, { host: settings.address, port }, accept);
-      if (wanted.has(port)) open.set(port, server);
+      const server = await listenForClients(balancer, { host: settings.address, port }, accept);
+      if (desired.has(port)) open.set(port, server);
       else server.close();
       failures.delete(port);
     } catch (error) {
@@ -48,19 +48,19 @@ export function createListeners(balancer: Balancer, accept: (client: Socket) => 
     }
   };
   const openMissing = coalesce(async () => {
-    await Promise.all([...wanted].filter((port) => !open.has(port)).map(openPort));
+    await Promise.all([...desired].filter((port) => !open.has(port)).map(openPort));
     const servicePorts = [...open.keys()].filter((port) => balancer.routes.byPort.get(port)?.service);
     if (servicePorts.join() === announced) return;
     announced = servicePorts.join();
     void context.openServicePorts?.(servicePorts);
   });
-  const setWanted = (ports: readonly number[]) => {
-    wanted = new Set(ports);
-    for (const port of failures.keys()) if (!wanted.has(port)) failures.delete(port);
-    for (const [port, server] of open) if (!wanted.has(port) && open.delete(port)) server.close();
+  const setDesiredPorts = (ports: readonly number[]) => {
+    desired = new Set(ports);
+    for (const port of failures.keys()) if (!desired.has(port)) failures.delete(port);
+    for (const [port, server] of open) if (!desired.has(port) && open.delete(port)) server.close();
     return openMissing();
   };
-  const update = () => void setWanted(listWantedPorts(balancer, taskPorts));
+  const update = () => void setDesiredPorts(listDesiredPorts(balancer, taskPorts));
   return {
     update,
     yieldPorts(ports) {
@@ -69,14 +69,15 @@ export function createListeners(balancer: Balancer, accept: (client: Socket) => 
     },
     listProblems: () =>
       [...balancer.routes.byPort].flatMap(([port, { name }]) => {
-        const reason = settings.reservedPorts.includes(port) ? reserved : failures.get(port);
+        const reason = settings.reservedPorts.includes(port) ? reservedPortReason : failures.get(port);
         return reason ? `the load balancer doesn't serve ${name} on port ${port}: ${reason}` : [];
       }),
-    close: () => setWanted([]),
+    close: () => setDesiredPorts([]),
   };
 }
 
-const reserved = 'it belongs to the cluster or to network.fixedPorts. The label HAPROXY_0_PORT selects another';
+const reservedPortReason =
+  'it belongs to the cluster or to network.fixedPorts. The label HAPROXY_0_PORT selects another';
 
 function describeListenError(error: unknown): string {
   if (systemCode(error) === 'EADDRINUSE') return 'another program or cluster uses it';
@@ -87,7 +88,7 @@ function describeListenError(error: unknown): string {
  * As in marathon-lb, the port of an app without healthy instances is closed. In HTTP mode, an app with only unhealthy
  * tasks keeps its port, which responds with 503.
  */
-function listWantedPorts({ settings, routes }: Balancer, taskPorts: readonly number[]): number[] {
+function listDesiredPorts({ settings, routes }: Balancer, taskPorts: readonly number[]): number[] {
   if (!settings.ports) return [];
   const served = [...routes.byPort].flatMap(([port, { service, instances, hasTasks }]) => {
     const isServed = instances.length > 0 || (hasTasks && service?.mode === 'http');

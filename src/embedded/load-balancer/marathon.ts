@@ -1,12 +1,12 @@
-import { eventData } from '../../protocols/event-stream.ts';
-import { endWithLeader } from '../../protocols/leading-stream.ts';
+import { readEventData } from '../../protocols/event-stream.ts';
+import { destroyOnLeaderChange } from '../../protocols/leader-change.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, MarathonEventType } from '../../protocols/marathon/types.ts';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
-import { coalesce } from '../../support/coalesce.ts';
+import { coalesce } from '../../support/async/coalesce.ts';
+import { sleep } from '../../support/async/retry.ts';
 import { messageOf } from '../../support/errors.ts';
-import { httpJson, httpStream } from '../../support/http-client.ts';
-import { sleep } from '../../support/retry.ts';
+import { httpJson, httpStream } from '../../support/http/client.ts';
 import type { ServiceContext } from '../service.ts';
 import type { Workloads } from './tasks.ts';
 
@@ -58,7 +58,11 @@ async function followEvents(watch: MarathonWatch, url: string, onRead: () => voi
   const { signal } = watch;
   const call = { agent: network.httpAgent, maxRedirects: 3 };
   const fetchJson = async <T>(path: string, limitMs: number): Promise<T> => {
-    const { status, json } = await httpJson<T>(url + path, { ...call, signal, timeoutMs: limitMs + clock.patience() });
+    const { status, json } = await httpJson<T>(url + path, {
+      ...call,
+      signal,
+      timeoutMs: limitMs + clock.lagAllowanceMs(),
+    });
     if (status !== 200 || !json) throw new Error(`${path} answered ${status}`);
     return json;
   };
@@ -68,7 +72,7 @@ async function followEvents(watch: MarathonWatch, url: string, onRead: () => voi
     ...call,
     signal,
     headers: { Accept: 'text/event-stream' },
-    timeoutMs: timeoutMs.leader + clock.patience(),
+    timeoutMs: timeoutMs.leader + clock.lagAllowanceMs(),
   });
   const refresh = coalesce(async () => {
     const startedAt = clock.monotonic();
@@ -86,13 +90,13 @@ async function followEvents(watch: MarathonWatch, url: string, onRead: () => voi
     }
   });
   // A Marathon that doesn't respond may be paused with its node, and would never close its stream.
-  const stopAsking = endWithLeader(stream, leader, () => findLeader().catch(() => undefined), clock);
+  const stopWatchingLeader = destroyOnLeaderChange(stream, leader, () => findLeader().catch(() => undefined), clock);
   try {
     if (stream.statusCode !== 200) throw new Error(`/v2/events answered ${stream.statusCode}`);
     void refresh();
-    for await (const _ of eventData(stream)) void refresh();
+    for await (const _ of readEventData(stream)) void refresh();
   } finally {
-    stopAsking();
+    stopWatchingLeader();
     stream.destroy();
   }
 }

@@ -3,13 +3,13 @@ import { createHash } from 'node:crypto';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { balancerPorts } from '../../protocols/marathon-lb/addresses.ts';
-import { listServices, type Service } from '../../protocols/marathon-lb/services.ts';
+import { type BalancerService, listBalancerServices } from '../../protocols/marathon-lb/services.ts';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
 import { listLabelledPorts, planVips } from '../../protocols/vips.ts';
-import { groupBy, groupByEach } from '../../support/group-by.ts';
-import { readTasks, type TaskState, type Workloads } from './tasks.ts';
+import { groupBy, groupByEach } from '../../support/values/group-by.ts';
+import { type BackendTask, readTasks, type Workloads } from './tasks.ts';
 
-export interface Instance {
+export interface BackendInstance {
   host: string;
   port: number;
   /** `host:port` */
@@ -25,16 +25,16 @@ export interface Backend {
   /** The app's id, or the VIP's name. */
   name: string;
   /** The app's marathon-lb settings; undefined for a VIP. */
-  service?: Service;
-  instances: readonly Instance[];
+  service?: BalancerService;
+  instances: readonly BackendInstance[];
   /** Whether any task runs, even an unhealthy one. */
   hasTasks: boolean;
 }
 
-export type ServiceBackend = Backend & { service: Service };
+export type ServiceBackend = Backend & { service: BalancerService };
 
 export interface Routes {
-  tasks: ReadonlyMap<string, TaskState>;
+  tasks: ReadonlyMap<string, BackendTask>;
   byKey: ReadonlyMap<string, Backend>;
   /** The backends by service port or VIP port. */
   byPort: ReadonlyMap<number, Backend>;
@@ -51,14 +51,14 @@ export interface Routes {
 }
 
 type RouteSettings = Pick<BalancerSettings, 'address' | 'reachesContainers' | 'servesVips'>;
-type TasksByOwner = ReadonlyMap<string, readonly TaskState[]>;
+type TasksByOwner = ReadonlyMap<string, readonly BackendTask[]>;
 
-/** @param before the routes until now, if there are any */
-export function buildRoutes(workloads: Workloads, settings: RouteSettings, before?: Routes): Routes {
-  const tasks = readTasks(workloads, before?.tasks ?? new Map(), settings.reachesContainers);
+/** @param previous the routes until now, if there are any */
+export function buildRoutes(workloads: Workloads, settings: RouteSettings, previous?: Routes): Routes {
+  const tasks = readTasks(workloads, previous?.tasks ?? new Map(), settings.reachesContainers);
   const byOwner = groupBy([...tasks.values()], ({ owner }) => owner);
   const services = workloads.apps
-    .flatMap(listServices)
+    .flatMap(listBalancerServices)
     .sort((a, b) => Number(a.appId > b.appId) - Number(a.appId < b.appId) || a.port - b.port)
     .map((service): ServiceBackend => {
       const { appId, index } = service;
@@ -107,7 +107,7 @@ function buildVipBackends({ apps, pods }: Workloads, tasks: TasksByOwner, takenP
 /** VIPs on port 80 share it with each other and with marathon-lb's virtual hosts, so they are told apart by `Host`. */
 function asVirtualHost(vip: Backend): ServiceBackend {
   const labels = { HAPROXY_GROUP: 'vips', HAPROXY_0_VHOST: vip.name };
-  const [service] = listServices({ id: vip.name, labels, portDefinitions: [{ port: 0, protocol: 'tcp' }] });
+  const [service] = listBalancerServices({ id: vip.name, labels, portDefinitions: [{ port: 0, protocol: 'tcp' }] });
   return { ...vip, service: service! };
 }
 

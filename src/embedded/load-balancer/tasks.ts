@@ -8,7 +8,7 @@ export interface Workloads {
 }
 
 /** A task of an app, or an instance of a pod, that has started and not ended. */
-export interface TaskState {
+export interface BackendTask {
   /** The id of its app or pod. */
   owner: string;
   phase: 'running' | 'unreachable' | 'killing';
@@ -17,7 +17,7 @@ export interface TaskState {
   endpoints: readonly ({ host: string; port: number } | undefined)[];
 }
 
-const phases: Readonly<Record<string, TaskState['phase']>> = {
+const phases: Readonly<Record<string, BackendTask['phase']>> = {
   TASK_RUNNING: 'running',
   TASK_UNREACHABLE: 'unreachable',
   TASK_LOST: 'unreachable',
@@ -31,10 +31,10 @@ const phases: Readonly<Record<string, TaskState['phase']>> = {
  */
 export function readTasks(
   { apps, pods }: Workloads,
-  known: ReadonlyMap<string, TaskState>,
+  known: ReadonlyMap<string, BackendTask>,
   reachesContainers: boolean,
-): Map<string, TaskState> {
-  const tasks = new Map<string, TaskState>();
+): Map<string, BackendTask> {
+  const tasks = new Map<string, BackendTask>();
   for (const app of apps)
     for (const task of app.tasks ?? []) {
       const phase = phases[task.state];
@@ -51,7 +51,7 @@ export function readTasks(
   return tasks;
 }
 
-function isHealthy(app: AppInfo, { healthCheckResults = [] }: Task, before: TaskState | undefined): boolean {
+function isHealthy(app: AppInfo, { healthCheckResults = [] }: Task, before: BackendTask | undefined): boolean {
   if (healthCheckResults.length > 0) return healthCheckResults.every(({ alive }) => alive);
   return before?.isHealthy ?? !app.healthChecks?.length;
 }
@@ -60,7 +60,7 @@ function isHealthy(app: AppInfo, { healthCheckResults = [] }: Task, before: Task
  * The balancer connects to a container's own address if possible. The agent's forwarded port would accept a connection
  * even when the container refuses it, and so keep the balancer from trying another instance.
  */
-function listEndpoints(app: AppInfo, task: Task, reachesContainers: boolean): TaskState['endpoints'] {
+function listEndpoints(app: AppInfo, task: Task, reachesContainers: boolean): BackendTask['endpoints'] {
   const { host, ports = [], version = '' } = task;
   const mappings = app.container?.portMappings ?? [];
   if (mappings.length === 0) return ports.map((port) => ({ host, port }));
@@ -75,7 +75,7 @@ function listEndpoints(app: AppInfo, task: Task, reachesContainers: boolean): Ta
   });
 }
 
-function listPodEndpoints({ spec }: PodStatus, instance: PodInstanceStatus): TaskState['endpoints'] {
+function listPodEndpoints({ spec }: PodStatus, instance: PodInstanceStatus): BackendTask['endpoints'] {
   const allocated = instance.containers.flatMap(({ endpoints }) => endpoints);
   const own = instance.networks[0]?.addresses[0];
   return spec.containers

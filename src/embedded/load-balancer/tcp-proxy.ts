@@ -1,10 +1,10 @@
 import type { IncomingMessage } from 'node:http';
 import type { OnReadOpts, Socket } from 'node:net';
-import { formatRequestHead, openTunnel, type ProxyReply, rejectUpgrade } from '../../support/http-proxy.ts';
-import { joinSockets, readInto } from '../../support/port-forward.ts';
+import { formatRequestHead, openTunnel, type ProxyReply, rejectUpgrade } from '../../support/http/reverse-proxy.ts';
+import { joinSockets, readInto } from '../../support/net/port-forward.ts';
 import { tryInstances } from './attempts.ts';
 import { type Balancer, connectToInstance } from './balancer.ts';
-import type { Target } from './frontends.ts';
+import type { RouteTarget } from './frontends.ts';
 import { buildRequestHeaders, readStickyCookie } from './headers.ts';
 import type { Backend } from './routes.ts';
 
@@ -23,7 +23,7 @@ export async function proxyConnection(balancer: Balancer, backend: Backend, clie
 /** Passes a request for an upgrade, such as a WebSocket's, and then all bytes. @param head the first of these */
 export async function proxyUpgrade(
   balancer: Balancer,
-  target: Target,
+  target: RouteTarget,
   request: IncomingMessage,
   head: Buffer,
 ): Promise<void> {

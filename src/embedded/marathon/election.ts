@@ -1,11 +1,11 @@
 import type { ZooKeeperClient } from '../../protocols/zookeeper/client.ts';
 import { createLeaderLatch } from '../../protocols/zookeeper/latch.ts';
 import type { Acl } from '../../protocols/zookeeper/records.ts';
-import type { Clock } from '../../support/clock.ts';
-import type { Logger } from '../../support/logger.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Clock } from '../../support/time/clock.ts';
 import type { Leadership, LeaderView } from './http/proxy.ts';
 
-export interface ElectionOptions {
+export interface MarathonElectionOptions {
   client: ZooKeeperClient;
   /** The znode below which the candidates queue, in the format of Curator's LeaderLatch. */
   path: string;
@@ -22,7 +22,7 @@ export interface ElectionOptions {
 }
 
 /** Takes part in the election of the leading Marathon, and knows who leads. */
-export interface Election extends Leadership {
+export interface MarathonElection extends Leadership {
   /** `host:port` of the leader, according to ZooKeeper. */
   readonly leader: string | undefined;
   /** Sets whether this instance serves requests as the leader: it is elected and has loaded its state. */
@@ -31,20 +31,20 @@ export interface Election extends Leadership {
   close(): Promise<void>;
 }
 
-export function joinElection(options: ElectionOptions): Election {
+export function joinMarathonElection(options: MarathonElectionOptions): MarathonElection {
   const { client, path, id, acl, clock, log } = options;
   const listeners = new Set<() => void>();
-  const changed = () => {
+  const notifyListeners = () => {
     for (const listener of [...listeners]) listener();
   };
   let elected = false;
   let serving = false;
-  const setElected = (now: boolean) => {
-    const was = elected;
-    elected = now;
-    if (now && !was) options.onElected();
-    if (was && !now) options.onDefeated();
-    changed();
+  const setElected = (isElected: boolean) => {
+    const wasElected = elected;
+    elected = isElected;
+    if (isElected && !wasElected) options.onElected();
+    if (wasElected && !isElected) options.onDefeated();
+    notifyListeners();
   };
 
   const latch = options.ha ? createLeaderLatch({ client, path, id, acl, clock, log, onChange: setElected }) : undefined;
@@ -72,9 +72,9 @@ export function joinElection(options: ElectionOptions): Election {
         const cancel = clock.after(timeoutMs, done);
         listeners.add(done);
       }),
-    setServing(now) {
-      serving = now;
-      changed();
+    setServing(isServing) {
+      serving = isServing;
+      notifyListeners();
     },
     onChange: (listener) => void listeners.add(listener),
     async close() {

@@ -1,5 +1,5 @@
 import type { MarathonEvent, MarathonEventType } from '../../protocols/marathon/types.ts';
-import type { Clock } from '../../support/clock.ts';
+import type { Clock } from '../../support/time/clock.ts';
 
 type WithoutTimestamp<E> = E extends unknown ? Omit<E, 'timestamp'> : never;
 
@@ -9,7 +9,7 @@ export type EventContent = WithoutTimestamp<MarathonEvent>;
 /** @param json the event as one line; serialised once for all subscribers */
 type EventListener = (type: MarathonEventType, json: string) => void;
 
-export interface EventBus {
+export interface MarathonEventBus {
   publish(event: EventContent): void;
   /** @returns a function that ends the subscription */
   subscribe(listener: EventListener): () => void;
@@ -17,7 +17,7 @@ export interface EventBus {
 }
 
 /** Passes every event to every subscriber, in the order of publication and in the same turn of the event loop. */
-export function createEventBus(clock: Clock): EventBus {
+export function createMarathonEventBus(clock: Clock): MarathonEventBus {
   const listeners = new Set<EventListener>();
   let published = 0;
   return {

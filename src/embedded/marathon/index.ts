@@ -1,16 +1,16 @@
-import { toConsole } from '../../protocols/console-page.ts';
+import { createConsoleRedirect } from '../../protocols/console-page.ts';
 import { parseZkUrl } from '../../protocols/mesos/leader.ts';
-import { fixedMasters, followMasters, type Masters } from '../../protocols/mesos/masters.ts';
-import { readPublished } from '../../protocols/published-addresses.ts';
+import { followElectedMaster, type MasterLocator, useFixedMasters } from '../../protocols/mesos/masters.ts';
+import { createAddressTranslator } from '../../protocols/published-addresses.ts';
 import { createZooKeeperClient, creatorAcl, openAcl, type ZooKeeperClient } from '../../protocols/zookeeper/client.ts';
 import type { Acl } from '../../protocols/zookeeper/records.ts';
+import { createScope, type Scope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
-import { HttpError, type Route } from '../../support/http-server.ts';
-import { forkRandom, uuidFrom } from '../../support/random.ts';
-import { createScope, type Scope } from '../../support/scope.ts';
+import { HttpError, type Route } from '../../support/http/server.ts';
+import { forkRandom, uuidFrom } from '../../support/values/random.ts';
 import { createLifecycle, type Lifecycle, type ServiceContext, StartError, type StartService } from '../service.ts';
-import { type Election, joinElection } from './election.ts';
-import { createEventBus, type EventBus } from './events.ts';
+import { joinMarathonElection, type MarathonElection } from './election.ts';
+import { createMarathonEventBus, type MarathonEventBus } from './events.ts';
 import { activityRoutes } from './http/activity.ts';
 import { appRoutes } from './http/apps.ts';
 import type { ApiContext } from './http/context.ts';
@@ -24,7 +24,7 @@ import { queueRoutes } from './http/queue.ts';
 import { type ApiServerOptions, createApiServer } from './http/server.ts';
 import { systemRoutes } from './http/system.ts';
 import { taskRoutes } from './http/tasks.ts';
-import { describeLeader } from './leader-metrics.ts';
+import { registerLeaderMetrics } from './leader-metrics.ts';
 import { createLoggers, type Loggers } from './loggers.ts';
 import { createMetrics, type Metrics } from './metrics.ts';
 import { type MarathonOptions, parseOptions } from './options.ts';
@@ -40,7 +40,7 @@ import { type Scheduler, startScheduler } from './scheduler.ts';
 const exitCodes = { leadershipLost: 103, leadershipEnded: 105, loadingFailed: 107, cannotBind: 111, badFlag: 112 };
 
 /** How long DELETE /v2/leader delays the exit, so that its response is sent first. */
-const abdicationMs = 500;
+const abdicationDelayMs = 500;
 
 /** The state of one Marathon server, whether it leads or not. */
 interface Server {
@@ -48,13 +48,13 @@ interface Server {
   readonly options: MarathonOptions;
   readonly scope: Scope;
   readonly loggers: Loggers;
-  readonly events: EventBus;
+  readonly events: MarathonEventBus;
   readonly metrics: Metrics;
   readonly lifecycle: Lifecycle;
   /** The API's port; the system chooses one if the options say 0. */
   port: number;
   /** Undefined until the API's port is open. */
-  election: Election | undefined;
+  election: MarathonElection | undefined;
   /** Forwards a request to the leader, or lets it through to the routes if this Marathon leads. */
   proxy: ApiServerOptions['proxy'];
   /** Set only while this Marathon leads. */
@@ -72,7 +72,7 @@ export const start: StartService = async (context) => {
     self: addressOf(server),
     leadership: election,
     network: context.network,
-    addressForClient: readPublished(context.env),
+    addressForClient: createAddressTranslator(context.env),
     readTimeoutMs: server.options.leaderProxyReadMs,
     clock: context.clock,
   });
@@ -91,7 +91,7 @@ function createServer(context: ServiceContext): Server {
     options,
     scope,
     loggers,
-    events: createEventBus(context.appClock ?? context.clock),
+    events: createMarathonEventBus(context.appClock ?? context.clock),
     metrics: createMetrics(options.metricsPrefix),
     lifecycle: createLifecycle(scope, log),
     port: options.httpPort,
@@ -103,12 +103,12 @@ function createServer(context: ServiceContext): Server {
 }
 
 /** Connects to ZooKeeper and joins the election. As upstream, a Marathon that loses the leadership exits. */
-function runForLeader(server: Server): Election {
+function runForLeader(server: Server): MarathonElection {
   const { context, options, scope, lifecycle } = server;
-  const client = connect(server, options.zk);
+  const client = connectToZooKeeper(server, options.zk);
   scope.defer(() => client.close());
   const acl = options.zk.auth.length > 0 ? creatorAcl : openAcl;
-  const election = joinElection({
+  const election = joinMarathonElection({
     client,
     path: `${options.zk.path}/leader-curator`,
     id: addressOf(server),
@@ -116,7 +116,7 @@ function runForLeader(server: Server): Election {
     clock: context.clock,
     log: context.log,
     ha: options.ha,
-    onElected: () => void lead(server, client, acl),
+    onElected: () => void startLeading(server, client, acl),
     onDefeated() {
       // Another Marathon leads, or ZooKeeper can't be reached. Either way, pending writes must be dropped.
       server.lastWritesMs = 0;
@@ -144,36 +144,39 @@ async function listen(server: Server): Promise<void> {
   const { clock, env, log, network } = context;
   const streams = createEventStreams(server.events, clock, options.eventStreamMaxOutstanding);
   server.metrics.gauge('http.event-streams.active.gauge', () => streams.count);
-  const common: ApiServerOptions = {
+  const serverOptions: ApiServerOptions = {
     options,
     log,
     leaderUrl: () => (server.scheduler ? `http://${addressOf(server)}` : undefined),
-    page: toConsole(env, /^\/(?:ui\/?(?:index\.html)?)?$/),
+    page: createConsoleRedirect(env, /^\/(?:ui\/?(?:index\.html)?)?$/),
     proxy: (request, response) => server.proxy(request, response),
     routes: [
       { method: 'GET', path: /^\/v2\/events\/?$/, handler: (request, response) => streams.attach(request, response) },
-      ...apiRoutes(server),
+      ...createApiRoutes(server),
     ],
   };
   const failWith = (code: number) => async (error: unknown) => {
     await scope.close();
     throw new StartError(code, error);
   };
-  const plain = createApiServer(common);
-  server.port = await plain
+  const httpServer = createApiServer(serverOptions);
+  server.port = await httpServer
     .listen(options.httpPort, options.httpAddress, network)
     .catch(failWith(exitCodes.cannotBind));
-  scope.defer(() => plain.close());
+  scope.defer(() => httpServer.close());
   if (options.https) {
     const { address, port } = options.https;
-    const secure = createApiServer(common, await readKeystore(options.https).catch(failWith(exitCodes.badFlag)));
-    scope.defer(() => secure.close());
-    await secure.listen(port, address, network).catch(failWith(exitCodes.cannotBind));
+    const httpsServer = createApiServer(
+      serverOptions,
+      await readKeystore(options.https).catch(failWith(exitCodes.badFlag)),
+    );
+    scope.defer(() => httpsServer.close());
+    await httpsServer.listen(port, address, network).catch(failWith(exitCodes.cannotBind));
   }
   scope.defer(() => streams.close());
 }
 
-function apiRoutes(server: Server): Route[] {
+function createApiRoutes(server: Server): Route[] {
   const { context, options, scope, loggers, events, metrics } = server;
   const { clock, appClock = clock } = context;
   const api: ApiContext = {
@@ -199,18 +202,18 @@ function apiRoutes(server: Server): Route[] {
       metrics,
       loggers,
       leader: () => server.election?.leader,
-      abdicate: () => scope.defer(clock.after(abdicationMs, abdicate)),
+      abdicate: () => scope.defer(clock.after(abdicationDelayMs, abdicate)),
     }),
   ];
 }
 
 /** Starts the scheduler after this Marathon was elected. If loading the state fails or times out, the service exits. */
-async function lead(server: Server, client: ZooKeeperClient, acl: readonly Acl[]): Promise<void> {
+async function startLeading(server: Server, client: ZooKeeperClient, acl: readonly Acl[]): Promise<void> {
   const { context, options, scope, lifecycle, events, metrics } = server;
   const { clock, appClock = clock, log, network, random } = context;
   log.info('elected; loading the state');
-  const begun = clock.monotonic();
-  const tooLate = clock.after(options.onElectedPrepareMs, () =>
+  const electedAt = clock.monotonic();
+  const cancelLoadTimeout = clock.after(options.onElectedPrepareMs, () =>
     lifecycle.fail(`the state was not loaded in ${options.onElectedPrepareMs} ms`, exitCodes.loadingFailed),
   );
   try {
@@ -218,7 +221,7 @@ async function lead(server: Server, client: ZooKeeperClient, acl: readonly Acl[]
       options: { ...options, httpPort: server.port },
       client,
       acl,
-      masters: () => mastersOf(server, client),
+      masters: () => findMesosMasters(server, client),
       leaderId: `${addressOf(server)} ${uuidFrom(random)}`,
       events,
       metrics,
@@ -232,8 +235,8 @@ async function lead(server: Server, client: ZooKeeperClient, acl: readonly Acl[]
     });
     if (scope.closed) return await scheduler.close(0);
     server.scheduler = scheduler;
-    describeLeader(metrics, scheduler.marathon, clock, events);
-    log.info('leading', { loadedInMs: Math.round(clock.monotonic() - begun) });
+    registerLeaderMetrics(metrics, scheduler.marathon, clock, events);
+    log.info('leading', { loadedInMs: Math.round(clock.monotonic() - electedAt) });
     server.election?.setServing(true);
     scope.defer(() => {
       server.scheduler = undefined;
@@ -243,7 +246,7 @@ async function lead(server: Server, client: ZooKeeperClient, acl: readonly Acl[]
   } catch (error) {
     lifecycle.fail(`loading the state failed: ${messageOf(error)}`, exitCodes.loadingFailed);
   } finally {
-    tooLate();
+    cancelLoadTimeout();
   }
 }
 
@@ -257,17 +260,21 @@ function readOptions({ argv, env }: ServiceContext): MarathonOptions {
 }
 
 /** Finds the Mesos masters that `--master` names. If they use Marathon's own ZooKeeper, the session is shared. */
-function mastersOf(server: Server, client: ZooKeeperClient): Masters {
+function findMesosMasters(server: Server, client: ZooKeeperClient): MasterLocator {
   const { options, context } = server;
-  if (!options.master.startsWith('zk://')) return fixedMasters(options.master);
+  if (!options.master.startsWith('zk://')) return useFixedMasters(options.master);
   const url = parseZkUrl(options.master);
-  const same = url.servers === options.zk.servers && JSON.stringify(url.auth) === JSON.stringify(options.zk.auth);
-  if (same) return followMasters(client, url.path, context);
-  const own = connect(server, url);
-  return followMasters(own, url.path, context, () => own.close());
+  const isSameEnsemble =
+    url.servers === options.zk.servers && JSON.stringify(url.auth) === JSON.stringify(options.zk.auth);
+  if (isSameEnsemble) return followElectedMaster(client, url.path, context);
+  const ownClient = connectToZooKeeper(server, url);
+  return followElectedMaster(ownClient, url.path, context, () => ownClient.close());
 }
 
-function connect({ context, options }: Server, { servers, auth }: ReturnType<typeof parseZkUrl>): ZooKeeperClient {
+function connectToZooKeeper(
+  { context, options }: Server,
+  { servers, auth }: ReturnType<typeof parseZkUrl>,
+): ZooKeeperClient {
   const { clock, log, network, random } = context;
   return createZooKeeperClient({
     servers,

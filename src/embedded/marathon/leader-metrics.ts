@@ -1,14 +1,14 @@
 import type { SchedulerCall, TaskStatus } from '../../protocols/mesos/types.ts';
-import type { Clock } from '../../support/clock.ts';
-import type { Marathon } from './core/state.ts';
-import { overdueInstances } from './core/upkeep.ts';
-import type { EventBus } from './events.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import { findOverdueInstances } from './core/maintenance.ts';
+import type { MarathonState } from './core/state.ts';
+import type { MarathonEventBus } from './events.ts';
 import type { Metrics } from './metrics.ts';
 import { transitiveApps, transitiveGroups } from './model/group.ts';
 import type { Condition } from './model/instance.ts';
 
 /** Counts calls to the master. */
-export function countCall(metrics: Metrics, { type, accept, decline }: SchedulerCall): void {
+export function countMesosCall(metrics: Metrics, { type, accept, decline }: SchedulerCall): void {
   if (type === 'REVIVE' || type === 'SUPPRESS') metrics.count(`mesos.calls.${type.toLowerCase()}.counter`);
   if (decline) metrics.count('mesos.offers.declined.counter', decline.offer_ids.length);
   if (!accept) return;
@@ -18,12 +18,17 @@ export function countCall(metrics: Metrics, { type, accept, decline }: Scheduler
 }
 
 /** Counts status updates of tasks: `mesos.task-updates.task-running.counter`. */
-export function countUpdate(metrics: Metrics, { state }: TaskStatus): void {
+export function countStatusUpdate(metrics: Metrics, { state }: TaskStatus): void {
   metrics.count(`mesos.task-updates.${state.toLowerCase().replaceAll('_', '-')}.counter`);
 }
 
 /** Registers the gauges and counters of the leader's state. Their values are read when metrics are requested. */
-export function describeLeader(metrics: Metrics, marathon: Marathon, clock: Clock, events: EventBus): void {
+export function registerLeaderMetrics(
+  metrics: Metrics,
+  marathon: MarathonState,
+  clock: Clock,
+  events: MarathonEventBus,
+): void {
   const { counters } = marathon;
   const since = clock.monotonic();
   const seconds = () => (clock.monotonic() - since) / 1000;
@@ -40,7 +45,7 @@ export function describeLeader(metrics: Metrics, marathon: Marathon, clock: Cloc
     [...marathon.queue].reduce((sum, [id, { ids }]) => sum + ids.size + (marathon.backlog.get(id) ?? 0), 0),
   );
   metrics.gauge('instances.inflight-kills.gauge', () => marathon.kills.size);
-  metrics.gauge('instances.launch-overdue.gauge', () => overdueInstances(marathon).length);
+  metrics.gauge('instances.launch-overdue.gauge', () => findOverdueInstances(marathon).length);
   metrics.gauge('leadership.duration.gauge.seconds', seconds);
   metrics.gauge('uptime.gauge.seconds', seconds);
   metrics.gauge('framework.connected.gauge', () => (marathon.framework.subscribedAt === undefined ? 0 : 1));

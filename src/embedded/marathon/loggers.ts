@@ -7,9 +7,9 @@ import {
   text,
 } from '../../protocols/marathon/definition/json-check.ts';
 import type { Result } from '../../protocols/marathon/definition/problem.ts';
-import { checked } from '../../protocols/marathon/definition/schema-parts.ts';
-import type { Cancel, Clock } from '../../support/clock.ts';
-import type { Logger } from '../../support/logger.ts';
+import { checkBody } from '../../protocols/marathon/definition/schema-parts.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
 
 /** Log levels that can be changed while Marathon runs. Source: api/SystemResource.scala of Marathon. */
 
@@ -34,45 +34,46 @@ export interface Loggers {
   close(): void;
 }
 
-const root = 'ROOT';
-const own = 'mesosphere.marathon';
+const rootLoggerName = 'ROOT';
+const marathonLoggerName = 'mesosphere.marathon';
 const rank: Record<LoggerLevel, number> = { trace: 0, debug: 1, info: 2, warn: 3, error: 4 };
 
-const isBelow = (name: string, parent: string) => parent === root || name === parent || name.startsWith(`${parent}.`);
+const isBelow = (name: string, parent: string) =>
+  parent === rootLoggerName || name === parent || name.startsWith(`${parent}.`);
 
 /**
  * Wraps a logger so that `POST /logging` can change its levels.
  * @param sink receives the messages, and filters them by its own level unless a level was set here
  */
 export function createLoggers(sink: Logger, clock: Clock): Loggers {
-  const names = new Set([root, own]);
+  const names = new Set([rootLoggerName, marathonLoggerName]);
   /** Levels that were set explicitly. */
   const levels = new Map<string, LoggerLevel>();
   const resets = new Map<string, Cancel>();
 
   /** The level of this name, or of its nearest parent that has one. */
-  const effective = (name: string): LoggerLevel | undefined => {
+  const findEffectiveLevel = (name: string): LoggerLevel | undefined => {
     const set = [...levels.keys()].filter((each) => isBelow(name, each));
-    const nearest = set.filter((each) => each !== root).sort((a, b) => b.length - a.length)[0];
-    return levels.get(nearest ?? root);
+    const nearest = set.filter((each) => each !== rootLoggerName).sort((a, b) => b.length - a.length)[0];
+    return levels.get(nearest ?? rootLoggerName);
   };
 
-  const wrap = (to: Logger, name: string): Logger => {
+  const wrapLogger = (to: Logger, name: string): Logger => {
     names.add(name);
-    const at =
+    const logAt =
       (level: 'debug' | 'info' | 'warn' | 'error'): Logger['info'] =>
       (message, fields) => {
-        const least = levels.size === 0 ? undefined : effective(name);
-        if (least === undefined) to[level](message, fields);
+        const minLevel = levels.size === 0 ? undefined : findEffectiveLevel(name);
+        if (minLevel === undefined) to[level](message, fields);
         // Requested levels are shown even if the sink drops everything below `info`.
-        else if (rank[level] >= rank[least]) to[level === 'debug' ? 'info' : level](message, fields);
+        else if (rank[level] >= rank[minLevel]) to[level === 'debug' ? 'info' : level](message, fields);
       };
     return {
-      debug: at('debug'),
-      info: at('info'),
-      warn: at('warn'),
-      error: at('error'),
-      named: (other) => wrap(to.named(other), `${own}.${other}`),
+      debug: logAt('debug'),
+      info: logAt('info'),
+      warn: logAt('warn'),
+      error: logAt('error'),
+      named: (other) => wrapLogger(to.named(other), `${marathonLoggerName}.${other}`),
     };
   };
 
@@ -82,13 +83,13 @@ export function createLoggers(sink: Logger, clock: Clock): Loggers {
   };
 
   return {
-    log: wrap(sink, own),
+    log: wrapLogger(sink, marathonLoggerName),
     levels() {
       const all = [...new Set([...names, ...levels.keys()])].sort();
       return Object.fromEntries(
         all.map((name) => {
-          const level = levels.get(name) ?? (name === root ? 'info' : undefined);
-          return [name, level?.toUpperCase() ?? `${(effective(name) ?? 'info').toUpperCase()} (inherited)`];
+          const level = levels.get(name) ?? (name === rootLoggerName ? 'info' : undefined);
+          return [name, level?.toUpperCase() ?? `${(findEffectiveLevel(name) ?? 'info').toUpperCase()} (inherited)`];
         }),
       );
     },
@@ -110,7 +111,7 @@ export function createLoggers(sink: Logger, clock: Clock): Loggers {
   };
 }
 
-const change: Check<LoggerChange> = object({
+const loggerChangeSchema: Check<LoggerChange> = object({
   level: literal(['trace', 'debug', 'info', 'warn', 'error']),
   logger: text({ min: 1 }),
   durationSeconds: optional(integer({ min: 0 })),
@@ -118,5 +119,5 @@ const change: Check<LoggerChange> = object({
 
 /** Validates the body of `POST /logging`. */
 export function checkLoggerChange(json: unknown): Result<LoggerChange> {
-  return checked(change, json);
+  return checkBody(loggerChangeSchema, json);
 }

@@ -1,72 +1,76 @@
-import type { Cancel, Clock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
-import { stored, wake } from './core/inputs.ts';
-import type { Marathon } from './core/state.ts';
-import { settle } from './core/turn.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
+import { handleWritesStored, runDueTimers } from './core/inputs.ts';
+import { processPendingWork } from './core/pending-work.ts';
+import type { MarathonState } from './core/state.ts';
 
 /**
  * Drives the scheduler's core. An input is a function that changes the state. After each input, the loop processes the
  * pending work, runs the actions that waited for ZooKeeper once it has stored the changes, and sets the timer for the
  * core's next deadline.
  */
-export interface Loop {
-  act<T>(input: (marathon: Marathon) => T): T;
+export interface SchedulerLoop {
+  applyInput<T>(input: (marathon: MarathonState) => T): T;
   /** Processes the pending work after the state was changed directly, as by a change that took several turns. */
-  settle(): void;
+  processPendingWork(): void;
   /** Applies an input that has no caller to throw to: an error is logged, and the scheduler continues. */
-  react(input: (marathon: Marathon) => void): void;
+  applyInputOrLog(input: (marathon: MarathonState) => void): void;
   close(): void;
 }
 
 /** @param flushed returns a promise that resolves when all changes so far are stored */
-export function createLoop(marathon: Marathon, clock: Clock, flushed: () => Promise<void>): Loop {
+export function createSchedulerLoop(
+  marathon: MarathonState,
+  clock: Clock,
+  flushed: () => Promise<void>,
+): SchedulerLoop {
   let closed = false;
   let cancelTimer: Cancel = () => {};
-  let armedFor: number | undefined;
+  let timerDueAt: number | undefined;
   /** Set while pending work is deferred to the next turn of the event loop. */
   let nextTurn: NodeJS.Immediate | undefined;
   /** The number of `afterStore` entries whose changes are being stored. */
-  let awaited = 0;
+  let awaitedWrites = 0;
 
-  const turn = () => {
+  const runTurn = () => {
     if (closed) return;
-    nextTurn = settle(marathon) ? setImmediate(turn) : undefined;
-    const added = marathon.afterStore.length - awaited;
+    nextTurn = processPendingWork(marathon) ? setImmediate(runTurn) : undefined;
+    const added = marathon.afterStore.length - awaitedWrites;
     if (added > 0) {
-      awaited += added;
+      awaitedWrites += added;
       void flushed().then(() => {
-        awaited -= added;
-        loop.react((current) => stored(current, added));
+        awaitedWrites -= added;
+        loop.applyInputOrLog((current) => handleWritesStored(current, added));
       });
     }
-    arm();
+    scheduleNextTimer();
   };
 
-  const arm = () => {
-    const at = marathon.agenda[0]?.at;
-    if (at === armedFor) return;
+  const scheduleNextTimer = () => {
+    const at = marathon.timers[0]?.at;
+    if (at === timerDueAt) return;
     cancelTimer();
-    armedFor = at;
+    timerDueAt = at;
     if (at === undefined) return;
     cancelTimer = clock.after(Math.max(0, at - clock.monotonic()), () => {
-      armedFor = undefined;
-      loop.react(wake);
+      timerDueAt = undefined;
+      loop.applyInputOrLog(runDueTimers);
     });
   };
 
-  const loop: Loop = {
-    act(input) {
+  const loop: SchedulerLoop = {
+    applyInput(input) {
       const result = input(marathon);
-      loop.settle();
+      loop.processPendingWork();
       return result;
     },
-    settle() {
-      if (!nextTurn) turn();
+    processPendingWork() {
+      if (!nextTurn) runTurn();
     },
-    react(input) {
+    applyInputOrLog(input) {
       if (closed) return;
       try {
-        loop.act(input);
+        loop.applyInput(input);
       } catch (error) {
         marathon.effects.log.error('handling an input failed', { error: (error as Error)?.stack ?? messageOf(error) });
       }
@@ -77,6 +81,6 @@ export function createLoop(marathon: Marathon, clock: Clock, flushed: () => Prom
       clearImmediate(nextTurn);
     },
   };
-  turn();
+  runTurn();
   return loop;
 }

@@ -15,8 +15,9 @@ export function createMetrics(prefix: string): Metrics {
   const counters = new Map<string, number>();
   const totals = new Map<string, () => number>();
   const gauges = new Map<string, () => number>();
-  const counted = () => sorted(new Map([...counters, ...[...totals].map(([name, value]) => [name, value()] as const)]));
-  const full = (name: string) => `${prefix}.${name}`;
+  const readCounters = () =>
+    sorted(new Map([...counters, ...[...totals].map(([name, value]) => [name, value()] as const)]));
+  const withPrefix = (name: string) => `${prefix}.${name}`;
   const sorted = <T>(map: Map<string, T>) => [...map].sort(([a], [b]) => (a < b ? -1 : 1));
   return {
     count(name, by = 1) {
@@ -26,8 +27,8 @@ export function createMetrics(prefix: string): Metrics {
     total: (name, value) => void totals.set(name, value),
     json: () => ({
       version: '4.0.0',
-      counters: Object.fromEntries(counted().map(([name, count]) => [full(name), { count }])),
-      gauges: Object.fromEntries(sorted(gauges).map(([name, value]) => [full(name), { value: value() }])),
+      counters: Object.fromEntries(readCounters().map(([name, count]) => [withPrefix(name), { count }])),
+      gauges: Object.fromEntries(sorted(gauges).map(([name, value]) => [withPrefix(name), { value: value() }])),
       histograms: {},
       meters: {},
       timers: {},
@@ -35,10 +36,10 @@ export function createMetrics(prefix: string): Metrics {
     prometheus() {
       const lines: string[] = [];
       const add = (name: string, kind: string, value: number) => {
-        const safe = full(name).replace(/[.-]/g, '_');
+        const safe = withPrefix(name).replace(/[.-]/g, '_');
         lines.push(`# TYPE ${safe} ${kind}`, `${safe} ${value}`);
       };
-      for (const [name, count] of counted()) add(name, 'counter', count);
+      for (const [name, count] of readCounters()) add(name, 'counter', count);
       for (const [name, value] of sorted(gauges)) add(name, 'gauge', value());
       return `${lines.join('\n')}\n`;
     },

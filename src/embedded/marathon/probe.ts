@@ -1,22 +1,22 @@
 import { Agent } from 'node:https';
 import { connect as connectTls } from 'node:tls';
 import { messageOf, systemCode } from '../../support/errors.ts';
-import { httpStream, limitBody } from '../../support/http-client.ts';
-import type { Network } from '../../support/network.ts';
-import { isOutOfFiles } from '../../support/open-files.ts';
+import { isOutOfFiles } from '../../support/files/open-files.ts';
+import { httpStream, startBodyTimeout } from '../../support/http/client.ts';
+import type { Network } from '../../support/net/network.ts';
 
 /** The result of a health or readiness probe: the task's status and the start of the body, or why it didn't respond. */
-export type ProbeAnswer =
-  | { answered: true; status: number; contentType: string; body: string }
+export type ProbeResult =
+  | { responded: true; status: number; contentType: string; body: string }
   /** `unsent`: Marathon itself couldn't open a socket, which says nothing about the task. */
-  | { answered: false; cause: string; unsent?: true };
+  | { responded: false; cause: string; unsent?: true };
 
 export interface Prober {
   /**
    * Sends one GET; redirects aren't followed, certificates aren't checked. For a `tcp:` URL, an accepted connection
    * counts as status 200. Never throws.
    */
-  ask(url: string, timeoutMs: number, bodyBytes: number): Promise<ProbeAnswer>;
+  probe(url: string, timeoutMs: number, bodyBytes: number): Promise<ProbeResult>;
   close(): void;
 }
 
@@ -26,50 +26,54 @@ export function createProber(network: Network): Prober {
   (tlsAgent as unknown as { createConnection(o: { port: number; host: string }): unknown }).createConnection = (o) =>
     connectTls({ socket: network.connect(o.port, o.host), rejectUnauthorized: false });
 
-  const get = async (url: string, timeoutMs: number, bodyBytes: number): Promise<ProbeAnswer> => {
-    let information: number | undefined;
+  const get = async (url: string, timeoutMs: number, bodyBytes: number): Promise<ProbeResult> => {
+    let informationalStatus: number | undefined;
     try {
       const response = await httpStream(url, {
         headers: { Accept: '*/*', 'User-Agent': 'marathon', Connection: 'close' },
         timeoutMs,
         verifyTls: false,
         onInformation: (status) => {
-          information = status;
+          informationalStatus = status;
         },
         agent: url.startsWith('https:') ? tlsAgent : network.httpAgent,
       });
-      const done = limitBody(response, url, timeoutMs);
+      const done = startBodyTimeout(response, url, timeoutMs);
       const text = await readUpTo(response, bodyBytes).finally(done);
       response.destroy();
       return {
-        answered: true,
+        responded: true,
         status: response.statusCode ?? 0,
         contentType: String(response.headers['content-type'] ?? ''),
         body: text,
       };
     } catch (error) {
       // An informational (1xx) response counts as a response, even if no final one follows.
-      if (information !== undefined) return { answered: true, status: information, contentType: '', body: '' };
-      return noAnswer(error, timeoutMs);
+      if (informationalStatus !== undefined)
+        return { responded: true, status: informationalStatus, contentType: '', body: '' };
+      return toFailedProbe(error, timeoutMs);
     }
   };
 
   const connect = (url: string, timeoutMs: number) =>
-    new Promise<ProbeAnswer>((resolve) => {
+    new Promise<ProbeResult>((resolve) => {
       const { hostname, port } = new URL(url);
       const socket = network.connect(Number(port), hostname.replace(/^\[|\]$/g, ''));
-      const finish = (answer: ProbeAnswer) => {
+      const finish = (result: ProbeResult) => {
         clearTimeout(timer);
         socket.destroy();
-        resolve(answer);
+        resolve(result);
       };
-      const timer = setTimeout(() => finish({ answered: false, cause: `no connection in ${timeoutMs} ms` }), timeoutMs);
-      socket.once('connect', () => finish({ answered: true, status: 200, contentType: '', body: '' }));
-      socket.once('error', (error) => finish(noAnswer(error, timeoutMs)));
+      const timer = setTimeout(
+        () => finish({ responded: false, cause: `no connection in ${timeoutMs} ms` }),
+        timeoutMs,
+      );
+      socket.once('connect', () => finish({ responded: true, status: 200, contentType: '', body: '' }));
+      socket.once('error', (error) => finish(toFailedProbe(error, timeoutMs)));
     });
 
   return {
-    ask: (url, timeoutMs, bodyBytes) =>
+    probe: (url, timeoutMs, bodyBytes) =>
       url.startsWith('tcp:') ? connect(url, timeoutMs) : get(url, timeoutMs, bodyBytes),
     close: () => tlsAgent.destroy(),
   };
@@ -87,11 +91,15 @@ async function readUpTo(stream: AsyncIterable<unknown>, bytes: number): Promise<
   return Buffer.concat(chunks).subarray(0, bytes).toString('utf8');
 }
 
-function noAnswer(error: unknown, timeoutMs: number): ProbeAnswer {
-  return { answered: false, cause: causeOf(error, timeoutMs), ...(isOutOfFiles(error) ? { unsent: true } : {}) };
+function toFailedProbe(error: unknown, timeoutMs: number): ProbeResult {
+  return {
+    responded: false,
+    cause: describeProbeError(error, timeoutMs),
+    ...(isOutOfFiles(error) ? { unsent: true } : {}),
+  };
 }
 
-function causeOf(error: unknown, timeoutMs: number): string {
+function describeProbeError(error: unknown, timeoutMs: number): string {
   switch (systemCode(error)) {
     case 'ECONNREFUSED':
       return 'Connection refused';

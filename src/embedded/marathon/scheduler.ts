@@ -1,25 +1,25 @@
 import type { Result } from '../../protocols/marathon/definition/problem.ts';
-import type { Masters } from '../../protocols/mesos/masters.ts';
-import { createDriver, type Driver } from '../../protocols/mesos/scheduler/driver.ts';
+import type { MasterLocator } from '../../protocols/mesos/masters.ts';
+import { createSchedulerDriver, type SchedulerDriver } from '../../protocols/mesos/scheduler/driver.ts';
 import type { SchedulerEvent } from '../../protocols/mesos/types.ts';
 import type { ZooKeeperClient } from '../../protocols/zookeeper/client.ts';
 import type { Acl } from '../../protocols/zookeeper/records.ts';
-import type { Clock } from '../../support/clock.ts';
-import type { Logger } from '../../support/logger.ts';
-import type { Network } from '../../support/network.ts';
-import { forkRandom } from '../../support/random.ts';
-import { createScope, type Scope } from '../../support/scope.ts';
-import { inTurns } from '../../support/turns.ts';
-import { createRecorder, type Recorder } from './activity/recorder.ts';
-import { type Change, makeChange } from './core/changes.ts';
-import { describeFramework, disconnected } from './core/framework.ts';
-import { answered, takeEvent } from './core/inputs.ts';
-import { offerUsed } from './core/launches.ts';
-import type { Effects, Marathon } from './core/state.ts';
-import { takeOver } from './core/takeover.ts';
-import type { EventBus } from './events.ts';
-import { countCall, countUpdate } from './leader-metrics.ts';
-import { createLoop, type Loop } from './loop.ts';
+import { createScope, type Scope } from '../../support/async/scope.ts';
+import { runInTimeSlices } from '../../support/async/time-slices.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Network } from '../../support/net/network.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import { forkRandom } from '../../support/values/random.ts';
+import { type ActivityRecorder, createActivityRecorder } from './activity/recorder.ts';
+import { type GroupChange, submitChange } from './core/changes.ts';
+import { describeFramework, handleDisconnected } from './core/framework.ts';
+import { handleMesosEvent, handleProbeResult } from './core/inputs.ts';
+import { handleAcceptOutcome } from './core/launches.ts';
+import type { MarathonEffects, MarathonState } from './core/state.ts';
+import { recoverLeaderState } from './core/takeover.ts';
+import type { MarathonEventBus } from './events.ts';
+import { countMesosCall, countStatusUpdate } from './leader-metrics.ts';
+import { createSchedulerLoop, type SchedulerLoop } from './loop.ts';
 import type { Metrics } from './metrics.ts';
 import type { DeploymentPlan } from './model/deployment-plan.ts';
 import type { MarathonOptions } from './options.ts';
@@ -38,10 +38,10 @@ export interface SchedulerOptions {
   client: ZooKeeperClient;
   acl: readonly Acl[];
   /** Starts looking for the leading Mesos master. */
-  masters: () => Masters;
+  masters: () => MasterLocator;
   /** An id that no other leader, present or past, has used. */
   leaderId: string;
-  events: EventBus;
+  events: MarathonEventBus;
   metrics: Metrics;
   network: Network;
   /** The clock for the apps' timers, such as health checks and launch delays. Tests may advance it. */
@@ -61,16 +61,16 @@ export interface SchedulerOptions {
  * process the follow-up work.
  */
 export interface Scheduler {
-  readonly marathon: Marathon;
+  readonly marathon: MarathonState;
   readonly store: StateStore;
-  readonly driver: Driver;
-  readonly activity: Recorder;
+  readonly driver: SchedulerDriver;
+  readonly activity: ActivityRecorder;
   /** Waits until all writes so far are stored, but at most a second. */
-  settleWrites(): Promise<void>;
+  waitForWrites(): Promise<void>;
   /** Runs a function that changes the state, and then processes the follow-up work. */
-  readonly act: Loop['act'];
+  readonly applyInput: SchedulerLoop['applyInput'];
   /** Changes the tree of groups and apps. Resolves when the change is stored and its deployment has begun. */
-  change(change: Change): Promise<Result<DeploymentPlan>>;
+  change(change: GroupChange): Promise<Result<DeploymentPlan>>;
   /** Stops scheduling, then waits up to `lastWritesMs` for accepted changes to be stored. */
   close(lastWritesMs: number): Promise<void>;
 }
@@ -85,10 +85,10 @@ const writeWaitMs = 1000;
 interface SchedulerParts {
   readonly input: SchedulerOptions;
   readonly store: StateStore;
-  readonly activity: Recorder;
+  readonly activity: ActivityRecorder;
   readonly prober: Prober;
   /** Passes an input to the core. */
-  readonly dispatch: Loop['react'];
+  readonly dispatch: SchedulerLoop['applyInputOrLog'];
 }
 
 /**
@@ -107,7 +107,7 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
   scope.defer(() => prober.close());
 
   // The recorder, the driver and the core refer to each other, so each reaches the later ones through callbacks.
-  const activity = createRecorder({
+  const activity = createActivityRecorder({
     ...opened.activity,
     marathon: () => marathon,
     address: `${options.hostname}:${options.httpPort}`,
@@ -117,11 +117,11 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
     log,
   });
   scope.defer(activity.close);
-  const parts: SchedulerParts = { input, store, activity, prober, dispatch: (update) => loop.react(update) };
+  const parts: SchedulerParts = { input, store, activity, prober, dispatch: (update) => loop.applyInputOrLog(update) };
   const driver = subscribeToMesos(parts, masters, () => marathon);
   const sources = { now: clock.now, monotonic: clock.monotonic, random: input.random };
-  const marathon = takeOver({ options, effects: createEffects(parts, driver), sources }, opened.loaded);
-  const loop = createLoop(marathon, clock, store.flushed);
+  const marathon = recoverLeaderState({ options, effects: createEffects(parts, driver), sources }, opened.loaded);
+  const loop = createSchedulerLoop(marathon, clock, store.flushed);
   scope.defer(loop.close);
 
   return {
@@ -129,8 +129,8 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
     store,
     driver,
     activity,
-    settleWrites: () => waitAtMost(writeWaitMs, store.flushed(), connectionClock),
-    act: loop.act,
+    waitForWrites: () => waitAtMost(writeWaitMs, store.flushed(), connectionClock),
+    applyInput: loop.applyInput,
     change: createChangeQueue(marathon, loop, store, activity),
     async close(lastWritesMs) {
       driver.close();
@@ -153,9 +153,13 @@ async function openStoreInScope(input: SchedulerOptions, scope: Scope): Promise<
 }
 
 /** Starts the driver, which keeps Marathon subscribed to whichever master leads. */
-function subscribeToMesos(parts: SchedulerParts, masters: Masters, getState: () => Marathon): Driver {
+function subscribeToMesos(
+  parts: SchedulerParts,
+  masters: MasterLocator,
+  getState: () => MarathonState,
+): SchedulerDriver {
   const { options, network, connectionClock, random, log } = parts.input;
-  return createDriver({
+  return createSchedulerDriver({
     masters,
     network,
     clock: connectionClock,
@@ -164,7 +168,7 @@ function subscribeToMesos(parts: SchedulerParts, masters: Masters, getState: () 
     heartbeatFailureThreshold: options.mesosHeartbeatFailureThreshold,
     framework: () => describeFramework(getState()),
     onEvent: (event) => receiveMesosEvent(parts, event),
-    onDisconnected: () => parts.dispatch(disconnected),
+    onDisconnected: () => parts.dispatch(handleDisconnected),
   });
 }
 
@@ -176,9 +180,9 @@ function receiveMesosEvent(parts: SchedulerParts, event: SchedulerEvent): void {
     return;
   }
   if (event.type === 'OFFERS') input.metrics.count('mesos.offers.incoming.counter', event.offers.offers.length);
-  if (event.type === 'UPDATE') countUpdate(input.metrics, event.update.status);
+  if (event.type === 'UPDATE') countStatusUpdate(input.metrics, event.update.status);
   activity.onMesosEvent(event);
-  dispatch((marathon) => takeEvent(marathon, event));
+  dispatch((marathon) => handleMesosEvent(marathon, event));
   if (event.type === 'SUBSCRIBED') input.onSubscribed();
 }
 
@@ -194,7 +198,10 @@ function exitAfterMesosError({ input, store }: SchedulerParts, message: string):
 }
 
 /** The core never waits for an effect: the result of a call or a probe comes back later as a new input. */
-function createEffects({ input, store, activity, prober, dispatch }: SchedulerParts, driver: Driver): Effects {
+function createEffects(
+  { input, store, activity, prober, dispatch }: SchedulerParts,
+  driver: SchedulerDriver,
+): MarathonEffects {
   return {
     store,
     log: input.log,
@@ -203,28 +210,33 @@ function createEffects({ input, store, activity, prober, dispatch }: SchedulerPa
       input.events.publish(event);
     },
     async call(call) {
-      countCall(input.metrics, call);
+      countMesosCall(input.metrics, call);
       const outcome = await driver.send(call);
       const offerId = call.accept?.offer_ids[0]?.value;
-      if (offerId !== undefined) dispatch((marathon) => offerUsed(marathon, offerId, outcome));
+      if (offerId !== undefined) dispatch((marathon) => handleAcceptOutcome(marathon, offerId, outcome));
     },
     async probe(probe) {
-      const result = await prober.ask(probe.url, probe.timeoutMs, probe.bodyBytes);
-      dispatch((marathon) => answered(marathon, probe, result));
+      const result = await prober.probe(probe.url, probe.timeoutMs, probe.bodyBytes);
+      dispatch((marathon) => handleProbeResult(marathon, probe, result));
     },
   };
 }
 
 /** Planning a change may take several turns of the event loop, so changes are queued and made one at a time. */
-function createChangeQueue(marathon: Marathon, loop: Loop, store: StateStore, activity: Recorder): Scheduler['change'] {
+function createChangeQueue(
+  marathon: MarathonState,
+  loop: SchedulerLoop,
+  store: StateStore,
+  activity: ActivityRecorder,
+): Scheduler['change'] {
   let previousChange: Promise<unknown> = Promise.resolve();
   return async (change) => {
-    const thisChange = previousChange.then(() => inTurns(makeChange(marathon, change)));
+    const thisChange = previousChange.then(() => runInTimeSlices(submitChange(marathon, change)));
     previousChange = thisChange.catch(() => {});
     const result = await thisChange;
     if (result.ok) activity.onChange(result.value, change);
     // The loop starts waiting for the store first, so that the deployment begins before the caller continues.
-    loop.settle();
+    loop.processPendingWork();
     if (result.ok) await store.flushed();
     return result;
   };

@@ -1,19 +1,19 @@
 import type { AgentMessage } from '../../protocols/mesos/agent-link.ts';
 import type { RecordStream } from '../../protocols/mesos/record-stream.ts';
 import type { Resource, TaskStatusReason } from '../../protocols/mesos/types.ts';
-import type { Cancel, Clock } from '../../support/clock.ts';
-import type { Scope } from '../../support/scope.ts';
+import type { Scope } from '../../support/async/scope.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
 import type { Lifecycle, ServiceContext } from '../service.ts';
 import type { DockerContainerizer } from './docker/index.ts';
 import type { AgentFlags } from './flags.ts';
 import type { Journal } from './journal.ts';
 import type { MasterLink } from './master/link.ts';
-import type { StatusUpdates } from './master/updates.ts';
+import type { StatusUpdateManager } from './master/updates.ts';
 import type { RunningCommand } from './processes/commands.ts';
 import type { AgentExecutor, AgentRecords, AgentTask } from './records.ts';
 import type { SandboxGc } from './sandbox/gc.ts';
 import type { OutputBudget } from './sandbox/output-budget.ts';
-import { type AgentEnvironment, pidOf, taskPath } from './tasks/environment.ts';
+import { type AgentEnvironment, buildTaskPath, formatAgentPid } from './tasks/environment.ts';
 import type { TaskRun } from './tasks/lifecycle.ts';
 import type { TaskTools } from './tasks/prepare.ts';
 import type { Trash } from './trash/trash.ts';
@@ -25,7 +25,7 @@ export interface Agent {
   readonly flags: AgentFlags;
   /** The scope closes everything that the parts have opened. */
   readonly scope: Scope;
-  readonly life: Lifecycle;
+  readonly lifecycle: Lifecycle;
   readonly journal: Journal;
   /**
    * The resources as configured or measured. The journal has the master's changes to them: reservations and volumes.
@@ -34,7 +34,7 @@ export interface Agent {
   /** Milliseconds since 1970. */
   readonly startedAt: number;
   readonly tools: TaskTools;
-  readonly updates: StatusUpdates;
+  readonly updates: StatusUpdateManager;
   /** Without a Docker containerizer, tasks with images can't run. */
   readonly docker: DockerContainerizer | undefined;
   readonly gc: SandboxGc;
@@ -49,7 +49,7 @@ export interface Agent {
   /** Callbacks for the end of an executor. */
   readonly endListeners: Map<AgentExecutor, () => void>;
   /** The ids of frameworks that are being shut down. Their tasks end without status updates. */
-  readonly silenced: Set<string>;
+  readonly terminatingFrameworks: Set<string>;
   readonly counters: TaskCounters;
   /** The port that the agent listens on, or 0 until it does. */
   port: number;
@@ -90,22 +90,22 @@ export interface ExecutorRun {
   stopHeartbeat: Cancel;
 }
 
-export function agentIdOf({ journal }: Pick<Agent, 'journal'>): string {
+export function getAgentId({ journal }: Pick<Agent, 'journal'>): string {
   return journal.records.agent?.id.value ?? '';
 }
 
 /** The port that others connect to. */
-export function advertisedPort({ flags, port }: Agent): number {
+export function getAdvertisedPort({ flags, port }: Agent): number {
   return flags.advertisePort ?? port;
 }
 
 /** The agent's libprocess id. */
-export function agentPid(agent: Agent): string {
-  return pidOf({ ip: agent.flags.advertiseIp, port: advertisedPort(agent) });
+export function getAgentPid(agent: Agent): string {
+  return formatAgentPid({ ip: agent.flags.advertiseIp, port: getAdvertisedPort(agent) });
 }
 
 /** Returns the agent's total resources, with reservations and volumes. */
-export function resourcesOf({ journal, resources }: Agent): readonly Resource[] {
+export function getTotalResources({ journal, resources }: Agent): readonly Resource[] {
   return journal.records.resources ?? resources;
 }
 
@@ -113,18 +113,18 @@ export function sendToMaster({ link }: Agent, message: AgentMessage): void {
   link?.send(message);
 }
 
-export function environmentOf(agent: Agent): AgentEnvironment {
+export function getAgentEnvironment(agent: Agent): AgentEnvironment {
   const { flags, context } = agent;
   return {
     ip: flags.advertiseIp,
-    port: advertisedPort(agent),
-    agentId: agentIdOf(agent),
+    port: getAdvertisedPort(agent),
+    agentId: getAgentId(agent),
     shutdownGrace: flags.executorShutdownGrace,
     recoveryTimeout: flags.recoveryTimeout,
     httpCommandExecutor: flags.httpCommandExecutor,
     // Tasks get only two things from the node host's process: its PATH, and the location of libmesos, which the
     // upstream agent knows from its own installation.
-    path: taskPath(context.env.PATH ?? process.env.PATH),
+    path: buildTaskPath(context.env.PATH ?? process.env.PATH),
     libmesos: process.env.MESOS_NATIVE_JAVA_LIBRARY,
     extra: flags.executorEnvironment,
   };
@@ -134,6 +134,6 @@ export function environmentOf(agent: Agent): AgentEnvironment {
  * Returns the agent's info, or undefined before its first registration. The resources are added here, since the journal
  * lacks those that are measured at each start.
  */
-export function registeredInfo({ journal: { records }, resources }: Agent): AgentRecords['agent'] {
+export function getRegisteredAgentInfo({ journal: { records }, resources }: Agent): AgentRecords['agent'] {
   return records.agent && { ...records.agent, resources: [...resources] };
 }

@@ -2,58 +2,58 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { megabyte } from '../../protocols/budgets.ts';
 import { scalarOf } from '../../protocols/mesos/resources.ts';
-import { readTaskNames } from '../../protocols/mesos/task-names.ts';
-import { readSettings } from '../../protocols/server-settings.ts';
-import { coalesce } from '../../support/coalesce.ts';
+import { readTaskNameResolution } from '../../protocols/mesos/task-name-resolution.ts';
+import { readServerSettings } from '../../protocols/server-settings.ts';
+import { coalesce } from '../../support/async/coalesce.ts';
+import type { Scope } from '../../support/async/scope.ts';
 import { systemCode } from '../../support/errors.ts';
-import { FlagError } from '../../support/flags.ts';
-import type { Scope } from '../../support/scope.ts';
+import { FlagError } from '../../support/processes/server-flags.ts';
 import { createLifecycle, type ServiceContext } from '../service.ts';
-import { type Agent, agentIdOf, sendToMaster } from './agent.ts';
-import { releaseCustom } from './executors/custom-executors.ts';
+import { type Agent, getAgentId, sendToMaster } from './agent.ts';
+import { releaseCustomExecutors } from './executors/custom-executors.ts';
 import type { AgentFlags } from './flags.ts';
 import { journalPath, openJournal } from './journal.ts';
-import { agentResources } from './machine.ts';
-import { totalWith } from './master/compatibility.ts';
-import { refuseIncompatible } from './master/registration.ts';
-import { createStatusUpdates } from './master/updates.ts';
-import { openNamesView } from './names/view.ts';
-import { createCommands } from './processes/commands.ts';
+import { mergeCheckpointedResources } from './master/compatibility.ts';
+import { assertCompatibleAgentInfo } from './master/registration.ts';
+import { createStatusUpdateManager } from './master/updates.ts';
+import { openNamesView } from './name-resolution/view.ts';
+import { createCommandLauncher } from './processes/commands.ts';
 import { createProcessScans } from './processes/scans.ts';
-import { createUserResolver, giveTo } from './processes/users.ts';
-import { endedExecutorsOf, executorsOf, takenPorts } from './records.ts';
+import { chownTree, createUserResolver } from './processes/users.ts';
+import { iterateExecutors, listEndedExecutors, listUsedPorts } from './records.ts';
+import { detectAgentResources } from './resources.ts';
 import { createFetcher, fetcherCacheBytes } from './sandbox/fetcher.ts';
 import { createSandboxGc, type SandboxGc } from './sandbox/gc.ts';
 import { createOutputBudget } from './sandbox/output-budget.ts';
-import { taskPath } from './tasks/environment.ts';
+import { buildTaskPath } from './tasks/environment.ts';
 import type { TaskTools } from './tasks/prepare.ts';
-import { createProber } from './tasks/probe.ts';
+import { createTaskProber } from './tasks/probe.ts';
 import { createSecretResolver } from './tasks/secrets.ts';
 import { closeTrash, openTrash } from './trash/trash.ts';
 
-type Base = Pick<Agent, 'context' | 'flags' | 'scope' | 'journal' | 'resources'>;
+type AgentBase = Pick<Agent, 'context' | 'flags' | 'scope' | 'journal' | 'resources'>;
 
 /** Creates an agent that doesn't listen yet. Its parts are closed with the scope. */
 export async function createAgent(given: ServiceContext, flags: AgentFlags, scope: Scope): Promise<Agent> {
   const { clock, appClock = clock, log, openTaskPorts } = given;
   const startedAt = appClock.now();
   makeWorkDir(flags.workDir);
-  const resources = await agentResources(flags);
+  const resources = await detectAgentResources(flags);
   const journal = openJournal(journalPath(flags.workDir), log, flags.maxCompletedExecutors);
   scope.defer(() => journal.close());
-  refuseIncompatible(flags, journal.records.agent, resources);
-  const { resources: changed, destroyed } = journal.records;
-  if (changed && flags.reconfigurationPolicy === 'additive')
-    journal.record({ k: 'resources', resources: totalWith(changed, resources), destroyed });
-  const base: Base = { context: { ...given, appClock }, flags, scope, journal, resources };
+  assertCompatibleAgentInfo(flags, journal.records.agent, resources);
+  const { resources: checkpointed, destroyed } = journal.records;
+  if (checkpointed && flags.reconfigurationPolicy === 'additive')
+    journal.record({ k: 'resources', resources: mergeCheckpointedResources(checkpointed, resources), destroyed });
+  const base: AgentBase = { context: { ...given, appClock }, flags, scope, journal, resources };
   const tools = createTools(base);
-  const openPorts = openTaskPorts && coalesce(() => openTaskPorts(takenPorts(journal.records)));
+  const openPorts = openTaskPorts && coalesce(() => openTaskPorts(listUsedPorts(journal.records)));
   const agent: Agent = {
     ...base,
-    life: createLifecycle(scope, log),
+    lifecycle: createLifecycle(scope, log),
     startedAt,
     tools,
-    updates: createStatusUpdates(clock, (task, status) => {
+    updates: createStatusUpdateManager(clock, (task, status) => {
       const send = () => sendToMaster(agent, { type: 'UPDATE', framework_id: { value: task.frameworkId }, status });
       // A client may connect as soon as it knows that the task is running.
       if (openPorts) void openPorts().then(send);
@@ -67,7 +67,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
     runs: new Map(),
     executors: new Map(),
     endListeners: new Map(),
-    silenced: new Set(),
+    terminatingFrameworks: new Set(),
     counters: { finished: 0, failed: 0, killed: 0, lost: 0, gone: 0, updates: 0, launchErrors: 0 },
     port: 0,
     recoveryMs: undefined,
@@ -78,7 +78,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
     agent.updates.pause();
     agent.outputBudget.close();
     closeTrash(agent.trash);
-    releaseCustom(agent);
+    releaseCustomExecutors(agent);
     for (const run of agent.runs.values()) run.release();
     agent.runs.clear();
   });
@@ -93,12 +93,12 @@ function makeWorkDir(workDir: string): void {
   }
 }
 
-function createTools({ context, flags, scope, resources }: Base): TaskTools {
+function createTools({ context, flags, scope, resources }: AgentBase): TaskTools {
   const { appClock, clock, network, log } = context;
-  const path = taskPath(context.env.PATH ?? process.env.PATH);
+  const path = buildTaskPath(context.env.PATH ?? process.env.PATH);
   const scans = createProcessScans(clock);
   const folder = join(flags.workDir, 'meta');
-  const taskNames = readTaskNames(context.env);
+  const taskNames = readTaskNameResolution(context.env);
   const names = taskNames && openNamesView(taskNames, { folder: join(folder, 'names'), path, log });
   scope.defer(() => names?.close());
   const fetcher = createFetcher({
@@ -115,38 +115,38 @@ function createTools({ context, flags, scope, resources }: Base): TaskTools {
   return {
     clock: appClock,
     scans,
-    commands: createCommands({ clock, scans, folder, ...(names ? { enterNames: names.enter } : {}) }),
+    commands: createCommandLauncher({ clock, scans, folder, ...(names ? { enterNames: names.enter } : {}) }),
     // The upstream agent's checks use 127.0.0.1. Here a task may also listen only on its node's own address.
-    prober: createProber({ hosts: ['127.0.0.1', flags.ip], network, clock }),
+    prober: createTaskProber({ hosts: ['127.0.0.1', flags.ip], network, clock }),
     fetcher,
     resolveSecret: createSecretResolver(flags.secretsDir, resolvedSecrets),
     resolvedSecrets,
     workDir: flags.workDir,
     reregistrationTimeoutMs: flags.executorReregistrationTimeoutMs,
     userIds: createUserResolver(flags.switchUser),
-    giveTo,
+    chownTree,
   };
 }
 
 /**
  * The Docker containerizer is loaded on demand, since otherwise every node of every cluster would need memory for it.
  */
-async function loadDocker({ context, flags, scope, journal }: Base, tools: TaskTools): Promise<Agent['docker']> {
+async function loadDocker({ context, flags, scope, journal }: AgentBase, tools: TaskTools): Promise<Agent['docker']> {
   if (!flags.docker) return undefined;
   const { createDockerContainerizer } = await import('./docker/index.ts');
   const docker = createDockerContainerizer({
     ...context,
     tools,
     flags: flags.docker,
-    placement: readSettings(context.env),
+    placement: readServerSettings(context.env),
     ip: flags.ip,
-    agentId: () => agentIdOf({ journal }),
+    agentId: () => getAgentId({ journal }),
   });
   scope.defer(() => docker.close());
   return docker;
 }
 
-function createGc({ context, flags, journal, scope }: Base): SandboxGc {
+function createGc({ context, flags, journal, scope }: AgentBase): SandboxGc {
   const gc = createSandboxGc({
     workDir: flags.workDir,
     delayMs: flags.gcDelayMs,
@@ -156,11 +156,11 @@ function createGc({ context, flags, journal, scope }: Base): SandboxGc {
     clock: context.appClock,
     log: context.log,
     inUse() {
-      const running = [...executorsOf(journal.records)].filter(({ endedAt }) => endedAt === undefined);
+      const running = [...iterateExecutors(journal.records)].filter(({ endedAt }) => endedAt === undefined);
       return new Set(running.map(({ directory }) => directory));
     },
     onRemoved(directories) {
-      const known = endedExecutorsOf(journal.records).filter(({ directory }) => directories.has(directory));
+      const known = listEndedExecutors(journal.records).filter(({ directory }) => directories.has(directory));
       journal.recordAll(known.map(({ containerId }) => ({ k: 'executor-forgotten', container: containerId })));
     },
   });

@@ -1,12 +1,20 @@
 import { resolve } from 'node:path';
 import { defaultBudgets } from '../../protocols/budgets.ts';
 import { parseAttributes } from '../../protocols/mesos/attributes.ts';
-import { flag, hidden, ignored, isOn, json, optional, readMesosFlags } from '../../protocols/mesos/flags.ts';
+import {
+  declareIgnoredFlags,
+  flag,
+  hidden,
+  isOn,
+  optionalFlag,
+  parseJsonFlag,
+  readMesosFlags,
+} from '../../protocols/mesos/flags.ts';
 import { parseZkUrl, type ZkUrl } from '../../protocols/mesos/leader.ts';
 import { parseResources } from '../../protocols/mesos/resources.ts';
 import type { DomainInfo } from '../../protocols/mesos/types.ts';
-import { readSettings } from '../../protocols/server-settings.ts';
-import { FlagError, parseDuration } from '../../support/flags.ts';
+import { readServerSettings } from '../../protocols/server-settings.ts';
+import { FlagError, parseDuration } from '../../support/processes/server-flags.ts';
 import { parseContainerDns } from './docker/dns.ts';
 
 /**
@@ -15,15 +23,15 @@ import { parseContainerDns } from './docker/dns.ts';
  */
 const agentFlags = {
   /** The masters' election in ZooKeeper, or the `host:port` of a master. */
-  master: optional('master', (text) => (text === '' ? undefined : readMaster(text.trim()))),
-  workDir: optional('work_dir', (path) => path && resolve(path)),
+  master: optionalFlag('master', (text) => (text === '' ? undefined : readMaster(text.trim()))),
+  workDir: optionalFlag('work_dir', (path) => path && resolve(path)),
   /** With 0, the system chooses a free port. */
-  port: flag('port', '5051', number(0, 65535)),
+  port: flag('port', '5051', numberInRange(0, 65535)),
   /** By default, the agent advertises the port that it listens on. */
-  advertisePort: optional('advertise_port', number(1, 65535)),
+  advertisePort: optionalFlag('advertise_port', numberInRange(1, 65535)),
   defaultRole: flag('default_role', '*', String),
-  attributes: optional('attributes', parseAttributes),
-  domain: optional('domain', json<DomainInfo>),
+  attributes: optionalFlag('attributes', parseAttributes),
+  domain: optionalFlag('domain', parseJsonFlag<DomainInfo>),
   containerizers: flag('containerizers', 'mesos', readContainerizers),
   reconfigurationPolicy: flag('reconfiguration_policy', 'equal', readPolicy),
   registrationBackoffMs: flag('registration_backoff_factor', '1secs', parseDuration),
@@ -31,42 +39,42 @@ const agentFlags = {
   executorReregistrationTimeoutMs: flag('executor_reregistration_timeout', '2secs', parseDuration),
   /** The text is kept too, for the environment variables of executors. */
   shutdownGrace: flag('executor_shutdown_grace_period', '5secs', (text) => ({ text, ms: parseDuration(text) })),
-  executorEnvironment: optional('executor_environment_variables', readStrings),
+  executorEnvironment: optionalFlag('executor_environment_variables', readStrings),
   httpCommandExecutor: flag('http_command_executor', 'false', isOn),
-  maxCompletedExecutors: flag('max_completed_executors_per_framework', '150', number(0, 1e6)),
+  maxCompletedExecutors: flag('max_completed_executors_per_framework', '150', numberInRange(0, 1e6)),
   recoveryTimeout: flag('recovery_timeout', '15mins', String),
   switchUser: flag('switch_user', 'true', isOn),
   gcDelayMs: flag('gc_delay', '1weeks', parseDuration),
-  gcDiskHeadroom: flag('gc_disk_headroom', '0.1', number(0, 1)),
+  gcDiskHeadroom: flag('gc_disk_headroom', '0.1', numberInRange(0, 1)),
   diskWatchIntervalMs: flag('disk_watch_interval', '1mins', parseDuration),
   fetcherCacheDir: flag('fetcher_cache_dir', '/tmp/mesos/fetch', resolve),
   fetcherStallTimeoutMs: flag('fetcher_stall_timeout', '1mins', parseDuration),
   frameworksHome: flag('frameworks_home', '', String),
   launcherDir: flag('launcher_dir', '/usr/libexec/mesos', String),
-  secretsDir: hidden(optional('secrets_dir', String)),
+  secretsDir: hidden(optionalFlag('secrets_dir', String)),
 };
 
 /** These flags are read after `default_role`. Resources that they don't name are measured. */
-const resourceFlags = (role: string) => ({ resources: optional('resources', (text) => readResources(text, role)) });
+const resourceFlags = (role: string) => ({ resources: optionalFlag('resources', (text) => readResources(text, role)) });
 
 /** These flags are only read if `containerizers` names Docker. */
 const dockerFlags = {
   /** Path of the engine's unix socket. */
-  socket: flag('docker_socket', '/var/run/docker.sock', socketPath),
+  socket: flag('docker_socket', '/var/run/docker.sock', parseSocketPath),
   /** If this port is set, the agent exposes the Docker engine's API there. */
-  apiPort: optional('docker_api_port', number(1, 65535)),
+  apiPort: optionalFlag('docker_api_port', numberInRange(1, 65535)),
   /** JSON with credentials for registries, or the path of a file with it. */
-  config: optional('docker_config', String),
+  config: optionalFlag('docker_config', String),
   removeDelayMs: flag('docker_remove_delay', '6hrs', parseDuration),
   stopTimeoutMs: flag('docker_stop_timeout', '0ns', parseDuration),
   killOrphans: flag('docker_kill_orphans', 'true', isOn),
   limitCpus: flag('cgroups_enable_cfs', 'false', isOn),
-  dns: optional('default_container_dns', (text) => parseContainerDns(json(text))),
+  dns: optionalFlag('default_container_dns', (text) => parseContainerDns(parseJsonFlag(text))),
   /** The path of the sandbox inside containers. */
   mappedSandbox: flag('sandbox_directory', '/mnt/mesos/sandbox', String),
 };
 
-const ignoredFlags = ignored(`
+const ignoredFlags = declareIgnoredFlags(`
   agent_features allowed_capabilities appc_simple_discovery_uri_prefix=http:// appc_store_dir=/tmp/mesos/store/appc
   authenticate_http_executors=false authenticate_http_readonly=false authenticate_http_readwrite=false
   authenticatee=crammd5 authentication_backoff_factor=1secs authentication_timeout_max=1mins
@@ -89,7 +97,9 @@ const ignoredFlags = ignored(`
   systemd_enable_support=false systemd_runtime_directory=/run/systemd/system volume_gid_range
   xfs_kill_containers=false xfs_project_range`);
 
-const ignoredSecrets = ignored('credential executor_secret_key http_credentials jwt_secret_key', { hidden: true });
+const ignoredSecrets = declareIgnoredFlags('credential executor_secret_key http_credentials jwt_secret_key', {
+  hidden: true,
+});
 
 export type AgentFlags = ReturnType<typeof parseAgentFlags>;
 export type DockerFlags = NonNullable<AgentFlags['docker']>;
@@ -100,10 +110,10 @@ export type DockerFlags = NonNullable<AgentFlags['docker']>;
  */
 export function parseAgentFlags(argv: readonly string[], env: Readonly<Record<string, string>>) {
   const tables = [agentFlags, resourceFlags('*'), dockerFlags, ignoredFlags, ignoredSecrets];
-  const { given, read, common, shown } = readMesosFlags(argv, env, tables);
+  const { given, read, common, formatAll } = readMesosFlags(argv, env, tables);
   const { master, workDir, defaultRole, containerizers, shutdownGrace, ...flags } = read(agentFlags);
-  if (!master) throw missing('master', 'it is zk://host:port,…/path or host:port');
-  if (!workDir) throw missing('work_dir', 'sandboxes and checkpoints are kept there');
+  if (!master) throw createMissingFlagError('master', 'it is zk://host:port,…/path or host:port');
+  if (!workDir) throw createMissingFlagError('work_dir', 'sandboxes and checkpoints are kept there');
   const docker = containerizers.includes('docker') ? read(dockerFlags) : undefined;
   return {
     ...common,
@@ -118,8 +128,8 @@ export function parseAgentFlags(argv: readonly string[], env: Readonly<Record<st
     executorShutdownGrace: shutdownGrace.text,
     // Upstream, all agents of a machine share the default folder. Embedded agents must not share a cache.
     fetcherCacheDir: given.fetcher_cache_dir ? flags.fetcherCacheDir : resolve(workDir, 'fetch'),
-    earlyHealthChecks: readSettings(env).earlyHealthChecks ?? false,
-    budgets: { ...defaultBudgets, ...readSettings(env).budgets },
+    earlyHealthChecks: readServerSettings(env).earlyHealthChecks ?? false,
+    budgets: { ...defaultBudgets, ...readServerSettings(env).budgets },
     /** Whether tasks without a Docker image can run, as processes. */
     runsProcesses: containerizers.includes('mesos'),
     /** Without these flags, tasks with an image can't run. */
@@ -135,7 +145,7 @@ export function parseAgentFlags(argv: readonly string[], env: Readonly<Record<st
       launchTimeoutMs: flags.executorRegistrationTimeoutMs,
     },
     /** Warnings about the flags, for the log. */
-    remarks: [
+    warnings: [
       ...(given.docker_mesos_image === undefined
         ? []
         : ['docker_mesos_image is ignored: executors of Docker tasks are part of the agent, not containers']),
@@ -144,19 +154,19 @@ export function parseAgentFlags(argv: readonly string[], env: Readonly<Record<st
         : ['docker_api_port is ignored: this agent uses no Docker engine']),
     ],
     /** The flags as text, as /flags shows them. */
-    shown: shown(),
+    formatted: formatAll(),
   };
 }
 
-function missing(name: string, why: string): FlagError {
+function createMissingFlagError(name: string, why: string): FlagError {
   return new FlagError(`Flag '${name}' is required, but it was not provided: ${why}`);
 }
 
-function number(least: number, most: number) {
+function numberInRange(min: number, max: number) {
   return (text: string): number => {
     const value = Number(text);
-    if (value >= least && value <= most) return value;
-    throw new FlagError(`'${text}' is not a number from ${least} to ${most}`);
+    if (value >= min && value <= max) return value;
+    throw new FlagError(`'${text}' is not a number from ${min} to ${max}`);
   };
 }
 
@@ -179,14 +189,14 @@ function readResources(text: string, defaultRole: string) {
 }
 
 /** @throws FlagError */
-function socketPath(text: string): string {
+function parseSocketPath(text: string): string {
   const path = text.replace(/^unix:\/\//, '');
   if (!path.startsWith('/')) throw new FlagError(`'${text}' is not the absolute path of a unix socket`);
   return path;
 }
 
 function readStrings(text: string): Record<string, string> {
-  const value = json<unknown>(text);
+  const value = parseJsonFlag<unknown>(text);
   if (typeof value !== 'object' || value === null || Object.values(value).some((entry) => typeof entry !== 'string'))
     throw new FlagError('expected a JSON object of strings');
   return value as Record<string, string>;

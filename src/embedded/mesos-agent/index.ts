@@ -7,20 +7,20 @@
  * checkpointing keep running, and the next start recovers them.
  */
 import type { AddressInfo } from 'node:net';
-import { fixedMasters, followMasters, type Masters } from '../../protocols/mesos/masters.ts';
+import { followElectedMaster, type MasterLocator, useFixedMasters } from '../../protocols/mesos/masters.ts';
 import { createZooKeeperClient } from '../../protocols/zookeeper/client.ts';
-import { forkRandom } from '../../support/random.ts';
-import { createScope, type Scope } from '../../support/scope.ts';
+import { createScope, type Scope } from '../../support/async/scope.ts';
+import { forkRandom } from '../../support/values/random.ts';
 import type { RunningService, ServiceContext, StartService } from '../service.ts';
 import type { Agent } from './agent.ts';
 import { createAgent } from './create.ts';
 import { openApiPort } from './docker/api-port.ts';
 import { type AgentFlags, parseAgentFlags } from './flags.ts';
 import { createAgentHttp } from './http/server.ts';
-import { joinCluster } from './master/registration.ts';
-import { endFrameworks } from './messages.ts';
-import { endedExecutorsOf, isAlive } from './records.ts';
-import { recover } from './recovery.ts';
+import { registerWithMasters } from './master/registration.ts';
+import { shutdownFrameworks } from './messages.ts';
+import { isContainerActive, listEndedExecutors } from './records.ts';
+import { recoverAgent } from './recovery.ts';
 
 export const start: StartService = async (context) => {
   const flags = parseAgentFlags(context.argv, context.env);
@@ -39,26 +39,26 @@ async function startAgent(context: ServiceContext, flags: AgentFlags, scope: Sco
   const agent = await createAgent(context, flags, scope);
   const masters = createMasterDetector(context, flags);
   scope.defer(() => masters.close());
-  for (const warning of flags.remarks) log.warn(warning);
+  for (const warning of flags.warnings) log.warn(warning);
 
   const port = await startHttpServer(agent);
   await exposeDockerApi(agent);
   agent.port = port;
   await recoverFromCheckpoint(agent);
   recoverSandboxGc(agent);
-  joinCluster(agent, masters);
+  registerWithMasters(agent, masters);
 
   log.info('listening', { ip: flags.ip, port, hostname: flags.hostname });
-  return { ...agent.life.service, stop: () => stopAgent(agent) };
+  return { ...agent.lifecycle.service, stop: () => stopAgent(agent) };
 }
 
 /** Finds the leading master: `--master` is either its address, or the ZooKeeper URL of the masters' election. */
-function createMasterDetector(context: ServiceContext, { master, zkSessionTimeoutMs }: AgentFlags): Masters {
-  if (typeof master === 'string') return fixedMasters(master);
+function createMasterDetector(context: ServiceContext, { master, zkSessionTimeoutMs }: AgentFlags): MasterLocator {
+  if (typeof master === 'string') return useFixedMasters(master);
   const { servers, auth, path } = master;
   const random = forkRandom(context.random);
   const client = createZooKeeperClient({ ...context, servers, auth, sessionTimeoutMs: zkSessionTimeoutMs, random });
-  return followMasters(client, path, context, () => client.close());
+  return followElectedMaster(client, path, context, () => client.close());
 }
 
 /** @returns the port that the server listens on, which the system chooses if `--port` is 0 */
@@ -81,20 +81,20 @@ async function exposeDockerApi({ flags: { docker, ip }, context, scope }: Agent)
 async function recoverFromCheckpoint(agent: Agent): Promise<void> {
   const { context, journal, docker } = agent;
   const startedAt = context.clock.monotonic();
-  await recover(agent);
-  docker?.tidy((containerId) => isAlive(journal.records, containerId));
+  await recoverAgent(agent);
+  docker?.cleanUpOldContainers((containerId) => isContainerActive(journal.records, containerId));
   void agent.openPorts?.();
   agent.recoveryMs = context.clock.monotonic() - startedAt;
 }
 
 /** Passes the sandboxes of executors that have already ended to the garbage collector. */
 function recoverSandboxGc({ journal, gc, startedAt }: Agent): void {
-  const executors = endedExecutorsOf(journal.records);
+  const executors = listEndedExecutors(journal.records);
   gc.recover(executors.map(({ directory, endedAt }) => ({ directory, endedAt: endedAt ?? startedAt })));
 }
 
 /** Kills the tasks of frameworks without checkpointing, and leaves all other tasks running. */
 async function stopAgent(agent: Agent): Promise<void> {
-  await endFrameworks(agent, (framework) => framework.info.checkpoint !== true);
+  await shutdownFrameworks(agent, (framework) => framework.info.checkpoint !== true);
   await agent.scope.close();
 }

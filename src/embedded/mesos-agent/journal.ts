@@ -1,10 +1,17 @@
 import { closeSync, copyFileSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Build, thisBuild } from '../../support/build.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
-import { readTextIfExistsSync, writeFileAtomicSync } from '../../support/files.ts';
-import type { Logger } from '../../support/logger.ts';
-import { type AgentRecords, apply, type Entry, emptyRecords, entriesOf, reopenExecutorsWithTasks } from './records.ts';
+import { readTextIfExistsSync, writeFileAtomicSync } from '../../support/files/file-io.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import { type Build, thisBuild } from '../../support/package/build-info.ts';
+import {
+  type AgentRecords,
+  applyEntry,
+  emptyRecords,
+  type JournalEntry,
+  reopenExecutorsWithTasks,
+  toJournalEntries,
+} from './records.ts';
 
 /** The agent's checkpoint: a file of entries, one JSON document on each line, and the state that they result in. */
 export interface Journal {
@@ -14,9 +21,9 @@ export interface Journal {
    * synced to the disk, since tasks don't survive a crash of the machine either. If the file can't be written, the
    * state changes all the same, and the file is recreated as soon as possible.
    */
-  record(entry: Entry): void;
+  record(entry: JournalEntry): void;
   /** Applies several entries with a single write. */
-  recordAll(entries: readonly Entry[]): void;
+  recordAll(entries: readonly JournalEntry[]): void;
   /** Why the file isn't up to date (no space on the disk); undefined if it is. */
   readonly failure: string | undefined;
   close(): void;
@@ -28,7 +35,7 @@ export function journalPath(workDir: string): string {
 }
 
 /** The file is compacted when it reaches this size, or twice its size after the last compaction if that is more. */
-const compactFrom = 4 << 20;
+const minCompactionBytes = 4 << 20;
 const retryMs = 1000;
 
 /**
@@ -36,20 +43,20 @@ const retryMs = 1000;
  * @throws system errors
  */
 export function openJournal(path: string, log: Logger, maxCompletedExecutors: number): Journal {
-  const records = recover(path, log, maxCompletedExecutors);
+  const records = readRecords(path, log, maxCompletedExecutors);
   reopenExecutorsWithTasks(records);
   mkdirSync(dirname(path), { recursive: true });
   let size = 0;
-  let limit = compactFrom;
+  let limit = minCompactionBytes;
   let failure: string | undefined;
   let retry: NodeJS.Timeout | undefined;
   let file = rewrite();
 
   function rewrite(): number {
-    const text = [{ writtenBy: thisBuild() }, ...entriesOf(records)].map(toLine).join('');
+    const text = [{ writtenBy: thisBuild() }, ...toJournalEntries(records)].map(toLine).join('');
     writeFileAtomicSync(path, text);
     size = Buffer.byteLength(text);
-    limit = Math.max(compactFrom, 2 * size);
+    limit = Math.max(minCompactionBytes, 2 * size);
     return openSync(path, 'a', 0o600);
   }
 
@@ -71,7 +78,7 @@ export function openJournal(path: string, log: Logger, maxCompletedExecutors: nu
     if (size >= limit) replace();
   };
 
-  const store = (entries: readonly Entry[]) => {
+  const store = (entries: readonly JournalEntry[]) => {
     clearTimeout(retry);
     try {
       // After a failed write the file may end in the middle of a line.
@@ -87,9 +94,9 @@ export function openJournal(path: string, log: Logger, maxCompletedExecutors: nu
     }
   };
 
-  const recordAll = (entries: readonly Entry[]) => {
+  const recordAll = (entries: readonly JournalEntry[]) => {
     if (entries.length === 0) return;
-    for (const entry of entries) apply(records, entry, maxCompletedExecutors);
+    for (const entry of entries) applyEntry(records, entry, maxCompletedExecutors);
     store(entries);
   };
   return {
@@ -107,11 +114,11 @@ export function openJournal(path: string, log: Logger, maxCompletedExecutors: nu
   };
 }
 
-function toLine(entry: Entry | { writtenBy: Build }): string {
+function toLine(entry: JournalEntry | { writtenBy: Build }): string {
   return `${JSON.stringify(entry)}\n`;
 }
 
-function recover(path: string, log: Logger, maxCompletedExecutors: number): AgentRecords {
+function readRecords(path: string, log: Logger, maxCompletedExecutors: number): AgentRecords {
   const records = emptyRecords();
   const text = readTextIfExistsSync(path);
   if (text === undefined) return records;
@@ -120,7 +127,7 @@ function recover(path: string, log: Logger, maxCompletedExecutors: number): Agen
   for (const [index, line] of lines.entries()) {
     if (line === '') continue;
     try {
-      apply(records, JSON.parse(line) as Entry, maxCompletedExecutors);
+      applyEntry(records, JSON.parse(line) as JournalEntry, maxCompletedExecutors);
     } catch {
       // Only the last line may be torn; any other was written by another program.
       if (index < lines.length - 1) unreadable.push(index + 1);

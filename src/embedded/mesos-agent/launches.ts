@@ -4,63 +4,71 @@
  */
 import type { MasterMessage } from '../../protocols/mesos/agent-link.ts';
 import type { ExecutorInfo, FrameworkInfo, TaskInfo } from '../../protocols/mesos/types.ts';
-import { uuidFrom } from '../../support/random.ts';
-import { type Agent, agentIdOf } from './agent.ts';
-import { launchOnCustom } from './executors/custom-executors.ts';
-import { startProgram } from './executors/program.ts';
-import { type AgentExecutor, type AgentFramework, type AgentTask, type ExecutorKind, findTask } from './records.ts';
-import { refuseId, runDirectory } from './sandbox/folders.ts';
+import { uuidFrom } from '../../support/values/random.ts';
+import { type Agent, getAgentId } from './agent.ts';
+import { launchOnCustomExecutor } from './executors/custom-executors.ts';
+import { startExecutorProcess } from './executors/executor-process.ts';
+import {
+  type AgentExecutor,
+  type AgentFramework,
+  type AgentTask,
+  type ExecutorKind,
+  findAgentTask,
+} from './records.ts';
+import { runDirectory, validateMesosId } from './sandbox/folders.ts';
 import { commandExecutorInfo } from './tasks/infos.ts';
 import { startTask } from './tasks/tasks.ts';
 
 /** Launches a task with a command, or one for an executor of its framework. */
-export function launch(agent: Agent, message: MasterMessage & { type: 'LAUNCH' }): void {
+export function handleLaunch(agent: Agent, message: MasterMessage & { type: 'LAUNCH' }): void {
   const { log } = agent.context;
-  const framework = learnFramework(agent, message.framework);
+  const framework = checkpointFramework(agent, message.framework);
   if (!framework) return;
   const { task: info } = message;
-  const wanted = message.executor ?? info.executor;
-  const refusal =
-    refuseTask(agent, framework.id, info) ??
-    (!wanted && framework.executors.has(info.task_id.value) ? 'an executor with this id exists already' : undefined);
-  if (refusal !== undefined) {
-    log.error('task refused', { task: info.task_id?.value, refusal });
+  const executorInfo = message.executor ?? info.executor;
+  const validationError =
+    validateTask(agent, framework.id, info) ??
+    (!executorInfo && framework.executors.has(info.task_id.value)
+      ? 'an executor with this id exists already'
+      : undefined);
+  if (validationError !== undefined) {
+    log.error('task refused', { task: info.task_id?.value, refusal: validationError });
     return;
   }
   log.info('launching task', { task: info.task_id.value, framework: framework.id });
-  if (wanted) launchOnExecutor(agent, framework, info, wanted);
+  if (executorInfo) launchOnExecutor(agent, framework, info, executorInfo);
   else {
-    const made = commandExecutorInfo(info, framework.info, agent.flags.launcherDir);
-    const executor = addExecutor(agent, framework, made, 'command');
+    const commandExecutor = commandExecutorInfo(info, framework.info, agent.flags.launcherDir);
+    const executor = addExecutor(agent, framework, commandExecutor, 'command');
     startTask(agent, addTask(agent, executor, info), executor);
   }
 }
 
-function launchOnExecutor(agent: Agent, framework: AgentFramework, info: TaskInfo, wanted: ExecutorInfo): void {
-  const eid = wanted.executor_id.value;
-  const refusal = refuseId(eid);
-  if (refusal !== undefined) {
-    agent.context.log.error('executor refused', { executor: eid, refusal });
+function launchOnExecutor(agent: Agent, framework: AgentFramework, info: TaskInfo, executorInfo: ExecutorInfo): void {
+  const eid = executorInfo.executor_id.value;
+  const validationError = validateMesosId(eid);
+  if (validationError !== undefined) {
+    agent.context.log.error('executor refused', { executor: eid, refusal: validationError });
     return;
   }
   const known = findLiveExecutor(framework, eid);
-  const executor = known ?? addExecutor(agent, framework, wanted, 'custom');
+  const executor = known ?? addExecutor(agent, framework, executorInfo, 'custom');
   const task = addTask(agent, executor, info);
-  if (!known) startProgram(agent, executor, framework.info);
-  launchOnCustom(agent, executor, task);
+  if (!known) startExecutorProcess(agent, executor, framework.info);
+  launchOnCustomExecutor(agent, executor, task);
 }
 
 /** Launches tasks that start and end together: a pod's containers. */
-export function launchGroup(agent: Agent, message: MasterMessage & { type: 'LAUNCH_GROUP' }): void {
+export function handleLaunchGroup(agent: Agent, message: MasterMessage & { type: 'LAUNCH_GROUP' }): void {
   const { log, random } = agent.context;
-  const framework = learnFramework(agent, message.framework);
+  const framework = checkpointFramework(agent, message.framework);
   if (!framework) return;
   const eid = message.executor.executor_id.value;
-  const refusal =
-    message.tasks.map((task) => refuseTask(agent, framework.id, task)).find((why) => why !== undefined) ??
-    refuseId(eid);
-  if (refusal !== undefined) {
-    log.error('task group refused', { executor: eid, refusal });
+  const validationError =
+    message.tasks.map((task) => validateTask(agent, framework.id, task)).find((why) => why !== undefined) ??
+    validateMesosId(eid);
+  if (validationError !== undefined) {
+    log.error('task group refused', { executor: eid, refusal: validationError });
     return;
   }
   log.info('launching task group', { executor: eid, tasks: message.tasks.length, framework: framework.id });
@@ -73,12 +81,12 @@ export function launchGroup(agent: Agent, message: MasterMessage & { type: 'LAUN
 }
 
 /** Checkpoints a framework's info if it is new or has changed. Returns undefined if the framework's id is invalid. */
-export function learnFramework({ journal, context }: Agent, info: FrameworkInfo): AgentFramework | undefined {
+export function checkpointFramework({ journal, context }: Agent, info: FrameworkInfo): AgentFramework | undefined {
   const { frameworks } = journal.records;
   const id = info.id?.value;
-  const refusal = refuseId(id);
-  if (refusal !== undefined || id === undefined) {
-    context.log.error('a framework has an invalid id', { refusal });
+  const validationError = validateMesosId(id);
+  if (validationError !== undefined || id === undefined) {
+    context.log.error('a framework has an invalid id', { refusal: validationError });
     return undefined;
   }
   const known = frameworks.get(id);
@@ -87,9 +95,9 @@ export function learnFramework({ journal, context }: Agent, info: FrameworkInfo)
 }
 
 /** Returns why a task is invalid, or undefined. Only a bug in the master sends such a task, so it is merely logged. */
-function refuseTask({ journal }: Agent, frameworkId: string, info: TaskInfo): string | undefined {
-  const isHere = () => findTask(journal.records, frameworkId, info.task_id.value) !== undefined;
-  return refuseId(info.task_id?.value) ?? (isHere() ? 'a task with this id exists already' : undefined);
+function validateTask({ journal }: Agent, frameworkId: string, info: TaskInfo): string | undefined {
+  const existsAlready = () => findAgentTask(journal.records, frameworkId, info.task_id.value) !== undefined;
+  return validateMesosId(info.task_id?.value) ?? (existsAlready() ? 'a task with this id exists already' : undefined);
 }
 
 /**
@@ -106,7 +114,7 @@ function addExecutor(agent: Agent, framework: AgentFramework, info: ExecutorInfo
   const container = uuidFrom(context.random);
   const eid = info.executor_id.value;
   const directory = runDirectory(flags.workDir, {
-    agentId: agentIdOf(agent),
+    agentId: getAgentId(agent),
     frameworkId: framework.id,
     executorId: eid,
     containerId: container,

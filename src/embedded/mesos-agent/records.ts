@@ -1,5 +1,5 @@
 import type { ExecutorReport, TaskReport } from '../../protocols/mesos/agent-link.ts';
-import { addResources, rangesOf, refineAll } from '../../protocols/mesos/resources.ts';
+import { addResources, rangesOf, refineResources } from '../../protocols/mesos/resources.ts';
 import {
   type AgentInfo,
   type ExecutorInfo,
@@ -89,7 +89,7 @@ export interface Kill {
   graceMs?: number;
 }
 
-export type Entry =
+export type JournalEntry =
   | { k: 'agent'; info: AgentInfo & { id: { value: string } } }
   | { k: 'boot'; id: string }
   | { k: 'resources'; resources: Resource[]; destroyed?: DestroyedVolume[] | undefined }
@@ -129,14 +129,14 @@ export function emptyRecords(): AgentRecords {
   return { agent: undefined, boot: undefined, resources: undefined, frameworks: new Map(), completedFrameworks: [] };
 }
 
-type Of<Kind extends Entry['k']> = Extract<Entry, { k: Kind }>;
+type EntryOfKind<Kind extends JournalEntry['k']> = Extract<JournalEntry, { k: Kind }>;
 
 /**
  * How each entry changes the state. Entries about unknown objects are ignored, since old parts of the journal may be
  * missing.
  */
-const changes: {
-  [Kind in Entry['k']]: (records: AgentRecords, entry: Of<Kind>, maxCompletedExecutors: number) => void;
+const reducers: {
+  [Kind in JournalEntry['k']]: (records: AgentRecords, entry: EntryOfKind<Kind>, maxCompletedExecutors: number) => void;
 } = {
   agent(records, { info }) {
     records.agent = info;
@@ -149,7 +149,7 @@ const changes: {
     records.destroyed = destroyed;
   },
   framework(records, { id, info }) {
-    const known = records.frameworks.get(id) ?? takeBack(records, id);
+    const known = records.frameworks.get(id) ?? reactivateFramework(records, id);
     if (known) known.info = info;
     records.frameworks.set(id, known ?? { id, info, executors: new Map(), completedExecutors: [] });
   },
@@ -157,7 +157,7 @@ const changes: {
     const framework = records.frameworks.get(id);
     if (!framework) return;
     records.frameworks.delete(id);
-    for (const executor of framework.executors.values()) complete(framework, executor, maxCompletedExecutors);
+    for (const executor of framework.executors.values()) completeExecutor(framework, executor, maxCompletedExecutors);
     records.completedFrameworks.push(framework);
     if (records.completedFrameworks.length > maxCompletedFrameworks) records.completedFrameworks.shift();
   },
@@ -190,11 +190,11 @@ const changes: {
   },
   task: addTask,
   kill(records, { k: _, fid, tid, cause = 'asked', ...rest }) {
-    const task = findTask(records, fid, tid);
+    const task = findAgentTask(records, fid, tid);
     if (task) task.killed = { cause, ...rest };
   },
   status(records, { fid, status }) {
-    const task = findTask(records, fid, status.task_id.value);
+    const task = findAgentTask(records, fid, status.task_id.value);
     if (!task) return;
     const { data: _data, uuid, ...kept } = status;
     if (task.statuses.at(-1)?.state === kept.state) task.statuses.pop();
@@ -204,14 +204,18 @@ const changes: {
   ack: acknowledge,
 };
 
-export function apply(records: AgentRecords, entry: Entry, maxCompletedExecutors = 150): void {
+export function applyEntry(records: AgentRecords, entry: JournalEntry, maxCompletedExecutors = 150): void {
   // The cast is safe, since the table's type checks each function.
-  const change = changes[entry.k] as (records: AgentRecords, entry: Entry, maxCompletedExecutors: number) => void;
+  const change = reducers[entry.k] as (
+    records: AgentRecords,
+    entry: JournalEntry,
+    maxCompletedExecutors: number,
+  ) => void;
   // The journal may have entries of a newer agent.
   change?.(records, entry, maxCompletedExecutors);
 }
 
-function addTask(records: AgentRecords, entry: Of<'task'>): void {
+function addTask(records: AgentRecords, entry: EntryOfKind<'task'>): void {
   const executor = records.frameworks.get(entry.fid)?.executors.get(entry.eid);
   if (!executor) return;
   const task: AgentTask = {
@@ -224,17 +228,21 @@ function addTask(records: AgentRecords, entry: Of<'task'>): void {
     ...(entry.group === undefined ? {} : { group: entry.group }),
     ...(entry.killed ? { killed: entry.killed === true ? { cause: 'asked' } : entry.killed } : {}),
   };
-  if (isTerminal(stateOf(task)) && task.pending.length === 0) executor.completedTasks.push(task);
+  if (isTerminal(getTaskState(task)) && task.pending.length === 0) executor.completedTasks.push(task);
   else executor.tasks.set(entry.info.task_id.value, task);
 }
 
-function acknowledge(records: AgentRecords, { fid, tid, uuid }: Of<'ack'>, maxCompletedExecutors: number): void {
+function acknowledge(
+  records: AgentRecords,
+  { fid, tid, uuid }: EntryOfKind<'ack'>,
+  maxCompletedExecutors: number,
+): void {
   const framework = records.frameworks.get(fid);
-  const task = findTask(records, fid, tid);
+  const task = findAgentTask(records, fid, tid);
   if (!framework || !task || task.pending[0]?.uuid !== uuid) return;
   task.pending.shift();
   const executor = findExecutorOfTask(records, task);
-  if (!executor || task.pending.length > 0 || !isTerminal(stateOf(task))) return;
+  if (!executor || task.pending.length > 0 || !isTerminal(getTaskState(task))) return;
   executor.tasks.delete(tid);
   executor.completedTasks.push(task);
   if (executor.completedTasks.length > maxCompletedTasksPerExecutor) executor.completedTasks.shift();
@@ -242,16 +250,16 @@ function acknowledge(records: AgentRecords, { fid, tid, uuid }: Of<'ack'>, maxCo
 }
 
 /** Reactivates a completed framework that launches something again. */
-function takeBack(records: AgentRecords, id: string): AgentFramework | undefined {
+function reactivateFramework(records: AgentRecords, id: string): AgentFramework | undefined {
   const at = records.completedFrameworks.findIndex((framework) => framework.id === id);
   return at < 0 ? undefined : records.completedFrameworks.splice(at, 1)[0];
 }
 
 function completeIfDone(framework: AgentFramework, executor: AgentExecutor, limit: number): void {
-  if (executor.endedAt !== undefined && executor.tasks.size === 0) complete(framework, executor, limit);
+  if (executor.endedAt !== undefined && executor.tasks.size === 0) completeExecutor(framework, executor, limit);
 }
 
-function complete(framework: AgentFramework, executor: AgentExecutor, limit: number): void {
+function completeExecutor(framework: AgentFramework, executor: AgentExecutor, limit: number): void {
   if (!framework.executors.delete(executor.containerId)) framework.executors.delete(executor.info.executor_id.value);
   executor.completedTasks.push(...executor.tasks.values());
   executor.tasks.clear();
@@ -260,8 +268,8 @@ function complete(framework: AgentFramework, executor: AgentExecutor, limit: num
 }
 
 /** Returns the entries that create this state from an empty one. They replace the journal when it is compacted. */
-export function entriesOf(records: AgentRecords): Entry[] {
-  const entries: Entry[] = [];
+export function toJournalEntries(records: AgentRecords): JournalEntry[] {
+  const entries: JournalEntry[] = [];
   if (records.agent) entries.push({ k: 'agent', info: records.agent });
   if (records.boot) entries.push({ k: 'boot', id: records.boot });
   if (records.resources) entries.push({ k: 'resources', resources: records.resources, destroyed: records.destroyed });
@@ -295,7 +303,7 @@ export function entriesOf(records: AgentRecords): Entry[] {
   return entries;
 }
 
-export function findTask(records: AgentRecords, frameworkId: string, taskId: string): AgentTask | undefined {
+export function findAgentTask(records: AgentRecords, frameworkId: string, taskId: string): AgentTask | undefined {
   for (const executor of records.frameworks.get(frameworkId)?.executors.values() ?? []) {
     const task = executor.tasks.get(taskId);
     if (task) return task;
@@ -322,29 +330,30 @@ export function findExecutor(
  * launched tasks on executors that had ended.
  */
 export function reopenExecutorsWithTasks(records: AgentRecords): void {
-  for (const executor of executorsOf(records)) if (![...executor.tasks.values()].every(isDone)) delete executor.endedAt;
+  for (const executor of iterateExecutors(records))
+    if (![...executor.tasks.values()].every(isTaskTerminal)) delete executor.endedAt;
 }
 
 /** The task's state; TASK_STAGING before its first status. */
-export function stateOf(task: AgentTask): TaskState {
+export function getTaskState(task: AgentTask): TaskState {
   return task.statuses.at(-1)?.state ?? 'TASK_STAGING';
 }
 
-export function isDone(task: AgentTask): boolean {
-  return isTerminal(stateOf(task));
+export function isTaskTerminal(task: AgentTask): boolean {
+  return isTerminal(getTaskState(task));
 }
 
-export function* tasksOf(records: AgentRecords): Iterable<AgentTask> {
+export function* iterateTasks(records: AgentRecords): Iterable<AgentTask> {
   for (const framework of records.frameworks.values())
     for (const executor of framework.executors.values()) yield* executor.tasks.values();
 }
 
-export function* executorsOf(records: AgentRecords): Iterable<AgentExecutor> {
+export function* iterateExecutors(records: AgentRecords): Iterable<AgentExecutor> {
   for (const framework of records.frameworks.values()) yield* framework.executors.values();
 }
 
 /** The executors that have ended, as far as they are still known. */
-export function endedExecutorsOf(records: AgentRecords): AgentExecutor[] {
+export function listEndedExecutors(records: AgentRecords): AgentExecutor[] {
   return [...records.frameworks.values(), ...records.completedFrameworks].flatMap((framework) => [
     ...framework.completedExecutors,
     ...[...framework.executors.values()].filter(({ endedAt }) => endedAt !== undefined),
@@ -352,22 +361,22 @@ export function endedExecutorsOf(records: AgentRecords): AgentExecutor[] {
 }
 
 /** Whether the container of an executor or of one of its tasks may still run. */
-export function isAlive(records: AgentRecords, containerId: string): boolean {
-  return [...executorsOf(records)].some(
+export function isContainerActive(records: AgentRecords, containerId: string): boolean {
+  return [...iterateExecutors(records)].some(
     (executor) =>
       executor.endedAt === undefined &&
       (executor.containerId === containerId ||
-        [...executor.tasks.values()].some((task) => task.containerId === containerId && !isDone(task))),
+        [...executor.tasks.values()].some((task) => task.containerId === containerId && !isTaskTerminal(task))),
   );
 }
 
 /** The ports of all tasks and executors that haven't ended. */
-export function takenPorts(records: AgentRecords): number[] {
-  const living = [
-    ...[...executorsOf(records)].filter(({ endedAt }) => endedAt === undefined),
-    ...[...tasksOf(records)].filter((task) => !isDone(task)),
+export function listUsedPorts(records: AgentRecords): number[] {
+  const active = [
+    ...[...iterateExecutors(records)].filter(({ endedAt }) => endedAt === undefined),
+    ...[...iterateTasks(records)].filter((task) => !isTaskTerminal(task)),
   ];
-  return living.flatMap(({ info }) =>
+  return active.flatMap(({ info }) =>
     rangesOf(info.resources, 'ports').flatMap(({ begin, end }) =>
       Array.from({ length: end - begin + 1 }, (_, i) => begin + i),
     ),
@@ -375,15 +384,18 @@ export function takenPorts(records: AgentRecords): number[] {
 }
 
 /** The resources of an executor and its running tasks. */
-export function executorResources(executor: AgentExecutor): Resource[] {
-  const living = [...executor.tasks.values()].filter((task) => !isDone(task));
-  return addResources(refineAll(executor.info.resources), ...living.map((task) => refineAll(task.info.resources)));
+export function sumExecutorResources(executor: AgentExecutor): Resource[] {
+  const active = [...executor.tasks.values()].filter((task) => !isTaskTerminal(task));
+  return addResources(
+    refineResources(executor.info.resources),
+    ...active.map((task) => refineResources(task.info.resources)),
+  );
 }
 
 /** The resources of all the agent's executors. */
-export function allocatedResources(records: AgentRecords): Resource[] {
-  const living = [...executorsOf(records)].filter((executor) => executor.endedAt === undefined);
-  return addResources(...living.map(executorResources));
+export function sumAllocatedResources(records: AgentRecords): Resource[] {
+  const active = [...iterateExecutors(records)].filter((executor) => executor.endedAt === undefined);
+  return addResources(...active.map(sumExecutorResources));
 }
 
 export function hasCapability(framework: FrameworkInfo | undefined, type: string): boolean {
@@ -391,7 +403,7 @@ export function hasCapability(framework: FrameworkInfo | undefined, type: string
 }
 
 /** Lists the tasks, executors and frameworks for the agent's registration, without tasks whose end was acknowledged. */
-export function reportOf(records: AgentRecords): {
+export function buildRegistrationReport(records: AgentRecords): {
   tasks: TaskReport[];
   executors: ExecutorReport[];
   frameworks: FrameworkInfo[];

@@ -1,24 +1,24 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
-import { takeStopNote } from '../../protocols/mesos/task-processes.ts';
-import { bootId, signalPid } from '../../support/process.ts';
-import { membersOf } from '../../support/process-tree.ts';
+import { takeStopMarker } from '../../protocols/mesos/task-processes.ts';
+import { bootId, signalPid } from '../../support/processes/process.ts';
+import { findTreeMembers } from '../../support/processes/process-tree.ts';
 import type { Agent } from './agent.ts';
-import { adoptProgram } from './executors/program.ts';
-import { findCommand } from './processes/process-task.ts';
+import { adoptExecutorProcess } from './executors/executor-process.ts';
+import { recoverCommandRecord } from './processes/process-task.ts';
 import {
   type AgentExecutor,
   type AgentFramework,
   type AgentTask,
-  executorsOf,
   hasCapability,
-  isDone,
+  isTaskTerminal,
+  iterateExecutors,
 } from './records.ts';
-import { containerStatusOf } from './tasks/infos.ts';
-import type { Absence, TaskUpdate } from './tasks/lifecycle.ts';
-import { sendUpdate } from './tasks/statuses.ts';
-import { sandboxOf } from './tasks/task-spec.ts';
-import { executorEnded, resumeTask, runsInDocker } from './tasks/tasks.ts';
+import { buildContainerStatus } from './tasks/infos.ts';
+import type { AgentDowntime, TaskUpdate } from './tasks/lifecycle.ts';
+import { sendStatusUpdate } from './tasks/statuses.ts';
+import { getTaskSandbox } from './tasks/task-spec.ts';
+import { handleExecutorEnd, resumeTask, runsInDocker } from './tasks/tasks.ts';
 
 /**
  * Reconciles the checkpoint of the agent's previous run with what really runs. Running tasks are taken over, ended
@@ -26,20 +26,20 @@ import { executorEnded, resumeTask, runsInDocker } from './tasks/tasks.ts';
  * frameworks without checkpointing are killed, since they may not outlive their agent. Source: docs/agent-recovery.md
  * of Apache Mesos.
  */
-export async function recover(agent: Agent): Promise<void> {
+export async function recoverAgent(agent: Agent): Promise<void> {
   const { journal, flags, context } = agent;
   const boot = bootId();
   const rebooted = boot !== undefined && journal.records.boot !== undefined && boot !== journal.records.boot;
   if (boot !== undefined && boot !== journal.records.boot) journal.record({ k: 'boot', id: boot });
-  const stopped = await takeStopNote(flags.workDir);
+  const stopped = await takeStopMarker(flags.workDir);
   const frameworks = [...journal.records.frameworks.values()];
   const startedAt = context.clock.monotonic();
-  await endUnknownProcesses(agent);
+  await killOrphanedProcesses(agent);
   if (frameworks.length === 0) return;
   await Promise.all(
     frameworks.map((framework) =>
       recoverFramework(agent, framework, { rebooted, stopped }).catch((error: unknown) =>
-        giveUp(agent, framework, error),
+        abandonFramework(agent, framework, error),
       ),
     ),
   );
@@ -48,20 +48,22 @@ export async function recover(agent: Agent): Promise<void> {
 }
 
 /** Gives up a framework whose recovery failed: it would fail again, and must not keep the agent from starting. */
-async function giveUp({ journal, tools, context }: Agent, framework: AgentFramework, error: unknown) {
+async function abandonFramework({ journal, tools, context }: Agent, framework: AgentFramework, error: unknown) {
   context.log.error('giving up a framework with its tasks: its checkpoint is invalid', {
     framework: framework.id,
     error,
   });
-  await Promise.allSettled([...framework.executors.values()].map(({ directory }) => tools.commands.sweep(directory)));
+  await Promise.allSettled(
+    [...framework.executors.values()].map(({ directory }) => tools.commands.killSandboxProcesses(directory)),
+  );
   journal.record({ k: 'framework-end', id: framework.id });
 }
 
 /** Ends processes of sandboxes that aren't in the journal: the checkpoint was removed or never written. */
-async function endUnknownProcesses({ journal, context, flags, tools }: Agent): Promise<void> {
+async function killOrphanedProcesses({ journal, context, flags, tools }: Agent): Promise<void> {
   const slaves = join(flags.workDir, 'slaves') + sep;
   if (!existsSync(slaves)) return;
-  const known = new Set([...executorsOf(journal.records)].map((executor) => executor.directory));
+  const known = new Set([...iterateExecutors(journal.records)].map((executor) => executor.directory));
   const isKnown = (tag: string): boolean => {
     for (let path = tag; path.length > slaves.length; path = dirname(path)) if (known.has(path)) return true;
     return false;
@@ -69,22 +71,22 @@ async function endUnknownProcesses({ journal, context, flags, tools }: Agent): P
   const tagged = (tag: string) => tag.startsWith(slaves) && !isKnown(tag);
   // A process may fork during the search; one that can't be killed is left.
   for (let tries = 0; tries < 10; tries++) {
-    const strangers = membersOf(await tools.scans.scan().catch(() => []), { tagged });
-    if (strangers.length === 0) return;
-    context.log.warn('ending processes of forgotten tasks', { processes: strangers.length });
-    for (const { pid } of strangers) signalPid(pid, 'SIGKILL');
+    const orphans = findTreeMembers(await tools.scans.scan().catch(() => []), { tagged });
+    if (orphans.length === 0) return;
+    context.log.warn('ending processes of forgotten tasks', { processes: orphans.length });
+    for (const { pid } of orphans) signalPid(pid, 'SIGKILL');
   }
 }
 
-async function recoverFramework(agent: Agent, framework: AgentFramework, absence: Absence): Promise<void> {
+async function recoverFramework(agent: Agent, framework: AgentFramework, downtime: AgentDowntime): Promise<void> {
   const { commands } = agent.tools;
   const executors = [...framework.executors.values()];
   if (framework.info.checkpoint !== true) {
-    await Promise.all(executors.map((executor) => commands.sweep(executor.directory)));
+    await Promise.all(executors.map((executor) => commands.killSandboxProcesses(executor.directory)));
     for (const executor of executors) {
       for (const task of executor.tasks.values())
         if (runsInDocker(agent, task)) agent.docker?.discard(task.containerId);
-      if (executor.endedAt === undefined) executorEnded(agent, executor, 9);
+      if (executor.endedAt === undefined) handleExecutorEnd(agent, executor, 9);
     }
     agent.journal.record({ k: 'framework-end', id: framework.id });
     return;
@@ -93,7 +95,7 @@ async function recoverFramework(agent: Agent, framework: AgentFramework, absence
     executors
       .filter((executor) => executor.endedAt === undefined)
       .map((executor) =>
-        (executor.kind === 'custom' ? recoverCustom : recoverTasks)(agent, framework, executor, absence),
+        (executor.kind === 'custom' ? recoverCustomExecutor : recoverTasks)(agent, framework, executor, downtime),
       ),
   );
 }
@@ -102,40 +104,47 @@ async function recoverTasks(
   agent: Agent,
   framework: AgentFramework,
   executor: AgentExecutor,
-  absence: Absence,
+  downtime: AgentDowntime,
 ): Promise<void> {
   const tasks = [...executor.tasks.values()];
   await Promise.all(
     tasks.map(async (task) => {
-      if (!isDone(task))
-        await resumeTask(agent, task, executor, { absence, gone: goneUpdate(agent, framework, task, executor) });
-      else if (!runsInDocker(agent, task)) await agent.tools.commands.sweep(sandboxOf(task, executor));
+      if (!isTaskTerminal(task))
+        await resumeTask(agent, task, executor, { downtime, gone: buildGoneUpdate(agent, framework, task, executor) });
+      else if (!runsInDocker(agent, task))
+        await agent.tools.commands.killSandboxProcesses(getTaskSandbox(task, executor));
     }),
   );
-  if (executor.endedAt === undefined && !tasks.some((task) => agent.runs.has(task))) executorEnded(agent, executor, 0);
+  if (executor.endedAt === undefined && !tasks.some((task) => agent.runs.has(task)))
+    handleExecutorEnd(agent, executor, 0);
 }
 
-async function recoverCustom(
+async function recoverCustomExecutor(
   agent: Agent,
   framework: AgentFramework,
   executor: AgentExecutor,
-  { rebooted }: Absence,
+  { rebooted }: AgentDowntime,
 ): Promise<void> {
-  const found = await findCommand(agent.tools, executor.directory, rebooted);
-  if (found && !found.end) return adoptProgram(agent, executor, found.leader);
-  await agent.tools.commands.sweep(executor.directory);
+  const found = await recoverCommandRecord(agent.tools, executor.directory, rebooted);
+  if (found && !found.end) return adoptExecutorProcess(agent, executor, found.leader);
+  await agent.tools.commands.killSandboxProcesses(executor.directory);
   for (const task of executor.tasks.values())
-    if (!isDone(task)) sendUpdate(agent, task, goneUpdate(agent, framework, task, executor));
-  executorEnded(agent, executor, 9);
+    if (!isTaskTerminal(task)) sendStatusUpdate(agent, task, buildGoneUpdate(agent, framework, task, executor));
+  handleExecutorEnd(agent, executor, 9);
 }
 
-function goneUpdate({ flags }: Agent, framework: AgentFramework, task: AgentTask, executor: AgentExecutor): TaskUpdate {
+function buildGoneUpdate(
+  { flags }: Agent,
+  framework: AgentFramework,
+  task: AgentTask,
+  executor: AgentExecutor,
+): TaskUpdate {
   const parent = executor.kind === 'command' ? undefined : executor.containerId;
   return {
     state: hasCapability(framework.info, 'PARTITION_AWARE') ? 'TASK_GONE' : 'TASK_LOST',
     message: `Executor did not reregister within ${flags.executorReregistrationTimeoutMs / 1000}secs`,
     reason: 'REASON_EXECUTOR_REREGISTRATION_TIMEOUT',
     source: 'SOURCE_AGENT',
-    container_status: containerStatusOf(flags.advertiseIp, task.containerId, parent),
+    container_status: buildContainerStatus(flags.advertiseIp, task.containerId, parent),
   };
 }

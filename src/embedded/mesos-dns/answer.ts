@@ -1,7 +1,7 @@
 import { type ExtraNames, isExtraName } from '../../protocols/extra-names.ts';
 import type { MesosDnsConfig } from './config.ts';
 import type { Records } from './generator.ts';
-import { type Answer, type Question, type ResourceRecord, rcodes, types } from './packet.ts';
+import { type DnsResponse, type Question, type ResourceRecord, rcodes, recordTypes } from './packet.ts';
 
 /** The records and settings that are currently served. */
 export interface Zone {
@@ -16,7 +16,7 @@ export interface Zone {
 const maxExtraTtl = 5;
 
 /** Whether a name is in a zone, ignoring case and a final dot. */
-export function isWithin(name: string, zone: string): boolean {
+export function isInZone(name: string, zone: string): boolean {
   const plain = name.toLowerCase().replace(/\.$/, '');
   return plain === zone || plain.endsWith(`.${zone}`);
 }
@@ -24,8 +24,8 @@ export function isWithin(name: string, zone: string): boolean {
 /**
  * Wildcards inside a name are ignored: `_web.*.mesos` means `_web.mesos`. The result is in lower case with a final dot.
  */
-export function recordName(asked: string): string {
-  const plain = asked.toLowerCase().replaceAll('.*', '');
+export function toRecordName(queriedName: string): string {
+  const plain = queriedName.toLowerCase().replaceAll('.*', '');
   return plain.endsWith('.') ? plain : `${plain}.`;
 }
 
@@ -33,11 +33,11 @@ export function recordName(asked: string): string {
  * Answers a question about the cluster's own domain. `random` shuffles the records. Source: recorded responses of the
  * upstream Mesos-DNS.
  */
-export function answerQuestion({ name: asked, type }: Question, zone: Zone, random: () => number): Answer {
+export function answerQuestion({ name: queriedName, type }: Question, zone: Zone, random: () => number): DnsResponse {
   const { config, records, serial } = zone;
-  const name = recordName(asked);
-  const ttl = isExtraName(asked, zone.extraNames) ? Math.min(config.TTL, maxExtraTtl) : config.TTL;
-  const answer: Answer = {
+  const name = toRecordName(queriedName);
+  const ttl = isExtraName(queriedName, zone.extraNames) ? Math.min(config.TTL, maxExtraTtl) : config.TTL;
+  const response: DnsResponse = {
     rcode: rcodes.ok,
     authoritative: true,
     recursionAvailable: config.RecurseOn,
@@ -47,7 +47,7 @@ export function answerQuestion({ name: asked, type }: Question, zone: Zone, rand
   };
   const soa = (): ResourceRecord => ({
     type: 'SOA',
-    name: asked,
+    name: queriedName,
     ttl,
     mname: config.SOAMname,
     rname: config.SOARname,
@@ -57,53 +57,61 @@ export function answerQuestion({ name: asked, type }: Question, zone: Zone, rand
     expire: config.SOAExpire,
     minimum: ttl,
   });
-  const ns = (): ResourceRecord => ({ type: 'NS', name: asked, ttl, target: config.SOAMname });
-  const addresses = (kind: 'A' | 'AAAA') => {
-    for (const address of records[kind].get(name) ?? []) answer.answers.push({ type: kind, name, ttl, address });
+  const ns = (): ResourceRecord => ({ type: 'NS', name: queriedName, ttl, target: config.SOAMname });
+  const addAddressRecords = (kind: 'A' | 'AAAA') => {
+    for (const address of records[kind].get(name) ?? []) response.answers.push({ type: kind, name, ttl, address });
   };
-  const services = () => {
+  const addServiceRecords = () => {
     const targets = new Set<string>();
     for (const value of records.SRV.get(name) ?? []) {
       const { target, port } = splitTarget(value);
       targets.add(target);
-      answer.answers.push({ type: 'SRV', name: asked, ttl, weight: config.SRVRecordDefaultWeight, port, target });
+      response.answers.push({
+        type: 'SRV',
+        name: queriedName,
+        ttl,
+        weight: config.SRVRecordDefaultWeight,
+        port,
+        target,
+      });
     }
     for (const target of targets)
       for (const kind of ['A', 'AAAA'] as const) {
-        const address = pick(records[kind].get(target), random);
-        if (address) answer.additionals.push({ type: kind, name: target, ttl, address });
+        const address = pickRandom(records[kind].get(target), random);
+        if (address) response.additionals.push({ type: kind, name: target, ttl, address });
       }
   };
   switch (type) {
-    case types.A:
-      addresses('A');
+    case recordTypes.A:
+      addAddressRecords('A');
       break;
-    case types.AAAA:
-      addresses('AAAA');
+    case recordTypes.AAAA:
+      addAddressRecords('AAAA');
       break;
-    case types.SRV:
-      services();
+    case recordTypes.SRV:
+      addServiceRecords();
       break;
-    case types.ANY:
-      services();
-      addresses('A');
-      addresses('AAAA');
-      answer.authorities.push(soa(), ns());
+    case recordTypes.ANY:
+      addServiceRecords();
+      addAddressRecords('A');
+      addAddressRecords('AAAA');
+      response.authorities.push(soa(), ns());
       break;
-    case types.SOA:
-      answer.authorities.push(soa());
+    case recordTypes.SOA:
+      response.authorities.push(soa());
       break;
-    case types.NS:
-      answer.authorities.push(ns());
+    case recordTypes.NS:
+      response.authorities.push(ns());
       break;
   }
-  shuffle(answer.answers, random);
-  if (answer.answers.length > 0 || type === types.SOA || type === types.NS || type === types.SRV) return answer;
+  shuffle(response.answers, random);
+  if (response.answers.length > 0 || type === recordTypes.SOA || type === recordTypes.NS || type === recordTypes.SRV)
+    return response;
   const exists = records.A.has(name) || records.AAAA.has(name) || records.SRV.has(name);
-  if (!exists) answer.rcode = rcodes.nameError;
+  if (!exists) response.rcode = rcodes.nameError;
   // For ANY, the SOA record is already included, but upstream repeats it too.
-  answer.authorities.push(soa());
-  return answer;
+  response.authorities.push(soa());
+  return response;
 }
 
 /** Splits `leader.mesos.:5050` into target and port. */
@@ -112,7 +120,7 @@ export function splitTarget(value: string): { target: string; port: number } {
   return { target: value.slice(0, colon), port: Number(value.slice(colon + 1)) };
 }
 
-function pick(values: ReadonlySet<string> | undefined, random: () => number): string | undefined {
+function pickRandom(values: ReadonlySet<string> | undefined, random: () => number): string | undefined {
   if (!values || values.size === 0) return undefined;
   return [...values][Math.min(Math.floor(random() * values.size), values.size - 1)];
 }

@@ -10,7 +10,7 @@ const ignoredValues = new Set(['v', 'stderrthreshold', 'vmodule', 'log_dir', 'lo
 const ignoredSwitches = new Set(['logtostderr', 'alsologtostderr', 'vv']);
 
 /** Parses flags like Go's flag package: `-name=value`, `-name value`, one dash or two. @throws ArgumentError */
-export function parseArguments(argv: readonly string[]): Arguments {
+export function parseDnsArguments(argv: readonly string[]): Arguments {
   const flags: Arguments = { config: 'config.json', version: false };
   const remaining = [...argv];
   while (remaining.length > 0) {

@@ -1,8 +1,8 @@
-import { isObject } from '../../support/is-object.ts';
+import { isObject } from '../../support/values/is-object.ts';
 
 export type IpSource = 'netinfo' | 'mesos' | 'docker' | 'host';
 
-export class ConfigError extends Error {}
+export class DnsConfigError extends Error {}
 
 /** The settings in `config.json`, by their names in `/v1/config`. Source: the configuration page of Mesos-DNS. */
 export type MesosDnsConfig = typeof defaults;
@@ -57,37 +57,37 @@ export const defaults = {
  * @param file its path, for messages and `/v1/config`
  * @throws ConfigError that names all errors
  */
-export function parseConfig(text: string, file: string): MesosDnsConfig {
+export function parseDnsConfig(text: string, file: string): MesosDnsConfig {
   let json: unknown;
   try {
     json = JSON.parse(text);
   } catch (error) {
-    throw new ConfigError(`${file} is not JSON: ${(error as Error).message}`);
+    throw new DnsConfigError(`${file} is not JSON: ${(error as Error).message}`);
   }
-  if (!isObject(json)) throw new ConfigError(`${file} must contain a JSON object`);
+  if (!isObject(json)) throw new DnsConfigError(`${file} must contain a JSON object`);
   const names = new Map(Object.keys(defaults).map((name) => [name.toLowerCase(), name as keyof MesosDnsConfig]));
-  const mistakes: string[] = [];
+  const errors: string[] = [];
   const config = structuredClone(defaults);
   for (const [key, value] of Object.entries(json)) {
     const name = names.get(key.toLowerCase());
     if (!name || value === null) continue;
-    const problem = assign(config, name, value);
-    if (problem) mistakes.push(`${key}: ${problem}`);
+    const problem = assignSetting(config, name, value);
+    if (problem) errors.push(`${key}: ${problem}`);
   }
   config.File = file;
   config.Domain = config.Domain.toLowerCase();
-  config.SOAMname = withDot(config.SOAMname);
-  config.SOARname = withDot(config.SOARname.replaceAll('@', '.'));
+  config.SOAMname = withFinalDot(config.SOAMname);
+  config.SOARname = withFinalDot(config.SOARname.replaceAll('@', '.'));
   config.ZoneResolvers = Object.fromEntries(
     Object.entries(config.ZoneResolvers).map(([zone, list]) => [zone.toLowerCase().replace(/\.$/, ''), list]),
   );
-  mistakes.push(...validate(config));
-  if (mistakes.length > 0) throw new ConfigError(`${file}: ${mistakes.join('; ')}`);
+  errors.push(...validate(config));
+  if (errors.length > 0) throw new DnsConfigError(`${file}: ${errors.join('; ')}`);
   return config;
 }
 
 /** Stores a setting in `config`, unless its value has the wrong type. @returns what is wrong with the value */
-function assign(config: MesosDnsConfig, name: keyof MesosDnsConfig, value: unknown): string | undefined {
+function assignSetting(config: MesosDnsConfig, name: keyof MesosDnsConfig, value: unknown): string | undefined {
   if (name === 'MesosCredentials') return assignCredentials(config, value);
   const typeError = findTypeError(name, value);
   if (typeError === undefined) Object.assign(config, { [name]: value });
@@ -106,18 +106,20 @@ function assignCredentials(config: MesosDnsConfig, value: unknown): string | und
 /** A setting must have the type of its default value. */
 function findTypeError(name: keyof MesosDnsConfig, value: unknown): string | undefined {
   if (name === 'ZoneResolvers')
-    return isObject(value) && Object.values(value).every(isTexts) ? undefined : 'must map zones to lists of resolvers';
+    return isObject(value) && Object.values(value).every(isStringArray)
+      ? undefined
+      : 'must map zones to lists of resolvers';
   const defaultValue = defaults[name];
-  if (Array.isArray(defaultValue)) return isTexts(value) ? undefined : 'must be a list of strings';
+  if (Array.isArray(defaultValue)) return isStringArray(value) ? undefined : 'must be a list of strings';
   if (typeof defaultValue === 'number') return Number.isInteger(value) ? undefined : 'must be an integer';
   if (typeof defaultValue === 'boolean') return typeof value === 'boolean' ? undefined : 'must be true or false';
   return typeof value === 'string' ? undefined : 'must be a string';
 }
 
 function validate(config: MesosDnsConfig): string[] {
-  const mistakes: string[] = [];
-  const check = (good: boolean, mistake: string) => {
-    if (!good) mistakes.push(mistake);
+  const errors: string[] = [];
+  const check = (isValid: boolean, message: string) => {
+    if (!isValid) errors.push(message);
   };
   check(config.DnsOn || config.HttpOn, 'either DnsOn or HttpOn must be true');
   check(config.Masters.length > 0 || config.Zk !== '', 'Masters or Zk must be set');
@@ -157,7 +159,7 @@ function validate(config: MesosDnsConfig): string[] {
   }
   check(!config.MesosHTTPSOn, 'MesosHTTPSOn is not supported here');
   check(['', 'none', 'basic'].includes(config.MesosAuthentication), 'MesosAuthentication must be none or basic here');
-  return mistakes;
+  return errors;
 }
 
 /** Parses `8.8.8.8`, `8.8.8.8:53`, `::1`, `fe80::1%eth0` or `[::1]:53`; undefined for anything else. */
@@ -173,10 +175,10 @@ function isHostPort(text: string): boolean {
   return /^(\[[^\]]+\]|[^:\s]+):\d{1,5}$/.test(text);
 }
 
-function withDot(name: string): string {
+function withFinalDot(name: string): string {
   return `${name.replace(/\.+$/, '')}.`;
 }
 
-function isTexts(value: unknown): value is string[] {
+function isStringArray(value: unknown): value is string[] {
   return Array.isArray(value) && value.every((item) => typeof item === 'string');
 }

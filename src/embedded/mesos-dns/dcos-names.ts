@@ -1,7 +1,7 @@
 /** The names that DC/OS adds to those of Mesos-DNS. Source: dcos_dns_mesos.erl of dcos-net. */
-import { rfc1123 } from '../../protocols/dns-labels.ts';
+import { mangleRfc1123 } from '../../protocols/dns-labels.ts';
 import { dcosDomain, type LabelledPort, planVips, type Vip } from '../../protocols/vips.ts';
-import { groupBy } from '../../support/group-by.ts';
+import { groupBy } from '../../support/values/group-by.ts';
 import { preferHealthy, type RunningTask } from './running-tasks.ts';
 
 /** A name without its final dot, and IPv4 addresses for it. */
@@ -14,7 +14,7 @@ export function listZooKeeperNames(servers: readonly string[]): NameEntry[] {
 }
 
 export function listTaskNames(task: RunningTask): NameEntry[] {
-  const prefix = `${rfc1123(task.discovery?.name ?? task.name)}.${rfc1123(task.framework)}`;
+  const prefix = `${mangleRfc1123(task.discovery?.name ?? task.name)}.${mangleRfc1123(task.framework)}`;
   const addresses = {
     agentip: task.agentIp,
     containerip: task.taskIp,

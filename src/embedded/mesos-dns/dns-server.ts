@@ -1,24 +1,24 @@
 import { createSocket } from 'node:dgram';
 import { createServer, isIP, type Socket } from 'node:net';
 import { isExtraName } from '../../protocols/extra-names.ts';
-import type { Clock } from '../../support/clock.ts';
+import { createScope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
-import type { Logger } from '../../support/logger.ts';
-import type { Network } from '../../support/network.ts';
-import { createScope } from '../../support/scope.ts';
-import { answerQuestion, isWithin, type Zone } from './answer.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Network } from '../../support/net/network.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import { answerQuestion, isInZone, type Zone } from './answer.ts';
 import { parseResolver } from './config.ts';
-import type { Forwarder, Resolver, Transport } from './forward.ts';
-import { encodeAnswer, encodeFailure, type Query, rcodes, readQuery, udpBytes } from './packet.ts';
+import type { DnsForwarder, DnsTransport, Resolver } from './forward.ts';
+import { type DnsQuery, encodeDnsResponse, encodeFailure, maxUdpBytes, rcodes, readQuery } from './packet.ts';
 import { createStreamSplitter, frameMessage } from './stream.ts';
-import { resolversInUse } from './system-resolvers.ts';
+import { getActiveResolvers } from './system-resolvers.ts';
 
 export interface DnsServerOptions {
   host: string;
   port: number;
   /** The current zone. */
   zone(): Zone;
-  forward: Forwarder;
+  forward: DnsForwarder;
   network: Network;
   clock: Clock;
   random: () => number;
@@ -30,20 +30,20 @@ export interface DnsServer {
 }
 
 /** Selects the resolvers for a name outside the cluster's domain. Without any, the query gets REFUSED. */
-export function resolversFor(name: string, zone: Zone): Resolver[] {
+export function selectResolvers(name: string, zone: Zone): Resolver[] {
   const { config } = zone;
   if (!config.ExternalOn) return [];
   const forwarded = Object.keys(config.ZoneResolvers)
-    .filter((candidate) => isWithin(name, candidate))
+    .filter((candidate) => isInZone(name, candidate))
     .sort((a, b) => b.length - a.length)[0];
-  const list = forwarded === undefined ? resolversInUse(zone) : config.ZoneResolvers[forwarded]!;
+  const list = forwarded === undefined ? getActiveResolvers(zone) : config.ZoneResolvers[forwarded]!;
   return list.map(parseResolver).filter((resolver) => resolver !== undefined);
 }
 
 /** Returns the encoded response to a DNS message, or undefined if it gets none. Never rejects. */
-export async function respond(
+export async function respondToQuery(
   message: Buffer,
-  transport: Transport,
+  transport: DnsTransport,
   options: Pick<DnsServerOptions, 'zone' | 'forward' | 'random'>,
 ): Promise<Buffer | undefined> {
   const query = readQuery(message);
@@ -52,16 +52,21 @@ export async function respond(
   const zone = options.zone();
   const { config } = zone;
   // The client's maximum size (EDNS0) is ignored. Upstream looks for it in its own response, which never has it.
-  const maxBytes = transport === 'udp' ? udpBytes : 0xffff;
-  if (isWithin(query.question.name, config.Domain) || isExtraName(query.question.name, zone.extraNames))
-    return encodeAnswer(query, answerQuestion(query.question, zone, options.random), maxBytes, config.SetTruncateBit);
-  const resolvers = resolversFor(query.question.name, zone);
-  if (resolvers.length === 0) return bare(query, rcodes.refused);
-  return (await options.forward(message, resolvers, transport)) ?? bare(query, rcodes.serverFailure);
+  const maxBytes = transport === 'udp' ? maxUdpBytes : 0xffff;
+  if (isInZone(query.question.name, config.Domain) || isExtraName(query.question.name, zone.extraNames))
+    return encodeDnsResponse(
+      query,
+      answerQuestion(query.question, zone, options.random),
+      maxBytes,
+      config.SetTruncateBit,
+    );
+  const resolvers = selectResolvers(query.question.name, zone);
+  if (resolvers.length === 0) return encodeEmptyResponse(query, rcodes.refused);
+  return (await options.forward(message, resolvers, transport)) ?? encodeEmptyResponse(query, rcodes.serverFailure);
 }
 
-function bare(query: Query, rcode: number): Buffer {
-  const answer = {
+function encodeEmptyResponse(query: DnsQuery, rcode: number): Buffer {
+  const response = {
     rcode,
     authoritative: false,
     recursionAvailable: false,
@@ -69,7 +74,7 @@ function bare(query: Query, rcode: number): Buffer {
     authorities: [],
     additionals: [],
   };
-  return encodeAnswer(query, answer, udpBytes, false);
+  return encodeDnsResponse(query, response, maxUdpBytes, false);
 }
 
 /** TCP connections that are idle for this long are closed, as upstream does. */
@@ -94,7 +99,7 @@ export async function startDnsServer(options: DnsServerOptions): Promise<DnsServ
     udp.on('message', (message, { address, port: from }) => {
       // A datagram from port 0 can't be answered.
       if (from === 0) return;
-      void respond(message, 'udp', options).then((reply) => {
+      void respondToQuery(message, 'udp', options).then((reply) => {
         if (reply && !scope.closed) udp.send(reply, from, address, () => {});
       });
     });
@@ -137,7 +142,7 @@ function serveStream(socket: Socket, options: DnsServerOptions): void {
   const split = createStreamSplitter((message) => {
     open++;
     socket.pause();
-    void respond(message, 'tcp', options).then((reply) => {
+    void respondToQuery(message, 'tcp', options).then((reply) => {
       open--;
       if (socket.destroyed) return;
       const drained = !reply || socket.write(frameMessage(reply));

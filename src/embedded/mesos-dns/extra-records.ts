@@ -1,6 +1,6 @@
-import { mangleDomain, rfc1123 } from '../../protocols/dns-labels.ts';
+import { mangleDomain, mangleRfc1123 } from '../../protocols/dns-labels.ts';
 import { type ExtraNames, parseAliasTarget } from '../../protocols/extra-names.ts';
-import { hostnameOf, safePath } from '../../protocols/marathon/definition/path-id.ts';
+import { hostnameOf, toSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import { selectBalancerAddresses } from '../../protocols/marathon-lb/addresses.ts';
 import { dcosDomain } from '../../protocols/vips.ts';
 import type { MesosDnsConfig } from './config.ts';
@@ -95,15 +95,15 @@ function resolveAlias(
 
 /** Whether Marathon has started the task for this app or pod. The name alone is the same for `/a/b` and `/b.a`. */
 function belongsTo(task: RunningTask, id: string): boolean {
-  return task.id.startsWith(`${safePath(id)}.`) && task.discovery?.name === hostnameOf(id);
+  return task.id.startsWith(`${toSafePath(id)}.`) && task.discovery?.name === hostnameOf(id);
 }
 
 /** As in Consul, an SRV record has the agent and a host port: the task's first one. */
 function toService(task: RunningTask, domain: string): string[] {
   const [port] = listHostPorts(task);
   if (port === undefined) return [];
-  const name = instanceLabel(rfc1123(task.discovery?.name ?? ''), task);
-  return [`${name}.${mangleDomain(task.framework, rfc1123)}.slave.${domain}.:${port}`];
+  const name = instanceLabel(mangleRfc1123(task.discovery?.name ?? ''), task);
+  return [`${name}.${mangleDomain(task.framework, mangleRfc1123)}.slave.${domain}.:${port}`];
 }
 
 function getAddresses(records: Records, name: string): string[] {

@@ -2,20 +2,20 @@
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
-import type { Clock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
-import type { Logger } from '../../support/logger.ts';
-import type { Network } from '../../support/network.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Network } from '../../support/net/network.ts';
+import type { Clock } from '../../support/time/clock.ts';
 import { createStreamSplitter, frameMessage } from './stream.ts';
 
-export type Transport = 'udp' | 'tcp';
+export type DnsTransport = 'udp' | 'tcp';
 
 export interface Resolver {
   host: string;
   port: number;
 }
 
-export interface ForwarderOptions {
+export interface DnsForwarderOptions {
   network: Network;
   clock: Clock;
   log: Logger;
@@ -28,20 +28,20 @@ export interface ForwarderOptions {
  * Forwards a query to the resolvers in their order, over the transport that the client used.
  * @returns undefined if none replies
  */
-export type Forwarder = (
+export type DnsForwarder = (
   message: Buffer,
   resolvers: readonly Resolver[],
-  transport: Transport,
+  transport: DnsTransport,
 ) => Promise<Buffer | undefined>;
 
 // Each exchange has its own socket; a burst of questions must not use up all file descriptors.
-const maxQuestions = 256;
+const maxConcurrentQueries = 256;
 
 /**
  * After this fraction of the timeout, the next resolver is queried too. Clients wait about as long as the whole
  * timeout, so otherwise they would never get a response if the first resolver is unresponsive.
  */
-const nextAfter = 0.4;
+const nextResolverFraction = 0.4;
 
 /** SERVFAIL, NOTIMP and REFUSED, after which the system's resolver also tries the next server. */
 const failureCodes = [2, 4, 5];
@@ -50,31 +50,31 @@ const failureCodes = [2, 4, 5];
  * Identical queries share one reply. This also ends a forwarding loop: a query that comes back waits for itself, until
  * the timeout or another resolver's reply.
  */
-export function createForwarder(options: ForwarderOptions): Forwarder {
+export function createDnsForwarder(options: DnsForwarderOptions): DnsForwarder {
   const pending = new Map<string, Promise<Buffer | undefined>>();
   let running = 0;
   return async (message, resolvers, transport) => {
-    if (running >= maxQuestions || options.signal.aborted) return undefined;
+    if (running >= maxConcurrentQueries || options.signal.aborted) return undefined;
     const key = JSON.stringify([transport, resolvers, message.toString('latin1', 2)]);
-    const asking =
-      pending.get(key) ?? askInOrder(options, message, resolvers, transport).finally(() => pending.delete(key));
-    pending.set(key, asking);
+    const pendingReply =
+      pending.get(key) ?? queryInOrder(options, message, resolvers, transport).finally(() => pending.delete(key));
+    pending.set(key, pendingReply);
     running++;
-    const reply = await asking;
+    const reply = await pendingReply;
     running--;
     return reply && Buffer.concat([message.subarray(0, 2), reply.subarray(2)]);
   };
 }
 
 /** Never rejects. @returns the first answer, or else the last reply that reports a failure */
-function askInOrder(
-  options: ForwarderOptions,
+function queryInOrder(
+  options: DnsForwarderOptions,
   message: Buffer,
   resolvers: readonly Resolver[],
-  transport: Transport,
+  transport: DnsTransport,
 ): Promise<Buffer | undefined> {
   const { clock, log, signal, timeoutMs } = options;
-  const left = [...resolvers];
+  const untried = [...resolvers];
   const ended = new AbortController();
   let open = 0;
   let failure: Buffer | undefined;
@@ -87,7 +87,7 @@ function askInOrder(
       ended.abort();
       resolve(reply);
     };
-    const ask = async (resolver: Resolver) => {
+    const queryResolver = async (resolver: Resolver) => {
       open++;
       const reply = await exchange({ ...options, signal: ended.signal }, message, resolver, transport).catch(
         (error) => {
@@ -99,26 +99,26 @@ function askInOrder(
       open--;
       if (reply && !failureCodes.includes(reply.readUInt8(3) & 0xf)) return finish(reply);
       failure = reply ?? failure;
-      if (!ended.signal.aborted) askNext();
+      if (!ended.signal.aborted) queryNextResolver();
     };
-    const askNext = () => {
+    const queryNextResolver = () => {
       cancelNext();
-      const resolver = left.shift();
-      if (left.length > 0) cancelNext = clock.after(timeoutMs * nextAfter, askNext);
-      if (resolver) void ask(resolver);
+      const resolver = untried.shift();
+      if (untried.length > 0) cancelNext = clock.after(timeoutMs * nextResolverFraction, queryNextResolver);
+      if (resolver) void queryResolver(resolver);
       else if (open === 0) finish(failure);
     };
     signal.addEventListener('abort', stop, { once: true });
-    askNext();
+    queryNextResolver();
   });
 }
 
 /** Sends one question, with an unpredictable id, to one resolver. */
 function exchange(
-  options: ForwarderOptions,
+  options: DnsForwarderOptions,
   message: Buffer,
   resolver: Resolver,
-  transport: Transport,
+  transport: DnsTransport,
 ): Promise<Buffer> {
   const { network, clock, timeoutMs, signal } = options;
   const question = Buffer.from(message);

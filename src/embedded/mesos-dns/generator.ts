@@ -1,8 +1,8 @@
 import { isIP, isIPv4 } from 'node:net';
-import { type Mangle, mangleDomain, rfc952, rfc1123 } from '../../protocols/dns-labels.ts';
+import { type Mangle, mangleDomain, mangleRfc952, mangleRfc1123 } from '../../protocols/dns-labels.ts';
 import type { IpSource, MesosDnsConfig } from './config.ts';
 import { instanceLabel } from './labels.ts';
-import { type Framework, type MesosState, parsePid, type Task } from './state.ts';
+import { type MesosState, parsePid, type StateFramework, type StateTask } from './state.ts';
 
 type RecordType = 'A' | 'AAAA' | 'SRV';
 
@@ -27,7 +27,7 @@ interface EnumeratedTask {
   records: { name: string; host: string; rtype: RecordType }[];
 }
 
-export interface Surroundings {
+export interface GeneratorDependencies {
   /** `ip:port`; the leader first if it was found through ZooKeeper. */
   masters: readonly string[];
   /** Returns the addresses of a host name, or none if it isn't resolved yet. It isn't called for IP addresses. */
@@ -53,29 +53,29 @@ interface Builder {
  * Generates the DNS records for a cluster's state. Source: the naming pages of Mesos-DNS, and recorded responses of the
  * upstream server.
  */
-export function generateRecords(state: MesosState, config: RecordConfig, surroundings: Surroundings): Records {
-  const builder = createBuilder(config, surroundings);
+export function generateRecords(state: MesosState, config: RecordConfig, dependencies: GeneratorDependencies): Records {
+  const builder = createBuilder(config, dependencies);
   const agents = new Map<string, readonly string[]>();
   for (const agent of state.agents) {
     const address = parsePid(agent.pid);
-    const ips = address ? oneOfEach(builder.addressesOf(address.host)) : [];
+    const ips = address ? firstOfEachFamily(builder.addressesOf(address.host)) : [];
     agents.set(agent.id, ips);
     for (const ip of ips) builder.addAddress(`slave${builder.tail}`, ip);
     if (address && ips.length > 0)
       builder.add('SRV', `_slave._tcp${builder.tail}`, `slave${builder.tail}:${address.port}`);
   }
   for (const framework of state.frameworks) addFramework(builder, framework, agents);
-  addListener(builder, surroundings);
-  addMasters(builder, state.leader, surroundings.masters);
+  addListener(builder, dependencies);
+  addMasters(builder, state.leader, dependencies.masters);
   return builder.records;
 }
 
-function createBuilder(config: RecordConfig, surroundings: Surroundings): Builder {
+function createBuilder(config: RecordConfig, dependencies: GeneratorDependencies): Builder {
   const records: Records = { A: new Map(), AAAA: new Map(), SRV: new Map(), frameworks: [] };
   const builder: Builder = {
     records,
     config,
-    mangle: config.EnforceRFC952 ? rfc952 : rfc1123,
+    mangle: config.EnforceRFC952 ? mangleRfc952 : mangleRfc1123,
     tail: `.${config.Domain}.`,
     add(type, name, value, task) {
       const values = records[type].get(name);
@@ -85,12 +85,12 @@ function createBuilder(config: RecordConfig, surroundings: Surroundings): Builde
       task?.records.push({ name, host: value, rtype: type });
     },
     addAddress: (name, ip, task) => builder.add(isIPv4(ip) ? 'A' : 'AAAA', name, ip, task),
-    addressesOf: (host) => (isIP(host) ? [host] : surroundings.resolve(host)),
+    addressesOf: (host) => (isIP(host) ? [host] : dependencies.resolve(host)),
   };
   return builder;
 }
 
-function addFramework(builder: Builder, framework: Framework, agents: ReadonlyMap<string, readonly string[]>) {
+function addFramework(builder: Builder, framework: StateFramework, agents: ReadonlyMap<string, readonly string[]>) {
   const { tail, mangle, records } = builder;
   const label = mangleDomain(framework.name, mangle);
   // HTTP frameworks have no pid.
@@ -121,13 +121,13 @@ function addTask(
     label,
     agentIps,
     entry,
-  }: { task: Task; name: string; label: string; agentIps: readonly string[]; entry: EnumeratedTask },
+  }: { task: StateTask; name: string; label: string; agentIps: readonly string[]; entry: EnumeratedTask },
 ) {
   const { tail, mangle } = builder;
   const canonical = instanceLabel(name, task);
   const taskTail = label ? `.${label}${tail}` : tail;
   const agentTaskTail = label ? `.${label}.slave${tail}` : `.slave${tail}`;
-  for (const ip of oneOfEach(taskAddresses(task, builder.config.IPSources, agentIps))) {
+  for (const ip of firstOfEachFamily(selectTaskAddresses(task, builder.config.IPSources, agentIps))) {
     builder.addAddress(`${name}${taskTail}`, ip, entry);
     builder.addAddress(`${canonical}${taskTail}`, ip, entry);
   }
@@ -157,7 +157,11 @@ function addTask(
 }
 
 /** Returns the task's addresses from the first of the `IPSources` that has any. */
-function taskAddresses(task: Task, sources: readonly IpSource[], agentIps: readonly string[]): readonly string[] {
+function selectTaskAddresses(
+  task: StateTask,
+  sources: readonly IpSource[],
+  agentIps: readonly string[],
+): readonly string[] {
   for (const source of sources) {
     const addresses = source === 'host' ? agentIps : task.addresses[source].filter((ip) => isIP(ip));
     if (addresses.length > 0) return addresses;
@@ -166,16 +170,16 @@ function taskAddresses(task: Task, sources: readonly IpSource[], agentIps: reado
 }
 
 /** At most one IPv4 and one IPv6 address, the first ones. */
-function oneOfEach(ips: readonly string[]): string[] {
+function firstOfEachFamily(ips: readonly string[]): string[] {
   const v4 = ips.find((ip) => isIPv4(ip));
   const v6 = ips.find((ip) => isIP(ip) === 6);
   return [v4, v6].filter((ip) => ip !== undefined);
 }
 
-function addListener(builder: Builder, surroundings: Surroundings) {
+function addListener(builder: Builder, dependencies: GeneratorDependencies) {
   const { Listener, SOAMname } = builder.config;
   const everywhere = Listener === '0.0.0.0' || Listener === '::';
-  for (const ip of everywhere ? surroundings.interfaces() : [Listener]) builder.addAddress(SOAMname, ip);
+  for (const ip of everywhere ? dependencies.interfaces() : [Listener]) builder.addAddress(SOAMname, ip);
 }
 
 function addMasters(builder: Builder, leader: string, masters: readonly string[]) {
@@ -183,7 +187,7 @@ function addMasters(builder: Builder, leader: string, masters: readonly string[]
   const leaderAt = parsePid(leader);
   if (!leaderAt) return;
   const addresses = (name: string, host: string) => {
-    for (const ip of oneOfEach(builder.addressesOf(host))) builder.addAddress(name, ip);
+    for (const ip of firstOfEachFamily(builder.addressesOf(host))) builder.addAddress(name, ip);
   };
   addresses(`leader${tail}`, leaderAt.host);
   for (const protocol of ['tcp', 'udp'])

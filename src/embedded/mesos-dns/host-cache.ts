@@ -1,4 +1,4 @@
-import type { Clock } from '../../support/clock.ts';
+import type { Clock } from '../../support/time/clock.ts';
 
 /** Returns all addresses of a name by the system's resolver. Rejects if there are none. */
 export type Lookup = (host: string) => Promise<readonly string[]>;
@@ -16,17 +16,17 @@ const maxNames = 4096;
 
 /** @param onChange called when the addresses of a name have changed since `resolve` returned them */
 export function createHostCache(lookup: Lookup, clock: Clock, onChange: () => void): HostCache {
-  const entries = new Map<string, { addresses: readonly string[]; askedAt: number; asking: boolean }>();
-  const ask = (host: string) => {
-    const entry = entries.get(host) ?? { addresses: [], askedAt: 0, asking: false };
+  const entries = new Map<string, { addresses: readonly string[]; lookedUpAt: number; isPending: boolean }>();
+  const startLookup = (host: string) => {
+    const entry = entries.get(host) ?? { addresses: [], lookedUpAt: 0, isPending: false };
     entries.set(host, entry);
-    if (entry.asking) return;
-    entry.asking = true;
-    entry.askedAt = clock.monotonic();
+    if (entry.isPending) return;
+    entry.isPending = true;
+    entry.lookedUpAt = clock.monotonic();
     lookup(host)
       .catch(() => [])
       .then((addresses: readonly string[]) => {
-        entry.asking = false;
+        entry.isPending = false;
         if (addresses.join() === entry.addresses.join()) return;
         entry.addresses = addresses;
         onChange();
@@ -36,13 +36,13 @@ export function createHostCache(lookup: Lookup, clock: Clock, onChange: () => vo
     resolve(host) {
       if (!entries.has(host)) {
         if (entries.size >= maxNames) entries.clear();
-        ask(host);
+        startLookup(host);
       }
       return entries.get(host)?.addresses ?? [];
     },
     refresh() {
       const now = clock.monotonic();
-      for (const [host, { askedAt }] of entries) if (now - askedAt > maxAgeMs) ask(host);
+      for (const [host, { lookedUpAt }] of entries) if (now - lookedUpAt > maxAgeMs) startLookup(host);
     },
   };
 }

@@ -1,14 +1,14 @@
 import { readFileSync, statSync } from 'node:fs';
-import type { TaskNames } from '../../protocols/mesos/task-names.ts';
+import type { TaskNameResolution } from '../../protocols/mesos/task-name-resolution.ts';
 import { messageOf } from '../../support/errors.ts';
-import { overwriteText } from '../../support/files.ts';
-import type { Logger } from '../../support/logger.ts';
+import { overwriteText } from '../../support/files/file-io.ts';
+import type { Logger } from '../../support/logging/logger.ts';
 import type { Records } from './generator.ts';
 
 const machineFile = '/etc/hosts';
 
 /** The machine's entries, then an address and a name on each line. Source: hosts(5). */
-export function hostsText(machine: string, { A, AAAA }: Pick<Records, 'A' | 'AAAA'>): string {
+export function formatHostsFile(machine: string, { A, AAAA }: Pick<Records, 'A' | 'AAAA'>): string {
   const lines = [A, AAAA].flatMap((records) =>
     [...records].flatMap(([name, addresses]) => [...addresses].map((address) => `${address} ${name.slice(0, -1)}`)),
   );
@@ -25,7 +25,7 @@ export function createHostsFile(path: string, log: Logger): (records: Records) =
     try {
       const changedMs = statSync(machineFile, { throwIfNoEntry: false })?.mtimeMs ?? 0;
       if (written?.records === records && written.changedMs === changedMs) return;
-      overwriteText(path, hostsText(changedMs === 0 ? '' : readFileSync(machineFile, 'utf8'), records));
+      overwriteText(path, formatHostsFile(changedMs === 0 ? '' : readFileSync(machineFile, 'utf8'), records));
       written = { records, changedMs };
     } catch (error) {
       log.warn("the names for tasks can't be written", { path, error: messageOf(error) });
@@ -42,7 +42,7 @@ function createFallbackHosts(path: string, log: Logger): (records: Records) => v
   return (records) => {
     if (written === records) return;
     try {
-      overwriteText(path, hostsText('', records));
+      overwriteText(path, formatHostsFile('', records));
       written = records;
     } catch (error) {
       log.warn("the names for tasks can't be written", { path, error: messageOf(error) });
@@ -51,7 +51,7 @@ function createFallbackHosts(path: string, log: Logger): (records: Records) => v
 }
 
 /** @returns a function that updates the hosts file of the node's tasks, if they have one */
-export function hostsWriter(names: TaskNames | undefined, log: Logger): (records: Records) => void {
+export function createHostsWriter(names: TaskNameResolution | undefined, log: Logger): (records: Records) => void {
   if (names && 'hostsFile' in names) return createHostsFile(names.hostsFile, log);
   return names?.fallbackHosts === undefined ? () => {} : createFallbackHosts(names.fallbackHosts, log);
 }

@@ -1,17 +1,17 @@
 import { hostname } from 'node:os';
 import { componentTable } from '../../protocols/components.ts';
-import { createHttpServer, HttpError, type HttpServer } from '../../support/http-server.ts';
-import type { Logger } from '../../support/logger.ts';
-import { recordName, splitTarget, type Zone } from './answer.ts';
+import { createHttpServer, HttpError, type HttpServer } from '../../support/http/server.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import { splitTarget, toRecordName, type Zone } from './answer.ts';
 import type { RecordMap } from './generator.ts';
-import { resolversInUse } from './system-resolvers.ts';
+import { getActiveResolvers } from './system-resolvers.ts';
 
 /** The HTTP API of Mesos-DNS. Source: its HTTP interface page, and recorded responses of the upstream server. */
 export function createHttpApi(zone: () => Zone, log: Logger): HttpServer {
   const { config } = zone();
-  const enumeration = <T>(answer: () => T): T => {
+  const ifEnumerationOn = <T>(respond: () => T): T => {
     if (!config.EnumerationOn) throw new HttpError(404, '404: Page Not Found');
-    return answer();
+    return respond();
   };
   return createHttpServer({
     log,
@@ -33,12 +33,12 @@ export function createHttpApi(zone: () => Zone, log: Logger): HttpServer {
       {
         method: 'GET',
         path: /^\/v1\/config\/?$/,
-        handler: () => ({ status: 200, body: shownConfig(zone()) }),
+        handler: () => ({ status: 200, body: formatConfig(zone()) }),
       },
       {
         method: 'GET',
         path: /^\/v1\/hosts\/(?<host>[^/]+)\/?$/,
-        handler: ({ params }) => ({ status: 200, body: hosts(zone(), params.host ?? '') }),
+        handler: ({ params }) => ({ status: 200, body: lookUpHost(zone(), params.host ?? '') }),
       },
       {
         method: 'GET',
@@ -48,52 +48,55 @@ export function createHttpApi(zone: () => Zone, log: Logger): HttpServer {
       {
         method: 'GET',
         path: /^\/v1\/services\/(?<service>[^/]+)\/?$/,
-        handler: ({ params }) => ({ status: 200, body: services(zone(), params.service ?? '') }),
+        handler: ({ params }) => ({ status: 200, body: lookUpService(zone(), params.service ?? '') }),
       },
       {
         method: 'GET',
         path: /^\/v1\/enumerate\/?$/,
-        handler: () => enumeration(() => ({ status: 200, body: { frameworks: zone().records.frameworks } })),
+        handler: () => ifEnumerationOn(() => ({ status: 200, body: { frameworks: zone().records.frameworks } })),
       },
       {
         method: 'GET',
         path: /^\/v1\/axfr\/?$/,
-        handler: () => enumeration(() => ({ status: 200, body: transfer(zone()) })),
+        handler: () => ifEnumerationOn(() => ({ status: 200, body: formatZoneTransfer(zone()) })),
       },
     ],
   });
 }
 
 /** Returns the whole configuration, with its keys in upstream's order, but without the password. */
-function shownConfig(zone: Zone): Record<string, unknown> {
+function formatConfig(zone: Zone): Record<string, unknown> {
   const { config, serial } = zone;
-  const shown: Record<string, unknown> = {};
+  const formatted: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(config)) {
-    if (key === 'SOARefresh') shown.SOASerial = serial;
-    shown[key] = value;
+    if (key === 'SOARefresh') formatted.SOASerial = serial;
+    formatted[key] = value;
   }
-  shown.Resolvers = resolversInUse(zone);
+  formatted.Resolvers = getActiveResolvers(zone);
   const { Principal, Secret } = config.MesosCredentials;
-  shown.MesosCredentials = { Principal, Secret: Secret && '***' };
-  return shown;
+  formatted.MesosCredentials = { Principal, Secret: Secret && '***' };
+  return formatted;
 }
 
-function hosts({ records }: Zone, asked: string): { host: string; ip: string }[] {
-  const host = recordName(asked);
+function lookUpHost({ records }: Zone, queriedName: string): { host: string; ip: string }[] {
+  const host = toRecordName(queriedName);
   const addresses = [...(records.A.get(host) ?? []), ...(records.AAAA.get(host) ?? [])].map((ip) => ({ host, ip }));
   return addresses.length > 0 ? addresses : [{ host: '', ip: '' }];
 }
 
-function services({ records }: Zone, asked: string): { service: string; host: string; ip: string; port: string }[] {
-  const targets = [...(records.SRV.get(recordName(asked)) ?? [])].map((value) => {
+function lookUpService(
+  { records }: Zone,
+  queriedName: string,
+): { service: string; host: string; ip: string; port: string }[] {
+  const targets = [...(records.SRV.get(toRecordName(queriedName)) ?? [])].map((value) => {
     const { target, port } = splitTarget(value);
     const [ip = ''] = [...(records.A.get(target) ?? []), ...(records.AAAA.get(target) ?? [])];
-    return { service: asked, host: target, ip, port: String(port) };
+    return { service: queriedName, host: target, ip, port: String(port) };
   });
   return targets.length > 0 ? targets : [{ service: '', host: '', ip: '', port: '' }];
 }
 
-function transfer({ config, records, serial }: Zone) {
+function formatZoneTransfer({ config, records, serial }: Zone) {
   return {
     TTL: config.TTL,
     Serial: serial,
@@ -101,11 +104,11 @@ function transfer({ config, records, serial }: Zone) {
     Mname: config.SOAMname,
     Rname: config.SOARname,
     Domain: config.Domain,
-    Records: { As: sorted(records.A), AAAAs: sorted(records.AAAA), SRVs: sorted(records.SRV) },
+    Records: { As: sortRecords(records.A), AAAAs: sortRecords(records.AAAA), SRVs: sortRecords(records.SRV) },
   };
 }
 
-function sorted(records: RecordMap): Record<string, string[]> {
+function sortRecords(records: RecordMap): Record<string, string[]> {
   const names = [...records.keys()].sort();
   return Object.fromEntries(names.map((name) => [name, [...records.get(name)!]]));
 }

@@ -3,16 +3,16 @@ import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { resolve as resolvePath } from 'node:path';
 import { componentTable } from '../../protocols/components.ts';
-import { followMasters, masterAddress, parseZkUrl } from '../../protocols/mesos/leader.ts';
-import { readTaskNames } from '../../protocols/mesos/task-names.ts';
-import { readSettings } from '../../protocols/server-settings.ts';
+import { masterAddress, parseZkUrl, watchAllMasters } from '../../protocols/mesos/leader.ts';
+import { readTaskNameResolution } from '../../protocols/mesos/task-name-resolution.ts';
+import { readServerSettings } from '../../protocols/server-settings.ts';
 import { createZooKeeperClient } from '../../protocols/zookeeper/client.ts';
-import { type Backoff, createBackoff } from '../../support/backoff.ts';
-import type { Cancel, Clock } from '../../support/clock.ts';
-import { coalesce } from '../../support/coalesce.ts';
+import { type Backoff, createBackoff } from '../../support/async/backoff.ts';
+import { coalesce } from '../../support/async/coalesce.ts';
+import { createScope, type Scope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
-import { createScope, type Scope } from '../../support/scope.ts';
-import { patientTimer } from '../../support/watchdog.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
+import { startLagAwareTimer } from '../../support/time/watchdog.ts';
 import {
   createLifecycle,
   type Lifecycle,
@@ -22,14 +22,14 @@ import {
   type StartService,
 } from '../service.ts';
 import type { Zone } from './answer.ts';
-import { parseArguments } from './arguments.ts';
-import { ConfigError, type MesosDnsConfig, parseConfig } from './config.ts';
+import { parseDnsArguments } from './arguments.ts';
+import { DnsConfigError, type MesosDnsConfig, parseDnsConfig } from './config.ts';
 import { startDnsServer } from './dns-server.ts';
 import { addExtraRecords, findBalancerAddresses } from './extra-records.ts';
-import { createForwarder } from './forward.ts';
+import { createDnsForwarder } from './forward.ts';
 import { generateRecords, joinHostPort, type Records } from './generator.ts';
 import { createHostCache, type HostCache } from './host-cache.ts';
-import { hostsWriter } from './hosts-file.ts';
+import { createHostsWriter } from './hosts-file.ts';
 import { createHttpApi } from './http-api.ts';
 import { createStateLoader, type LoadState } from './master-state.ts';
 import { listRunningTasks } from './running-tasks.ts';
@@ -43,8 +43,8 @@ const firstRetryMs = 20;
  * After processing a state, the server pauses for this multiple of the time that took, and at least for a moment. This
  * limits its CPU use when many tasks start at once.
  */
-const restFactor = 20;
-const leastRestMs = 200;
+const pauseFactor = 20;
+const minPauseMs = 200;
 
 /**
  * Starts the embedded Mesos-DNS, which generates DNS records from the leading master's state. It only listens once it
@@ -52,19 +52,19 @@ const leastRestMs = 200;
  * (embedded masters) or every `refreshSeconds` (upstream masters). While reading fails, the old records are served.
  */
 export const start: StartService = async (context) => {
-  const { version, config: file } = parseArguments(context.argv);
-  if (version) return ended({ code: 0, reason: `version ${componentTable['mesos-dns'].version}` });
-  return run(context, await readConfig(resolvePath(file)));
+  const { version, config: file } = parseDnsArguments(context.argv);
+  if (version) return createExitedService({ code: 0, reason: `version ${componentTable['mesos-dns'].version}` });
+  return startServer(context, await readConfig(resolvePath(file)));
 };
 
 async function readConfig(file: string): Promise<MesosDnsConfig> {
   const text = await readFile(file, 'utf8').catch((error: unknown) => {
-    throw new ConfigError(`can't read the configuration file ${file}: ${messageOf(error)}`);
+    throw new DnsConfigError(`can't read the configuration file ${file}: ${messageOf(error)}`);
   });
-  return parseConfig(text, file);
+  return parseDnsConfig(text, file);
 }
 
-function ended(exit: ServiceExit): RunningService {
+function createExitedService(exit: ServiceExit): RunningService {
   return { exited: Promise.resolve(exit), ready: new Promise(() => {}), stop: () => Promise.resolve() };
 }
 
@@ -99,7 +99,7 @@ interface Server {
   abortLoad: AbortController;
 }
 
-function run(context: ServiceContext, config: MesosDnsConfig): RunningService {
+function startServer(context: ServiceContext, config: MesosDnsConfig): RunningService {
   const { clock, log, network } = context;
   const scope = createScope();
   const refreshOnce = coalesce(() => refresh(server));
@@ -117,7 +117,7 @@ function run(context: ServiceContext, config: MesosDnsConfig): RunningService {
         updateNow(server);
       },
     ),
-    writeHosts: hostsWriter(readTaskNames(context.env), log),
+    writeHosts: createHostsWriter(readTaskNameResolution(context.env), log),
     update() {
       if (!scope.closed) void refreshOnce();
     },
@@ -139,7 +139,7 @@ function run(context: ServiceContext, config: MesosDnsConfig): RunningService {
     server.abortLoad.abort();
   });
   try {
-    if (config.Zk) follow(server);
+    if (config.Zk) followLeadingMaster(server);
   } catch (error) {
     void scope.close().catch(() => {});
     throw error;
@@ -155,13 +155,13 @@ function run(context: ServiceContext, config: MesosDnsConfig): RunningService {
 }
 
 /** Follows the leading master. */
-function follow(server: Server): void {
+function followLeadingMaster(server: Server): void {
   const { context, config, scope } = server;
   const { clock, log } = context;
   const url = parseZkUrl(config.Zk);
   const client = createZooKeeperClient({ ...context, servers: url.servers, auth: url.auth, sessionTimeoutMs });
   scope.defer(() => client.close());
-  const follower = followMasters({
+  const follower = watchAllMasters({
     client,
     clock,
     log,
@@ -170,8 +170,8 @@ function follow(server: Server): void {
       const leader = masters[0] && addressOf(masters[0]);
       const leaderChanged = leader !== (server.leaderless ? undefined : server.masters[0]);
       server.leaderless = leader === undefined;
-      server.masters = server.leaderless ? config.Masters : inOrder(masters.map(addressOf), config.Masters);
-      limitDetection(server);
+      server.masters = server.leaderless ? config.Masters : sortMasters(masters.map(addressOf), config.Masters);
+      resetDetectionTimeout(server);
       if (leader && leaderChanged) log.info('another master leads', { leader });
       server.backoff.reset();
       if (server.leaderless) server.abortLoad.abort();
@@ -179,16 +179,16 @@ function follow(server: Server): void {
     },
   });
   scope.defer(() => follower.close());
-  limitDetection(server);
+  resetDetectionTimeout(server);
 }
 
 /** Restarts the timer by which the service exits after `ZkDetectionTimeout` without a leader, as upstream does. */
-function limitDetection(server: Server): void {
+function resetDetectionTimeout(server: Server): void {
   const { context, config, lifecycle } = server;
   const seconds = config.ZkDetectionTimeout;
   server.cancelDetection();
   if (!server.leaderless || seconds === 0) return;
-  server.cancelDetection = patientTimer(context.clock, seconds * 1000, seconds * 500, () =>
+  server.cancelDetection = startLagAwareTimer(context.clock, seconds * 1000, seconds * 500, () =>
     lifecycle.fail(`no leading master was found in ${seconds} s`),
   );
 }
@@ -207,7 +207,7 @@ async function refresh(server: Server): Promise<void> {
   server.cancelNext();
   server.abortLoad = new AbortController();
   try {
-    await makeRecords(server);
+    await loadStateAndUpdateZone(server);
     if (server.failing) log.info('the masters can be read again');
     server.failing = false;
   } catch (error) {
@@ -222,38 +222,38 @@ async function refresh(server: Server): Promise<void> {
   }
   if (server.serving || !server.zone || scope.closed) return;
   server.serving = true;
-  await serve(server).then(lifecycle.markReady, (error: unknown) => lifecycle.fail(messageOf(error)));
+  await startListening(server).then(lifecycle.markReady, (error: unknown) => lifecycle.fail(messageOf(error)));
 }
 
-async function makeRecords(server: Server): Promise<void> {
+async function loadStateAndUpdateZone(server: Server): Promise<void> {
   const { config, made } = server;
   const { clock } = server.context;
   const masters = server.masters.join();
   const isCurrent = made?.masters === masters && !server.stale;
-  const { state, answeredAt, canWait } = await server.load(server.masters, isCurrent, server.abortLoad.signal);
+  const { state, receivedAt, canWait } = await server.load(server.masters, isCurrent, server.abortLoad.signal);
   if (server.scope.closed) return;
-  if (!isCurrent || made.state !== state) generate(server, state, masters);
+  if (!isCurrent || made.state !== state) updateZone(server, state, masters);
   if (!canWait) return;
-  const restMs = Math.max(leastRestMs, (clock.monotonic() - answeredAt) * restFactor);
-  server.cancelNext = clock.after(Math.min(restMs, config.RefreshSeconds * 1000), server.update);
+  const pauseMs = Math.max(minPauseMs, (clock.monotonic() - receivedAt) * pauseFactor);
+  server.cancelNext = clock.after(Math.min(pauseMs, config.RefreshSeconds * 1000), server.update);
 }
 
-function generate(server: Server, state: MesosState, masters: string): void {
+function updateZone(server: Server, state: MesosState, masters: string): void {
   const { context, config, hosts, writeHosts } = server;
   server.stale = false;
   server.made = { state, masters };
   const records = generateRecords(state, config, {
     masters: server.masters,
     resolve: hosts.resolve,
-    interfaces: () => ownAddresses().filter((address) => !/^fe80:/i.test(address)),
+    interfaces: () => listOwnAddresses().filter((address) => !/^fe80:/i.test(address)),
   });
-  const { extraNames } = readSettings(context.env);
+  const { extraNames } = readServerSettings(context.env);
   if (extraNames) {
     const tasks = listRunningTasks(state, hosts.resolve);
     const balancer = extraNames.hasBalancer ? findBalancerAddresses(tasks, records, config) : undefined;
     addExtraRecords(records, { names: extraNames, tasks, domain: config.Domain, balancer });
   }
-  server.zone = { config, records, serial: serialAt(context.clock), extraNames };
+  server.zone = { config, records, serial: computeSerial(context.clock), extraNames };
   writeHosts(records);
   context.log.debug('records made', { names: records.A.size, services: records.SRV.size });
 }
@@ -262,15 +262,15 @@ function generate(server: Server, state: MesosState, masters: string): void {
 function refreshHosts({ context, hosts, zone, writeHosts }: Server): void {
   hosts.refresh();
   if (!zone) return;
-  zone.serial = serialAt(context.clock);
+  zone.serial = computeSerial(context.clock);
   writeHosts(zone.records);
 }
 
-function serialAt(clock: Clock): number {
+function computeSerial(clock: Clock): number {
   return Math.floor(clock.now() / 1000);
 }
 
-async function serve(server: Server): Promise<void> {
+async function startListening(server: Server): Promise<void> {
   const { context, config, scope } = server;
   const { clock, log, network, random } = context;
   const zone = () => server.zone!;
@@ -280,7 +280,7 @@ async function serve(server: Server): Promise<void> {
       host: config.Listener,
       port: config.Port,
       zone,
-      forward: createForwarder({ network, clock, log, timeoutMs, signal: scope.signal }),
+      forward: createDnsForwarder({ network, clock, log, timeoutMs, signal: scope.signal }),
       network,
       clock,
       random,
@@ -306,16 +306,16 @@ function addressOf(master: Parameters<typeof masterAddress>[0]): string {
 }
 
 /** The leader first, then the others in the order of the configuration, then those that aren't in it. */
-function inOrder(masters: readonly string[], configured: readonly string[]): string[] {
+function sortMasters(masters: readonly string[], configured: readonly string[]): string[] {
   const [leader, ...others] = masters;
-  const place = (address: string) => {
+  const rank = (address: string) => {
     const i = configured.indexOf(address);
     return i < 0 ? configured.length : i;
   };
-  return [...(leader === undefined ? [] : [leader]), ...others.sort((a, b) => place(a) - place(b))];
+  return [...(leader === undefined ? [] : [leader]), ...others.sort((a, b) => rank(a) - rank(b))];
 }
 
-function ownAddresses(): string[] {
+function listOwnAddresses(): string[] {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   return all.filter(({ internal }) => !internal).map(({ address }) => address);
 }

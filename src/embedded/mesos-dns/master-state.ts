@@ -1,17 +1,17 @@
 import { createHash } from 'node:crypto';
 import { longestWaitMs, stateTagHeader } from '../../protocols/mesos/state-tag.ts';
-import type { Clock } from '../../support/clock.ts';
-import { httpCall } from '../../support/http-client.ts';
-import type { Network } from '../../support/network.ts';
+import { httpCall } from '../../support/http/client.ts';
+import type { Network } from '../../support/net/network.ts';
+import type { Clock } from '../../support/time/clock.ts';
 import type { MesosDnsConfig } from './config.ts';
 import { joinHostPort } from './generator.ts';
-import { type MesosState, parsePid, parseState } from './state.ts';
+import { type MesosState, parseMasterState, parsePid } from './state.ts';
 
 interface LoadedState {
   /** Identical responses give the same object, so most reloads end after one comparison. */
   state: MesosState;
   /** When the response arrived, by the monotonic clock. */
-  answeredAt: number;
+  receivedAt: number;
   /** Whether the master supports long polling: it can delay its response until the state changes. */
   canWait: boolean;
 }
@@ -54,17 +54,17 @@ export function createStateLoader(
         maxRedirects,
         signal: abort.signal,
       };
-      const { status, headers: answered, body } = await httpCall(url, call);
+      const { status, headers: responseHeaders, body } = await httpCall(url, call);
       if (status !== 200) throw new Error(`the master at ${address} answered ${status}`);
-      const answeredAt = clock.monotonic();
+      const receivedAt = clock.monotonic();
       const digest = createHash('sha1').update(body).digest('base64');
       if (last?.digest !== digest) {
-        const state = parseState(body.toString('utf8'));
+        const state = parseMasterState(body.toString('utf8'));
         if (!state) throw new Error(`the master at ${address} knows no leader`);
         last = { digest, state };
       }
-      tag = answered[stateTagHeader]?.toString();
-      return { state: last.state, answeredAt, canWait: tag !== undefined };
+      tag = responseHeaders[stateTagHeader]?.toString();
+      return { state: last.state, receivedAt, canWait: tag !== undefined };
     } finally {
       cancel();
       signal.removeEventListener('abort', onAbort);
@@ -81,15 +81,15 @@ export function createStateLoader(
   };
 
   return async (masters, wait, signal) => {
-    let problem: unknown = new Error('no master is configured or elected');
+    let lastError: unknown = new Error('no master is configured or elected');
     for (const master of masters) {
       try {
         return await loadFrom(master, wait, signal);
       } catch (error) {
         if (signal.aborted) throw error;
-        problem = error;
+        lastError = error;
       }
     }
-    throw problem;
+    throw lastError;
   };
 }

@@ -7,7 +7,7 @@ import dnsPacket from 'dns-packet';
  * 4.
  */
 
-export const types = { A: 1, NS: 2, SOA: 6, AAAA: 28, SRV: 33, ANY: 255 } as const;
+export const recordTypes = { A: 1, NS: 2, SOA: 6, AAAA: 28, SRV: 33, ANY: 255 } as const;
 
 export const rcodes = { ok: 0, formatError: 1, serverFailure: 2, nameError: 3, refused: 5 } as const;
 
@@ -17,7 +17,7 @@ export interface Question {
   type: number;
 }
 
-export interface Query {
+export interface DnsQuery {
   id: number;
   /** The 16 bits of flags. */
   flags: number;
@@ -43,7 +43,7 @@ export type ResourceRecord = { name: string; ttl: number } & (
     }
 );
 
-export interface Answer {
+export interface DnsResponse {
   rcode: number;
   /** Whether the response is for a name in this server's own zone. */
   authoritative: boolean;
@@ -64,7 +64,7 @@ const flagBits = {
 };
 
 /** Parses a query. Returns only an error code for an invalid query, and undefined for bytes that get no response. */
-export function readQuery(message: Buffer): Query | { rcode: number } | undefined {
+export function readQuery(message: Buffer): DnsQuery | { rcode: number } | undefined {
   if (message.length < 12) return undefined;
   const flags = message.readUInt16BE(2);
   if (flags & flagBits.response) return undefined;
@@ -105,52 +105,57 @@ function readQuestion(message: Buffer): { labels: string[]; end: number } | unde
 export function encodeFailure(message: Buffer, rcode: number): Buffer {
   const reply = Buffer.alloc(12);
   message.copy(reply, 0, 0, 2);
-  reply.writeUInt16BE(flagBits.response | echoed(message.readUInt16BE(2)) | rcode, 2);
+  reply.writeUInt16BE(flagBits.response | getEchoedFlags(message.readUInt16BE(2)) | rcode, 2);
   return reply;
 }
 
 /** Returns the query's flags that a response repeats. The question is answered whatever the opcode is. */
-function echoed(flags: number): number {
+function getEchoedFlags(flags: number): number {
   const opcode = flags & flagBits.opcode;
   return opcode === 0 ? flags & (flagBits.recursionDesired | flagBits.checkingDisabled) : opcode;
 }
 
 /** The longest response that upstream sends over UDP. */
-export const udpBytes = 512;
+export const maxUdpBytes = 512;
 
 /**
  * Encodes a response. If it is longer than `maxBytes`, additional records are dropped first, then answers from the end.
  * A truncated response is at least a byte shorter than the limit. Source: truncate() in resolver.go of Mesos-DNS.
  * @param markTruncated whether to tell the client that something is missing
  */
-export function encodeAnswer(query: Query, answer: Answer, maxBytes: number, markTruncated: boolean): Buffer {
-  const whole = write(query, answer, false);
+export function encodeDnsResponse(
+  query: DnsQuery,
+  response: DnsResponse,
+  maxBytes: number,
+  markTruncated: boolean,
+): Buffer {
+  const whole = writeResponse(query, response, false);
   if (whole.length <= maxBytes) return whole;
-  const without = (count: number) =>
-    write(query, { ...answer, additionals: [], answers: answer.answers.slice(0, count) }, markTruncated);
-  const bare = without(answer.answers.length);
+  const writeTruncated = (count: number) =>
+    writeResponse(query, { ...response, additionals: [], answers: response.answers.slice(0, count) }, markTruncated);
+  const bare = writeTruncated(response.answers.length);
   if (bare.length < maxBytes) return bare;
   let fitting = 0;
-  for (let over = answer.answers.length; over - fitting > 1; ) {
+  for (let over = response.answers.length; over - fitting > 1; ) {
     const middle = (fitting + over) >> 1;
-    if (without(middle).length < maxBytes) fitting = middle;
+    if (writeTruncated(middle).length < maxBytes) fitting = middle;
     else over = middle;
   }
-  return without(fitting);
+  return writeTruncated(fitting);
 }
 
-function write(query: Query, answer: Answer, truncated: boolean): Buffer {
+function writeResponse(query: DnsQuery, response: DnsResponse, truncated: boolean): Buffer {
   const out = createWriter(query);
-  const counts = [answer.answers, answer.authorities, answer.additionals].map((records) => {
+  const counts = [response.answers, response.authorities, response.additionals].map((records) => {
     let count = 0;
     for (const record of records) if (out.record(record)) count++;
     return count;
   });
   return out.finish((header) => {
     header.writeUInt16BE(query.id, 0);
-    let flags = flagBits.response | echoed(query.flags) | answer.rcode;
-    if (answer.authoritative) flags |= flagBits.authoritative;
-    if (answer.recursionAvailable) flags |= flagBits.recursionAvailable;
+    let flags = flagBits.response | getEchoedFlags(query.flags) | response.rcode;
+    if (response.authoritative) flags |= flagBits.authoritative;
+    if (response.recursionAvailable) flags |= flagBits.recursionAvailable;
     if (truncated) flags |= flagBits.truncated;
     header.writeUInt16BE(flags, 2);
     header.writeUInt16BE(1, 4);
@@ -158,13 +163,13 @@ function write(query: Query, answer: Answer, truncated: boolean): Buffer {
   });
 }
 
-const typeCodes: Record<ResourceRecord['type'], number> = types;
+const typeCodes: Record<ResourceRecord['type'], number> = recordTypes;
 
-function createWriter(query: Query) {
+function createWriter(query: DnsQuery) {
   let bytes = Buffer.alloc(512);
   let at = 12;
   /** The offset of each name, and of each suffix of a name. */
-  const places = new Map<string, number>();
+  const nameOffsets = new Map<string, number>();
 
   const reserve = (count: number) => {
     if (at + count > bytes.length) bytes = Buffer.concat([bytes], Math.max(bytes.length * 2, at + count));
@@ -186,10 +191,10 @@ function createWriter(query: Query) {
   const name = (text: string, compress: boolean) => {
     let rest = text.replace(/\.+$/, '');
     while (rest !== '') {
-      const offset = places.get(rest);
+      const offset = nameOffsets.get(rest);
       if (offset !== undefined && compress) return u16(0xc000 | offset);
       // A compression pointer has 14 bits, so it can't refer to later offsets.
-      if (offset === undefined && at < 0x4000) places.set(rest, at);
+      if (offset === undefined && at < 0x4000) nameOffsets.set(rest, at);
       const dot = rest.indexOf('.');
       const label = Buffer.from(dot < 0 ? rest : rest.slice(0, dot));
       if (label.length === 0 || label.length > 63) throw new RangeError(`'${text}' is not a DNS name`);
@@ -229,7 +234,7 @@ function createWriter(query: Query) {
   // A label that contains a dot would look like two.
   if (!query.labels.some((label) => label.includes('.')))
     for (let i = 0, offset = 12; i < query.labels.length; i++) {
-      places.set(query.labels.slice(i).join('.'), offset);
+      nameOffsets.set(query.labels.slice(i).join('.'), offset);
       offset += bytes[offset]! + 1;
     }
 
@@ -249,7 +254,7 @@ function createWriter(query: Query) {
       } catch (error) {
         if (!(error instanceof RangeError)) throw error;
         at = start;
-        for (const [text, place] of places) if (place >= start) places.delete(text);
+        for (const [text, offset] of nameOffsets) if (offset >= start) nameOffsets.delete(text);
         return false;
       }
     },

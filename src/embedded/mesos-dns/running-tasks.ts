@@ -1,8 +1,8 @@
 import { isIPv4 } from 'node:net';
-import { type MesosState, parsePid, type Task } from './state.ts';
+import { type MesosState, parsePid, type StateTask } from './state.ts';
 
 /** A task with the IPv4 addresses at which all other tasks reach it and its agent. */
-export interface RunningTask extends Task {
+export interface RunningTask extends StateTask {
   framework: string;
   agentIp: string;
   taskIp: string;

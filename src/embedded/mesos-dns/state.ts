@@ -1,23 +1,23 @@
-import { isObject } from '../../support/is-object.ts';
+import { isObject } from '../../support/values/is-object.ts';
 
 /** The fields of a master's `/state` that Mesos-DNS needs. */
 export interface MesosState {
   /** `master@ip:port`. */
   leader: string;
   agents: { id: string; pid: string }[];
-  frameworks: Framework[];
+  frameworks: StateFramework[];
 }
 
-export interface Framework {
+export interface StateFramework {
   name: string;
   /** The pid is empty for HTTP schedulers. */
   pid: string;
   hostname: string;
   /** Only the tasks in TASK_RUNNING. */
-  tasks: Task[];
+  tasks: StateTask[];
 }
 
-export interface Task {
+export interface StateTask {
   id: string;
   name: string;
   agentId: string;
@@ -38,24 +38,24 @@ interface Discovery {
 }
 
 /** Parses the body of `/state`. @returns undefined if it is invalid, or from a master that knows no leader */
-export function parseState(body: string): MesosState | undefined {
+export function parseMasterState(body: string): MesosState | undefined {
   let json: unknown;
   try {
     json = JSON.parse(body);
   } catch {
     return undefined;
   }
-  const state = object(json);
-  const leader = text(state.leader);
+  const state = asObject(json);
+  const leader = asString(state.leader);
   if (!parsePid(leader)) return undefined;
   return {
     leader,
-    agents: list(state.slaves).map((agent) => ({ id: text(agent.id), pid: text(agent.pid) })),
-    frameworks: list(state.frameworks).map((framework) => ({
-      name: text(framework.name),
-      pid: text(framework.pid),
-      hostname: text(framework.hostname),
-      tasks: list(framework.tasks)
+    agents: asObjectList(state.slaves).map((agent) => ({ id: asString(agent.id), pid: asString(agent.pid) })),
+    frameworks: asObjectList(state.frameworks).map((framework) => ({
+      name: asString(framework.name),
+      pid: asString(framework.pid),
+      hostname: asString(framework.hostname),
+      tasks: asObjectList(framework.tasks)
         .filter((task) => task.state === 'TASK_RUNNING')
         .map(toTask),
     })),
@@ -64,36 +64,40 @@ export function parseState(body: string): MesosState | undefined {
 
 type Json = Record<string, unknown>;
 
-function toTask(task: Json): Task {
-  const discovery = object(task.discovery);
-  const name = text(discovery.name);
-  const status = latestRunning(list(task.statuses));
+function toTask(task: Json): StateTask {
+  const discovery = asObject(task.discovery);
+  const name = asString(discovery.name);
+  const status = findLatestRunningStatus(asObjectList(task.statuses));
   const labels = listLabels(status.labels);
-  const networks = list(object(status.container_status).network_infos);
-  const container = object(task.container);
+  const networks = asObjectList(asObject(status.container_status).network_infos);
+  const container = asObject(task.container);
   // The task of a pod has its port mappings only in its status.
-  const mappings = [object(container.docker), ...list(container.network_infos), ...networks].flatMap((holder) =>
-    list(holder.port_mappings),
+  const mappings = [asObject(container.docker), ...asObjectList(container.network_infos), ...networks].flatMap(
+    (holder) => asObjectList(holder.port_mappings),
   );
-  const labelled = (key: string) => labels.filter((label) => label.key === key).map((label) => text(label.value));
+  const labelled = (key: string) => labels.filter((label) => label.key === key).map((label) => asString(label.value));
   return {
-    id: text(task.id),
-    name: text(task.name),
-    agentId: text(task.slave_id),
-    ports: parsePorts(text(object(task.resources).ports)),
+    id: asString(task.id),
+    name: asString(task.name),
+    agentId: asString(task.slave_id),
+    ports: parsePorts(asString(asObject(task.resources).ports)),
     discovery: name
       ? {
           name,
-          ports: list(object(discovery.ports).ports).map((port) => ({
+          ports: asObjectList(asObject(discovery.ports).ports).map((port) => ({
             number: Number.isInteger(port.number) ? (port.number as number) : 0,
-            name: text(port.name),
-            protocol: text(port.protocol),
-            labels: Object.fromEntries(listLabels(port.labels).map(({ key, value }) => [text(key), text(value)])),
+            name: asString(port.name),
+            protocol: asString(port.protocol),
+            labels: Object.fromEntries(
+              listLabels(port.labels).map(({ key, value }) => [asString(key), asString(value)]),
+            ),
           })),
         }
       : undefined,
     addresses: {
-      netinfo: networks.flatMap((network) => list(network.ip_addresses).map((address) => text(address.ip_address))),
+      netinfo: networks.flatMap((network) =>
+        asObjectList(network.ip_addresses).map((address) => asString(address.ip_address)),
+      ),
       mesos: labelled('MesosContainerizer.NetworkSettings.IPAddress'),
       docker: labelled('Docker.NetworkSettings.IPAddress'),
     },
@@ -107,10 +111,10 @@ function toTask(task: Json): Task {
 
 /** The state has some labels as a list, and others as in messages of the API: as an object with a list. */
 function listLabels(labels: unknown): Json[] {
-  return [...list(labels), ...list(object(labels).labels)];
+  return [...asObjectList(labels), ...asObjectList(asObject(labels).labels)];
 }
 
-function latestRunning(statuses: readonly Json[]): Json {
+function findLatestRunningStatus(statuses: readonly Json[]): Json {
   let latest: { status: Json; at: number } | undefined;
   for (const status of statuses) {
     const at = typeof status.timestamp === 'number' ? status.timestamp : 0;
@@ -119,16 +123,16 @@ function latestRunning(statuses: readonly Json[]): Json {
   return latest?.status ?? {};
 }
 
-function text(value: unknown): string {
+function asString(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-function object(value: unknown): Json {
+function asObject(value: unknown): Json {
   return isObject(value) ? value : {};
 }
 
-function list(value: unknown): Json[] {
-  return Array.isArray(value) ? value.map(object) : [];
+function asObjectList(value: unknown): Json[] {
+  return Array.isArray(value) ? value.map(asObject) : [];
 }
 
 /** Splits `slave(1)@10.0.0.1:5051` into host and port. */

@@ -2,25 +2,25 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { valueOr } from '../../support/errors.ts';
-import { nameserversIn } from '../../support/resolv-conf.ts';
+import { parseNameservers } from '../../support/net/resolv-conf.ts';
 import type { Zone } from './answer.ts';
 
 type Interfaces = Readonly<Record<string, readonly { address: string; scopeid?: number | undefined }[] | undefined>>;
 
 /** The configured resolvers, or else the machine's. These change with its network, so they are read for each use. */
-export function resolversInUse(zone: Zone): string[] {
+export function getActiveResolvers(zone: Zone): string[] {
   const { ExternalOn, Resolvers } = zone.config;
   if (!ExternalOn || Resolvers.length > 0) return Resolvers;
   const text = valueOr(() => readFileSync('/etc/resolv.conf', 'utf8'), '');
-  return systemResolvers(text, zone, () => valueOr(networkInterfaces, {}));
+  return parseSystemResolvers(text, zone, () => valueOr(networkInterfaces, {}));
 }
 
 /** The nameservers of a resolv.conf, without the cluster's own, which would send queries back. */
-export function systemResolvers(resolvConf: string, zone: Zone, interfaces: () => Interfaces): string[] {
-  const listed = nameserversIn(resolvConf).filter((address) => isIP(address) !== 0);
+export function parseSystemResolvers(resolvConf: string, zone: Zone, interfaces: () => Interfaces): string[] {
+  const listed = parseNameservers(resolvConf).filter((address) => isIP(address) !== 0);
   // Without a nameserver, programs query the local machine. Source: resolv.conf(5).
   const all = listed.length > 0 ? listed.map((address) => withZoneName(address, interfaces)) : ['127.0.0.1'];
-  const own = clusterServers(zone, interfaces);
+  const own = listClusterDnsServers(zone, interfaces);
   return [...new Set(all)].filter((address) => !own.includes(address));
 }
 
@@ -37,7 +37,7 @@ function withZoneName(address: string, interfaces: () => Interfaces): string {
  * Lists the addresses of this cluster's Mesos-DNS servers, of which each node has one. They only matter on port 53,
  * since resolv.conf can't name another port.
  */
-function clusterServers({ config, records }: Zone, interfaces: () => Interfaces): string[] {
+function listClusterDnsServers({ config, records }: Zone, interfaces: () => Interfaces): string[] {
   if (config.Port !== 53) return [];
   const nodes = ['master', 'slave'].flatMap((name) => [...(records.A.get(`${name}.${config.Domain}.`) ?? [])]);
   const configured = config.Masters.map((master) => master.slice(0, master.lastIndexOf(':')));

@@ -1,10 +1,10 @@
-import { flag, hidden, ignored, isOn, optional, readMesosFlags } from '../../protocols/mesos/flags.ts';
+import { declareIgnoredFlags, flag, hidden, isOn, optionalFlag, readMesosFlags } from '../../protocols/mesos/flags.ts';
 import { parseZkUrl } from '../../protocols/mesos/leader.ts';
 import type { DomainInfo } from '../../protocols/mesos/types.ts';
-import { readSettings } from '../../protocols/server-settings.ts';
+import { readServerSettings } from '../../protocols/server-settings.ts';
 import { messageOf } from '../../support/errors.ts';
-import { FlagError, parseDuration } from '../../support/flags.ts';
-import type { ClusterSettings } from './core/model.ts';
+import { FlagError, parseDuration } from '../../support/processes/server-flags.ts';
+import type { MasterSettings } from './core/model.ts';
 
 /**
  * The tables in this file, together with the flags that masters and agents share, cover every flag of the upstream
@@ -12,18 +12,18 @@ import type { ClusterSettings } from './core/model.ts';
  */
 const serverFlags = {
   /** Without this flag, the master leads without an election. */
-  zk: optional('zk', parseZkUrl),
+  zk: optionalFlag('zk', parseZkUrl),
   /** How many masters are a majority. */
-  quorum: optional('quorum', integer(1)),
+  quorum: optionalFlag('quorum', integer(1)),
   /** Port 0 means any free port. */
   port: flag('port', '5050', integer(0, 65535)),
-  advertisePort: optional('advertise_port', integer(1, 65535)),
-  cluster: optional('cluster', String),
+  advertisePort: optionalFlag('advertise_port', integer(1, 65535)),
+  cluster: optionalFlag('cluster', String),
   registry: flag('registry', 'replicated_log', String),
-  workDir: optional('work_dir', String),
-  domain: optional('domain', readDomain),
+  workDir: optionalFlag('work_dir', String),
+  domain: optionalFlag('domain', readDomain),
   maxOperatorStreams: flag('max_operator_event_stream_subscribers', '1000', integer(1)),
-  credentialsFile: hidden(optional('credentials', String)),
+  credentialsFile: hidden(optionalFlag('credentials', String)),
 };
 
 /** Whether each realm needs HTTP basic credentials. */
@@ -36,12 +36,12 @@ const realmFlags = {
 /** The flags that `core/` uses. */
 const clusterFlags = {
   allocationIntervalMs: flag('allocation_interval', '1secs', parseDuration),
-  offerTimeoutMs: optional('offer_timeout', parseDuration),
+  offerTimeoutMs: optionalFlag('offer_timeout', parseDuration),
   agentPingTimeoutMs: flag('agent_ping_timeout', '15secs', parseDuration),
   maxAgentPingTimeouts: flag('max_agent_ping_timeouts', '5', integer(1)),
   agentReregisterTimeoutMs: flag('agent_reregister_timeout', '10mins', parseDuration),
-  roles: optional('roles', (text) => new Set(['*', ...list(text)])),
-  weights: optional('weights', readWeights),
+  roles: optionalFlag('roles', (text) => new Set(['*', ...list(text)])),
+  weights: optionalFlag('weights', readWeights),
   rootSubmissions: flag('root_submissions', 'true', isOn),
   filterGpuResources: flag('filter_gpu_resources', 'true', isOn),
   maxCompletedFrameworks: flag('max_completed_frameworks', '50', integer(0)),
@@ -50,7 +50,7 @@ const clusterFlags = {
   minAllocatable: flag('min_allocatable_resources', 'cpus:0.01|mem:32', readMinimum),
 };
 
-const ignoredFlags = ignored(`
+const ignoredFlags = declareIgnoredFlags(`
   acls agent_removal_rate_limit allocator=hierarchical allocator_agent_recovery_factor=0.8
   allocator_recovery_timeout=10mins authenticate_agents=false authenticate_frameworks=false
   authentication_v0_timeout=15secs authenticators=crammd5 authorizers=local fair_sharing_excluded_resource_names
@@ -68,7 +68,7 @@ export type MasterFlags = ReturnType<typeof parseMasterFlags>;
  * @throws FlagError naming the flag
  */
 export function parseMasterFlags(argv: readonly string[], env: Readonly<Record<string, string>>) {
-  const { given, read, common, shown } = readMesosFlags(argv, env, [
+  const { given, read, common, formatAll } = readMesosFlags(argv, env, [
     serverFlags,
     realmFlags,
     clusterFlags,
@@ -105,19 +105,19 @@ export function parseMasterFlags(argv: readonly string[], env: Readonly<Record<s
     guarded: new Set(guarded),
     /** How long a new leader waits for the last leader's agents. */
     agentReturnMs:
-      (given.agent_reregister_timeout === undefined ? readSettings(env).agentReturnMs : undefined) ??
+      (given.agent_reregister_timeout === undefined ? readServerSettings(env).agentReturnMs : undefined) ??
       settings.agentReregisterTimeoutMs,
-    settings: { ...settings, weights } satisfies ClusterSettings,
+    settings: { ...settings, weights } satisfies MasterSettings,
     /** All flags as text, as GET /flags shows them. */
-    shown: withoutPassword(shown({ hostname: common.hostname })),
+    formatted: withoutPassword(formatAll({ hostname: common.hostname })),
   };
 }
 
-function integer(least: number, most = 2 ** 31) {
+function integer(min: number, max = 2 ** 31) {
   return (text: string): number => {
     const value = Number(text);
-    if (Number.isInteger(value) && value >= least && value <= most) return value;
-    throw new FlagError(`'${text}' is not an integer from ${least} to ${most}`);
+    if (Number.isInteger(value) && value >= min && value <= max) return value;
+    throw new FlagError(`'${text}' is not an integer from ${min} to ${max}`);
   };
 }
 
@@ -144,13 +144,13 @@ function readWeights(text: string): Map<string, number> {
 function readMinimum(text: string): Map<string, number>[] {
   return text.split('|').map((alternative) => {
     const amounts = new Map<string, number>();
-    for (const piece of alternative.split(';')) {
-      if (piece.trim() === '') continue;
-      const colon = piece.indexOf(':');
-      const amount = Number(piece.slice(colon + 1));
+    for (const entry of alternative.split(';')) {
+      if (entry.trim() === '') continue;
+      const colon = entry.indexOf(':');
+      const amount = Number(entry.slice(colon + 1));
       if (colon <= 0 || !Number.isFinite(amount) || amount < 0)
-        throw new FlagError(`'${piece.trim()}' is not of the form name:amount`);
-      amounts.set(piece.slice(0, colon).trim(), amount);
+        throw new FlagError(`'${entry.trim()}' is not of the form name:amount`);
+      amounts.set(entry.slice(0, colon).trim(), amount);
     }
     return amounts;
   });
@@ -168,6 +168,6 @@ function readDomain(text: string): DomainInfo {
 }
 
 /** The URL of ZooKeeper may contain a password. */
-function withoutPassword(shown: Record<string, string>): Record<string, string> {
-  return shown.zk === undefined ? shown : { ...shown, zk: shown.zk.replace(/\/\/[^/@]*@/, '//') };
+function withoutPassword(flags: Record<string, string>): Record<string, string> {
+  return flags.zk === undefined ? flags : { ...flags, zk: flags.zk.replace(/\/\/[^/@]*@/, '//') };
 }

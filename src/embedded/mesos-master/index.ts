@@ -1,29 +1,29 @@
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { componentTable } from '../../protocols/components.ts';
-import { toConsole } from '../../protocols/console-page.ts';
+import { createConsoleRedirect } from '../../protocols/console-page.ts';
 import { toMasterInfo } from '../../protocols/mesos/leader.ts';
 import type { MasterInfo } from '../../protocols/mesos/types.ts';
-import { readPublished } from '../../protocols/published-addresses.ts';
-import { readSettings } from '../../protocols/server-settings.ts';
+import { createAddressTranslator } from '../../protocols/published-addresses.ts';
+import { readServerSettings } from '../../protocols/server-settings.ts';
+import { createScope, type Scope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
-import { createHttpServer, type HttpServer } from '../../support/http-server.ts';
-import { forkRandom, uuidFrom } from '../../support/random.ts';
-import { createScope, type Scope } from '../../support/scope.ts';
+import { createHttpServer, type HttpServer } from '../../support/http/server.ts';
+import { forkRandom, uuidFrom } from '../../support/values/random.ts';
 import { createLifecycle, type Lifecycle, type ServiceContext, type StartService } from '../service.ts';
-import { type Election, joinElection } from './election.ts';
+import { joinMasterElection, type MasterElection } from './election.ts';
 import { type MasterFlags, parseMasterFlags } from './flags.ts';
 import { agentRoute } from './http/agent-api.ts';
-import { createGuard, readCredentials } from './http/authentication.ts';
+import { createAuthenticationGuard, readCredentials } from './http/authentication.ts';
 import { endpointRoutes } from './http/endpoints.ts';
 import { fileRoutes } from './http/files.ts';
 import { libprocessRoute } from './http/libprocess-api.ts';
 import { operatorRoute } from './http/operator-api.ts';
 import { schedulerRoute } from './http/scheduler-api.ts';
 import type { MasterServer } from './http/server.ts';
-import { closeLeader, createLeader, type Leader } from './leader.ts';
-import { earlierRoutes, readEarlier } from './registry/earlier.ts';
+import { closeLeader, createLeader, type LeadingMaster } from './leader.ts';
 import { openFileRegistry } from './registry/file.ts';
+import { legacyRegistryRoutes, readLegacyRegistry } from './registry/legacy.ts';
 import type { Registry } from './registry/records.ts';
 import { openSharedRegistry } from './registry/shared.ts';
 
@@ -38,7 +38,7 @@ interface Master {
   readonly context: ServiceContext;
   readonly flags: MasterFlags;
   readonly scope: Scope;
-  readonly life: Lifecycle;
+  readonly lifecycle: Lifecycle;
   /** Seconds since 1970. */
   readonly startTime: number;
   /** The names that the HTTP server accepts in the Host header, in lower case. */
@@ -48,11 +48,11 @@ interface Master {
   /** The leading master, if known. */
   leaderInfo: MasterInfo | undefined;
   /** Set while this master leads. */
-  leader: Leader | undefined;
+  leader: LeadingMaster | undefined;
   /** When this master was elected, in seconds since 1970. */
   electedTime: number | undefined;
   /** Undefined for a master without ZooKeeper. */
-  election: Election | undefined;
+  election: MasterElection | undefined;
 }
 
 /** Starts one master. The service is ready once it leads, or knows which other master does. */
@@ -65,11 +65,11 @@ export const start: StartService = async (context) => {
   const port = await http.listen(flags.port, flags.ip, context.network);
   scope.defer(() => http.close());
   // With `--port=0`, the port to advertise is only known now.
-  master.info = describe(flags, master.info.id, port);
+  master.info = buildMasterInfo(flags, master.info.id, port);
 
-  findLeader(master);
+  runForLeader(master);
   log.info('Master started', { pid: master.info.pid, hostname: flags.hostname, bound: `${flags.ip}:${port}` });
-  return master.life.service;
+  return master.lifecycle.service;
 };
 
 function createMaster(context: ServiceContext, flags: MasterFlags): Master {
@@ -79,10 +79,10 @@ function createMaster(context: ServiceContext, flags: MasterFlags): Master {
     context,
     flags,
     scope,
-    life: createLifecycle(scope, log),
+    lifecycle: createLifecycle(scope, log),
     startTime: clock.now() / 1000,
     hostNames: [flags.hostname.toLowerCase()],
-    info: describe(flags, uuidFrom(context.random), flags.port),
+    info: buildMasterInfo(flags, uuidFrom(context.random), flags.port),
     leaderInfo: undefined,
     leader: undefined,
     electedTime: undefined,
@@ -92,20 +92,23 @@ function createMaster(context: ServiceContext, flags: MasterFlags): Master {
 
 async function createServer(master: Master): Promise<HttpServer> {
   const { context, flags, startTime } = master;
-  const { guarded, credentialsFile, cluster, logDir, shown } = flags;
+  const { guarded, credentialsFile, cluster, logDir, formatted } = flags;
   const server: MasterServer = {
     get info() {
       return master.info;
     },
-    facts: () => ({ startTime, electedTime: master.electedTime, cluster, logDir, flags: shown }),
+    details: () => ({ startTime, electedTime: master.electedTime, cluster, logDir, flags: formatted }),
     leader: () => master.leader,
     leaderInfo: () => master.leaderInfo,
-    addressForClient: readPublished(context.env),
+    addressForClient: createAddressTranslator(context.env),
     now: () => context.clock.now() / 1000,
     logFile: flags.externalLogFile ?? (logDir && join(logDir, 'mesos-master.INFO')),
   };
-  const guard = createGuard(guarded, guarded.size > 0 ? await readCredentials(credentialsFile!) : new Map());
-  const showConsole = toConsole(context.env, /^\/$/);
+  const guard = createAuthenticationGuard(
+    guarded,
+    guarded.size > 0 ? await readCredentials(credentialsFile!) : new Map(),
+  );
+  const showConsole = createConsoleRedirect(context.env, /^\/$/);
   return createHttpServer({
     routes: [
       schedulerRoute(server),
@@ -114,20 +117,20 @@ async function createServer(master: Master): Promise<HttpServer> {
       agentRoute(server),
       ...endpointRoutes(server),
       ...fileRoutes(server),
-      ...(flags.zk && flags.workDir !== undefined ? earlierRoutes(flags.workDir, server.leader, context) : []),
+      ...(flags.zk && flags.workDir !== undefined ? legacyRegistryRoutes(flags.workDir, server.leader, context) : []),
     ],
     log: context.log,
     before: (request) => showConsole(request) ?? guard(request),
     notFound: () => ({ status: 404, body: '404 Not Found.' }),
     allowedHosts: { names: master.hostNames, domain: 'mesos' },
-    jsonpPages: readSettings(context.env).jsonpPages ?? [],
+    jsonpPages: readServerSettings(context.env).jsonpPages ?? [],
   });
 }
 
-function describe(flags: MasterFlags, id: string, boundPort: number): MasterInfo {
+function buildMasterInfo(flags: MasterFlags, id: string, boundPort: number): MasterInfo {
   const identity = toMasterInfo({
     id,
-    ip: flags.advertiseIp ?? reachable(flags.ip),
+    ip: flags.advertiseIp ?? chooseAdvertisedIp(flags.ip),
     port: flags.advertisePort ?? boundPort,
     hostname: flags.hostname,
     version: componentTable['mesos-master'].version,
@@ -136,21 +139,21 @@ function describe(flags: MasterFlags, id: string, boundPort: number): MasterInfo
 }
 
 /** Returns `ip`, or the address of a network interface if the server listens on all addresses. */
-function reachable(ip: string): string {
+function chooseAdvertisedIp(ip: string): string {
   if (ip !== '0.0.0.0') return ip;
   const addresses = Object.values(networkInterfaces()).flat();
   return addresses.find((address) => address?.family === 'IPv4' && !address.internal)?.address ?? '127.0.0.1';
 }
 
 /** Joins the election in ZooKeeper. A master without ZooKeeper leads at once. */
-function findLeader(master: Master): void {
-  const { context, flags, info, life } = master;
+function runForLeader(master: Master): void {
+  const { context, flags, info, lifecycle } = master;
   if (!flags.zk) {
     master.leaderInfo = info;
-    void lead(master);
+    void startLeading(master);
     return;
   }
-  master.election = joinElection(
+  master.election = joinMasterElection(
     {
       zk: flags.zk,
       sessionTimeoutMs: flags.zkSessionTimeoutMs,
@@ -163,23 +166,23 @@ function findLeader(master: Master): void {
         master.leaderInfo = known;
         if (!known) return;
         if (known.hostname) allowHost(master, known.hostname);
-        if (known.id !== info.id) life.markReady();
+        if (known.id !== info.id) lifecycle.markReady();
       },
-      onElected: () => void lead(master),
-      onDeposed: life.fail,
+      onElected: () => void startLeading(master),
+      onDeposed: lifecycle.fail,
     },
     master.scope,
   );
 }
 
 /** Recovers the registry after this master was elected, and starts managing the cluster. */
-async function lead(master: Master): Promise<void> {
-  const { context, flags, info, scope, life } = master;
+async function startLeading(master: Master): Promise<void> {
+  const { context, flags, info, scope, lifecycle } = master;
   const { clock, appClock = clock, random, log } = context;
   log.info('Elected as the leading master', { id: info.id, pid: info.pid });
   master.electedTime = clock.now() / 1000;
   const registry = await openRegistry(master).catch((error: unknown) =>
-    life.fail(`The registry could not be read: ${messageOf(error)}`),
+    lifecycle.fail(`The registry could not be read: ${messageOf(error)}`),
   );
   if (!registry) return;
   scope.defer(() => registry.close());
@@ -194,7 +197,7 @@ async function lead(master: Master): Promise<void> {
     appClock,
     random,
     log,
-    inTouch: () => master.election?.inTouch() ?? true,
+    isConnected: () => master.election?.isConnected() ?? true,
     onHostname: (hostname) => allowHost(master, hostname),
   });
   master.leader = leader;
@@ -202,24 +205,24 @@ async function lead(master: Master): Promise<void> {
     master.leader = undefined;
     closeLeader(leader);
   });
-  life.markReady();
+  lifecycle.markReady();
 }
 
 /** Opens the registry that the masters share in ZooKeeper. A master without ZooKeeper uses a file. */
-function openRegistry({ context, flags, election, info, life }: Master): Promise<Registry> {
+function openRegistry({ context, flags, election, info, lifecycle }: Master): Promise<Registry> {
   const { network, clock, log } = context;
   const { zk, workDir, quorum } = flags;
   if (!zk || !election) return openFileRegistry(workDir, clock, log);
-  const { client, others } = election;
+  const { client, waitForOthers } = election;
   return openSharedRegistry({
     client,
     path: zk.path,
     acl: zk.acl,
     masterId: info.id,
-    earlier: async () =>
-      workDir === undefined ? new Map() : readEarlier({ workDir, quorum, others, network, clock, log }),
+    readLegacyRecords: async () =>
+      workDir === undefined ? new Map() : readLegacyRegistry({ workDir, quorum, waitForOthers, network, clock, log }),
     log,
-    onLost: life.fail,
+    onLost: lifecycle.fail,
   });
 }
 

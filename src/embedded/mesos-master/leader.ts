@@ -3,19 +3,25 @@ import { type AgentMessage, agentStreamHeader } from '../../protocols/mesos/agen
 import { type Encoding, jsonEncoding } from '../../protocols/mesos/api-content.ts';
 import { openRecordStream, type RecordStream } from '../../protocols/mesos/record-stream.ts';
 import type { MasterInfo } from '../../protocols/mesos/types.ts';
-import type { Cancel, Clock } from '../../support/clock.ts';
+import { withResolvers } from '../../support/async/promises.ts';
 import { messageOf } from '../../support/errors.ts';
-import type { Logger } from '../../support/logger.ts';
-import { withResolvers } from '../../support/settle.ts';
-import { patientTimer } from '../../support/watchdog.ts';
-import { disconnectAgent } from './core/agent-departures.ts';
-import { agentMessage } from './core/agent-messages.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
+import { startLagAwareTimer } from '../../support/time/watchdog.ts';
+import { handleAgentMessage } from './core/agent-messages.ts';
+import { disconnectAgent } from './core/agent-removal.ts';
 import { type AgentSubscription, subscribeAgent } from './core/agents.ts';
-import { allocate } from './core/allocator.ts';
-import { endRecovery, nextWakes, wake } from './core/deadlines.ts';
-import { disconnectFramework, type Subscription, subscribe } from './core/frameworks.ts';
-import { type Cluster, type ClusterSettings, createCluster, type Effects, type Wakes } from './core/model.ts';
-import { type Registry, recordOf, restore } from './registry/records.ts';
+import { allocateOffers } from './core/allocator.ts';
+import { endRecovery, findNextDeadlines, handleDueDeadlines } from './core/deadlines.ts';
+import { disconnectFramework, type FrameworkSubscription, registerFramework } from './core/frameworks.ts';
+import {
+  createMesosCluster,
+  type MasterEffects,
+  type MasterSettings,
+  type MesosCluster,
+  type NextDeadlines,
+} from './core/model.ts';
+import { buildAgentRecord, type Registry, restoreAgentRecords } from './registry/records.ts';
 import { createStateWaits, type StateWaits } from './state-waits.ts';
 import {
   createSubscribers,
@@ -36,7 +42,7 @@ import { getState, operatorEvent } from './views/v1.ts';
  */
 
 export interface LeaderOptions {
-  settings: ClusterSettings;
+  settings: MasterSettings;
   master: MasterInfo;
   registry: Registry;
   /** How long the agents in the registry have to reregister before they are marked as unreachable. */
@@ -48,7 +54,7 @@ export interface LeaderOptions {
   random: () => number;
   log: Logger;
   /** Whether this master is connected to ZooKeeper, and so would notice if another one was elected. */
-  inTouch: () => boolean;
+  isConnected: () => boolean;
   /** Called with each agent's host name, which the HTTP server then accepts in the Host header. */
   onHostname: (hostname: string) => void;
 }
@@ -57,71 +63,71 @@ export interface LeaderOptions {
  * The state of the leading master. Change `cluster` only through the functions of this file, such as `applyInput`: they
  * also save the registry, run the allocator and set the timers.
  */
-export interface Leader {
+export interface LeadingMaster {
   readonly options: LeaderOptions;
-  readonly cluster: Cluster;
+  readonly cluster: MesosCluster;
   readonly subscribers: Subscribers;
   /** Increases with every change of the cluster, which invalidates cached responses. */
   revision: number;
   readonly stateWaits: StateWaits;
   /** Whether the core has sent an event or changed the registry since a deadline's timer last fired. */
-  touched: boolean;
+  hasVisibleChange: boolean;
   /** The ids of the agents whose records must be saved in the registry. */
   readonly unsaved: Set<string>;
   /** The timers for the next deadlines. */
-  readonly timers: Record<keyof Wakes, { due: number | undefined; cancel: Cancel }>;
+  readonly timers: Record<keyof NextDeadlines, { due: number | undefined; cancel: Cancel }>;
   /** Cancels the wait for the previous leader's agents. */
-  cancelReturn: Cancel;
+  cancelRecoveryTimer: Cancel;
   /** Set while a run of the allocator is scheduled. */
   allocation: NodeJS.Immediate | undefined;
   closed: boolean;
 }
 
 /** Starts leading with the agents of the registry. Frameworks and tasks become known as they and the agents subscribe. */
-export function createLeader(options: LeaderOptions): Leader {
+export function createLeader(options: LeaderOptions): LeadingMaster {
   const { clock, appClock, random } = options;
   const sources = { now: clock.now, monotonic: clock.monotonic, appMonotonic: appClock.monotonic, random };
-  const leader: Leader = {
+  const leader: LeadingMaster = {
     options,
-    cluster: createCluster(
+    cluster: createMesosCluster(
       options.settings,
       options.master,
-      effectsOf(() => leader),
+      createEffects(() => leader),
       sources,
     ),
     subscribers: createSubscribers(),
     revision: 0,
     stateWaits: createStateWaits(options.master.id, clock),
-    touched: false,
+    hasVisibleChange: false,
     unsaved: new Set(),
     timers: { at: { due: undefined, cancel: () => {} }, appAt: { due: undefined, cancel: () => {} } },
-    cancelReturn: () => {},
+    cancelRecoveryTimer: () => {},
     allocation: undefined,
     closed: false,
   };
-  restore(leader.cluster, options.registry.records);
-  awaitReturn(leader);
-  settle(leader);
+  restoreAgentRecords(leader.cluster, options.registry.records);
+  waitForRecoveredAgents(leader);
+  processPendingWork(leader);
   return leader;
 }
 
 /** Gives the previous leader's agents time to reregister, and then marks the missing ones as unreachable. */
-function awaitReturn(leader: Leader): void {
-  const { agentReturnMs, appClock, inTouch } = leader.options;
-  if (leader.cluster.awaitedAgents.size === 0) return;
+function waitForRecoveredAgents(leader: LeadingMaster): void {
+  const { agentReturnMs, appClock, isConnected } = leader.options;
+  if (leader.cluster.recoveredAgents.size === 0) return;
   const graceMs = leader.cluster.settings.agentPingTimeoutMs;
-  leader.cancelReturn = patientTimer(appClock, agentReturnMs, graceMs, () => {
+  leader.cancelRecoveryTimer = startLagAwareTimer(appClock, agentReturnMs, graceMs, () => {
     // While ZooKeeper is unreachable, the agents may have moved to another leader, so wait again.
-    if (inTouch()) act(leader, endRecovery);
-    else awaitReturn(leader);
+    if (isConnected()) applyInput(leader, endRecovery);
+    else waitForRecoveredAgents(leader);
   });
 }
 
 /** Routes the core's output to the open streams. `leader` is a getter, since the effects are created first. */
-function effectsOf(leader: () => Leader): Effects {
+function createEffects(leader: () => LeadingMaster): MasterEffects {
   return {
     toFramework(id, event) {
-      leader().touched = true;
+      leader().hasVisibleChange = true;
       leader().subscribers.frameworks.get(id)?.stream.send(event);
     },
     closeFramework(id) {
@@ -140,16 +146,16 @@ function effectsOf(leader: () => Leader): Effects {
       endSubscriber(subscriber);
     },
     toOperators(event) {
-      leader().touched = true;
-      leader().stateWaits.note(event);
+      leader().hasVisibleChange = true;
+      leader().stateWaits.recordEvent(event);
       const { cluster, subscribers } = leader();
       if (subscribers.operators.size === 0) return;
       const message = operatorEvent(cluster, event);
       for (const { stream } of subscribers.operators) stream.send(message);
     },
     registryChanged(agentId) {
-      leader().touched = true;
-      leader().stateWaits.note(undefined);
+      leader().hasVisibleChange = true;
+      leader().stateWaits.recordEvent(undefined);
       leader().unsaved.add(agentId);
     },
     log: (text) => leader().options.log.info(text),
@@ -157,9 +163,9 @@ function effectsOf(leader: () => Leader): Effects {
 }
 
 /** Runs a function that changes the cluster, and then processes the follow-up work. */
-export function act<T>(leader: Leader, input: (cluster: Cluster) => T): T {
+export function applyInput<T>(leader: LeadingMaster, input: (cluster: MesosCluster) => T): T {
   const result = input(leader.cluster);
-  settle(leader);
+  processPendingWork(leader);
   return result;
 }
 
@@ -167,40 +173,40 @@ export function act<T>(leader: Leader, input: (cluster: Cluster) => T): T {
  * Does the work that follows every input.
  * @param changed whether anything that clients can see may have changed
  */
-function settle(leader: Leader, changed = true): void {
+function processPendingWork(leader: LeadingMaster, changed = true): void {
   if (leader.closed) return;
   if (changed) leader.revision++;
-  leader.stateWaits.announce();
+  leader.stateWaits.notifyWaiters();
   saveChangedAgents(leader);
   if (leader.cluster.allocation === 'now') scheduleAllocation(leader);
   scheduleDeadlines(leader);
 }
 
-function saveChangedAgents({ cluster, options, unsaved }: Leader): void {
-  for (const id of unsaved) options.registry.save(id, recordOf(cluster, id));
+function saveChangedAgents({ cluster, options, unsaved }: LeadingMaster): void {
+  for (const id of unsaved) options.registry.save(id, buildAgentRecord(cluster, id));
   unsaved.clear();
 }
 
 /** Runs the allocator at the end of this turn of the event loop, so that several inputs share one round of offers. */
-function scheduleAllocation(leader: Leader): void {
+function scheduleAllocation(leader: LeadingMaster): void {
   leader.allocation ??= setImmediate(() => {
     leader.allocation = undefined;
     if (leader.closed) return;
-    const offers = allocate(leader.cluster);
-    settle(leader, offers.length > 0);
+    const offers = allocateOffers(leader.cluster);
+    processPendingWork(leader, offers.length > 0);
   });
 }
 
 /** Sets one timer on each clock for the core's next deadline. */
-function scheduleDeadlines(leader: Leader): void {
+function scheduleDeadlines(leader: LeadingMaster): void {
   const { cluster } = leader;
   const { clock, appClock } = leader.options;
-  cluster.expected = nextWakes(cluster);
+  cluster.expected = findNextDeadlines(cluster);
   setTimer(leader, 'at', clock);
   setTimer(leader, 'appAt', appClock);
 }
 
-function setTimer(leader: Leader, which: keyof Wakes, clock: Clock): void {
+function setTimer(leader: LeadingMaster, which: keyof NextDeadlines, clock: Clock): void {
   const { cluster, timers } = leader;
   const timer = timers[which];
   const due = cluster.expected[which];
@@ -210,14 +216,14 @@ function setTimer(leader: Leader, which: keyof Wakes, clock: Clock): void {
   if (due === undefined) return;
   timer.cancel = clock.after(Math.max(0, due - clock.monotonic()), () => {
     timer.due = undefined;
-    leader.touched = false;
-    wake(cluster, leader.options.inTouch());
-    settle(leader, leader.touched);
+    leader.hasVisibleChange = false;
+    handleDueDeadlines(cluster, leader.options.isConnected());
+    processPendingWork(leader, leader.hasVisibleChange);
   });
 }
 
 /** Subscribes a framework's scheduler. If the subscription is invalid, its stream gets an ERROR event and ends. */
-export function subscribeFramework(leader: Leader, subscription: Subscription, open: OpenStream): void {
+export function subscribeFramework(leader: LeadingMaster, subscription: FrameworkSubscription, open: OpenStream): void {
   const { cluster, subscribers, options } = leader;
   let frameworkId: string | undefined;
   const subscriber = openSubscriber(open, () => {
@@ -227,7 +233,7 @@ export function subscribeFramework(leader: Leader, subscription: Subscription, o
     frameworkId = id;
     subscribers.frameworks.set(id, subscriber);
   };
-  const result = act(leader, () => subscribe(cluster, subscription, attachStream));
+  const result = applyInput(leader, () => registerFramework(cluster, subscription, attachStream));
   if ('error' in result) {
     options.log.info(`Refusing subscription of framework '${subscription.info.name}': ${result.error}`);
     subscriber.stream.send({ type: 'ERROR', error: { message: result.error } });
@@ -239,25 +245,28 @@ export function subscribeFramework(leader: Leader, subscription: Subscription, o
 }
 
 /** Marks a framework as disconnected, unless a newer stream has replaced the closed one. */
-function handleFrameworkStreamClosed(leader: Leader, frameworkId: string, closed: Subscriber): void {
+function handleFrameworkStreamClosed(leader: LeadingMaster, frameworkId: string, closed: Subscriber): void {
   const { cluster, subscribers } = leader;
   if (leader.closed || subscribers.frameworks.get(frameworkId) !== closed) return;
   subscribers.frameworks.delete(frameworkId);
   const framework = cluster.frameworks.get(frameworkId);
   if (framework) disconnectFramework(cluster, framework);
-  settle(leader);
+  processPendingWork(leader);
 }
 
 /**
  * Registers an agent, and streams the master's messages to it in `response`. The stream starts only when the agent is
  * stored in the registry, because the next leader must know of every agent that may have tasks.
  */
-export function connectAgent(leader: Leader, subscription: AgentSubscription, response: ServerResponse): void {
+export function connectAgent(leader: LeadingMaster, subscription: AgentSubscription, response: ServerResponse): void {
   const { cluster, subscribers, options } = leader;
   let agentId: string | undefined;
   const registered = withResolvers();
   const open: OpenStream = (id, onClose) =>
-    holdBack(openRecordStream(response, jsonEncoding, { [agentStreamHeader]: id }, onClose), registered.promise);
+    delayStreamUntil(
+      openRecordStream(response, jsonEncoding, { [agentStreamHeader]: id }, onClose),
+      registered.promise,
+    );
   const subscriber = openSubscriber(open, () => {
     subscribers.agentsByStream.delete(subscriber.id);
     if (agentId !== undefined) handleAgentStreamClosed(leader, agentId, subscriber);
@@ -268,10 +277,10 @@ export function connectAgent(leader: Leader, subscription: AgentSubscription, re
     subscribers.agentsByStream.set(subscriber.id, id);
   };
   try {
-    const result = act(leader, () => subscribeAgent(cluster, subscription, attachStream));
+    const result = applyInput(leader, () => subscribeAgent(cluster, subscription, attachStream));
     options.registry.stored().then(registered.resolve, registered.resolve);
-    if ('refused' in result) {
-      subscriber.stream.send({ type: 'SHUTDOWN', message: result.refused });
+    if ('shutdownReason' in result) {
+      subscriber.stream.send({ type: 'SHUTDOWN', message: result.shutdownReason });
       subscriber.stream.end();
       return;
     }
@@ -283,17 +292,17 @@ export function connectAgent(leader: Leader, subscription: AgentSubscription, re
 }
 
 /** Marks an agent as disconnected, unless a newer stream has replaced the closed one. */
-function handleAgentStreamClosed(leader: Leader, agentId: string, closed: Subscriber): void {
+function handleAgentStreamClosed(leader: LeadingMaster, agentId: string, closed: Subscriber): void {
   const { cluster, subscribers } = leader;
   if (leader.closed || subscribers.agents.get(agentId) !== closed) return;
   subscribers.agents.delete(agentId);
   const agent = cluster.agents.get(agentId);
   if (agent) disconnectAgent(cluster, agent);
-  settle(leader);
+  processPendingWork(leader);
 }
 
 /** Wraps a stream so that it sends nothing, and doesn't end, until `ready` resolves. */
-function holdBack(stream: RecordStream, ready: Promise<unknown>): RecordStream {
+function delayStreamUntil(stream: RecordStream, ready: Promise<unknown>): RecordStream {
   return {
     send: (message) => void ready.then(() => stream.send(message)),
     end: () => void ready.then(() => stream.end()),
@@ -308,22 +317,22 @@ function holdBack(stream: RecordStream, ready: Promise<unknown>): RecordStream {
  * Passes a message to the core, on behalf of the agent that owns the stream.
  * @returns false if the stream is unknown, so that the agent must subscribe again
  */
-export function hearAgent(
-  leader: Leader,
+export function receiveAgentMessage(
+  leader: LeadingMaster,
   streamId: string,
   message: Exclude<AgentMessage, { type: 'SUBSCRIBE' }>,
 ): boolean {
   const { cluster, subscribers } = leader;
   const agent = cluster.agents.get(subscribers.agentsByStream.get(streamId) ?? '');
   if (!agent) return false;
-  agentMessage(cluster, agent, message);
+  handleAgentMessage(cluster, agent, message);
   // A PONG changes nothing that clients can see, so cached responses stay valid.
-  if (message.type !== 'PONG') settle(leader);
+  if (message.type !== 'PONG') processPendingWork(leader);
   return true;
 }
 
 /** Streams the state and then its events to a client of the operator API. At the limit, the oldest stream is ended. */
-export function subscribeOperator(leader: Leader, response: ServerResponse, encoding: Encoding): void {
+export function subscribeOperator(leader: LeadingMaster, response: ServerResponse, encoding: Encoding): void {
   const { cluster, options } = leader;
   const { operators } = leader.subscribers;
   const subscriber = openSubscriber(
@@ -341,11 +350,11 @@ export function subscribeOperator(leader: Leader, response: ServerResponse, enco
   startHeartbeat(subscriber, options.clock);
 }
 
-export function closeLeader(leader: Leader): void {
+export function closeLeader(leader: LeadingMaster): void {
   const { frameworks, agents, operators } = leader.subscribers;
   leader.closed = true;
   for (const { cancel } of Object.values(leader.timers)) cancel();
-  leader.cancelReturn();
+  leader.cancelRecoveryTimer();
   leader.stateWaits.close();
   if (leader.allocation) clearImmediate(leader.allocation);
   for (const { stream, stopHeartbeat } of [...frameworks.values(), ...agents.values(), ...operators]) {

@@ -1,6 +1,6 @@
 import { longestWaitMs } from '../../protocols/mesos/state-tag.ts';
 import type { TaskStatus } from '../../protocols/mesos/types.ts';
-import type { Clock } from '../../support/clock.ts';
+import type { Clock } from '../../support/time/clock.ts';
 import type { ClusterEvent } from './core/model.ts';
 
 /**
@@ -12,12 +12,12 @@ export interface StateWaits {
    * Counts a change. `event` is undefined for a change of the registry. Waiting clients aren't notified yet, because
    * the state may still be incomplete.
    */
-  note(event: ClusterEvent | undefined): void;
-  announce(): void;
+  recordEvent(event: ClusterEvent | undefined): void;
+  notifyWaiters(): void;
   /** Returns a tag that identifies the current state. */
   tag(): string;
   /** Resolves as soon as the state's tag differs from `tag`, or after `longestWaitMs`. */
-  passed(tag: string): Promise<void>;
+  waitForChange(tag: string): Promise<void>;
   close(): void;
 }
 
@@ -28,32 +28,32 @@ export function createStateWaits(masterId: string, clock: Clock): StateWaits {
   let announced = 0;
   const waiting = new Set<() => void>();
   const tag = () => `${masterId}.${changes}`;
-  const release = () => {
-    for (const go of [...waiting]) go();
+  const releaseAll = () => {
+    for (const stopWaiting of [...waiting]) stopWaiting();
   };
   return {
-    note(event) {
+    recordEvent(event) {
       // A task gets no DNS record until it runs, so its first events don't count.
       const isNew = event?.type === 'TASK_ADDED' || (event?.type === 'TASK_UPDATED' && isStarting(event.status));
       if (!isNew) changes++;
     },
-    announce() {
+    notifyWaiters() {
       if (announced === changes) return;
       announced = changes;
-      release();
+      releaseAll();
     },
     tag,
-    passed: (known) =>
+    waitForChange: (known) =>
       new Promise((resolve) => {
         if (known !== tag()) return resolve();
-        const go = () => {
+        const stopWaiting = () => {
           cancel();
-          waiting.delete(go);
+          waiting.delete(stopWaiting);
           resolve();
         };
-        const cancel = clock.after(longestWaitMs, go);
-        waiting.add(go);
+        const cancel = clock.after(longestWaitMs, stopWaiting);
+        waiting.add(stopWaiting);
       }),
-    close: release,
+    close: releaseAll,
   };
 }

@@ -1,8 +1,8 @@
 /** A service that ran for this long counts as stable, so its next exit gets the shortest delay again. */
-const steadyMs = 5_000;
+const stableAfterMs = 5_000;
 const firstMs = 10;
 const secondMs = 100;
-const longestMs = 5_000;
+const maxDelayMs = 5_000;
 
 /**
  * Returns how long to wait before restarting a service that has exited by itself. The first delay is minimal, since
@@ -10,7 +10,7 @@ const longestMs = 5_000;
  * @param previousMs the wait before the run that just ended; undefined for the first run
  * @param ranMs how long that run took
  */
-export function nextRestartDelay(previousMs: number | undefined, ranMs: number): number {
-  if (previousMs === undefined || ranMs >= steadyMs) return firstMs;
-  return Math.min(Math.max(previousMs * 2, secondMs), longestMs);
+export function computeServiceRestartDelay(previousMs: number | undefined, ranMs: number): number {
+  if (previousMs === undefined || ranMs >= stableAfterMs) return firstMs;
+  return Math.min(Math.max(previousMs * 2, secondMs), maxDelayMs);
 }

@@ -2,9 +2,9 @@ import type { Component } from '../../protocols/components.ts';
 import type { StartService } from '../service.ts';
 
 /** A loader for the code of each component. A node only loads the components that it runs. */
-export type LoadComponent = Readonly<Record<Component, () => Promise<StartService>>>;
+export type ComponentLoaders = Readonly<Record<Component, () => Promise<StartService>>>;
 
-export const loadComponent: LoadComponent = {
+export const componentLoaders: ComponentLoaders = {
   zookeeper: async () => (await import('../zookeeper/index.ts')).start,
   'mesos-master': async () => (await import('../mesos-master/index.ts')).start,
   'mesos-agent': async () => (await import('../mesos-agent/index.ts')).start,

@@ -1,10 +1,10 @@
 import type { ServiceAction, ServiceStatus } from '../../protocols/control.ts';
-import type { Controlled } from './control-server.ts';
+import type { ControlOperations } from './control-server.ts';
 import { getAppClockOffsetMs, type HostContext, listServiceStatuses } from './host-context.ts';
 import type { Supervisor } from './supervisor.ts';
 
 /** Implements the requests that devcluster's commands send to the node's control socket. */
-export function createControlOperations(host: HostContext): Controlled {
+export function createControlOperations(host: HostContext): ControlOperations {
   const { spec, build, clock, appClock, log, supervisors } = host;
   const { controlSocket: _, ...record } = host.record;
   return {

@@ -1,17 +1,17 @@
 import type { ServerResponse } from 'node:http';
 import { type Component, components } from '../../protocols/components.ts';
 import type { ClockStatus, ControlEvent, HostStatus, ServiceAction, ServiceStatus } from '../../protocols/control.ts';
-import { createHttpServer, HttpError, type HttpServer, handled } from '../../support/http-server.ts';
-import type { Logger } from '../../support/logger.ts';
+import { createHttpServer, HttpError, type HttpServer, handled } from '../../support/http/server.ts';
+import type { Logger } from '../../support/logging/logger.ts';
 
 /**
  * The clock can be advanced by a month at most: timers can't be longer, and periodic work would take too long to catch
  * up.
  */
-const longestAdvanceMs = 30 * 24 * 3600_000;
+const maxAdvanceMs = 30 * 24 * 3600_000;
 
 /** The operations behind the control socket. */
-export interface Controlled {
+export interface ControlOperations {
   status(): HostStatus;
   /** @returns undefined if the node doesn't have the service */
   act(component: Component, action: ServiceAction): Promise<ServiceStatus> | undefined;
@@ -25,7 +25,7 @@ export interface ControlServer extends HttpServer {
 }
 
 /** Creates the HTTP server of a node's control socket. protocols/control.ts describes its routes. */
-export function createControlServer(node: Controlled, log: Logger): ControlServer {
+export function createControlServer(node: ControlOperations, log: Logger): ControlServer {
   const readers = new Set<ServerResponse>();
   const server = createHttpServer({
     log,
@@ -39,7 +39,7 @@ export function createControlServer(node: Controlled, log: Logger): ControlServe
           response.writeHead(200, { 'Content-Type': 'application/x-ndjson' });
           response.flushHeaders();
           for (const service of node.status().services) {
-            const event = present(service);
+            const event = toStateEvent(service);
             if (event) send(response, event);
           }
           readers.add(response);
@@ -61,14 +61,14 @@ export function createControlServer(node: Controlled, log: Logger): ControlServe
         method: 'POST',
         path: /^\/peers\/cut$/,
         handler: async (request) => {
-          node.cut(destinationsOf(await request.body()));
+          node.cut(parseDestinations(await request.body()));
           return { status: 204 };
         },
       },
       {
         method: 'POST',
         path: /^\/clock\/advance$/,
-        handler: async (request) => ({ status: 200, body: await node.advance(durationOf(await request.body())) }),
+        handler: async (request) => ({ status: 200, body: await node.advance(parseAdvanceMs(await request.body())) }),
       },
     ],
   });
@@ -85,7 +85,7 @@ function send(reader: ServerResponse, event: ControlEvent): void {
 }
 
 /** The event that corresponds to a service's current state. */
-function present(service: ServiceStatus): ControlEvent | undefined {
+function toStateEvent(service: ServiceStatus): ControlEvent | undefined {
   const { component } = service;
   switch (service.state) {
     case 'ready':
@@ -99,21 +99,21 @@ function present(service: ServiceStatus): ControlEvent | undefined {
   }
 }
 
-function destinationsOf(body: Buffer): string[] {
-  const destinations = parsed(body)?.destinations;
+function parseDestinations(body: Buffer): string[] {
+  const destinations = parseJsonBody(body)?.destinations;
   if (!Array.isArray(destinations) || !destinations.every((entry) => typeof entry === 'string'))
     throw new HttpError(400, 'destinations must be a list of strings');
   return destinations;
 }
 
-function durationOf(body: Buffer): number {
-  const ms = parsed(body)?.ms;
-  if (typeof ms !== 'number' || !(ms >= 0) || ms > longestAdvanceMs)
-    throw new HttpError(400, `ms must be a number from 0 to ${longestAdvanceMs}`);
+function parseAdvanceMs(body: Buffer): number {
+  const ms = parseJsonBody(body)?.ms;
+  if (typeof ms !== 'number' || !(ms >= 0) || ms > maxAdvanceMs)
+    throw new HttpError(400, `ms must be a number from 0 to ${maxAdvanceMs}`);
   return ms;
 }
 
-function parsed(body: Buffer): Record<string, unknown> | null {
+function parseJsonBody(body: Buffer): Record<string, unknown> | null {
   try {
     return JSON.parse(body.toString('utf8'));
   } catch {

@@ -2,8 +2,8 @@
 import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { messageOf } from '../../support/errors.ts';
-import type { HttpServer } from '../../support/http-server.ts';
-import type { Logger } from '../../support/logger.ts';
+import type { HttpServer } from '../../support/http/server.ts';
+import type { Logger } from '../../support/logging/logger.ts';
 
 /** Creates the socket's folder. @throws if it belongs to somebody else, as it may in /tmp */
 function makeSocketFolder(socket: string): void {
@@ -14,7 +14,7 @@ function makeSocketFolder(socket: string): void {
   chmodSync(folder, 0o700);
 }
 
-export async function openSocket(server: HttpServer, socket: string): Promise<void> {
+export async function openControlSocket(server: HttpServer, socket: string): Promise<void> {
   makeSocketFolder(socket);
   rmSync(socket, { force: true });
   await server.listenPath(socket);
@@ -22,12 +22,12 @@ export async function openSocket(server: HttpServer, socket: string): Promise<vo
 }
 
 /** @returns a function that opens the socket again if it was removed, and logs a failure */
-export function socketReopener(server: HttpServer, socket: string, log: Logger): () => Promise<void> {
+export function createSocketReopener(server: HttpServer, socket: string, log: Logger): () => Promise<void> {
   const reopen = async () => {
     if (existsSync(socket)) return;
     // The server is closed first, since closing it would remove the new socket file.
     await server.close();
-    await openSocket(server, socket);
+    await openControlSocket(server, socket);
     log.warn('the control socket was removed, and is open again');
   };
   let last = Promise.resolve();

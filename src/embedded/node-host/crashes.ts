@@ -6,24 +6,24 @@ import type { Crash } from '../../protocols/control.ts';
  */
 const restartDelaysMs = [0, 100, 500, 1_000, 2_000];
 /** After a host has run for this long, the count of consecutive crashes starts over. */
-const steadyMs = 60_000;
+const stableAfterMs = 60_000;
 /** The error is shortened to this length, so that the pid file that stores it fits into one disk block. */
-const longestError = 400;
+const maxErrorLength = 400;
 
 /**
  * Creates the record of a crash, with the number of consecutive crashes.
- * @param before the crash after which this host was started
+ * @param previous the crash after which this host was started
  * @param ranMs how long this host ran
  */
-export function nextCrash(before: Crash | undefined, error: string, ranMs: number, now: Date): Crash {
+export function createCrashRecord(previous: Crash | undefined, error: string, ranMs: number, now: Date): Crash {
   return {
-    error: error.replace(/\s+/g, ' ').slice(0, longestError),
+    error: error.replace(/\s+/g, ' ').slice(0, maxErrorLength),
     time: now.toISOString(),
-    count: before && ranMs < steadyMs ? before.count + 1 : 1,
+    count: previous && ranMs < stableAfterMs ? previous.count + 1 : 1,
   };
 }
 
 /** Returns how long to wait before the node is restarted, or undefined if it has crashed too often. */
-export function restartDelay({ count }: Crash): number | undefined {
+export function getNodeRestartDelay({ count }: Crash): number | undefined {
   return restartDelaysMs[count - 1];
 }

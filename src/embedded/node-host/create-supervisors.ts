@@ -1,26 +1,26 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Access, ControlEvent, HostSpec } from '../../protocols/control.ts';
-import type { Logger } from '../../support/logger.ts';
-import { type Admission, createNetwork } from '../../support/network.ts';
-import { createPeerKeys } from '../../support/peer-keys.ts';
-import { seededRandom } from '../../support/random.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import { type Admission, createNetwork } from '../../support/net/network.ts';
+import { createPeerKeys } from '../../support/net/peer-keys.ts';
+import { seededRandom } from '../../support/values/random.ts';
 import { createNetworkAccess } from '../access/network-access.ts';
 import { createOwnerAccess } from '../access/owner-access.ts';
-import type { LoadComponent } from './components.ts';
+import type { ComponentLoaders } from './components.ts';
 import type { ControlServer } from './control-server.ts';
 import { connectForwarder, type ForwarderLink } from './forwarder-link.ts';
 import { type HostContext, listServiceStatuses } from './host-context.ts';
 import { createPortHooks } from './port-hooks.ts';
-import { programStart } from './program.ts';
-import { createReporter } from './status-file.ts';
+import { wrapProgramAsService } from './program.ts';
+import { createStatusReporter } from './status-file.ts';
 import { createLogStream } from './stream-log.ts';
-import { supervise } from './supervisor.ts';
+import { createSupervisor } from './supervisor.ts';
 
 /**
  * Adds a supervisor for each of the node's services to `host.supervisors`, without starting any. Each service gets its
  * own log, network and random numbers.
  */
-export function createSupervisors(host: HostContext, loaders: LoadComponent, control: ControlServer): void {
+export function createSupervisors(host: HostContext, loaders: ComponentLoaders, control: ControlServer): void {
   const { spec, supervisors, clock, appClock } = host;
   const seed = spec.seed === undefined ? undefined : `${spec.seed}/${spec.node}/${incrementStartCount(spec)}`;
   const peerKeys = spec.keysDir === undefined ? undefined : createPeerKeys(spec.keysDir);
@@ -31,9 +31,9 @@ export function createSupervisors(host: HostContext, loaders: LoadComponent, con
   for (const service of spec.services) {
     const { component, program } = service;
     const { file, log } = host.logs.open(component);
-    const supervisor = supervise({
+    const supervisor = createSupervisor({
       service,
-      load: program ? async () => programStart(program, file.write) : loaders[component],
+      load: program ? async () => wrapProgramAsService(program, file.write) : loaders[component],
       log,
       clock,
       appClock,
@@ -71,7 +71,7 @@ function createEventPublisher(host: HostContext, control: ControlServer): (event
   const reporter =
     statusFile === undefined
       ? undefined
-      : createReporter(statusFile, createLogStream(2), () => listServiceStatuses(host));
+      : createStatusReporter(statusFile, createLogStream(2), () => listServiceStatuses(host));
   return (event) => {
     logEvent(host.log, event);
     control.publish(event);

@@ -1,8 +1,8 @@
 import { connect, type Socket } from 'node:net';
-import { type ForwarderAnswer, type ForwarderQuestion, onLine } from '../../protocols/port-forwarder.ts';
-import type { Cancel, Clock } from '../../support/clock.ts';
-import type { Logger } from '../../support/logger.ts';
-import type { Endpoint } from '../../support/network.ts';
+import { type ForwarderRequest, type ForwarderResponse, onLine } from '../../protocols/port-forwarder.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Endpoint } from '../../support/net/network.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
 
 /** A node host's connection to its cluster's port forwarder. It reconnects whenever it breaks. */
 export interface ForwarderLink {
@@ -15,13 +15,13 @@ export interface ForwarderLink {
   close(): void;
 }
 
-type Question<T = ForwarderQuestion> = T extends unknown ? Omit<T, 'id' | 'node'> : never;
+type Request<T = ForwarderRequest> = T extends unknown ? Omit<T, 'id' | 'node'> : never;
 
 /**
  * Failed connections are retried, since the forwarder starts at the same time as the nodes, and restarts with Docker.
  */
-const againMs = 100;
-const answerMs = 5_000;
+const reconnectMs = 100;
+const responseTimeoutMs = 5_000;
 
 export function connectForwarder(options: {
   socketPath: string;
@@ -30,30 +30,30 @@ export function connectForwarder(options: {
   log: Logger;
 }): ForwarderLink {
   const { clock, log, node } = options;
-  const waiting = new Map<number, { text: string; answered: (answer?: ForwarderAnswer) => void }>();
+  const waiting = new Map<number, { text: string; onResponse: (response?: ForwarderResponse) => void }>();
   let taskPorts: readonly number[] = [];
   let servicePorts: readonly number[] = [];
-  let questions = 0;
+  let lastRequestId = 0;
   let socket: Socket;
   let cancel: Cancel | undefined;
 
-  const ask = (question: Question): Promise<ForwarderAnswer | undefined> =>
+  const sendRequest = (request: Request): Promise<ForwarderResponse | undefined> =>
     new Promise((resolve) => {
-      const id = ++questions;
-      const text = `${JSON.stringify({ id, node, ...question })}\n`;
-      const tooLate = clock.after(answerMs, () => answered());
-      const answered = (answer?: ForwarderAnswer) => {
-        tooLate();
+      const id = ++lastRequestId;
+      const text = `${JSON.stringify({ id, node, ...request })}\n`;
+      const cancelTimeout = clock.after(responseTimeoutMs, () => onResponse());
+      const onResponse = (response?: ForwarderResponse) => {
+        cancelTimeout();
         waiting.delete(id);
-        resolve(answer);
+        resolve(response);
       };
-      waiting.set(id, { text, answered });
+      waiting.set(id, { text, onResponse });
       if (!socket.connecting && socket.writable) socket.write(text);
     });
 
   const sendPorts = async () => {
-    const answer = await ask({ taskPorts, ...(servicePorts.length > 0 ? { servicePorts } : {}) });
-    for (const problem of answer?.problems ?? [])
+    const response = await sendRequest({ taskPorts, ...(servicePorts.length > 0 ? { servicePorts } : {}) });
+    for (const problem of response?.problems ?? [])
       log.warn('a port of this node cannot be reached from your machine', { problem });
   };
 
@@ -66,11 +66,11 @@ export function connectForwarder(options: {
     });
     socket.on('error', () => {});
     socket.once('close', () => {
-      cancel = clock.after(againMs, open);
+      cancel = clock.after(reconnectMs, open);
     });
     onLine(socket, (line) => {
-      const answer = JSON.parse(line) as ForwarderAnswer;
-      waiting.get(answer.id)?.answered(answer);
+      const response = JSON.parse(line) as ForwarderResponse;
+      waiting.get(response.id)?.onResponse(response);
     });
   };
   open();
@@ -85,12 +85,12 @@ export function connectForwarder(options: {
       servicePorts = ports;
       if (!socket.connecting && socket.writable) await sendPorts();
     },
-    admits: async (local, remote) => (await ask({ from: remote, to: local }))?.admitted === true,
+    admits: async (local, remote) => (await sendRequest({ from: remote, to: local }))?.admitted === true,
     close() {
       socket.removeAllListeners('close');
       socket.destroy();
       cancel?.();
-      for (const { answered } of [...waiting.values()]) answered();
+      for (const { onResponse } of [...waiting.values()]) onResponse();
     },
   };
 }

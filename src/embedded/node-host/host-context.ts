@@ -1,10 +1,10 @@
 import type { Component } from '../../protocols/components.ts';
 import type { HostRecord, HostSpec, ServiceStatus } from '../../protocols/control.ts';
-import type { AttentiveClock } from '../../support/attentive-clock.ts';
-import type { Build } from '../../support/build.ts';
-import type { MovableClock } from '../../support/clock.ts';
-import type { Logger } from '../../support/logger.ts';
-import type { Scope } from '../../support/scope.ts';
+import type { Scope } from '../../support/async/scope.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Build } from '../../support/package/build-info.ts';
+import type { MovableClock } from '../../support/time/clock.ts';
+import type { LagAwareClock } from '../../support/time/lag-aware-clock.ts';
 import type { NodeLogs } from './node-logs.ts';
 import type { Supervisor } from './supervisor.ts';
 
@@ -21,7 +21,7 @@ export interface HostContext {
   /** The node host's own log. */
   readonly log: Logger;
   /** The clock for connections, sessions and elections. */
-  readonly clock: AttentiveClock;
+  readonly clock: LagAwareClock;
   /** The clock for the delays, checks and time limits of apps. A test may advance it. */
   readonly appClock: MovableClock;
   /** One supervisor for each service, in the order in which the services start. */

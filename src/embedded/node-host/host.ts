@@ -7,21 +7,21 @@ import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { HostSpec } from '../../protocols/control.ts';
 import { readHostRecord, writeHostRecord } from '../../protocols/host-record.ts';
-import { createAttentiveClock } from '../../support/attentive-clock.ts';
-import { thisBuild } from '../../support/build.ts';
-import { type Clock, createMovableClock } from '../../support/clock.ts';
+import { createScope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
-import type { Logger } from '../../support/logger.ts';
-import { identify, type ProcessIdentity } from '../../support/process.ts';
-import { createScope } from '../../support/scope.ts';
-import type { LoadComponent } from './components.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import { thisBuild } from '../../support/package/build-info.ts';
+import { identifyProcess, type ProcessIdentity } from '../../support/processes/process.ts';
+import { type Clock, createMovableClock } from '../../support/time/clock.ts';
+import { createLagAwareClock } from '../../support/time/lag-aware-clock.ts';
+import type { ComponentLoaders } from './components.ts';
 import { createControlOperations } from './control-operations.ts';
 import { type ControlServer, createControlServer } from './control-server.ts';
-import { openSocket, socketReopener } from './control-socket.ts';
+import { createSocketReopener, openControlSocket } from './control-socket.ts';
 import { createSupervisors } from './create-supervisors.ts';
 import { getAppClockOffsetMs, type HostContext } from './host-context.ts';
 import { createNodeLogs } from './node-logs.ts';
-import { endOtherProcesses, noteStopOfTasks } from './other-processes.ts';
+import { endOtherProcesses, recordTasksStopped } from './other-processes.ts';
 import type { Handover, NodeState } from './successor.ts';
 
 export interface Host {
@@ -49,7 +49,7 @@ const dayMs = 24 * 3600_000;
  */
 export async function runHost(
   spec: HostSpec,
-  loaders: LoadComponent,
+  loaders: ComponentLoaders,
   systemClock: Clock,
   handover?: Handover,
 ): Promise<Host> {
@@ -71,20 +71,20 @@ export async function runHost(
   }
 }
 
-export function ownIdentity(): ProcessIdentity {
-  return identify(process.pid) ?? { pid: process.pid, startTime: '' };
+export function getOwnProcessIdentity(): ProcessIdentity {
+  return identifyProcess(process.pid) ?? { pid: process.pid, startTime: '' };
 }
 
 function createHostContext(spec: HostSpec, systemClock: Clock, handover: Handover | undefined): HostContext {
   const scope = createScope();
   const logs = createNodeLogs(scope, spec.logsDir);
   const { log } = logs.open('host');
-  const clock = createAttentiveClock(systemClock, log.warn);
+  const clock = createLagAwareClock(systemClock, log.warn);
   return {
     spec,
     scope,
     record: {
-      ...ownIdentity(),
+      ...getOwnProcessIdentity(),
       controlSocket: spec.controlSocket,
       program: [process.execPath, ...process.argv.slice(1, 2)],
       crash: handover?.crash,
@@ -113,7 +113,7 @@ async function makeReachable(host: HostContext, control: ControlServer): Promise
   const { spec, scope, record } = host;
   scope.defer(() => removeOwnPidFile(host));
   await tolerateFailureAfterCrash(host, () => writeHostRecord(spec.pidFile, record));
-  await tolerateFailureAfterCrash(host, () => openSocket(control, spec.controlSocket));
+  await tolerateFailureAfterCrash(host, () => openControlSocket(control, spec.controlSocket));
   scope.defer(() => control.close());
 }
 
@@ -171,13 +171,13 @@ async function stopServices({ supervisors, log }: HostContext): Promise<void> {
 async function stopTasksInContainer({ spec, supervisors, clock, log }: HostContext): Promise<void> {
   // The agent stops first, since it would report the end of its tasks as failures.
   await supervisors.get('mesos-agent')?.stop();
-  await noteStopOfTasks(spec).catch((error: unknown) => log.warn('the stop of the tasks was not noted', { error }));
+  await recordTasksStopped(spec).catch((error: unknown) => log.warn('the stop of the tasks was not noted', { error }));
   await endOtherProcesses(clock);
 }
 
 function createHandle(host: HostContext, control: ControlServer, started: Promise<void>): Host {
   const { spec, scope, logs, log } = host;
-  const reopenSocket = socketReopener(control, spec.controlSocket, log);
+  const reopenSocket = createSocketReopener(control, spec.controlSocket, log);
   return {
     log,
     started,

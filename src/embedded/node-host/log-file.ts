@@ -21,7 +21,7 @@ export function createLogFile(path: string, options: { maxBytes?: number; keep?:
   let pending = '';
   let pendingLines = 0;
   let lost = 0;
-  let lostWhy = '';
+  let lossReason = '';
   let scheduled: NodeJS.Immediate | undefined;
 
   const rotate = () => {
@@ -47,7 +47,7 @@ export function createLogFile(path: string, options: { maxBytes?: number; keep?:
     scheduled = undefined;
     if (pendingLines === 0) return;
     const notice =
-      lost > 0 ? `${new Date().toISOString()} WARN  log: ${lost} lines could not be written: ${lostWhy}\n` : '';
+      lost > 0 ? `${new Date().toISOString()} WARN  log: ${lost} lines could not be written: ${lossReason}\n` : '';
     const bytes = Buffer.from(notice + pending);
     const lines = pendingLines;
     pending = '';
@@ -59,7 +59,7 @@ export function createLogFile(path: string, options: { maxBytes?: number; keep?:
       lost = 0;
     } catch (error) {
       lost += lines;
-      lostWhy = messageOf(error);
+      lossReason = messageOf(error);
     }
   };
 

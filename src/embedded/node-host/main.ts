@@ -9,24 +9,24 @@
  *   node-host --write-cache FILE  runs no service: the bundle's loader calls `loadAll` and stores V8's code cache
  */
 import type { HostSpec } from '../../protocols/control.ts';
-import { systemClock } from '../../support/clock.ts';
+import { systemClock } from '../../support/time/clock.ts';
 import { readProgramSpec } from '../program-spec.ts';
-import { loadComponent } from './components.ts';
+import { componentLoaders } from './components.ts';
 import { runControlCommand } from './control-command.ts';
-import { serve } from './process.ts';
+import { runHostProcess } from './process.ts';
 import { runStandalone } from './standalone.ts';
 
 const usageErrorCode = 2;
 
 /** Loads the code of every service, so that the code cache includes it. The bundle's loader calls this by name. */
 export async function loadAll(): Promise<void> {
-  for (const load of Object.values(loadComponent)) await load();
+  for (const load of Object.values(componentLoaders)) await load();
 }
 
 async function main(args: readonly string[]): Promise<void> {
   switch (args[0]) {
     case '--alone':
-      return runStandalone(loadComponent);
+      return runStandalone(componentLoaders);
     case '--control':
       process.exitCode = await runControlCommand(args.slice(1));
       return;
@@ -39,7 +39,7 @@ async function main(args: readonly string[]): Promise<void> {
 
 async function runNode(args: readonly string[]): Promise<void> {
   const spec = readProgramSpec<HostSpec>('node-host', args);
-  if (spec) await serve(spec, loadComponent, systemClock);
+  if (spec) await runHostProcess(spec, componentLoaders, systemClock);
   else process.exitCode = usageErrorCode;
 }
 

@@ -1,23 +1,23 @@
 import { readdirSync } from 'node:fs';
 import type { HostSpec } from '../../protocols/control.ts';
-import { noteStop } from '../../protocols/mesos/task-processes.ts';
-import type { Clock } from '../../support/clock.ts';
-import { readStat } from '../../support/process.ts';
+import { writeStopMarker } from '../../protocols/mesos/task-processes.ts';
+import { readStat } from '../../support/processes/process.ts';
+import type { Clock } from '../../support/time/clock.ts';
 
 /** The time between SIGTERM and SIGKILL for a node's tasks when it is stopped. */
 const graceMs = 3_000;
-const lookMs = 20;
+const pollMs = 20;
 
 /**
  * Records for the agent's next run that its tasks were stopped with the node. Otherwise a task that exits with 0 on
  * SIGTERM would seem to have finished by itself.
  */
-export async function noteStopOfTasks({ services }: Pick<HostSpec, 'services'>): Promise<void> {
+export async function recordTasksStopped({ services }: Pick<HostSpec, 'services'>): Promise<void> {
   const flag = '--work_dir=';
   const workDir = services
     .find(({ component }) => component === 'mesos-agent')
     ?.argv.find((arg) => arg.startsWith(flag));
-  if (workDir) await noteStop(workDir.slice(flag.length));
+  if (workDir) await writeStopMarker(workDir.slice(flag.length));
 }
 
 /**
@@ -25,15 +25,15 @@ export async function noteStopOfTasks({ services }: Pick<HostSpec, 'services'>):
  * tasks.
  */
 export async function endOtherProcesses(clock: Clock): Promise<void> {
-  if (process.platform !== 'linux' || otherProcesses().length === 0) return;
+  if (process.platform !== 'linux' || listOtherProcesses().length === 0) return;
   signalAll('SIGTERM');
   const deadline = clock.monotonic() + graceMs;
-  while (otherProcesses().length > 0 && clock.monotonic() < deadline)
-    await new Promise<void>((resolve) => void clock.after(lookMs, resolve));
-  if (otherProcesses().length > 0) signalAll('SIGKILL');
+  while (listOtherProcesses().length > 0 && clock.monotonic() < deadline)
+    await new Promise<void>((resolve) => void clock.after(pollMs, resolve));
+  if (listOtherProcesses().length > 0) signalAll('SIGKILL');
 }
 
-function otherProcesses(): number[] {
+function listOtherProcesses(): number[] {
   return readdirSync('/proc')
     .map(Number)
     .filter((pid) => {
@@ -44,7 +44,7 @@ function otherProcesses(): number[] {
 }
 
 function signalAll(signal: NodeJS.Signals): void {
-  for (const pid of otherProcesses()) {
+  for (const pid of listOtherProcesses()) {
     try {
       process.kill(pid, signal);
     } catch {

@@ -2,32 +2,32 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import type { HostedProgram } from '../../protocols/control.ts';
-import { fourLetterWord, serverMode } from '../../protocols/zookeeper/four-letter-word.ts';
-import type { Clock } from '../../support/clock.ts';
-import type { Network } from '../../support/network.ts';
-import { retry } from '../../support/retry.ts';
+import { parseServerMode, sendFourLetterWord } from '../../protocols/zookeeper/four-letter-word.ts';
+import { retry } from '../../support/async/retry.ts';
+import type { Network } from '../../support/net/network.ts';
+import type { Clock } from '../../support/time/clock.ts';
 import type { ServiceExit, StartService } from '../service.ts';
 
 /** The time between SIGTERM and SIGKILL. It is shorter than the supervisor's timeout for stopping a service. */
 const graceMs = 3_000;
 /** The readiness probe needs a timeout: a server that isn't ready may accept a connection and never respond. */
-const answerMs = 1_000;
+const probeTimeoutMs = 1_000;
 /**
  * This many of the program's last lines are searched for the reason of an exit. A Java stack trace has about thirty.
  */
-const lastLines = 60;
+const keptLineCount = 60;
 /** Longer lines of a program's output are split. */
-const longestLine = 64 << 10;
+const maxLineLength = 64 << 10;
 
 /**
  * Wraps an upstream ZooKeeper program as one of the node's services. The program is a child in the host's own process
  * group, so that it always belongs to the node, and gets only the service's own environment variables.
  * @param write gets whole lines of the program's output, for the service's log file
  */
-export function programStart(program: HostedProgram, write: (line: string) => void): StartService {
+export function wrapProgramAsService(program: HostedProgram, write: (line: string) => void): StartService {
   return async ({ argv, env, log, clock, network }) => {
-    const [file, ...before] = program.command;
-    const child = spawn(file, [...before, ...argv], { env: { ...env }, stdio: ['ignore', 'pipe', 'pipe'] });
+    const [file, ...leadingArgs] = program.command;
+    const child = spawn(file, [...leadingArgs, ...argv], { env: { ...env }, stdio: ['ignore', 'pipe', 'pipe'] });
     // Otherwise the program would outlive a host that ends because of an error.
     const endWithHost = () => void child.kill('SIGKILL');
     process.on('exit', endWithHost);
@@ -36,20 +36,20 @@ export function programStart(program: HostedProgram, write: (line: string) => vo
       () => {},
     );
     void ended.then(() => process.off('exit', endWithHost));
-    const last: string[] = [];
+    const recentLines: string[] = [];
     const keep = (line: string) => {
-      last.push(line);
-      if (last.length > lastLines) last.shift();
-      write(`${timed(line, clock)}\n`);
+      recentLines.push(line);
+      if (recentLines.length > keptLineCount) recentLines.shift();
+      write(`${addTimestamp(line, clock)}\n`);
     };
     readLines(child.stdout, keep);
     readLines(child.stderr, keep);
     await once(child, 'spawn');
     log.info('the program is running', { pid: child.pid, program: file });
 
-    const over = new AbortController();
-    void ended.then(() => over.abort());
-    const ready = untilServing(program, network, over.signal);
+    const stopProbing = new AbortController();
+    void ended.then(() => stopProbing.abort());
+    const ready = waitUntilServing(program, network, stopProbing.signal);
     // If the program ends before it is ready, nobody may be left to handle the rejection.
     ready.catch(() => {});
     let stopping: Promise<void> | undefined;
@@ -57,46 +57,46 @@ export function programStart(program: HostedProgram, write: (line: string) => vo
       ready,
       exited: new Promise<ServiceExit>((resolve) => {
         void ended.then(() => {
-          if (!stopping) resolve(exitOf(child, last));
+          if (!stopping) resolve(describeExit(child, recentLines));
         });
       }),
       stop() {
-        over.abort();
-        stopping ??= end(child, ended, clock);
+        stopProbing.abort();
+        stopping ??= terminateChild(child, ended, clock);
         return stopping;
       },
     };
   };
 }
 
-async function untilServing({ srvr }: HostedProgram, network: Network, signal: AbortSignal): Promise<void> {
+async function waitUntilServing({ srvr }: HostedProgram, network: Network, signal: AbortSignal): Promise<void> {
   await retry(
     async () => {
-      const answer = await fourLetterWord('srvr', network.connect(srvr.port, srvr.host), answerMs);
-      if (serverMode(answer) === undefined) throw new Error('it has not joined a quorum');
+      const response = await sendFourLetterWord('srvr', network.connect(srvr.port, srvr.host), probeTimeoutMs);
+      if (parseServerMode(response) === undefined) throw new Error('it has not joined a quorum');
     },
     { delayMs: 50, maxDelayMs: 200, signal },
   );
 }
 
-async function end(child: ChildProcess, ended: Promise<void>, clock: Clock): Promise<void> {
+async function terminateChild(child: ChildProcess, ended: Promise<void>, clock: Clock): Promise<void> {
   child.kill('SIGTERM');
   const cancel = clock.after(graceMs, () => void child.kill('SIGKILL'));
   await ended;
   cancel();
 }
 
-function exitOf({ exitCode, signalCode }: ChildProcess, last: readonly string[]): ServiceExit {
+function describeExit({ exitCode, signalCode }: ChildProcess, recentLines: readonly string[]): ServiceExit {
   const how = signalCode ? `was ended by ${signalCode}` : `ended with code ${exitCode ?? 1}`;
-  const complaint = signalCode ? undefined : complaintIn(last);
-  return { code: exitCode ?? 1, reason: `the program ${how}${complaint ? `: ${complaint}` : ''}` };
+  const errorLine = signalCode ? undefined : findExitReasonLine(recentLines);
+  return { code: exitCode ?? 1, reason: `the program ${how}${errorLine ? `: ${errorLine}` : ''}` };
 }
 
 /**
  * Finds the line that best explains a failure: the last exception or, failing that, the last line that reports an
  * error.
  */
-export function complaintIn(lines: readonly string[]): string | undefined {
+export function findExitReasonLine(lines: readonly string[]): string | undefined {
   return (
     lines.findLast((line) => /^(Caused by: )?[\w.$]+(Exception|Error)\b/.test(line)) ??
     lines.findLast((line) => /\b(ERROR|FATAL|Error)\b/.test(line))
@@ -104,7 +104,7 @@ export function complaintIn(lines: readonly string[]): string | undefined {
 }
 
 /** Adds the time to a line, unless it begins with one as our own logs do. */
-function timed(line: string, clock: Clock): string {
+function addTimestamp(line: string, clock: Clock): string {
   return /^\d{4}-\d{2}-\d{2}T[\d:.]+Z /.test(line) ? line : `${new Date(clock.now()).toISOString()} ${line}`;
 }
 
@@ -115,7 +115,7 @@ function readLines(stream: Readable, onLine: (line: string) => void): void {
     const lines = (rest + chunk).split(/\r?\n/);
     rest = lines.pop() ?? '';
     for (const line of lines) onLine(line);
-    if (rest.length < longestLine) return;
+    if (rest.length < maxLineLength) return;
     onLine(rest);
     rest = '';
   });

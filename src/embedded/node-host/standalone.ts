@@ -1,18 +1,18 @@
 import { createInterface } from 'node:readline';
 import type { StandaloneService } from '../../protocols/control.ts';
-import { systemClock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
-import { createLogger } from '../../support/logger.ts';
-import { createNetwork } from '../../support/network.ts';
+import { createLogger } from '../../support/logging/logger.ts';
+import { createNetwork } from '../../support/net/network.ts';
+import { systemClock } from '../../support/time/clock.ts';
 import { createOwnerAccess } from '../access/owner-access.ts';
-import type { LoadComponent } from './components.ts';
+import type { ComponentLoaders } from './components.ts';
 
 /**
  * Runs a service that belongs to no node, for as long as the process that started it keeps its stdin open. The first
  * line of stdin has the service's settings. An empty line on stdout means that it is ready; errors are written to
  * stderr.
  */
-export async function runStandalone(load: LoadComponent): Promise<void> {
+export async function runStandalone(loaders: ComponentLoaders): Promise<void> {
   process.title = 'devcluster: console';
   const lines = createInterface({ input: process.stdin });
   lines.once('close', () => process.exit(0));
@@ -20,7 +20,7 @@ export async function runStandalone(load: LoadComponent): Promise<void> {
   const { component, argv, env, guarded } = JSON.parse(line) as StandaloneService;
   const log = createLogger((text) => void process.stderr.write(text), component, 'warn');
   try {
-    const start = await load[component]();
+    const start = await loaders[component]();
     const service = await start({
       argv,
       env,

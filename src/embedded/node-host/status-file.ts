@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import type { ControlEvent, NumberedEvent, NumberedStatus, ServiceStatus } from '../../protocols/control.ts';
-import { writeFileAtomicSync } from '../../support/files.ts';
+import { writeFileAtomicSync } from '../../support/files/file-io.ts';
 import type { LogStream } from './stream-log.ts';
 
 /**
  * Reports the events of services to a runtime that can't reach the control socket, such as Docker's. Each event updates
  * a status file, and is written to a stream as one JSON line.
  */
-export interface Reporter {
+export interface StatusReporter {
   report(event: ControlEvent): void;
 }
 
@@ -19,9 +19,13 @@ const retryMs = 1000;
  * @param events gets each event with its number, after the attempt to write the file
  * @throws system errors if the file can't be written at first
  */
-export function createReporter(path: string, events: LogStream, services: () => readonly ServiceStatus[]): Reporter {
+export function createStatusReporter(
+  path: string,
+  events: LogStream,
+  services: () => readonly ServiceStatus[],
+): StatusReporter {
   // Later hosts of a node continue with higher numbers, even if the file is lost or the clock was set back.
-  const host = Math.max(Date.now() * 1000, lastNumber(path) + 1);
+  const host = Math.max(Date.now() * 1000, readLastEventNumber(path) + 1);
   let number = host;
   const write = () => {
     const status: NumberedStatus = { number, services: services() };
@@ -49,7 +53,7 @@ export function createReporter(path: string, events: LogStream, services: () => 
 }
 
 /** The last number of the previous host; 0 if it can't be read. */
-function lastNumber(path: string): number {
+function readLastEventNumber(path: string): number {
   try {
     const { number } = JSON.parse(readFileSync(path, 'utf8')) as NumberedStatus;
     return Number.isSafeInteger(number) ? number : 0;

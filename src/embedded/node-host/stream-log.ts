@@ -3,7 +3,7 @@ import { systemCode } from '../../support/errors.ts';
 import type { LogFile } from './log-file.ts';
 
 /** At most this many characters are buffered while the reader doesn't read. */
-const mostPending = 4 << 20;
+const maxPendingLength = 4 << 20;
 
 /** The common destination of several logs. */
 export interface LogStream {
@@ -26,33 +26,33 @@ export function createLogStream(fd: number): LogStream {
   let lost = 0;
   let scheduled = false;
 
-  const next = () => {
+  const writePending = () => {
     scheduled = false;
     if (writing || pending === '') return;
     writing = Buffer.from(pending);
     pending = '';
-    const go = (from: number) => {
+    const writeFrom = (from: number) => {
       const bytes = writing!;
       write(fd, bytes, from, bytes.length - from, null, (error, count) => {
         if (error && systemCode(error) !== 'EAGAIN') writing = undefined;
-        else if (error) setTimeout(() => go(from), 10);
-        else if (from + count < bytes.length) return go(from + count);
+        else if (error) setTimeout(() => writeFrom(from), 10);
+        else if (from + count < bytes.length) return writeFrom(from + count);
         else writing = undefined;
-        if (!writing) next();
+        if (!writing) writePending();
       });
     };
-    go(0);
+    writeFrom(0);
   };
 
-  const take = (line: string) => {
-    if (pending.length + line.length > mostPending) {
+  const enqueue = (line: string) => {
+    if (pending.length + line.length > maxPendingLength) {
       lost++;
       return;
     }
     if (lost > 0) pending += `host | ${new Date().toISOString()} WARN  log: ${lost} lines were dropped\n`;
     lost = 0;
     pending += line;
-    if (!scheduled) setImmediate(next);
+    if (!scheduled) setImmediate(writePending);
     scheduled = true;
   };
 
@@ -66,10 +66,10 @@ export function createLogStream(fd: number): LogStream {
   };
 
   return {
-    write: take,
+    write: enqueue,
     flush,
     open: (name) => ({
-      write: (line) => take(`${name} | ${line}`),
+      write: (line) => enqueue(`${name} | ${line}`),
       flush,
       close: flush,
     }),

@@ -6,7 +6,7 @@ import type { Component } from '../../protocols/components.ts';
 import type { Crash, HostSpec } from '../../protocols/control.ts';
 import { writeHostRecord } from '../../protocols/host-record.ts';
 import { valueOr } from '../../support/errors.ts';
-import { identify } from '../../support/process.ts';
+import { identifyProcess } from '../../support/processes/process.ts';
 
 /** What commands have changed in a running node. */
 export interface NodeState {
@@ -27,7 +27,7 @@ export interface Handover {
  * The handover is passed in this environment variable and not in a file, since the disk may be full. It is compressed,
  * because a partition may list many ports.
  */
-const variable = 'DEVCLUSTER_HANDOVER';
+const handoverVariable = 'DEVCLUSTER_HANDOVER';
 
 /** This many descriptors are enough for a child's pipes, the pid file, and what other threads open meanwhile. */
 const reservedDescriptors = 12;
@@ -55,9 +55,9 @@ export function startSuccessor({ pidFile, controlSocket }: HostSpec, handover: H
   const child = spawn(process.execPath, [...process.execArgv, script, ...args], {
     detached: true,
     stdio: ['pipe', 'inherit', 'inherit'],
-    env: { ...process.env, [variable]: deflateSync(JSON.stringify(handover)).toString('base64') },
+    env: { ...process.env, [handoverVariable]: deflateSync(JSON.stringify(handover)).toString('base64') },
   });
-  const identity = child.pid === undefined ? undefined : identify(child.pid);
+  const identity = child.pid === undefined ? undefined : identifyProcess(child.pid);
   if (!identity) throw new Error(`${process.execPath} could not be started`);
   try {
     writeHostRecord(pidFile, { ...identity, controlSocket, starting: true, crash: handover.crash });
@@ -69,14 +69,14 @@ export function startSuccessor({ pidFile, controlSocket }: HostSpec, handover: H
 
 /** The handover, if a host that crashed has started this process. */
 export function takeHandover(): Handover | undefined {
-  const value = process.env[variable];
+  const value = process.env[handoverVariable];
   if (value === undefined) return undefined;
-  delete process.env[variable];
+  delete process.env[handoverVariable];
   return JSON.parse(inflateSync(Buffer.from(value, 'base64')).toString('utf8')) as Handover;
 }
 
 /** Waits for the end of the host that started this one. @returns false if it was killed before it confirmed this one */
-export async function isConfirmed(): Promise<boolean> {
+export async function waitForConfirmation(): Promise<boolean> {
   let confirmed = false;
   for await (const _ of process.stdin) confirmed = true;
   return confirmed;

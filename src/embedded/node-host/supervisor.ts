@@ -1,10 +1,10 @@
 import type { ControlEvent, HostedService, ServiceState, ServiceStatus } from '../../protocols/control.ts';
-import type { Cancel, Clock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
-import type { Logger } from '../../support/logger.ts';
-import type { Network } from '../../support/network.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Network } from '../../support/net/network.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
 import { type PortHooks, type RunningService, type ServiceExit, StartError, type StartService } from '../service.ts';
-import { nextRestartDelay } from './backoff.ts';
+import { computeServiceRestartDelay } from './backoff.ts';
 
 /** Keeps one service of the node running, by restarting it whenever it exits. */
 export interface Supervisor {
@@ -38,7 +38,7 @@ export interface SupervisorOptions {
 }
 
 /** One run of the service, from its start to its end. */
-interface Run {
+interface ServiceRun {
   network: Network;
   startedAt: number;
   /** The started service, or undefined if the start has failed. */
@@ -46,26 +46,26 @@ interface Run {
 }
 
 /** The state of one service. */
-interface Supervised {
+interface SupervisorState {
   readonly options: SupervisorOptions;
   state: ServiceState;
   exits: number;
   /** Whether the last request was to start the service, and not to stop it. */
-  wanted: boolean;
+  shouldRun: boolean;
   destinations: readonly string[];
   /** The current run; events of earlier ones are ignored. */
-  run: Run | undefined;
+  run: ServiceRun | undefined;
   lastDelay: number | undefined;
   cancelRestart: Cancel | undefined;
   stopping: Promise<void> | undefined;
 }
 
-export function supervise(options: SupervisorOptions): Supervisor {
-  const supervised: Supervised = {
+export function createSupervisor(options: SupervisorOptions): Supervisor {
+  const supervised: SupervisorState = {
     options,
     state: { state: 'stopped' },
     exits: 0,
-    wanted: false,
+    shouldRun: false,
     destinations: options.cut,
     run: undefined,
     lastDelay: undefined,
@@ -83,10 +83,10 @@ export function supervise(options: SupervisorOptions): Supervisor {
   };
 }
 
-async function start(supervised: Supervised): Promise<void> {
-  supervised.wanted = true;
+async function start(supervised: SupervisorState): Promise<void> {
+  supervised.shouldRun = true;
   await supervised.stopping;
-  if (!supervised.wanted) return;
+  if (!supervised.shouldRun) return;
   if (supervised.run) {
     await supervised.run.running;
     return;
@@ -96,13 +96,13 @@ async function start(supervised: Supervised): Promise<void> {
   await launch(supervised);
 }
 
-function stop(supervised: Supervised): Promise<void> {
+function stop(supervised: SupervisorState): Promise<void> {
   const { options, run } = supervised;
-  supervised.wanted = false;
+  supervised.shouldRun = false;
   cancelRestart(supervised);
   supervised.run = undefined;
   if (run)
-    supervised.stopping = end(options, run).finally(() => {
+    supervised.stopping = stopRun(options, run).finally(() => {
       supervised.stopping = undefined;
     });
   if (supervised.state.state !== 'stopped') {
@@ -112,23 +112,23 @@ function stop(supervised: Supervised): Promise<void> {
   return supervised.stopping ?? Promise.resolve();
 }
 
-function cancelRestart(supervised: Supervised): void {
+function cancelRestart(supervised: SupervisorState): void {
   supervised.cancelRestart?.();
   supervised.cancelRestart = undefined;
 }
 
-async function launch(supervised: Supervised): Promise<void> {
+async function launch(supervised: SupervisorState): Promise<void> {
   const { options, destinations } = supervised;
   const network = options.createNetwork();
   network.cut(destinations);
   supervised.state = { state: 'starting' };
-  const run: Run = { network, startedAt: options.clock.monotonic(), running: Promise.resolve(undefined) };
+  const run: ServiceRun = { network, startedAt: options.clock.monotonic(), running: Promise.resolve(undefined) };
   supervised.run = run;
-  run.running = begin(supervised, run);
+  run.running = loadAndStartService(supervised, run);
   await run.running;
 }
 
-async function begin(supervised: Supervised, run: Run): Promise<RunningService | undefined> {
+async function loadAndStartService(supervised: SupervisorState, run: ServiceRun): Promise<RunningService | undefined> {
   const { options } = supervised;
   const { component, argv, env } = options.service;
   let running: RunningService;
@@ -164,13 +164,13 @@ async function begin(supervised: Supervised, run: Run): Promise<RunningService |
   return running;
 }
 
-function onEnded(supervised: Supervised, run: Run, { code, reason }: ServiceExit): void {
+function onEnded(supervised: SupervisorState, run: ServiceRun, { code, reason }: ServiceExit): void {
   run.network.close();
   if (supervised.run !== run) return;
   const { clock, log, onEvent, service } = supervised.options;
   supervised.run = undefined;
   supervised.exits++;
-  const afterMs = nextRestartDelay(supervised.lastDelay, clock.monotonic() - run.startedAt);
+  const afterMs = computeServiceRestartDelay(supervised.lastDelay, clock.monotonic() - run.startedAt);
   supervised.lastDelay = afterMs;
   supervised.state = { state: 'waiting', code, reason };
   log.error('the service ended; restarting it', { code, reason, afterMs });
@@ -181,15 +181,15 @@ function onEnded(supervised: Supervised, run: Run, { code, reason }: ServiceExit
   });
 }
 
-async function end({ clock, log, stopTimeoutMs = 5_000 }: SupervisorOptions, run: Run): Promise<void> {
-  let giveUp: Cancel | undefined;
-  const tooLong = new Promise<'too long'>((resolve) => {
-    giveUp = clock.after(stopTimeoutMs, () => resolve('too long'));
+async function stopRun({ clock, log, stopTimeoutMs = 5_000 }: SupervisorOptions, run: ServiceRun): Promise<void> {
+  let cancelTimeout: Cancel | undefined;
+  const timeout = new Promise<'too long'>((resolve) => {
+    cancelTimeout = clock.after(stopTimeoutMs, () => resolve('too long'));
   });
-  const orderly = run.running
+  const gracefulStop = run.running
     .then((running) => running?.stop())
     .catch((error: unknown) => log.error('stopping failed', { error: messageOf(error) }));
-  if ((await Promise.race([orderly, tooLong])) === 'too long') log.error('the service did not stop in time');
-  giveUp?.();
+  if ((await Promise.race([gracefulStop, timeout])) === 'too long') log.error('the service did not stop in time');
+  cancelTimeout?.();
   run.network.close();
 }

@@ -22,7 +22,7 @@ export class ConfigError extends Error {}
 const defaults = { initLimit: 10, syncLimit: 5, tickTime: 3000, maxClientConnections: 60, adminPort: 8080 };
 
 /** Keys of the upstream server that have no effect here. */
-const withoutEffect = new Set([
+const ignoredKeys = new Set([
   'preAllocSize',
   'dynamicConfigFile',
   'reconfigEnabled',
@@ -50,7 +50,7 @@ const withoutEffect = new Set([
 ]);
 
 /** These settings are rejected, because ignoring them would break a promise, such as encryption. */
-const refused: readonly { key: RegExp; value?: string; reason: string }[] = [
+const unsupportedSettings: readonly { key: RegExp; value?: string; reason: string }[] = [
   { key: /^secureClientPort$/, reason: 'TLS is not supported by the embedded server' },
   { key: /^sslQuorum$/, value: 'true', reason: 'TLS between servers is not supported by the embedded server' },
   { key: /^(group|weight)\./, reason: 'all votes have the same weight in the embedded server' },
@@ -75,7 +75,7 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
       `minSessionTimeout (${minSessionTimeout}) must not be larger than maxSessionTimeout (${maxSessionTimeout})`,
     );
 
-  const peers = takePeers(file);
+  const peers = readPeers(file);
   const standalone = peers.length <= 1;
   const id = standalone ? (peers[0]?.id ?? 0) : readId(peers, dataDir, readMyid(dataDir));
   for (const key of ['initLimit', 'syncLimit'])
@@ -85,7 +85,7 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
     throw new ConfigError(`server id ${id} is too large with extendedTypesEnabled: the largest is 254`);
   const self = peers.find((peer) => peer.id === id);
 
-  refuseUnsupported(file.values);
+  assertSupported(file.values);
   const config = {
     /** This server's id; a standalone server has 0 unless there is a `myid`. */
     id,
@@ -98,7 +98,9 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
     syncLimit: file.number('syncLimit', defaults.syncLimit, 1),
     dataDir,
     dataLogDir,
-    clientPort: file.values.has('clientPort') ? portOf('clientPort', file.number('clientPort', 0)) : self?.clientPort,
+    clientPort: file.values.has('clientPort')
+      ? validatePort('clientPort', file.number('clientPort', 0))
+      : self?.clientPort,
     clientHost: file.text('clientPortAddress') ?? self?.clientHost,
     /** The limit for connections from one address; 0 means unlimited. */
     maxClientConnections: file.number('maxClientCnxns', defaults.maxClientConnections),
@@ -106,7 +108,7 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
     maxConnections: file.number('maxCnxns', 0),
     minSessionTimeout,
     maxSessionTimeout,
-    fourLetterWords: wordsOf(file.text('4lw.commands.whitelist') ?? 'srvr'),
+    fourLetterWords: parseWhitelist(file.text('4lw.commands.whitelist') ?? 'srvr'),
     purge: {
       keep: Math.max(3, file.number('autopurge.snapRetainCount', 3)),
       intervalHours: file.number('autopurge.purgeInterval', 0),
@@ -115,7 +117,7 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
       // Upstream enables the admin server by default. Here it must be asked for, since its port 8080 is Marathon's.
       enabled: file.flag('admin.enableServer', false),
       host: file.text('admin.serverAddress'),
-      port: portOf('admin.serverPort', file.number('admin.serverPort', defaults.adminPort)),
+      port: validatePort('admin.serverPort', file.number('admin.serverPort', defaults.adminPort)),
       commandPath: file.text('admin.commandURL') ?? '/commands',
     },
     /** Longest frame, bytes. */
@@ -140,7 +142,7 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
 }
 
 /** Formats an ensemble's servers as in `conf` and /zookeeper/config, with client addresses where zoo.cfg has them. */
-export function membershipOf({ standalone, peers }: Pick<ZooConfig, 'standalone' | 'peers'>): string {
+export function formatMembership({ standalone, peers }: Pick<ZooConfig, 'standalone' | 'peers'>): string {
   if (standalone) return '';
   const lines = peers.map(({ id, host, quorumPort, electionPort, clientHost = '0.0.0.0', clientPort }) => {
     const clients = clientPort === undefined ? '' : `;${clientHost}:${clientPort}`;
@@ -182,7 +184,7 @@ class Properties {
   }
 }
 
-function takePeers({ values, used }: Properties): PeerConfig[] {
+function readPeers({ values, used }: Properties): PeerConfig[] {
   const lines = [...values].filter(([key]) => key.startsWith('server.'));
   for (const [key] of lines) used.add(key);
   return lines.map(([key, value]) => parsePeer(key, value)).sort((a, b) => a.id - b.id);
@@ -201,15 +203,15 @@ function readId(peers: readonly PeerConfig[], dataDir: string, myid: string | un
 }
 
 /** @returns `all`, or the allowed words */
-function wordsOf(whitelist: string): 'all' | ReadonlySet<string> {
+function parseWhitelist(whitelist: string): 'all' | ReadonlySet<string> {
   if (whitelist.trim() === '*') return 'all';
   const words = whitelist.split(',').map((word) => word.trim());
   return new Set(words.filter(Boolean));
 }
 
-function refuseUnsupported(values: ReadonlyMap<string, string>): void {
+function assertSupported(values: ReadonlyMap<string, string>): void {
   for (const [key, value] of values)
-    for (const rule of refused)
+    for (const rule of unsupportedSettings)
       if (rule.key.test(key) && (rule.value ?? value) === value) throw new ConfigError(`${key}: ${rule.reason}`);
 }
 
@@ -222,7 +224,7 @@ function peerWarnings(count: number): string[] {
 function keyWarnings({ values, used }: Properties): string[] {
   const unused = [...values.keys()].filter((key) => !used.has(key));
   return unused.map((key) =>
-    withoutEffect.has(key)
+    ignoredKeys.has(key)
       ? `'${key}' in zoo.cfg has no effect on the embedded server`
       : `unknown key '${key}' in zoo.cfg is ignored`,
   );
@@ -232,7 +234,7 @@ function optionalTimeout(value: number): number | undefined {
   return value === -1 ? undefined : value;
 }
 
-function portOf(key: string, value: number): number {
+function validatePort(key: string, value: number): number {
   if (value > 65535) throw new ConfigError(`${key}=${value} is not a port`);
   return value;
 }
@@ -250,13 +252,13 @@ function parsePeer(key: string, value: string): PeerConfig {
   const peer: PeerConfig = {
     id,
     host: match[1]!.replace(/^\[|\]$/g, ''),
-    quorumPort: portOf(key, Number(match[2])),
-    electionPort: portOf(key, Number(match[3])),
+    quorumPort: validatePort(key, Number(match[2])),
+    electionPort: validatePort(key, Number(match[3])),
   };
   if (client !== undefined) {
     const clientMatch = /^(?:(\[[^\]]+\]|[^:]+):)?(\d+)$/.exec(client.trim());
     if (!clientMatch) throw new ConfigError(`${key}=${value}: '${client}' is not a client port`);
-    peer.clientPort = portOf(key, Number(clientMatch[2]));
+    peer.clientPort = validatePort(key, Number(clientMatch[2]));
     if (clientMatch[1]) peer.clientHost = clientMatch[1].replace(/^\[|\]$/g, '');
   }
   return peer;

@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Build, thisBuild } from '../../support/build.ts';
 import { valueOr } from '../../support/errors.ts';
-import { readTextIfExistsSync, writeFileAtomicSync } from '../../support/files.ts';
+import { readTextIfExistsSync, writeFileAtomicSync } from '../../support/files/file-io.ts';
+import { type Build, thisBuild } from '../../support/package/build-info.ts';
 import { ConfigError, type ZooConfig } from './config.ts';
 
 /**
@@ -10,14 +10,14 @@ import { ConfigError, type ZooConfig } from './config.ts';
  * that last opened the folder. The log and the snapshots can't name it, because released programs reject unknown
  * records there.
  */
-export interface Identity {
+export interface DataFolderIdentity {
   /** Name of the ensemble, '' if it isn't known yet. */
   readonly ensemble: string;
   /** Stores the ensemble's name for the next start. @throws system errors */
   remember(ensemble: string): void;
 }
 
-interface Content {
+interface IdentityFile {
   /** The build that last opened the folder. The first two releases didn't record it. */
   writtenBy?: Build | undefined;
   id: number;
@@ -30,14 +30,14 @@ interface Content {
  * would break Raft's guarantees.
  * @throws ConfigError, system errors
  */
-export function claimDataFolder(config: ZooConfig): Identity {
+export function claimDataFolder(config: ZooConfig): DataFolderIdentity {
   const members = config.peers.map((peer) => peer.id);
   const folders = [...new Set([config.dataDir, config.dataLogDir])];
   let ensemble = '';
   for (const folder of folders) {
-    const identity = read(folder);
+    const identity = readIdentityFile(folder);
     if (!identity) {
-      write(folder, { id: config.id, members });
+      writeIdentityFile(folder, { id: config.id, members });
       continue;
     }
     if (identity.id !== config.id)
@@ -52,7 +52,7 @@ export function claimDataFolder(config: ZooConfig): Identity {
     if (ensemble && identity.ensemble && ensemble !== identity.ensemble)
       throw new ConfigError(`${folders.join(' and ')} have the data of different ensembles`);
     ensemble ||= identity.ensemble ?? '';
-    if (JSON.stringify(identity.writtenBy) !== JSON.stringify(thisBuild())) write(folder, identity);
+    if (JSON.stringify(identity.writtenBy) !== JSON.stringify(thisBuild())) writeIdentityFile(folder, identity);
   }
   return {
     get ensemble() {
@@ -60,31 +60,31 @@ export function claimDataFolder(config: ZooConfig): Identity {
     },
     remember(name) {
       if (name === ensemble) return;
-      for (const folder of folders) write(folder, { id: config.id, members, ensemble: name });
+      for (const folder of folders) writeIdentityFile(folder, { id: config.id, members, ensemble: name });
       ensemble = name;
     },
   };
 }
 
-function fileOf(folder: string): string {
+function identityPathOf(folder: string): string {
   return join(folder, 'embedded-1', 'server.json');
 }
 
-function read(folder: string): Content | undefined {
-  const path = fileOf(folder);
+function readIdentityFile(folder: string): IdentityFile | undefined {
+  const path = identityPathOf(folder);
   // A file that can't be opened isn't damaged, so that error is passed on as it is.
   const text = readTextIfExistsSync(path);
   if (text === undefined) return undefined;
-  const content = valueOr(() => JSON.parse(text) as Partial<Content> | null, undefined);
-  if (typeof content?.id === 'number' && Array.isArray(content.members)) return content as Content;
+  const content = valueOr(() => JSON.parse(text) as Partial<IdentityFile> | null, undefined);
+  if (typeof content?.id === 'number' && Array.isArray(content.members)) return content as IdentityFile;
   throw new ConfigError(
     `${path} isn't in this server's format, so it isn't known whose data this is. Nothing was changed. Restore the file. ` +
       `Or, only if most other servers of the ensemble have their data, move ${folder} away to copy it from them`,
   );
 }
 
-function write(folder: string, content: Content): void {
+function writeIdentityFile(folder: string, content: IdentityFile): void {
   mkdirSync(join(folder, 'embedded-1'), { recursive: true, mode: 0o700 });
-  const stamped: Content = { ...content, writtenBy: thisBuild() };
-  writeFileAtomicSync(fileOf(folder), `${JSON.stringify(stamped)}\n`);
+  const stamped: IdentityFile = { ...content, writtenBy: thisBuild() };
+  writeFileAtomicSync(identityPathOf(folder), `${JSON.stringify(stamped)}\n`);
 }

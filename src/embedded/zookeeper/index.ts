@@ -5,8 +5,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readTextIfExistsSync } from '../../support/files.ts';
-import { createScope } from '../../support/scope.ts';
+import { createScope } from '../../support/async/scope.ts';
+import { readTextIfExistsSync } from '../../support/files/file-io.ts';
 import { createLifecycle, type StartService } from '../service.ts';
 import { ConfigError, parseZooConfig } from './config.ts';
 import { claimDataFolder } from './identity.ts';
@@ -14,7 +14,7 @@ import { createReplica, listen as listenToPeers, start as startReplica, stop } f
 import type { Replica } from './replica/state.ts';
 import { createAdminServer } from './server/admin.ts';
 import { close, createClientPort, listen, onApplied, onLeading, onServing } from './server/client-port.ts';
-import { noteHeard, onPulse, report } from './server/upkeep.ts';
+import { extendSessions, onPulse, reportActiveSessions } from './server/maintenance.ts';
 
 export const start: StartService = async (context) => {
   const { log, clock, random, network } = context;
@@ -49,9 +49,9 @@ export const start: StartService = async (context) => {
         lifecycle.markReady();
       },
       onPulse: (lateMs) => onPulse(clientPort, lateMs),
-      onLeaderBeat: () => report(clientPort, clientPort.lastReport),
+      onLeaderBeat: () => reportActiveSessions(clientPort, clientPort.lastReport),
       onLeading: (leading) => onLeading(clientPort, leading),
-      onTouched: (sessions, server) => noteHeard(clientPort, sessions, server),
+      onTouched: (sessions, server) => extendSessions(clientPort, sessions, server),
       onFailure: lifecycle.fail,
     });
     const running = replica;

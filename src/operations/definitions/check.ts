@@ -1,5 +1,5 @@
-import { refuseMistakes } from '../../apps/definitions/mistakes.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
+import { validateDefinitions } from '../../apps/definitions/validate.ts';
 import { formatFindings } from '../../apps/preflight/findings.ts';
 import type { Finding } from '../../apps/preflight/types.ts';
 import type { Force } from '../../clients/marathon.ts';
@@ -7,7 +7,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
 import { checkSecrets } from '../secrets.ts';
-import { differencesHere } from './differences-here.ts';
+import { describeLocalDifferences } from './local-differences.ts';
 import { findProblems } from './preflight.ts';
 import { assertAgentsSupport } from './upstream-agents.ts';
 
@@ -24,11 +24,12 @@ export async function checkDefinitions(
 ): Promise<Finding[]> {
   const { cluster } = destination;
   const findings = await checkWithPreflight(context, destination, definitions, async () => {
-    await refuseMistakes(destination.marathon, definitions, force);
+    await validateDefinitions(destination.marathon, definitions, force);
     if (cluster) assertAgentsSupport(cluster.plan, definitions);
     await checkSecrets(context, destination, definitions);
   });
-  if (cluster) for (const sentence of await differencesHere(cluster, definitions)) context.progress.warn(sentence);
+  if (cluster)
+    for (const sentence of await describeLocalDifferences(cluster, definitions)) context.progress.warn(sentence);
   return findings;
 }
 

@@ -4,7 +4,7 @@ import type { Destination } from '../destination.ts';
 /** The values of `{{cluster.NAME}}` in templates. */
 export type ClusterValues = Readonly<Record<string, string | number | undefined>>;
 
-export function valuesAt({ name, url, cluster }: Destination): ClusterValues {
+export function clusterValuesOf({ name, url, cluster }: Destination): ClusterValues {
   if (!cluster) return { name, domain: 'mesos', marathon: url };
   const { domain, nodes, endpoints } = cluster.plan;
   const { marathon, mesos, zookeeper, dns } = endpoints;

@@ -1,12 +1,17 @@
 import { dirname, resolve } from 'node:path';
-import { type Definitions, definedAgain, refuseImages, toDefinitions } from '../../apps/definitions/definition.ts';
+import { assertGroupsNotSplit } from '../../apps/definitions/cross-validate.ts';
+import {
+  assertNoImages,
+  type Definitions,
+  describeRedefinitions,
+  toDefinitions,
+} from '../../apps/definitions/definition.ts';
 import { readDefinitionFiles } from '../../apps/definitions/files.ts';
-import { invisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
+import { findInvisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
 import type { LocalPatches } from '../../apps/definitions/patches.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../../apps/definitions/render.ts';
-import { refusePartsOfGroups } from '../../apps/definitions/together.ts';
-import { unknownFields } from '../../apps/definitions/unknown-fields.ts';
-import { gitFacts, isUnversioned } from '../../apps/source/git.ts';
+import { describeUnknownFields } from '../../apps/definitions/unknown-fields.ts';
+import { isUnversioned, readGitInfo } from '../../apps/source/git.ts';
 import { buildImage, contentOfImage, findDockerfile, imageName } from '../../apps/source/image.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
@@ -68,13 +73,13 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
   const written = await readDefinitionFiles(options.paths);
   const files = local ? await patchFiles(context, written, local, options.cluster) : written;
   const raw = files.map(({ path, document }) => toDefinitions(path, document));
-  if (!options.containers) refuseImages(raw);
-  if (!lenient) refuseEmpty(raw);
+  if (!options.containers) assertNoImages(raw);
+  if (!lenient) assertNotEmpty(raw);
   const images: BuiltImage[] = [];
-  const facts = remember((folder) => gitFacts(folder, (text) => context.progress.warn(text)));
-  const git = (folder: string) => facts(resolve(context.cwd, folder));
+  const getGitInfo = memoize((folder) => readGitInfo(folder, (text) => context.progress.warn(text)));
+  const git = (folder: string) => getGitInfo(resolve(context.cwd, folder));
   const unreadFolders = new Set<string>();
-  const source = remember((folder) =>
+  const source = memoize((folder) =>
     git(folder).catch((error: unknown) => {
       if (isUnversioned(error, folder)) return undefined;
       unreadFolders.add(folder);
@@ -90,7 +95,7 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
       image: async (file: string) =>
         typeof image === 'function'
           ? image(file)
-          : imageFor(context, resolve(context.cwd, file), image, { git, built: images }),
+          : resolveImage(context, resolve(context.cwd, file), image, { git, built: images }),
     },
     source: async (folder: string) => (label ? source(folder) : undefined),
     now: new Date(),
@@ -104,18 +109,18 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
     return filled;
   };
   const definitions = await fillIn(options.cluster);
-  if (!lenient) refusePartsOfGroups(definitions);
-  const oddities = definitions.flatMap((each) => [...unknownFields(each), ...invisibleCharacters(each)]);
-  for (const sentence of [...definedAgain(definitions), ...oddities]) context.progress.warn(sentence);
+  if (!lenient) assertGroupsNotSplit(definitions);
+  const warnings = definitions.flatMap((each) => [...describeUnknownFields(each), ...findInvisibleCharacters(each)]);
+  for (const sentence of [...describeRedefinitions(definitions), ...warnings]) context.progress.warn(sentence);
   return { definitions, images, unreadFolders, fillIn };
 }
 
 /** Returns the name of the image for a definition file. An image that isn't in `built` yet is built and added. */
-async function imageFor(
+async function resolveImage(
   context: OperationContext,
   file: string,
   { build, repository }: ImageOptions,
-  { git, built }: { git: typeof gitFacts; built: BuiltImage[] },
+  { git, built }: { git: typeof readGitInfo; built: BuiltImage[] },
 ): Promise<string> {
   const { root } = await git(dirname(file));
   const folder = findDockerfile(file, root);
@@ -167,7 +172,7 @@ async function prepareImage(
   }
 }
 
-function refuseEmpty(definitions: readonly Definitions[]): void {
+function assertNotEmpty(definitions: readonly Definitions[]): void {
   const empty = definitions.find(({ apps, groups }) => apps.length + groups.length === 0);
   if (!empty) return;
   throw new DevclusterError('usage', 'NO_DEFINITIONS', `${empty.source} defines no app`, {
@@ -176,11 +181,11 @@ function refuseEmpty(definitions: readonly Definitions[]): void {
 }
 
 /** Calls a function only once for each key. */
-function remember<T>(find: (key: string) => Promise<T>): (key: string) => Promise<T> {
-  const answers = new Map<string, Promise<T>>();
+function memoize<T>(find: (key: string) => Promise<T>): (key: string) => Promise<T> {
+  const results = new Map<string, Promise<T>>();
   return (key) => {
-    const answer = answers.get(key) ?? find(key);
-    answers.set(key, answer);
-    return answer;
+    const result = results.get(key) ?? find(key);
+    results.set(key, result);
+    return result;
   };
 }

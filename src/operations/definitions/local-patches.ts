@@ -7,7 +7,7 @@ import {
   type PatchOptions,
   patchDocument,
 } from '../../apps/definitions/patches.ts';
-import { escapeGo, type Json, renderStrings } from '../../apps/definitions/template.ts';
+import { escapeGoTemplates, type Json, renderStrings } from '../../apps/definitions/template.ts';
 import { valueOr } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterValues } from './cluster-values.ts';
@@ -46,7 +46,8 @@ export function patchObjects(
   { patches = [] }: LocalPatches,
   { cluster, ...options }: PatchOptions & { cluster: ClusterValues },
 ): Json {
-  const renderValue = (value: Json) => renderStrings(escapeGo(value), { cluster, env, folder: cwd }, 'A patch');
+  const renderValue = (value: Json) =>
+    renderStrings(escapeGoTemplates(value), { cluster, env, folder: cwd }, 'A patch');
   return patchDocument(document, patches, { ...options, renderValue });
 }
 

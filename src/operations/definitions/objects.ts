@@ -1,16 +1,16 @@
-import { allApps, refuseImages, toDefinitions } from '../../apps/definitions/definition.ts';
-import { invisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
+import { allApps, assertNoImages, toDefinitions } from '../../apps/definitions/definition.ts';
+import { findInvisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { usedSecrets } from '../../apps/definitions/secret-references.ts';
 import type { Json } from '../../apps/definitions/template.ts';
-import { unknownFields } from '../../apps/definitions/unknown-fields.ts';
+import { describeUnknownFields } from '../../apps/definitions/unknown-fields.ts';
 
 /**
  * Like `loadDefinitions`, for objects that a program passes. They aren't templates: `{{…}}` in them stays text.
  * @param prepare changes the objects before they are checked, as patches do
  * @throws DevclusterError usage / NOT_A_DEFINITION; missing / NO_CONTAINERS
  */
-export function fromObjects(
+export function loadDefinitionObjects(
   warn: (text: string) => void,
   objects: unknown,
   containers: boolean,
@@ -19,8 +19,9 @@ export function fromObjects(
   // What is checked must be what Marathon gets: without undefined members, and with a URL or a date as text.
   const [document] = JSON.parse(JSON.stringify([objects])) as [Json];
   const definitions = toDefinitions('definition', prepare(document));
-  for (const sentence of [...unknownFields(definitions), ...invisibleCharacters(definitions)]) warn(sentence);
-  if (!containers) refuseImages([definitions]);
+  for (const sentence of [...describeUnknownFields(definitions), ...findInvisibleCharacters(definitions)])
+    warn(sentence);
+  if (!containers) assertNoImages([definitions]);
   const secrets = allApps(definitions).flatMap(({ id, definition }) =>
     usedSecrets(definition).map(({ key, source }) => [source, `/secrets/${key} of ${id}`] as const),
   );

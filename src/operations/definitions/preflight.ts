@@ -1,7 +1,7 @@
 /** Gathers what the preflight check needs to know about a running cluster and this machine. */
 import { existsSync } from 'node:fs';
-import { definitionOf } from '../../apps/definitions/answers.ts';
 import type { Definitions } from '../../apps/definitions/definition.ts';
+import { toAppDefinition } from '../../apps/definitions/responses.ts';
 import { runPreflight } from '../../apps/preflight/preflight.ts';
 import { listPrerequisites } from '../../apps/preflight/prerequisites.ts';
 import type { Finding, Prerequisites, Workload } from '../../apps/preflight/types.ts';
@@ -10,7 +10,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
-import { secretStore } from '../secrets.ts';
+import { openSecretStore } from '../secrets.ts';
 
 type Cluster = NonNullable<Destination['cluster']>;
 
@@ -52,7 +52,7 @@ export async function findDeploymentProblems(
 
 async function fetchWorkloads(marathon: MarathonClient): Promise<Workload[]> {
   const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
-  return readWorkloads([{ source: 'Marathon', apps: [...apps, ...pods].map(definitionOf), groups: [] }]).workloads;
+  return readWorkloads([{ source: 'Marathon', apps: [...apps, ...pods].map(toAppDefinition), groups: [] }]).workloads;
 }
 
 async function createInput(context: OperationContext, cluster: Cluster, workloads: readonly Workload[]) {
@@ -73,12 +73,12 @@ async function findMissing(
   // Where a lookup fails, nothing is reported, since the check must not stop a deployment.
   const hasNetwork = (name: string) => runtime.hasNetwork?.(name).catch(() => true) ?? true;
   const hasSecret = (name: string) =>
-    secretStore(context, record.name)
+    openSecretStore(context, record.name)
       .has(name)
       .catch(() => true);
   // Nodes in Docker have none of this machine's files.
   const hasFile = (path: string) =>
-    plan.runtime === 'process' ? existsSync(path) : path.startsWith(`${record.site?.samplesDir}/`);
+    plan.runtime === 'process' ? existsSync(path) : path.startsWith(`${record.allocation?.samplesDir}/`);
   const [dockerNetworks, secrets, files] = await Promise.all([
     lacking(needed.dockerNetworks, hasNetwork),
     lacking(needed.secrets, hasSecret),

@@ -1,7 +1,7 @@
 import type { Definitions } from '../../apps/definitions/definition.ts';
-import { changesOf } from '../../apps/deployments/defined-changes.ts';
+import { splitIntoChanges } from '../../apps/deployments/defined-changes.ts';
 import { orderByDependencies } from '../../apps/deployments/deployment-order.ts';
-import { removedBy } from '../../apps/deployments/plan-changes.ts';
+import { listRemovedByGroup } from '../../apps/deployments/plan-changes.ts';
 import { type DevclusterError, ifFound } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
@@ -19,18 +19,22 @@ export async function deployDefinitions(
   { verb = '', ...options }: DeployOptions & { verb?: string },
 ): Promise<Deployed[]> {
   const deployed: Deployed[] = [];
-  const changes = orderByDependencies(definitions).flatMap((each) => changesOf(destination.marathon, each));
+  const changes = orderByDependencies(definitions).flatMap((each) => splitIntoChanges(destination.marathon, each));
   await noteEarlierData(context, destination, definitions);
   for (const [i, { apps, change, group }] of changes.entries())
     try {
       const before = group && (await ifFound(destination.marathon.group(group.id)));
-      const losses = await announceLosses(context, destination, group && before ? removedBy(group, before) : []);
+      const losses = await announceLosses(
+        context,
+        destination,
+        group && before ? listRemovedByGroup(group, before) : [],
+      );
       const title = `${verb}${apps.join(', ')}`;
       const siblings = changes.slice(0, i).flatMap((each) => each.apps);
       // A rollback brings removed apps back with empty volumes, so their data is restored from the trash.
       const afterRollback = async (error: DevclusterError) => {
         if (losses.length === 0) return error;
-        const { withDataRestored } = await import('../trash/roll-back.ts');
+        const { withDataRestored } = await import('../trash/restore-after-rollback.ts');
         return withDataRestored(context, destination, error, { ...options, losses });
       };
       const deployment = { title, apps, change, siblings, afterRollback };

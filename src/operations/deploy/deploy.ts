@@ -5,20 +5,20 @@
 
 import { deployCompletely } from '../../apps/deployments/completion.ts';
 import { type DeploymentOutcome, isFailedDeployment } from '../../apps/deployments/deployment.ts';
-import type { Snapshot } from '../../apps/deployments/rollback-plan.ts';
-import type { Change } from '../../apps/deployments/unlocked-change.ts';
-import { changeUnansweredWithin } from '../../clients/timeout.ts';
+import type { DefinitionSnapshot } from '../../apps/deployments/rollback-plan.ts';
+import type { MarathonChange } from '../../apps/deployments/submit-when-unlocked.ts';
+import { createUnconfirmedChangeError } from '../../clients/timeout.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import type { Step } from '../../support/progress.ts';
+import type { Step } from '../../support/logging/progress.ts';
 import type { OperationContext } from '../context.ts';
-import { type Destination, evidenceAt } from '../destination.ts';
-import { whileItExists } from '../removed-cluster.ts';
+import { createDestinationEvidence, type Destination } from '../destination.ts';
+import { failIfClusterRemoved } from '../removed-cluster.ts';
 import { readSnapshot, rollBack } from './rollback.ts';
 import { withStartAdvice } from './start-advice.ts';
-import { afterAcceptance, submitChange } from './submit-change.ts';
+import { submitChange, withAcceptedNote } from './submit-change.ts';
 
 /** How a deployment ended or, if nobody waited for that, only its id and version. */
 export type Deployed = DeploymentOutcome | DeploymentResult;
@@ -29,7 +29,7 @@ export interface Deployment {
   title: string;
   /** The apps and groups that must run in the end, whether or not the change affects them. */
   apps: readonly string[];
-  change: Change;
+  change: MarathonChange;
   /** Runs after an attempt to roll the deployment back, and returns the error to throw in place of the given one. */
   afterRollback?: (error: DevclusterError) => Promise<DevclusterError>;
   /** The apps and groups that the same command has deployed before. */
@@ -51,7 +51,7 @@ export interface DeployOptions {
   /** Whether the deployment also succeeds if tasks exit. */
   mayEnd?: boolean | undefined;
   /** Whether to print a line for each change of an instance, besides updating the step. */
-  notesInstances?: boolean;
+  logsInstanceChanges?: boolean;
   /** Whether it is an error that another deployment replaces this one; otherwise the outcome says so. */
   throwsIfReplaced?: boolean;
   /** Whether the definitions are objects of a program, where hints about `{{folder}}` don't apply. */
@@ -102,28 +102,28 @@ export async function runDeployment(
     throw await handleFailure(run, error, snapshot);
   } finally {
     destination.timeout?.restart();
-    context.lastWords?.delete(interruptMessage);
+    context.interruptMessages?.delete(interruptMessage);
   }
   return finishDeployment(run, outcome);
 }
 
 /** Submits a change, and records that this process waits for its deployment. A run can submit several changes. */
-async function submitAndRecord(run: DeploymentRun, change: Change): Promise<DeploymentResult> {
+async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Promise<DeploymentResult> {
   const { context, options } = run;
-  const { own } = run.destination;
-  const result = await submitChange(change, own.isAbandoned, options.force === true);
-  if (run.deploymentId) own.end(run.deploymentId);
+  const { ownDeployments } = run.destination;
+  const result = await submitChange(change, ownDeployments.isAbandoned, options.force === true);
+  if (run.deploymentId) ownDeployments.end(run.deploymentId);
   run.deploymentId = result.deploymentId;
-  own.begin(run.deploymentId);
+  ownDeployments.begin(run.deploymentId);
   // The command may have been interrupted, or have timed out, before Marathon responded.
-  if (context.signal.aborted || run.hasFailed) own.leave(run.deploymentId);
-  context.lastWords?.add(run.interruptMessage);
+  if (context.signal.aborted || run.hasFailed) ownDeployments.leave(run.deploymentId);
+  context.interruptMessages?.add(run.interruptMessage);
   return result;
 }
 
 async function submitWithoutWaiting(run: DeploymentRun): Promise<DeploymentResult> {
-  const timeoutError = () => changeUnansweredWithin(run.options.timeoutSeconds * 1000);
-  const result = await byDeadline(submitAndRecord(run, run.deployment.change), run.deadline + graceMs, timeoutError);
+  const timeoutError = () => createUnconfirmedChangeError(run.options.timeoutSeconds * 1000);
+  const result = await withDeadline(submitAndRecord(run, run.deployment.change), run.deadline + graceMs, timeoutError);
   run.step?.done('submitted');
   return result;
 }
@@ -131,7 +131,7 @@ async function submitWithoutWaiting(run: DeploymentRun): Promise<DeploymentResul
 async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
   const { context, destination, step, deadline } = run;
   const { apps, change, siblings = [] } = run.deployment;
-  const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, notesInstances } = run.options;
+  const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, logsInstanceChanges } = run.options;
   let ended = false;
   const findProblems = async () =>
     (await import('../definitions/preflight.ts')).findDeploymentProblems(context, destination, apps, siblings);
@@ -140,15 +140,15 @@ async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
     deadline,
     timeoutSetting,
     signal: context.signal,
-    proof: { apps, stayUpMs, mayEnd, evidence: evidenceAt(destination), findProblems },
+    proof: { apps, stayUpMs, mayEnd, evidence: createDestinationEvidence(destination), findProblems },
     onProgress: (text) => context.progress.note(`  ${text}`),
     onInstance: (text, summary) => {
       if (!ended) step?.update(summary);
-      if (notesInstances) context.progress.note(`  ${text}`);
+      if (logsInstanceChanges) context.progress.note(`  ${text}`);
     },
   };
   try {
-    return await whileItExists(context, destination.cluster, () =>
+    return await failIfClusterRemoved(context, destination.cluster, () =>
       deployCompletely(destination.marathon, (next) => submitAndRecord(run, next), change, options),
     );
   } finally {
@@ -158,7 +158,7 @@ async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
 
 function markFailed(run: DeploymentRun): void {
   run.hasFailed = true;
-  if (run.deploymentId) run.destination.own.leave(run.deploymentId);
+  if (run.deploymentId) run.destination.ownDeployments.leave(run.deploymentId);
   run.step?.fail();
 }
 
@@ -166,9 +166,13 @@ function markFailed(run: DeploymentRun): void {
  * Rolls a failed deployment back if there is a snapshot, and otherwise adds advice to its error.
  * @returns the error to throw
  */
-async function handleFailure(run: DeploymentRun, error: unknown, snapshot: Snapshot | undefined): Promise<unknown> {
+async function handleFailure(
+  run: DeploymentRun,
+  error: unknown,
+  snapshot: DefinitionSnapshot | undefined,
+): Promise<unknown> {
   const { context, destination, deployment, options, deploymentId } = run;
-  if (!isFailedDeployment(error)) return deploymentId ? afterAcceptance(error, deploymentId) : error;
+  if (!isFailedDeployment(error)) return deploymentId ? withAcceptedNote(error, deploymentId) : error;
   if (snapshot) {
     destination.timeout?.restart();
     const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
@@ -177,13 +181,13 @@ async function handleFailure(run: DeploymentRun, error: unknown, snapshot: Snaps
   }
   const { marathon, cluster } = destination;
   if (!cluster || options.isLiteral) return error;
-  return byDeadline(withStartAdvice(error, marathon, cluster.plan.runtime), performance.now() + graceMs, () => error);
+  return withDeadline(withStartAdvice(error, marathon, cluster.plan.runtime), performance.now() + graceMs, () => error);
 }
 
 /** Ends the step. An outcome other than success means that another deployment has replaced this one. */
 function finishDeployment(run: DeploymentRun, outcome: DeploymentOutcome): DeploymentOutcome {
   const { destination, options, step, deploymentId } = run;
-  if (deploymentId) destination.own.end(deploymentId);
+  if (deploymentId) destination.ownDeployments.end(deploymentId);
   if (outcome.state === 'success') {
     step?.done(`in ${outcome.seconds} s`);
     return outcome;

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
-import { identify, isAlive, type ProcessIdentity } from '../../support/process.ts';
+import { identifyProcess, isAlive, type ProcessIdentity } from '../../support/processes/process.ts';
 
 /**
  * Tracks the deployments that this user's commands have started at one destination, so that a later command can cancel
@@ -20,13 +20,13 @@ export interface OwnDeployments {
 }
 
 /** Records are deleted after this time, by which their deployments have ended or been forgotten. */
-const keptMs = 7 * 24 * 3600 * 1000;
+const retentionMs = 7 * 24 * 3600 * 1000;
 
 /**
  * @param folder contains a file for each deployment, with the process that waits for it
  * @param shared whether deployments without a file are somebody else's
  */
-export function ownDeployments(folder: string, shared: boolean): OwnDeployments {
+export function trackOwnDeployments(folder: string, shared: boolean): OwnDeployments {
   const fileOf = (id: string) => join(folder, encodeURIComponent(id));
   const write = (id: string, waiting: ProcessIdentity | undefined) =>
     writeFileSync(fileOf(id), JSON.stringify(waiting), { mode: 0o600 });
@@ -37,9 +37,9 @@ export function ownDeployments(folder: string, shared: boolean): OwnDeployments 
         for (const name of readdirSync(folder)) {
           const file = join(folder, name);
           const { mtimeMs = 0 } = statSync(file, { throwIfNoEntry: false }) ?? {};
-          if (mtimeMs < Date.now() - keptMs) rmSync(file, { force: true });
+          if (mtimeMs < Date.now() - retentionMs) rmSync(file, { force: true });
         }
-        write(id, identify(process.pid));
+        write(id, identifyProcess(process.pid));
       }),
     // No process has this start time, so it counts as ended.
     leave: (id) => ignoringErrors(() => write(id, { pid: process.pid, startTime: '' })),

@@ -2,18 +2,18 @@ import { resolve, sep } from 'node:path';
 import { imagesOf } from '../../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import type { AppChange, Difference } from '../../apps/deployments/differences.ts';
-import { planChanges, unnoticedFiles } from '../../apps/deployments/plan-changes.ts';
+import { describeUntrackedSources, planChanges } from '../../apps/deployments/plan-changes.ts';
 import type { Finding } from '../../apps/preflight/types.ts';
 import { pushImage } from '../../apps/source/image.ts';
-import { namesPathIn } from '../../apps/source/named-paths.ts';
+import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import { type DataLoss, isRestorable } from '../../apps/trash/loss.ts';
 import type { Force } from '../../clients/marathon.ts';
 import type { OperationContext } from '../context.ts';
 import { checkDefinitions } from '../definitions/check.ts';
-import { valuesAt } from '../definitions/cluster-values.ts';
+import { clusterValuesOf } from '../definitions/cluster-values.ts';
 import { type BuiltImage, type ImageOptions, loadDefinitions } from '../definitions/load.ts';
 import type { Destination } from '../destination.ts';
-import { plainSecrets } from '../secrets.ts';
+import { createPlainSecretReader } from '../secrets.ts';
 import { findLosses } from '../trash/notices.ts';
 import type { Deployed, DeployOptions } from './deploy.ts';
 import { deployDefinitions } from './deploy-definitions.ts';
@@ -48,10 +48,10 @@ export async function planDeployment(
   destination: Destination,
   { paths, image, plainSecretsOf, saved = [], force = false }: PlanOptions,
 ): Promise<PlannedDeployment> {
-  const plain = plainSecretsOf === undefined ? undefined : plainSecrets(context, plainSecretsOf);
+  const plain = plainSecretsOf === undefined ? undefined : createPlainSecretReader(context, plainSecretsOf);
   const { definitions, images, unreadFolders } = await loadDefinitions(context, {
     paths,
-    cluster: valuesAt(destination),
+    cluster: clusterValuesOf(destination),
     local: await destination.readPatches?.(),
     containers: destination.cluster?.plan.runtime !== 'process',
     image,
@@ -73,12 +73,12 @@ export async function planDeployment(
       return planChanges(
         destination.marathon,
         each,
-        (app) => imagesOf(app).some((image) => rebuilt.includes(image)) || (isChanged && namesPathIn(sources, app)),
+        (app) => imagesOf(app).some((image) => rebuilt.includes(image)) || (isChanged && mentionsFolder(sources, app)),
         new Map(images.map(({ name, content }) => [name, content])),
       );
     }),
   );
-  for (const sentence of planned.flatMap(unnoticedFiles)) context.progress.warn(sentence);
+  for (const sentence of planned.flatMap(describeUntrackedSources)) context.progress.warn(sentence);
   const changes = planned.flatMap((each) => each.changes);
   const removed = changes.filter(({ change }) => change === 'remove').map(({ id }) => id);
   const losses = await findLosses(context, destination, removed);

@@ -19,9 +19,9 @@ export async function planRollback(
 ): Promise<Deployment> {
   const { version, skipped } = await findVersion(marathon, id, to);
   for (const each of skipped) progress.note(`skipping ${each.version}, which failed: ${each.failure}`);
-  const [current, wanted] = await Promise.all([marathon.app(id), marathon.version(id, version)]);
-  const folder = await findSourceFolder(wanted, current);
-  const plan = planRestore(current, wanted, folder, new Date());
+  const [current, desired] = await Promise.all([marathon.app(id), marathon.version(id, version)]);
+  const folder = await findSourceFolder(desired, current);
+  const plan = planRestore(current, desired, folder, new Date());
   const deployment = { title: `roll ${id} back to ${version}`, apps: [id] };
   if (plan.kind === 'stored') return { ...deployment, change: (force) => marathon.restoreVersion(id, version, force) };
   const { definition, mismatch, isSourceOnly } = plan;

@@ -1,17 +1,17 @@
 import { deployAndWait, type FailedDeployment, isFailedDeployment } from '../../apps/deployments/deployment.ts';
-import { removalOf } from '../../apps/deployments/removal.ts';
+import { planRemoval } from '../../apps/deployments/removal.ts';
 import { planRestore } from '../../apps/deployments/restore-plan.ts';
-import { planUndo, type Snapshot } from '../../apps/deployments/rollback-plan.ts';
+import { type DefinitionSnapshot, planUndo } from '../../apps/deployments/rollback-plan.ts';
+import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
 import { findSourceFolder } from '../../apps/source/folder.ts';
-import type { Trouble } from '../../apps/troubles/trouble.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, ifFound, messageOf } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
-import { type Destination, evidenceAt } from '../destination.ts';
+import { createDestinationEvidence, type Destination } from '../destination.ts';
 
-export async function readSnapshot(marathon: MarathonClient): Promise<Snapshot> {
+export async function readSnapshot(marathon: MarathonClient): Promise<DefinitionSnapshot> {
   const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
   return new Map([...apps, ...pods.map(({ spec }) => spec)].map((each) => [each.id, each]));
 }
@@ -24,7 +24,7 @@ export async function rollBack(
   context: OperationContext,
   destination: Destination,
   error: DevclusterError & { details: FailedDeployment },
-  { before, ...limits }: { before: Snapshot; timeoutMs: number; stayUpMs: number },
+  { before, ...limits }: { before: DefinitionSnapshot; timeoutMs: number; stayUpMs: number },
 ): Promise<DevclusterError> {
   const { kind, message, details } = error;
   // There is nothing to undo if no app was changed.
@@ -32,7 +32,8 @@ export async function rollBack(
   const { marathon } = destination;
   const [step] = context.progress.steps(['roll back']);
   const waiting: string[] = [];
-  const run: Run = (apps, change) => awaitRestored(context, destination, { apps, change, waiting, ...limits });
+  const run: RunRollbackChange = (apps, change) =>
+    awaitRestored(context, destination, { apps, change, waiting, ...limits });
   const files = await describeOtherFiles(details.apps, before);
   try {
     await revert(marathon, details, before, run);
@@ -50,10 +51,10 @@ export async function rollBack(
 }
 
 /** Submits one change of the rollback, and waits for these apps. It returns true so that `ifFound` can tell success. */
-type Run = (apps: readonly string[], change: () => Promise<DeploymentResult>) => Promise<true>;
+type RunRollbackChange = (apps: readonly string[], change: () => Promise<DeploymentResult>) => Promise<true>;
 
 /** Returns a sentence for each app whose folder no longer has the files of the restored version. */
-async function describeOtherFiles(ids: readonly string[], before: Snapshot): Promise<string[]> {
+async function describeOtherFiles(ids: readonly string[], before: DefinitionSnapshot): Promise<string[]> {
   const sentences: string[] = [];
   for (const stored of ids.flatMap((id) => before.get(id) ?? [])) {
     const plan = planRestore(undefined, stored, await findSourceFolder(stored), new Date());
@@ -63,13 +64,18 @@ async function describeOtherFiles(ids: readonly string[], before: Snapshot): Pro
 }
 
 /** Cancels the deployment or, if Marathon has finished it, undoes its changes. */
-async function revert(marathon: MarathonClient, failed: FailedDeployment, before: Snapshot, run: Run): Promise<void> {
+async function revert(
+  marathon: MarathonClient,
+  failed: FailedDeployment,
+  before: DefinitionSnapshot,
+  run: RunRollbackChange,
+): Promise<void> {
   const cancel = async () => (await marathon.cancelDeployment(failed.deployment, { purpose: 'rollback' }))!;
   if (await ifFound(run(failed.apps, cancel))) return;
   const options = { force: true, purpose: 'rollback' } as const;
   const { added, apps, pods } = planUndo(failed.apps, before, await readSnapshot(marathon));
   // Added apps go first, since they may hold ports and resources that the earlier ones need.
-  for (const id of added) await run([], async () => (await removalOf(marathon, id))(options));
+  for (const id of added) await run([], async () => (await planRemoval(marathon, id))(options));
   const others = failed.apps.filter((id) => before.has(id) && !pods.some((pod) => pod.id === id));
   if (others.length > 0) await run(others, () => marathon.putApps(apps, options));
   for (const pod of pods) await run([pod.id], () => marathon.putPod(pod, options));
@@ -89,11 +95,11 @@ async function awaitRestored(
   destination: Destination,
   { apps, change, timeoutMs, stayUpMs, waiting }: Restoring,
 ): Promise<true> {
-  const proof = { apps, stayUpMs, evidence: evidenceAt(destination) };
+  const proof = { apps, stayUpMs, evidence: createDestinationEvidence(destination) };
   // An app that needs an unreachable node can't run until the node returns, so the wait is aborted.
   const restored = new AbortController();
-  const onProgress = (text: string, trouble?: Trouble) => {
-    if (trouble?.kind !== 'unplaced' || !trouble.away) return;
+  const onProgress = (text: string, diagnosis?: Diagnosis) => {
+    if (diagnosis?.kind !== 'unplaced' || !diagnosis.away) return;
     waiting.push(text);
     restored.abort();
   };
@@ -101,7 +107,8 @@ async function awaitRestored(
   const outcome = await deployAndWait(destination.marathon, change, { timeoutMs, signal, proof, onProgress }).catch(
     (failure: unknown) => {
       if (isFailedDeployment(failure))
-        for (const trouble of failure.details.troubles) onProgress(`${trouble.app}: ${trouble.sentence}`, trouble);
+        for (const diagnosis of failure.details.troubles)
+          onProgress(`${diagnosis.app}: ${diagnosis.sentence}`, diagnosis);
       if (!restored.signal.aborted) throw failure;
     },
   );

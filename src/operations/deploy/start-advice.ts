@@ -5,7 +5,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { shellLine, shellWord } from '../../support/shell-word.ts';
+import { formatShellLine, quoteShellWord } from '../../support/processes/shell-quoting.ts';
 
 /** Messages of interpreters, launchers and shells about a file that doesn't exist where they start. */
 const missingFile = new RegExp(
@@ -17,7 +17,7 @@ const missingFile = new RegExp(
   'i',
 );
 const missingProgram = /: not found|no such program/i;
-const closedFolder = /EACCES|permission denied/i;
+const permissionDenied = /EACCES|permission denied/i;
 
 const advice = {
   variable:
@@ -43,11 +43,11 @@ export function jobAdvice(
   folder: string,
 ): string | undefined {
   if (!lacksFiles(output, runtime)) return undefined;
-  const line = shellLine(command);
+  const line = formatShellLine(command);
   if (runtime === 'docker')
     return adaptCommands`Nodes in Docker have none of your files and few programs. Use an image that has them: \`devcluster job run --image IMAGE -- ${line}\`, or a task of an app: \`devcluster exec APP -- ${line}\`.`;
   if (command.some((word) => word.includes(folder))) return undefined;
-  const here = shellWord(`cd ${shellLine([folder])} && exec ${line}`);
+  const here = quoteShellWord(`cd ${formatShellLine([folder])} && exec ${line}`);
   return adaptCommands`Jobs start in an empty folder. To run it in this one: \`devcluster job run -- sh -c ${here}\``;
 }
 
@@ -59,26 +59,26 @@ function withHint(error: DevclusterError, lines: readonly (string | undefined)[]
 /**
  * Adds advice to a deployment's error if an app failed to start for a well-known reason, such as files that are only in
  * the user's folder.
- * @param isRoots whether root owns the cluster, so that tasks have their app's user
+ * @param isOwnedByRoot whether root owns the cluster, so that tasks have their app's user
  */
 export async function withStartAdvice(
   error: DevclusterError & { details: FailedDeployment },
   marathon: Pick<MarathonClient, 'app'>,
   runtime: ClusterPlan['runtime'],
-  isRoots = process.getuid?.() === 0,
+  isOwnedByRoot = process.getuid?.() === 0,
 ): Promise<DevclusterError> {
-  const { troubles } = error.details;
-  for (const trouble of troubles) {
-    if (trouble.kind !== 'ended') continue;
-    if (/variable.* too long for the system/.test(trouble.end)) return withHint(error, [advice.variable, error.hint]);
-    const output = trouble.lines.join('\n');
+  const { troubles: diagnoses } = error.details;
+  for (const diagnosis of diagnoses) {
+    if (diagnosis.kind !== 'ended') continue;
+    if (/variable.* too long for the system/.test(diagnosis.end)) return withHint(error, [advice.variable, error.hint]);
+    const output = diagnosis.lines.join('\n');
     const lacksFile = lacksFiles(output, runtime);
-    const isClosed = runtime === 'process' && isRoots && closedFolder.test(output);
-    if (!lacksFile && !isClosed) continue;
-    const app = await marathon.app(trouble.app).catch(() => undefined);
-    const isInPlace = runtime === 'process' && /^\s*cd ['"]?\//.test(app?.cmd ?? '');
-    const topic = isClosed && app?.user ? 'user' : lacksFile && runtime;
-    if (!app?.cmd || app.container?.docker || isInPlace || !topic) continue;
+    const isDenied = runtime === 'process' && isOwnedByRoot && permissionDenied.test(output);
+    if (!lacksFile && !isDenied) continue;
+    const app = await marathon.app(diagnosis.app).catch(() => undefined);
+    const changesFolder = runtime === 'process' && /^\s*cd ['"]?\//.test(app?.cmd ?? '');
+    const topic = isDenied && app?.user ? 'user' : lacksFile && runtime;
+    if (!app?.cmd || app.container?.docker || changesFolder || !topic) continue;
     return withHint(error, [advice[topic], error.hint]);
   }
   return error;

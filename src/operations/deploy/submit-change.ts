@@ -1,33 +1,33 @@
-import { type Change, changeUnlocked } from '../../apps/deployments/unlocked-change.ts';
-import { isUnreachable, mayBeDone } from '../../clients/http.ts';
-import { mayBeStored } from '../../clients/timeout.ts';
+import { type MarathonChange, submitWhenUnlocked } from '../../apps/deployments/submit-when-unlocked.ts';
+import { isUnreachable, mayHaveBeenProcessed } from '../../clients/http.ts';
+import { mayBeStoredNote } from '../../clients/timeout.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 
 /**
- * Like `changeUnlocked`. If no Marathon answers in the end, but one has received the change, the error says that it may
+ * Like `submitWhenUnlocked`. If no Marathon answers in the end, but one has received the change, the error says that it may
  * still take effect.
  */
 export async function submitChange(
-  change: Change,
+  change: MarathonChange,
   isAbandoned: (deployment: string) => boolean,
   force: boolean,
 ): Promise<DeploymentResult> {
   let unanswered = false;
-  const attempt: Change = (options) =>
+  const attempt: MarathonChange = (options) =>
     change(options).catch((error: unknown) => {
-      unanswered ||= mayBeDone(error);
+      unanswered ||= mayHaveBeenProcessed(error);
       throw error;
     });
   try {
-    return await changeUnlocked(attempt, isAbandoned, force);
+    return await submitWhenUnlocked(attempt, isAbandoned, force);
   } catch (error) {
-    throw unanswered ? withOutcome(error, mayBeStored, { unanswered }) : error;
+    throw unanswered ? withOutcome(error, mayBeStoredNote, { unanswered }) : error;
   }
 }
 
 /** Adds to an error that the deployment continues, if Marathon became unreachable after it had accepted it. */
-export function afterAcceptance(error: unknown, deployment: string): unknown {
+export function withAcceptedNote(error: unknown, deployment: string): unknown {
   return withOutcome(error, 'Marathon has stored the change, and continues with it when it is back.', { deployment });
 }
 

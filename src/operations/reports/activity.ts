@@ -1,32 +1,31 @@
 import { partialNotice } from '../../apps/activity/partial.ts';
 import { readActivity } from '../../apps/activity/read.ts';
-import { clientsOf } from '../../cluster/clients.ts';
-import { byTime, matchesQuery } from '../../protocols/marathon/activity.ts';
-import { activityLine } from '../activity.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import { compareActivityByTime, matchesQuery } from '../../protocols/marathon/activity.ts';
+import { formatActivityEntry } from '../activity.ts';
 import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
 import type { ReportSubject } from './write.ts';
 
 /** How many of the newest entries a summary shows. */
-const shownEntries = 15;
+const maxEntries = 15;
 
 /**
  * Lines about what happened to the subject's apps and to the cluster, including what resets have cleared.
  * @param since milliseconds since 1970
  */
-export async function activitySummary({ record, env, isOwn }: ReportSubject, since: number): Promise<string[]> {
+export async function summarizeActivity({ record, env, isOwn }: ReportSubject, since: number): Promise<string[]> {
   const [{ entries, partial }, removed] = await Promise.all([
-    readActivity(clientsOf(record.plan).marathon, { since }).catch(() => ({ entries: [], partial: false })),
+    readActivity(createClusterClients(record.plan).marathon, { since }).catch(() => ({ entries: [], partial: false })),
     readRemovedOutput(removedOutputFolder(env, record.name), since).catch(() => []),
   ]);
   const all = [...removed.flatMap(({ activity = [] }) => activity), ...entries]
     .filter((entry) => matchesQuery(entry, { since }) && (!('app' in entry) || isOwn(entry.app)))
-    .sort(byTime);
+    .sort(compareActivityByTime);
   if (all.length === 0) return [];
-  const lines = all.slice(-shownEntries).map((entry) => {
-    const { time, subject, text } = activityLine(entry, record.plan);
+  const lines = all.slice(-maxEntries).map((entry) => {
+    const { time, subject, text } = formatActivityEntry(entry, record.plan);
     return `  ${time} ${subject} ${text}`;
   });
-  const head =
-    all.length > shownEntries ? `what happened (the last ${shownEntries} of ${all.length}):` : 'what happened:';
+  const head = all.length > maxEntries ? `what happened (the last ${maxEntries} of ${all.length}):` : 'what happened:';
   return [head, ...lines, ...(partial ? [`  ${partialNotice}`] : [])];
 }

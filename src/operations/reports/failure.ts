@@ -1,11 +1,18 @@
-import { clientsOf } from '../../cluster/clients.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
 import { messageOf } from '../../support/errors.ts';
-import { terminalText } from '../../support/terminal-text.ts';
-import { keepCluster, keepsFailed } from '../temporary/keep.ts';
-import { activitySummary } from './activity.ts';
-import { createReportFolder, listReport } from './folders.ts';
-import { lastOutput } from './last-output.ts';
-import { collectReport, type Report, type ReportSubject, serviceLines, statusOf, writeReport } from './write.ts';
+import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
+import { keepCluster, shouldKeepFailedCluster } from '../temporary/keep.ts';
+import { summarizeActivity } from './activity.ts';
+import { createReportFolder, indexReport } from './folders.ts';
+import { formatLastOutput } from './last-output.ts';
+import {
+  collectReport,
+  fetchSubjectStatus,
+  type Report,
+  type ReportSubject,
+  readServiceLines,
+  writeReport,
+} from './write.ts';
 
 /** A test that failed. */
 export interface FailedTest {
@@ -18,7 +25,7 @@ export interface FailedTest {
 }
 
 /** How many warnings of services to print; the files have all. */
-const shownLines = 10;
+const maxWarnings = 10;
 
 /**
  * Saves the state and logs of a failed test's cluster, and summarises them. With DEVCLUSTER_KEEP=1, the cluster is kept
@@ -36,7 +43,7 @@ export async function saveFailure(
   const report = await collectFailure(subject, test);
   const save = async () => {
     const own = await createReportFolder(folder, test.file, test.name);
-    await listReport(folder, test.file, await writeReport(report, own));
+    await indexReport(folder, test.file, await writeReport(report, own));
     return `full report: ${own}`;
   };
   const saved = await save().catch((error: unknown) => {
@@ -64,29 +71,29 @@ export async function concludeFailure(
   saved: string,
 ): Promise<string> {
   const head = `devcluster: the cluster '${record.name}' when ${test.name ? `'${test.name}'` : 'a test'} failed`;
-  const lines = [...lastOutput(output, test.startedAt), saved].map((line) => `  ${line}`);
-  const kept = keepsFailed(env) ? await keepCluster(record.name, env, program) : [];
-  return terminalText([head, ...summary, ...lines, ...kept].join('\n'), false);
+  const lines = [...formatLastOutput(output, test.startedAt), saved].map((line) => `  ${line}`);
+  const kept = shouldKeepFailedCluster(env) ? await keepCluster(record.name, env, program) : [];
+  return sanitizeForTerminal([head, ...summary, ...lines, ...kept].join('\n'), false);
 }
 
 async function describeFailure(subject: ReportSubject, test: FailedTest): Promise<string[]> {
   const [status, apps, logs, activity] = await Promise.allSettled([
-    statusOf(subject),
-    clientsOf(subject.record.plan).marathon.apps(),
-    warnings(subject, test.startedAt),
-    activitySummary(subject, test.startedAt),
+    fetchSubjectStatus(subject),
+    createClusterClients(subject.record.plan).marathon.apps(),
+    readServiceWarnings(subject, test.startedAt),
+    summarizeActivity(subject, test.startedAt),
   ]);
   const lines: string[] = [];
   if (status.status === 'fulfilled') {
     const nodes = status.value.nodes.map((node) => `${node.name} ${node.state}`).join(', ');
     lines.push(`  ${status.value.state}: ${nodes}`);
   } else lines.push(`  its state can't be read: ${status.reason}`);
-  const troubles = status.status === 'fulfilled' ? (status.value.troubles ?? []) : [];
+  const diagnoses = status.status === 'fulfilled' ? (status.value.troubles ?? []) : [];
   if (apps.status === 'fulfilled')
     for (const app of apps.value.filter(({ id }) => subject.isOwn(id))) {
-      const trouble = troubles.find((each) => each.app === app.id);
+      const diagnosis = diagnoses.find((each) => each.app === app.id);
       lines.push(
-        `  ${app.id}: ${app.tasksRunning} of ${app.instances} running${trouble ? `; ${trouble.sentence}` : ''}`,
+        `  ${app.id}: ${app.tasksRunning} of ${app.instances} running${diagnosis ? `; ${diagnosis.sentence}` : ''}`,
       );
     }
   if (activity.status === 'fulfilled') lines.push(...activity.value.map((line) => `  ${line}`));
@@ -94,7 +101,9 @@ async function describeFailure(subject: ReportSubject, test: FailedTest): Promis
   return lines;
 }
 
-async function warnings(subject: ReportSubject, since: number): Promise<string[]> {
-  const lines = (await serviceLines(subject, undefined, since)).filter(({ text }) => /^\S+ (WARN|ERROR) /.test(text));
-  return lines.slice(-shownLines).map(({ source, text }) => `${source} ${text}`);
+async function readServiceWarnings(subject: ReportSubject, since: number): Promise<string[]> {
+  const lines = (await readServiceLines(subject, undefined, since)).filter(({ text }) =>
+    /^\S+ (WARN|ERROR) /.test(text),
+  );
+  return lines.slice(-maxWarnings).map(({ source, text }) => `${source} ${text}`);
 }

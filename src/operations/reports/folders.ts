@@ -4,16 +4,16 @@ import { createHash } from 'node:crypto';
 import { appendFile, mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { systemCode } from '../../support/errors.ts';
-import { readTextIfExists } from '../../support/files.ts';
+import { readTextIfExists } from '../../support/files/file-io.ts';
 
 /** This hidden folder has an index of the report files for each test file. Uploads of CI artifacts skip it. */
-const lists = '.devcluster';
+const indexFolder = '.devcluster';
 
 /** Most file systems allow 255 bytes for a name; a number may be added. */
-const longestName = 200;
+const maxNameBytes = 200;
 
-const listOf = (folder: string, file: string) =>
-  join(folder, lists, createHash('sha256').update(file).digest('hex').slice(0, 16));
+const indexFileOf = (folder: string, file: string) =>
+  join(folder, indexFolder, createHash('sha256').update(file).digest('hex').slice(0, 16));
 
 /**
  * Creates a folder for the report about a test: `<folder>/<file>/<name>`. If there is one already, because the test was
@@ -35,8 +35,8 @@ export async function createReportFolder(folder: string, file: string, name: str
 }
 
 /** Adds the files of a report to the index, so that `removeReports` finds them. */
-export async function listReport(folder: string, file: string, written: readonly string[]): Promise<void> {
-  const list = listOf(folder, file);
+export async function indexReport(folder: string, file: string, written: readonly string[]): Promise<void> {
+  const list = indexFileOf(folder, file);
   await mkdir(dirname(list), { recursive: true });
   await appendFile(list, written.map((path) => `${relative(folder, path)}\n`).join(''));
 }
@@ -46,8 +46,10 @@ export async function listReport(folder: string, file: string, written: readonly
  * @param file only those about the tests of this file
  */
 export async function removeReports(folder: string, file?: string): Promise<void> {
-  const names = file === undefined ? await readdir(join(folder, lists)).catch(() => []) : [];
-  for (const list of file === undefined ? names.map((name) => join(folder, lists, name)) : [listOf(folder, file)]) {
+  const names = file === undefined ? await readdir(join(folder, indexFolder)).catch(() => []) : [];
+  for (const list of file === undefined
+    ? names.map((name) => join(folder, indexFolder, name))
+    : [indexFileOf(folder, file)]) {
     const written = (await readTextIfExists(list))?.split('\n').filter(Boolean) ?? [];
     for (const path of [...written.map((each) => join(folder, each)), list])
       if (isBelow(folder, path)) await removeWithFolders(folder, path);
@@ -76,7 +78,7 @@ function folderName(text: string): string {
     .replace(/^[-.]+|-+$/g, '');
   let name = '';
   for (const character of plain) {
-    if (Buffer.byteLength(name + character) > longestName) break;
+    if (Buffer.byteLength(name + character) > maxNameBytes) break;
     name += character;
   }
   return name || 'test';

@@ -1,11 +1,11 @@
 import { withoutAgentLines } from '../../apps/tasks/files.ts';
-import { excerptOf } from '../../support/informative-line.ts';
+import { tailWithErrorLine } from '../../support/text/error-line.ts';
 import type { TaskOutput } from './task-output.ts';
 
 /** These limits keep the summary to about one screen. */
-const mostStreams = 6;
-const mostLines = 24;
-const longestLine = 200;
+const maxStreams = 6;
+const maxLines = 24;
+const maxLineLength = 200;
 
 interface Section extends TaskOutput {
   app: string;
@@ -18,7 +18,7 @@ interface Section extends TaskOutput {
  * @param output redacted already, since a secret that is cut isn't recognised
  * @param startedAt the test's start, in milliseconds since 1970
  */
-export function lastOutput(output: readonly TaskOutput[], startedAt: number): string[] {
+export function formatLastOutput(output: readonly TaskOutput[], startedAt: number): string[] {
   const isOld = ({ writtenAt }: TaskOutput) => Number(writtenAt < startedAt);
   const byStream = (a: TaskOutput, b: TaskOutput) => Number(b.stream === 'stderr') - Number(a.stream === 'stderr');
   const all = output
@@ -30,10 +30,10 @@ export function lastOutput(output: readonly TaskOutput[], startedAt: number): st
   const distinct = firstOfEach(all, ({ app, stream, text }) => `${app} ${stream} ${text}`);
   // An app with many instances doesn't displace other apps.
   const ranked = new Set([...firstOfEach(distinct, ({ app, stream }) => `${app} ${stream}`), ...distinct]);
-  const shown = [...ranked].slice(0, mostStreams).sort(byStream);
-  const counts = shareLines(shown);
-  const lines = shown.flatMap((section, i) => sectionLines(section, counts[i]!));
-  const omitted = distinct.length - shown.length;
+  const selected = [...ranked].slice(0, maxStreams).sort(byStream);
+  const counts = shareLines(selected);
+  const lines = selected.flatMap((section, i) => sectionLines(section, counts[i]!));
+  const omitted = distinct.length - selected.length;
   return omitted > 0 ? [...lines, `${omitted} more not shown`] : lines;
 }
 
@@ -55,8 +55,8 @@ function firstOfEach(sections: readonly Section[], keyOf: (section: Section) => 
 /** How many lines each section gets; stderr gets three for each of stdout, since stack traces are long. */
 function shareLines(sections: readonly Section[]): number[] {
   const counts = sections.map(() => 0);
-  let left = mostLines;
-  for (let round = 0; round < mostLines; round++)
+  let left = maxLines;
+  for (let round = 0; round < maxLines; round++)
     sections.forEach(({ stream, lines }, i) => {
       const added = Math.min(stream === 'stderr' ? 3 : 1, lines.length - counts[i]!, left);
       counts[i]! += added;
@@ -66,9 +66,9 @@ function shareLines(sections: readonly Section[]): number[] {
 }
 
 function sectionLines({ app, stream, lines }: Section, count: number): string[] {
-  const cut = (line: string) => (line.length > longestLine ? `${line.slice(0, longestLine)}…` : line);
-  const shown = excerptOf(lines, count);
-  const part = `, ${shown.length > count ? 'an error and the ' : ''}last ${count} lines`;
+  const cut = (line: string) => (line.length > maxLineLength ? `${line.slice(0, maxLineLength)}…` : line);
+  const selected = tailWithErrorLine(lines, count);
+  const part = `, ${selected.length > count ? 'an error and the ' : ''}last ${count} lines`;
   const head = `${stream} of ${app}${count < lines.length ? part : ''}:`;
-  return [head, ...shown.map((line) => `  ${cut(line)}`)];
+  return [head, ...selected.map((line) => `  ${cut(line)}`)];
 }

@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ActivityEntry } from '../../protocols/marathon/activity.ts';
 import { statePaths } from '../../runtime/paths.ts';
-import { writeFileAtomic } from '../../support/files.ts';
+import { writeFileAtomic } from '../../support/files/file-io.ts';
 import type { Variables } from '../context.ts';
 import type { TaskOutput } from './task-output.ts';
 
@@ -20,7 +20,7 @@ export interface RemovedOutput {
 }
 
 /** A report reads the newest resets until it has this many characters. */
-const mostRead = 4_000_000;
+const maxCharacters = 4_000_000;
 
 /** The folder is inside the cluster's, so it is removed with the cluster. */
 export function removedOutputFolder(env: Variables, cluster: string): string {
@@ -37,14 +37,14 @@ export async function saveRemovedOutput(folder: string, removed: RemovedOutput):
 /** @param since only of resets since then, in milliseconds since 1970 */
 export async function readRemovedOutput(folder: string, since = 0): Promise<RemovedOutput[]> {
   const names = await readdir(folder).catch(() => []);
-  const wanted = names.filter((name) => /^\d+-\w+\.json$/.test(name) && Number.parseInt(name, 10) >= since);
+  const recent = names.filter((name) => /^\d+-\w+\.json$/.test(name) && Number.parseInt(name, 10) >= since);
   const found: RemovedOutput[] = [];
   let length = 0;
-  for (const name of wanted.sort().reverse()) {
+  for (const name of recent.sort().reverse()) {
     const text = await readFile(join(folder, name), 'utf8');
     found.push(JSON.parse(text) as RemovedOutput);
     length += text.length;
-    if (length > mostRead) break;
+    if (length > maxCharacters) break;
   }
   return found;
 }

@@ -2,8 +2,8 @@ import { isTaskOf } from '../../apps/tasks/app-tasks.ts';
 import { lastLinesOfStream } from '../../apps/tasks/logs.ts';
 import type { TaskLines } from '../../apps/tasks/stream-reader.ts';
 import type { MasterState, MesosClient, Sandbox, TaskState } from '../../clients/mesos.ts';
+import { untilAborted } from '../../support/async/promises.ts';
 import { ifFound, messageOf } from '../../support/errors.ts';
-import { untilAborted } from '../../support/settle.ts';
 
 /** The last lines of one of a task's streams. */
 export interface TaskOutput {
@@ -20,12 +20,12 @@ export interface TaskOutput {
 /** The limit for all tasks together, so that a report is completed even if agents hang. */
 const timeoutMs = 5_000;
 /** How many of the last lines of each stream to read. */
-const mostLines = 500;
+const maxLines = 500;
 
 /** The output in a task's sandbox; empty streams are left out. */
 export async function readSandboxOutput(mesos: MesosClient, sandbox: Sandbox): Promise<TaskOutput[]> {
   const read = async (stream: TaskLines['stream']): Promise<TaskOutput[]> => {
-    const lines = await lastLinesOfStream(mesos, sandbox, stream, mostLines);
+    const lines = await lastLinesOfStream(mesos, sandbox, stream, maxLines);
     if (lines.length === 0) return [];
     // Agents report whole seconds.
     const writtenAt = ((await mesos.modifiedAt(sandbox, stream)) ?? 0) + 999;

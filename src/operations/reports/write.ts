@@ -2,18 +2,18 @@
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
 import { storedValues } from '../../apps/secrets/store.ts';
 import { isTaskOf } from '../../apps/tasks/app-tasks.ts';
-import { askTroubles } from '../../apps/troubles/ask.ts';
-import { clientsOf } from '../../cluster/clients.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
-import { readServiceLogs } from '../../cluster/service-logs.ts';
-import { describe, type StatusDocument } from '../../cluster/status.ts';
+import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
+import { inspectCluster, type StatusDocument } from '../../cluster/status.ts';
 import type { LogLine } from '../../runtime/types.ts';
 import { messageOf } from '../../support/errors.ts';
-import { redact } from '../../support/redact.ts';
+import { redact } from '../../support/secrets/redact.ts';
 import type { Variables } from '../context.ts';
-import { secretStore } from '../secrets.ts';
+import { openSecretStore } from '../secrets.ts';
 import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
 import { readTaskOutput, type TaskOutput } from './task-output.ts';
 
@@ -53,24 +53,25 @@ export async function collectReport(
   const { record, isOwn } = subject;
   const find = async (name: string, content: Promise<unknown>) =>
     [name, await content.catch((error: unknown) => `can't be read: ${messageOf(error)}\n`)] as const;
-  const ownApps = async () => (await clientsOf(record.plan).marathon.appsWithTasks()).filter(({ id }) => isOwn(id));
+  const ownApps = async () =>
+    (await createClusterClients(record.plan).marathon.appsWithTasks()).filter(({ id }) => isOwn(id));
   const nodeLog = async (name: string) =>
-    (await serviceLines(subject, name, since)).map(({ source, text }) => `${source} ${text}\n`).join('');
+    (await readServiceLines(subject, name, since)).map(({ source, text }) => `${source} ${text}\n`).join('');
   const apps = ownApps();
   const [secrets, tasks, lines, ...found] = await Promise.all([
-    storedValues(secretStore(subject, record.name)),
-    outputOf(subject, apps, since),
+    storedValues(openSecretStore(subject, record.name)),
+    collectTaskOutput(subject, apps, since),
     summary,
-    find('status.json', statusOf(subject)),
+    find('status.json', fetchSubjectStatus(subject)),
     find('apps.json', apps),
-    find('history.json', Promise.resolve(historyOf(subject))),
+    find('history.json', Promise.resolve(buildHistory(subject))),
     ...record.plan.nodes.map(({ name }) => find(`${name}.log`, nodeLog(name))),
   ]);
   const all = { tasks, lines, contents: found.map(([, content]) => content) };
   const safe = redact([all], secrets)[0]!.content;
   const files = found.map(([name], i) => [name, asText(safe.contents[i])]);
   return {
-    files: { ...Object.fromEntries(files), 'tasks.log': tasksLog(safe.tasks) },
+    files: { ...Object.fromEntries(files), 'tasks.log': formatTasksLog(safe.tasks) },
     output: safe.tasks.output,
     summary: safe.lines,
   };
@@ -85,21 +86,21 @@ export async function writeReport({ files }: Report, folder: string): Promise<st
     .sort();
 }
 
-export function statusOf({ record, runtime, isOwn }: ReportSubject): Promise<StatusDocument> {
-  const troubles: typeof askTroubles = async (...asked) =>
-    (await askTroubles(...asked)).filter(({ app }) => isOwn(app));
-  return describe(record, runtime, { troubles });
+export function fetchSubjectStatus({ record, runtime, isOwn }: ReportSubject): Promise<StatusDocument> {
+  const diagnoses: typeof fetchDiagnoses = async (...args) =>
+    (await fetchDiagnoses(...args)).filter(({ app }) => isOwn(app));
+  return inspectCluster(record, runtime, { troubles: diagnoses });
 }
 
 /** @param node undefined: all */
-export async function serviceLines({ record, runtime }: ReportSubject, node: string | undefined, since?: number) {
+export async function readServiceLines({ record, runtime }: ReportSubject, node: string | undefined, since?: number) {
   const lines: LogLine[] = [];
   const query = { since, follow: false, signal: new AbortController().signal };
   await readServiceLogs(runtime, record.plan, node, query, (line) => lines.push(line));
   return lines;
 }
 
-function historyOf({ record, calls }: ReportSubject) {
+function buildHistory({ record, calls }: ReportSubject) {
   const { plan } = record;
   return {
     cluster: record.name,
@@ -114,8 +115,12 @@ function historyOf({ record, calls }: ReportSubject) {
   };
 }
 
-async function outputOf({ record, env, group }: ReportSubject, apps: Promise<{ id: string }[]>, since?: number) {
-  const { mesos, marathon } = clientsOf(record.plan);
+async function collectTaskOutput(
+  { record, env, group }: ReportSubject,
+  apps: Promise<{ id: string }[]>,
+  since?: number,
+) {
+  const { mesos, marathon } = createClusterClients(record.plan);
   // The group is fetched for redaction, which finds the secrets of pods nowhere else.
   const current = marathon.group(group).catch(() => undefined);
   // The apps of a run's set-up are outside the worker's group.
@@ -132,7 +137,7 @@ async function outputOf({ record, env, group }: ReportSubject, apps: Promise<{ i
   };
 }
 
-function tasksLog({ output, problems }: { output: readonly TaskOutput[]; problems: readonly string[] }): string {
+function formatTasksLog({ output, problems }: { output: readonly TaskOutput[]; problems: readonly string[] }): string {
   const lines = output.flatMap(({ taskId, stream, text }) =>
     text.split('\n').map((line) => `${taskId}/${stream} ${line}\n`),
   );

@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { accessSync, constants, existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { clusterEnvironment } from '../../cluster/access/environment.ts';
 import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
 import { down } from '../../cluster/down.ts';
-import { clusterEnvironment } from '../../cluster/environment.ts';
-import type { ClusterOwner } from '../../cluster/owner.ts';
+import type { ClusterOwner } from '../../cluster/state/owner.ts';
 import { endpointsByLeaders } from '../../cluster/status.ts';
 import { type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
@@ -13,9 +13,9 @@ import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { OperationContext, Variables } from '../context.ts';
-import { clusterApps } from '../destination.ts';
-import { configuredTimeout, storeSecretsOf } from '../up.ts';
-import { guard, ownerHere } from './reaper.ts';
+import { createClusterDestination } from '../destination.ts';
+import { configuredTimeout, storeLoadedSecrets } from '../up.ts';
+import { acquireReaper, currentOwner } from './reaper.ts';
 
 /** A temporary cluster that is ready. */
 export interface TemporaryCluster extends UpResult {
@@ -29,7 +29,7 @@ export interface TemporaryCluster extends UpResult {
  * @param owner by default, this process
  * @throws DevclusterError after removing what was created
  */
-export async function startTemporary(
+export async function startTemporaryCluster(
   context: OperationContext,
   loaded: LoadedConfig,
   owner?: ClusterOwner,
@@ -37,18 +37,18 @@ export async function startTemporary(
   const clusters = createClusterContext(context);
   const { name } = loaded.config;
   // If another process owns the cluster, its reaper is responsible.
-  const release = owner ? async () => {} : guard(clusters.records.paths.root, context.env);
+  const release = owner ? async () => {} : acquireReaper(clusters.records.paths.root, context.env);
   const remove = async () => {
-    const ending = createClusterContext({ ...context, signal: new AbortController().signal });
-    const record = await ending.records.read(name).catch(() => undefined);
+    const cleanupContext = createClusterContext({ ...context, signal: new AbortController().signal });
+    const record = await cleanupContext.records.read(name).catch(() => undefined);
     // A record without an owner means that the cluster is kept because a test has failed.
-    if (!record || record.owner) await down(ending, name, { keepData: false, wait: true });
+    if (!record || record.owner) await down(cleanupContext, name, { keepData: false, wait: true });
     await release();
   };
   let result: UpResult | undefined;
   try {
-    result = await up(clusters, { loaded, keepFailed: false, wait: true, owner: owner ?? ownerHere() });
-    const problems = await storeSecretsOf(context, result, loaded);
+    result = await up(clusters, { loaded, keepFailed: false, wait: true, owner: owner ?? currentOwner() });
+    const problems = await storeLoadedSecrets(context, result, loaded);
     if (problems.length > 0)
       throw new DevclusterError('missing', 'SECRET_MISSING', problems.join('\n'), {
         hint: 'Use the path of an existing file, or set the variable.',
@@ -70,7 +70,7 @@ export function warnNotRemoved({ progress }: OperationContext, name: string): (e
 }
 
 /** Tests deploy many apps, so those without a health check need to stay up for a shorter time than for commands. */
-export const deployingForTests = { stayUpMs: 250, throwsIfReplaced: true } as const;
+export const testDeployOptions = { stayUpMs: 250, throwsIfReplaced: true } as const;
 
 /** Deploys the catalog entries of a temporary cluster's configuration, and these apps. */
 export async function deployFirstApps(
@@ -88,15 +88,15 @@ export async function deployFirstApps(
     lenient: true,
   });
   const isLiteral = apps.every((app) => typeof app !== 'string');
-  const options = { ...configuredTimeout(config), ...deployingForTests, together: true, isLiteral };
-  await deployProject(context, clusterApps(context, cluster), project, options);
+  const options = { ...configuredTimeout(config), ...testDeployOptions, together: true, isLiteral };
+  await deployProject(context, createClusterDestination(context, cluster), project, options);
 }
 
 /**
  * Returns the environment for a test's cluster. If the user can't write the state folder, as with a random user id in a
  * container, XDG_STATE_HOME is set to a temporary folder.
  */
-export function environmentOf(
+export function resolveTestEnvironment(
   { stateHome }: { stateHome?: string | undefined },
   env: Variables = process.env,
 ): Variables {
@@ -116,6 +116,6 @@ function canCreate(folder: string): boolean {
 }
 
 /** Generates a unique name for a temporary cluster. */
-export function newName(kind: 'test' | 'run'): string {
+export function generateClusterName(kind: 'test' | 'run'): string {
   return `${kind}-${randomBytes(5).toString('hex')}`;
 }

@@ -1,11 +1,11 @@
 import { createClusterContext } from '../../cluster/context.ts';
-import { withClusterLock } from '../../cluster/lock.ts';
-import { silentProgress } from '../../support/progress.ts';
-import { shellWord } from '../../support/shell-word.ts';
+import { withClusterLock } from '../../cluster/state/lock.ts';
+import { noProgress } from '../../support/logging/progress.ts';
+import { quoteShellWord } from '../../support/processes/shell-quoting.ts';
 import type { Variables } from '../context.ts';
 
 /** Whether the user wants to keep the cluster of a failed test, to inspect it. */
-export function keepsFailed(env: Variables = process.env): boolean {
+export function shouldKeepFailedCluster(env: Variables = process.env): boolean {
   return env.DEVCLUSTER_KEEP === '1';
 }
 
@@ -16,17 +16,17 @@ export function keepsFailed(env: Variables = process.env): boolean {
  */
 export async function keepCluster(name: string, env: Variables, program = 'npx devcluster'): Promise<string[]> {
   const { signal } = new AbortController();
-  const { records } = createClusterContext({ env, progress: silentProgress, signal });
-  await withClusterLock(records.paths, name, { doing: 'a failed test', wait: true }, async () => {
+  const { records } = createClusterContext({ env, progress: noProgress, signal });
+  await withClusterLock(records.paths, name, { command: 'a failed test', wait: true }, async () => {
     const record = await records.read(name);
     if (!record) return;
     const { owner, ...rest } = record;
     if (owner) await records.write(rest);
   });
   const { XDG_STATE_HOME: home } = env;
-  const place = home === process.env.XDG_STATE_HOME ? '' : `XDG_STATE_HOME=${shellWord(home ?? '')} `;
+  const envPrefix = home === process.env.XDG_STATE_HOME ? '' : `XDG_STATE_HOME=${quoteShellWord(home ?? '')} `;
   return [
-    `  it stays; open it:   ${place}${program} open -c ${name}`,
-    `            remove it: ${place}${program} down -c ${name}`,
+    `  it stays; open it:   ${envPrefix}${program} open -c ${name}`,
+    `            remove it: ${envPrefix}${program} down -c ${name}`,
   ];
 }

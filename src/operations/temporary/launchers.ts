@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import { valueOr } from '../../support/errors.ts';
-import { identify, isAlive, readStat } from '../../support/process.ts';
-import { psSync } from '../../support/ps.ts';
+import { identifyProcess, isAlive, readStat } from '../../support/processes/process.ts';
+import { psSync } from '../../support/processes/ps.ts';
 import type { Variables } from '../context.ts';
 
 /** What vitest, Jest, Mocha and Playwright Test set in their workers. Other processes may have inherited it. */
@@ -33,7 +33,7 @@ const pollMs = 1_000;
  */
 export function watchNpm(env: Variables, onEnd: () => void): () => void {
   const pid = findNpm(env);
-  const npm = pid === undefined ? undefined : identify(pid);
+  const npm = pid === undefined ? undefined : identifyProcess(pid);
   if (!npm) return () => {};
   // Without /proc, `isAlive` would start ps each time.
   const isRunning = () =>

@@ -5,8 +5,8 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { type ClusterOwner, ownThisProcess } from '../../cluster/owner.ts';
-import { packageRoot } from '../../support/package-root.ts';
+import { type ClusterOwner, createProcessOwner } from '../../cluster/state/owner.ts';
+import { packageRoot } from '../../support/package/package-root.ts';
 import { findTestRunner } from './launchers.ts';
 
 /** The environment variable that marks a reaper. Its value is the folder of the clusters' records. */
@@ -16,7 +16,7 @@ export const reaperVariable = 'DEVCLUSTER_REAPER';
  * The variables that the clean-up needs to find the clusters and the Docker engine; it gets no others of the tests'
  * environment.
  */
-const passedOn = [
+const inheritedVariables = [
   'PATH',
   'HOME',
   'USER',
@@ -60,8 +60,8 @@ let owner: ClusterOwner | undefined;
 const reapers = new Map<string, { child: ChildProcess; clusters: number }>();
 
 /** This process, or this worker thread, as the owner of the clusters it starts. */
-export function ownerHere(): ClusterOwner {
-  owner ??= ownThisProcess();
+export function currentOwner(): ClusterOwner {
+  owner ??= createProcessOwner();
   return owner;
 }
 
@@ -70,20 +70,20 @@ export function ownerHere(): ClusterOwner {
  * @param root the folder of the clusters' records
  * @returns a function to call when the cluster is gone; it resolves when a reaper that is no longer needed has ended
  */
-export function guard(root: string, env: Readonly<Record<string, string | undefined>>): () => Promise<void> {
+export function acquireReaper(root: string, env: Readonly<Record<string, string | undefined>>): () => Promise<void> {
   const existing = reapers.get(root);
-  const reaper = existing && lives(existing.child) ? existing : { child: start(root, env), clusters: 0 };
+  const reaper = existing && isRunning(existing.child) ? existing : { child: startReaper(root, env), clusters: 0 };
   reapers.set(root, reaper);
   reaper.clusters++;
-  let left = false;
+  let isReleased = false;
   return async () => {
-    if (left) return;
-    left = true;
+    if (isReleased) return;
+    isReleased = true;
     reaper.clusters--;
     if (reaper.clusters > 0) return;
     if (reapers.get(root) === reaper) reapers.delete(root);
     const { child } = reaper;
-    if (!lives(child)) return;
+    if (!isRunning(child)) return;
     child.ref();
     const ended = new Promise((resolve) => child.once('exit', resolve));
     child.stdin?.end('bye\n');
@@ -92,16 +92,16 @@ export function guard(root: string, env: Readonly<Record<string, string | undefi
 }
 
 /** A process that couldn't be started has no pid, and never ends. */
-function lives(child: ChildProcess): boolean {
+function isRunning(child: ChildProcess): boolean {
   return child.pid !== undefined && child.exitCode === null && child.signalCode === null;
 }
 
-function start(root: string, env: Readonly<Record<string, string | undefined>>): ChildProcess {
-  const variables = passedOn.flatMap((name) => (env[name] === undefined ? [] : [[name, env[name]]]));
+function startReaper(root: string, env: Readonly<Record<string, string | undefined>>): ChildProcess {
+  const variables = inheritedVariables.flatMap((name) => (env[name] === undefined ? [] : [[name, env[name]]]));
   const prune = [process.execPath, join(packageRoot(), 'bin', 'devcluster.js'), 'prune', '--test', '--quiet'];
   const runner = findTestRunner();
   const lines = runner === undefined ? script : watchScript(runner) + script;
-  const child = spawn('/bin/sh', ['-c', lines, 'devcluster-reaper', ...prune, '--owner', ownerHere().id], {
+  const child = spawn('/bin/sh', ['-c', lines, 'devcluster-reaper', ...prune, '--owner', currentOwner().id], {
     cwd: '/',
     // So that Ctrl-C and signals to the owner's group don't reach it.
     detached: true,

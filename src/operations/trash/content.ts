@@ -3,12 +3,12 @@
 import { type Removal, removalsOf } from '../../apps/trash/removals.ts';
 import { parseVolume, volumesOf } from '../../apps/trash/volumes.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
-import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/trash.ts';
+import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/data/trash.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
-import { sleep } from '../../support/retry.ts';
+import { sleep } from '../../support/async/retry.ts';
 
 /** The trash of all nodes. */
 export interface ClusterTrash {
@@ -20,7 +20,7 @@ export interface ClusterTrash {
 }
 
 /** How long to wait for volumes that are about to be destroyed. */
-const arrivalMs = 5000;
+const arrivalTimeoutMs = 5000;
 
 /** All apps and pods with their instances. */
 export async function readWorkloads(marathon: MarathonClient): Promise<(AppInfo | PodStatus)[]> {
@@ -36,10 +36,10 @@ export async function readTrash(
   group: string,
   signal: AbortSignal,
 ): Promise<ClusterTrash> {
-  const deadline = performance.now() + arrivalMs;
+  const deadline = performance.now() + arrivalTimeoutMs;
   for (;;) {
     const nodes = await readTrashes(plan, signal);
-    const volumes = nodes.flatMap((node) => node.volumes).filter((id) => isOf(id, group));
+    const volumes = nodes.flatMap((node) => node.volumes).filter((id) => belongsToGroup(id, group));
     const workloads = volumes.length > 0 ? await readWorkloads(marathon).catch(() => undefined) : undefined;
     const used = workloads?.flatMap(volumesOf).flat() ?? volumes;
     const isSettled = volumes.every((id) => used.includes(id));
@@ -49,7 +49,7 @@ export async function readTrash(
   }
 }
 
-function isOf(volume: string, group: string): boolean {
+function belongsToGroup(volume: string, group: string): boolean {
   const app = parseVolume(volume)?.app;
   return app !== undefined && isWithin(app, group);
 }
@@ -68,9 +68,9 @@ export function removalsIn({ removals }: ClusterTrash, group: string): Removal[]
 
 export async function deleteRemovals(
   trash: ClusterTrash,
-  doomed: readonly Removal[],
+  removals: readonly Removal[],
   signal: AbortSignal,
 ): Promise<void> {
-  for (const entry of doomed.flatMap(({ entries }) => entries))
+  for (const entry of removals.flatMap(({ entries }) => entries))
     await removeEntry(trashOn(trash, entry.node), entry.id, signal);
 }

@@ -4,7 +4,7 @@ import { allApps, type Definitions } from '../../apps/definitions/definition.ts'
 import { type DataLoss, describeLoss, restoreCommand } from '../../apps/trash/loss.ts';
 import { defaultRemoval, hasData } from '../../apps/trash/removals.ts';
 import { declaredVolumes, volumesOf } from '../../apps/trash/volumes.ts';
-import { type NodeTrash, readTrashes } from '../../cluster/trash.ts';
+import { type NodeTrash, readTrashes } from '../../cluster/data/trash.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
@@ -30,13 +30,16 @@ export async function findLosses(
     .filter(({ declared }) => declared.length > 0);
   const nodes = cluster && found.length > 0 ? await readTrashes(cluster.plan, signal) : undefined;
   return found.flatMap(({ app, volumes, declared }) => {
-    const fate = declared.every(({ isOnRootDisk }) => isOnRootDisk) ? fateOf(volumes, nodes) : 'disk';
-    return fate ? { app, fate, volumes } : [];
+    const outcome = declared.every(({ isOnRootDisk }) => isOnRootDisk) ? predictDataOutcome(volumes, nodes) : 'disk';
+    return outcome ? { app, fate: outcome, volumes } : [];
   });
 }
 
 /** Returns undefined if the app has never had data. An upstream Marathon may not list stopped instances' volumes. */
-function fateOf(volumes: readonly string[], nodes: readonly NodeTrash[] | undefined): DataLoss['fate'] | undefined {
+function predictDataOutcome(
+  volumes: readonly string[],
+  nodes: readonly NodeTrash[] | undefined,
+): DataLoss['fate'] | undefined {
   if (!nodes) return 'target';
   if (nodes.some(({ state }) => state === 'upstream')) return 'upstream';
   if (volumes.length === 0) return undefined;

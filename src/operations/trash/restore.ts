@@ -5,16 +5,22 @@
  */
 
 import { catalogGroup } from '../../apps/catalog/installed.ts';
-import { definitionOf } from '../../apps/definitions/answers.ts';
 import { isPod } from '../../apps/definitions/definition.ts';
+import { toAppDefinition } from '../../apps/definitions/responses.ts';
 import { planRestore, type StoredVersion } from '../../apps/deployments/restore-plan.ts';
-import type { Change } from '../../apps/deployments/unlocked-change.ts';
+import type { MarathonChange } from '../../apps/deployments/submit-when-unlocked.ts';
 import { findSourceFolder } from '../../apps/source/folder.ts';
 import { restoreCommand } from '../../apps/trash/loss.ts';
-import { assignVolumes, type Holder, type Located, type Removal, replacementTime } from '../../apps/trash/removals.ts';
+import {
+  assignVolumes,
+  type LocatedTrashEntry,
+  type Removal,
+  replacementTime,
+  type VolumeHolder,
+} from '../../apps/trash/removals.ts';
 import { declaredVolumes, parseVolume, volumesOf } from '../../apps/trash/volumes.ts';
 import type { AppInput } from '../../clients/marathon.ts';
-import { changeUnansweredWithin } from '../../clients/timeout.ts';
+import { createUnconfirmedChangeError } from '../../clients/timeout.ts';
 import {
   copyEntry,
   putEntry,
@@ -23,15 +29,15 @@ import {
   removeMark,
   setPaused,
   swapEntry,
-} from '../../cluster/trash.ts';
+} from '../../cluster/data/trash.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { RestoreMark } from '../../protocols/trash.ts';
+import { graceMs, withDeadline } from '../../support/async/deadline.ts';
+import { retry } from '../../support/async/retry.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
-import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { inStep } from '../../support/progress.ts';
-import { retry } from '../../support/retry.ts';
-import { inTurn } from '../app-lock.ts';
+import { runAsStep } from '../../support/logging/progress.ts';
+import { withAppLock } from '../app-lock.ts';
 import type { OperationContext } from '../context.ts';
 import { type DeployOptions, runDeployment } from '../deploy/deploy.ts';
 import { submitChange } from '../deploy/submit-change.ts';
@@ -45,12 +51,12 @@ export interface Restored {
   instances: number;
 }
 
-type Options = Pick<DeployOptions, 'timeoutSeconds' | 'force' | 'notesInstances'>;
+type RestoreOptions = Pick<DeployOptions, 'timeoutSeconds' | 'force' | 'logsInstanceChanges'>;
 
-interface Restore {
+interface RestoreRun {
   context: OperationContext;
   destination: ClusterDestination;
-  options: Options;
+  options: RestoreOptions;
   trash: ClusterTrash;
   removal: Removal;
 }
@@ -58,7 +64,7 @@ interface Restore {
 const keptForHintMs = 24 * 3_600_000;
 
 /** The app as Marathon has it. */
-interface Current {
+interface CurrentApp {
   definition: AppInput;
   instances: number;
   /** The persistence ids of each instance's volumes. */
@@ -73,21 +79,21 @@ export function restoreApp(
   context: OperationContext,
   destination: ClusterDestination,
   { app, choose }: { app: string; choose: (trash: ClusterTrash) => Removal },
-  options: Options,
+  options: RestoreOptions,
 ): Promise<Restored> {
-  const turn = { id: app, doing: verbatim('devcluster trash restore'), timeoutSeconds: options.timeoutSeconds };
-  return inTurn(context, destination, turn, async () => {
-    const { signal, lastWords } = context;
+  const lock = { id: app, command: verbatim('devcluster trash restore'), timeoutSeconds: options.timeoutSeconds };
+  return withAppLock(context, destination, lock, async () => {
+    const { signal, interruptMessages } = context;
     const trash = await readTrash({ plan: destination.cluster.plan, marathon: destination.marathon }, app, signal);
     if (!trash.isSettled && !(await readWorkloads(destination.marathon)).some(({ id }) => id === app))
       throw new DevclusterError('conflict', 'STILL_REMOVING', `The data of ${app} hasn't reached the trash yet`, {
         hint: 'Run the command again when its tasks have ended.',
       });
-    const restore: Restore = { context, destination, options, trash, removal: choose(trash) };
-    const mark = await prepare(restore);
+    const restore: RestoreRun = { context, destination, options, trash, removal: choose(trash) };
+    const mark = await prepareRestore(restore);
     const ready = trash.nodes.filter(({ state }) => state === 'ready');
     const unfinished = `No data is lost, but ${app} may be stopped or lack it until ${restoreCommand(app, restore.removal.id)} has finished.`;
-    lastWords?.add(unfinished);
+    interruptMessages?.add(unfinished);
     try {
       await Promise.all(ready.map((node) => setPaused(node, true, signal)));
       await moveData(restore, mark).catch((error: unknown) => {
@@ -95,23 +101,23 @@ export function restoreApp(
       });
       return await startAgain(restore, mark);
     } finally {
-      lastWords?.delete(unfinished);
+      interruptMessages?.delete(unfinished);
       await Promise.allSettled(ready.map((node) => setPaused(node, false, AbortSignal.timeout(1000))));
     }
   });
 }
 
 /** Checks the preconditions before the app is changed, and returns the mark to put on the trash entries. */
-async function prepare(restore: Restore): Promise<RestoreMark> {
+async function prepareRestore(restore: RestoreRun): Promise<RestoreMark> {
   const { context, trash, removal } = restore;
   const { app, entries, missing } = removal;
-  const away = unreachableNodes(trash);
-  const needed = missing > 0 ? away : away.filter((name) => entries.some(({ node }) => node === name));
-  if (needed.length > 0) throw nodesDown(`The data of ${app}`, needed);
+  const unreachable = unreachableNodes(trash);
+  const needed = missing > 0 ? unreachable : unreachable.filter((name) => entries.some(({ node }) => node === name));
+  if (needed.length > 0) throw nodesDownError(`The data of ${app}`, needed);
   if (missing > 0 && !removal.isUnfinished)
     context.progress.warn(`${missing} of the volumes of ${app} aren't in the trash; only the others are restored`);
   const current = await readCurrent(restore);
-  const holders = current ? holdersOf(app, trash.nodes, current) : [];
+  const holders = current ? findHolders(app, trash.nodes, current) : [];
   const names = declaredVolumes(current?.definition ?? storedDefinition(removal)).map(({ name }) => name);
   const lacking = entries.map(({ volume }) => parseVolume(volume)?.name ?? '').find((name) => !names.includes(name));
   if (lacking !== undefined) {
@@ -130,22 +136,24 @@ async function prepare(restore: Restore): Promise<RestoreMark> {
   return { startedAt, instances: Math.max(...counts.map((count) => count ?? 0)) };
 }
 
-async function moveData(restore: Restore, mark: RestoreMark): Promise<void> {
+async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
   const { context, destination, options, trash, removal } = restore;
   const { signal, progress } = context;
   const entries = removal.entries.map((entry) => ({ ...entry, restore: { ...entry.restore, ...mark } }));
   for (const { node, ...entry } of entries) await putEntry(trashOn(trash, node), entry, signal);
-  const { current, holders } = await inStep(progress, `find volumes for ${removal.app}`, () => awaitVolumes(restore));
+  const { current, holders } = await runAsStep(progress, `find volumes for ${removal.app}`, () =>
+    awaitVolumes(restore),
+  );
   const assigned = assignVolumes(entries, holders);
   if (!assigned) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${removal.app} was changed meanwhile`);
   if (entries.every(({ restore: { into } }) => into !== undefined)) return;
-  const stop = { title: `stop ${removal.app}`, apps: [], change: asInterim(scaling(restore, current, 0)) };
+  const stop = { title: `stop ${removal.app}`, apps: [], change: asInterim(planScaling(restore, current, 0)) };
   await runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true });
   const replaced = { removedAt: mark.startedAt, volumes: assigned.size, definition: current.definition };
-  await inStep(progress, `restore the data of ${removal.app}`, async () => {
+  await runAsStep(progress, `restore the data of ${removal.app}`, async () => {
     for (const [id, { node, volume }] of assigned) {
       const copies = entries.filter((entry) => entry.id === id);
-      await bringTo(restore, copies, node);
+      await moveEntryTo(restore, copies, node);
       await swapEntry(trashOn(trash, node), id, { volume, replaced }, options.timeoutSeconds * 1000, signal);
     }
   });
@@ -159,7 +167,11 @@ async function moveData(restore: Restore, mark: RestoreMark): Promise<void> {
 }
 
 /** Moves an entry to the target node and deletes its other copies, which would be outdated once the app runs. */
-async function bringTo({ context: { signal }, trash }: Restore, copies: readonly Located[], target: string) {
+async function moveEntryTo(
+  { context: { signal }, trash }: RestoreRun,
+  copies: readonly LocatedTrashEntry[],
+  target: string,
+) {
   const others = copies.filter(({ node }) => node !== target);
   if (others.length === copies.length) {
     const { node, ...entry } = others[0]!;
@@ -169,38 +181,38 @@ async function bringTo({ context: { signal }, trash }: Restore, copies: readonly
 }
 
 /** Marathon only creates volumes for instances that it launches, so a new app runs for a moment without its data. */
-async function awaitVolumes(restore: Restore): Promise<{ current: Current; holders: Holder[] }> {
+async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp; holders: VolumeHolder[] }> {
   const { context, destination, options, trash, removal } = restore;
   const { signal } = context;
-  const { own, cluster } = destination;
+  const { ownDeployments, cluster } = destination;
   const timeoutMs = options.timeoutSeconds * 1000;
   const deadline = performance.now() + timeoutMs;
-  const wanted = instancesIn(removal);
+  const desired = instancesIn(removal);
   const before = await readCurrent(restore);
-  if (!before || holdersOf(removal.app, trash.nodes, before).length < wanted) {
+  if (!before || findHolders(removal.app, trash.nodes, before).length < desired) {
     const change = before
-      ? asInterim(scaling(restore, before, Math.max(wanted, before.instances)))
-      : await creation(restore);
-    const submitted = submitChange(change, own.isAbandoned, options.force === true);
-    await byDeadline(submitted, deadline + graceMs, () => changeUnansweredWithin(timeoutMs));
+      ? asInterim(planScaling(restore, before, Math.max(desired, before.instances)))
+      : await planCreation(restore);
+    const submitted = submitChange(change, ownDeployments.isAbandoned, options.force === true);
+    await withDeadline(submitted, deadline + graceMs, () => createUnconfirmedChangeError(timeoutMs));
   }
-  const look = async () => {
+  const checkVolumes = async () => {
     const current = await readCurrent(restore);
-    const holders = current ? holdersOf(removal.app, await readTrashes(cluster.plan, signal), current) : [];
-    if (current && holders.length >= wanted) return { current, holders };
-    const message = `${removal.app} has volumes for ${holders.length} of ${wanted} instances`;
+    const holders = current ? findHolders(removal.app, await readTrashes(cluster.plan, signal), current) : [];
+    if (current && holders.length >= desired) return { current, holders };
+    const message = `${removal.app} has volumes for ${holders.length} of ${desired} instances`;
     throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, {
       hint: adaptCommands('`devcluster apps` says why.'),
     });
   };
-  return retry(look, { timeoutMs: deadline - performance.now(), maxDelayMs: 200, signal });
+  return retry(checkVolumes, { timeoutMs: deadline - performance.now(), maxDelayMs: 200, signal });
 }
 
 /**
  * Starts the app, and then removes the marks, so that the command can be repeated until then. The marks are also
  * removed if the deployment fails.
  */
-async function startAgain(restore: Restore, { instances }: RestoreMark): Promise<Restored> {
+async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Promise<Restored> {
   const { context, destination, options, removal } = restore;
   const { app, id } = removal;
   const ids = new Set(removal.entries.map((entry) => entry.id));
@@ -208,10 +220,10 @@ async function startAgain(restore: Restore, { instances }: RestoreMark): Promise
     for (const node of await readTrashes(destination.cluster.plan, context.signal))
       for (const entry of node.entries) if (ids.has(entry.id)) await removeMark(node, entry.id, context.signal);
   };
-  const change: Change = async (force) => {
+  const change: MarathonChange = async (force) => {
     const current = await readCurrent(restore);
     if (!current) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} was removed meanwhile`);
-    return scaling(restore, current, instances)(force);
+    return planScaling(restore, current, instances)(force);
   };
   const start = { title: `start ${app}`, apps: [app], change };
   await runDeployment(context, destination, start, { ...options, throwsIfReplaced: true }).catch(async (error) => {
@@ -224,10 +236,10 @@ async function startAgain(restore: Restore, { instances }: RestoreMark): Promise
   return { app, id, volumes: ids.size, instances };
 }
 
-async function readCurrent({ destination, removal }: Restore): Promise<Current | undefined> {
+async function readCurrent({ destination, removal }: RestoreRun): Promise<CurrentApp | undefined> {
   const found = (await readWorkloads(destination.marathon)).find(({ id }) => id === removal.app);
   const instances = found && ('spec' in found ? found.spec.scaling.instances : found.instances);
-  return found && { definition: definitionOf(found), instances: instances ?? 0, volumes: volumesOf(found) };
+  return found && { definition: toAppDefinition(found), instances: instances ?? 0, volumes: volumesOf(found) };
 }
 
 /**
@@ -235,12 +247,12 @@ async function readCurrent({ destination, removal }: Restore): Promise<Current |
  * may still list an instance that it has released.
  * @throws DevclusterError if the node of an instance is unreachable or has no trash
  */
-function holdersOf(app: string, nodes: ClusterTrash['nodes'], current: Current): Holder[] {
+function findHolders(app: string, nodes: ClusterTrash['nodes'], current: CurrentApp): VolumeHolder[] {
   return current.volumes.flatMap((volumes) => {
     const holder = nodes.find((node) => volumes.some((id) => node.volumes.includes(id)));
     if (holder) return { node: holder.node, volumes };
-    const away = unreachableNodes({ nodes });
-    if (away.length > 0) throw nodesDown(`A volume of ${app}`, away);
+    const unreachable = unreachableNodes({ nodes });
+    if (unreachable.length > 0) throw nodesDownError(`A volume of ${app}`, unreachable);
     if (nodes.every(({ state }) => state === 'ready')) return [];
     throw new DevclusterError('missing', 'NO_TRASH', `A volume of ${app} is on a node that has no trash`, {
       hint: adaptCommands('`devcluster up` upgrades nodes of an older devcluster.'),
@@ -249,7 +261,7 @@ function holdersOf(app: string, nodes: ClusterTrash['nodes'], current: Current):
 }
 
 /** Returns the change that recreates the app from its stored definition, with source labels for the current files. */
-async function creation({ context, destination: { marathon }, removal }: Restore): Promise<Change> {
+async function planCreation({ context, destination: { marathon }, removal }: RestoreRun): Promise<MarathonChange> {
   const stored = withInstances(storedDefinition(removal), instancesIn(removal));
   const version = stored as unknown as StoredVersion;
   const plan = planRestore(undefined, version, await findSourceFolder(version), new Date());
@@ -258,7 +270,11 @@ async function creation({ context, destination: { marathon }, removal }: Restore
   return (force) => (isPod(definition) ? marathon.putPod(definition, force) : marathon.putApp(definition, force));
 }
 
-function scaling({ destination: { marathon } }: Restore, current: Current, instances: number): Change {
+function planScaling(
+  { destination: { marathon } }: RestoreRun,
+  current: CurrentApp,
+  instances: number,
+): MarathonChange {
   const { definition } = current;
   // Marathon would restart a pod that is put unchanged.
   if (current.instances === instances) return (force) => marathon.putApps([], force);
@@ -267,7 +283,7 @@ function scaling({ destination: { marathon } }: Restore, current: Current, insta
 }
 
 /** Marks a change as a step that `rollback` must not return to. */
-function asInterim(change: Change): Change {
+function asInterim(change: MarathonChange): MarathonChange {
   return (force) => change({ ...force, purpose: 'restore' });
 }
 
@@ -280,7 +296,7 @@ function storedDefinition({ app, id, entries }: Removal): AppInput {
   const [newest] = entries
     .flatMap(({ definition }) => (definition as { version?: string } | undefined) ?? [])
     .sort((a, b) => (b.version ?? '').localeCompare(a.version ?? ''));
-  if (newest) return definitionOf(newest);
+  if (newest) return toAppDefinition(newest);
   throw new DevclusterError('missing', 'NO_DEFINITION', `The trash has the data of ${app}, but not its definition`, {
     hint: `Deploy it, then run ${restoreCommand(app, id)}.`,
   });
@@ -290,7 +306,7 @@ function instancesIn({ entries }: Removal): number {
   return new Set(entries.map(({ instance }) => instance)).size;
 }
 
-function nodesDown(what: string, nodes: readonly string[]): DevclusterError {
+function nodesDownError(what: string, nodes: readonly string[]): DevclusterError {
   const message = `${what} needs ${nodes.join(' or ')}, whose agent is unreachable`;
   return new DevclusterError('missing', 'NODE_NOT_RUNNING', message, {
     hint: adaptCommands('Bring it back with `devcluster up`, then run the command again.'),

@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseVolume } from '../../apps/trash/volumes.ts';
-import { keptOn } from '../../cluster/kept-on.ts';
-import type { PlannedRecord } from '../../cluster/record.ts';
-import { readTrashes } from '../../cluster/trash.ts';
+import { findAppsWithDataOn } from '../../cluster/data/app-data.ts';
+import { readTrashes } from '../../cluster/data/trash.ts';
+import type { PlannedRecord } from '../../cluster/state/record.ts';
 import { valueOr } from '../../support/errors.ts';
 
 /** Describes the users' data that removing a cluster would delete, in a phrase for each kind. */
@@ -14,7 +14,7 @@ export async function describeStoredData({ plan, phase }: PlannedRecord, signal:
   // Marathon knows the volumes of agents in Docker that can't list them, unless the cluster is down.
   const unlisted = nodes.filter(({ workDir, state }) => !workDir && state !== 'ready').map(({ node }) => node);
   const isDown = phase === 'stopped' || phase === 'kept';
-  const others = unlisted.length > 0 && !isDown ? await keptOn(plan, unlisted) : [];
+  const others = unlisted.length > 0 && !isDown ? await findAppsWithDataOn(plan, unlisted) : [];
   const kinds = {
     'the persistent volumes of': [...volumes.map(ownerOf), ...others],
     'the trash with the data of': trashed.map(({ volume }) => ownerOf(volume)),

@@ -7,7 +7,7 @@ export type BalancedApp = Pick<AppDefinition, 'id'> &
   Partial<Pick<AppDefinition, 'labels' | 'container' | 'portDefinitions' | 'healthChecks'>>;
 
 /** One port of an app, as the load balancer serves it. */
-export interface Service {
+export interface BalancerService {
   appId: string;
   /** The port's position among the app's ports, from 0. */
   index: number;
@@ -32,7 +32,7 @@ export interface Service {
 }
 
 /** The services of an app: its enabled ports that belong to any group. */
-export function listServices(app: BalancedApp): Service[] {
+export function listBalancerServices(app: BalancedApp): BalancerService[] {
   const { labels = {} } = app;
   const mappings = app.container?.portMappings ?? [];
   const ports =
@@ -44,7 +44,7 @@ export function listServices(app: BalancedApp): Service[] {
   });
 }
 
-function readService(app: BalancedApp, index: number, servicePort: number): Service {
+function readService(app: BalancedApp, index: number, servicePort: number): BalancerService {
   const { labels = {} } = app;
   const read = (name: string) => readLabel(labels, index, name);
   const path = parsePathRule(read('PATH') ?? '');
@@ -57,7 +57,7 @@ function readService(app: BalancedApp, index: number, servicePort: number): Serv
     index,
     port: Number(read('PORT') ?? servicePort),
     opensPort: read('FRONTEND_HEAD') === undefined,
-    mode: (read('MODE')?.toLowerCase() as Service['mode'] | undefined) ?? defaultMode,
+    mode: (read('MODE')?.toLowerCase() as BalancerService['mode'] | undefined) ?? defaultMode,
     virtualHosts,
     path,
     weight: Number(read('BACKEND_WEIGHT') ?? 0) || (path ? 1 : 0),

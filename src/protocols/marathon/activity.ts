@@ -120,18 +120,18 @@ export function matchesQuery(entry: ActivityEntry, { app = '/', since = 0, after
   return isOfType && entry.revision > after && isWithin(appOfEntry(entry), app) && Date.parse(entry.at) >= since;
 }
 
-export function byTime(a: ActivityEntry, b: ActivityEntry): number {
+export function compareActivityByTime(a: ActivityEntry, b: ActivityEntry): number {
   return Date.parse(a.at) - Date.parse(b.at) || a.id - b.id;
 }
 
 /** The path and query of a request. */
-export function activityRequest(query: ActivityQuery): string {
+export function buildActivityPath(query: ActivityQuery): string {
   const given = Object.entries(query).filter(([, value]) => value !== undefined);
   return `${activityPath}?${new URLSearchParams(Object.fromEntries(given))}`;
 }
 
 /** The exit code in the message of a task's last status. */
-export function exitCodeOf(message: string): { exitCode?: number } {
+export function parseExitCode(message: string): { exitCode?: number } {
   const [, status] = /^(?:Command|Container) exited with status (\d+)/.exec(message) ?? [];
   return status === undefined ? {} : { exitCode: Number(status) };
 }

@@ -58,7 +58,7 @@ export const appFields = {
 export const legacyAppFields = ['ipAddress', 'ports', 'storeUrls', 'uris'] as const;
 
 /** The fields of an app in Marathon's responses that aren't a part of its definition. */
-export const answerOnly: ReadonlySet<string> = new Set([
+export const responseOnlyFields: ReadonlySet<string> = new Set([
   'version',
   'versionInfo',
   'tasks',

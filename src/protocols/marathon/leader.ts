@@ -1,4 +1,4 @@
-import { type HttpCall, httpJson } from '../../support/http-client.ts';
+import { type HttpCall, httpJson } from '../../support/http/client.ts';
 
 /**
  * Asks the server of an event stream for the `host:port` of the leading Marathon.

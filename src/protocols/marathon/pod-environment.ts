@@ -1,7 +1,7 @@
 import type { EnvironmentVariable } from '../mesos/types.ts';
 import { usesHostNetwork } from './definition/normalize.ts';
 import type { PodContainer, PodDefinition, PodEndpoint } from './pods.ts';
-import { javaDouble, labelVariables, ownVariables, type TaskContext } from './task-environment.ts';
+import { definitionVariables, formatJavaDouble, labelVariables, type TaskContext } from './task-environment.ts';
 
 /** The environment of a pod's containers. Source: mesos/TaskGroupBuilder.scala of Marathon. */
 
@@ -16,7 +16,7 @@ export interface BoundEndpoint extends PodEndpoint {
 }
 
 /** The endpoints of all containers with their host ports, which are in the same order. */
-export function boundEndpoints(pod: PodDefinition, hostPorts: readonly (number | undefined)[]): BoundEndpoint[] {
+export function bindEndpoints(pod: PodDefinition, hostPorts: readonly (number | undefined)[]): BoundEndpoint[] {
   const all = pod.containers.flatMap(({ name, endpoints = [] }) =>
     endpoints.map((one) => ({ ...one, container: name })),
   );
@@ -43,7 +43,7 @@ function portVariables(pod: PodDefinition, endpoints: readonly BoundEndpoint[], 
 }
 
 /** The environment of a container. Later entries override earlier ones of the same name. */
-export function containerEnvironment(
+export function buildContainerEnvironment(
   pod: PodDefinition,
   container: PodContainer,
   host: string,
@@ -53,8 +53,8 @@ export function containerEnvironment(
   const { resources, labels = {} } = container;
   const byName = new Map<string, EnvironmentVariable>();
   const set = (variable: EnvironmentVariable) => byName.set(variable.name, variable);
-  for (const variable of ownVariables(pod.env, pod.secrets)) set(variable);
-  for (const variable of ownVariables(container.environment ?? {}, pod.secrets)) set(variable);
+  for (const variable of definitionVariables(pod.env, pod.secrets)) set(variable);
+  for (const variable of definitionVariables(container.environment ?? {}, pod.secrets)) set(variable);
   const own: [string, string][] = [
     ['HOST', host],
     ['MESOS_TASK_ID', context.taskId],
@@ -63,9 +63,9 @@ export function containerEnvironment(
     ['MARATHON_APP_VERSION', pod.version],
     ['MARATHON_CONTAINER_ID', container.name],
     ['MARATHON_APP_ENFORCE_GROUP_ROLE', context.enforceRole ? 'TRUE' : 'FALSE'],
-    ['MARATHON_CONTAINER_RESOURCE_CPUS', javaDouble(resources.cpus)],
-    ['MARATHON_CONTAINER_RESOURCE_MEM', javaDouble(resources.mem)],
-    ['MARATHON_CONTAINER_RESOURCE_DISK', javaDouble(resources.disk)],
+    ['MARATHON_CONTAINER_RESOURCE_CPUS', formatJavaDouble(resources.cpus)],
+    ['MARATHON_CONTAINER_RESOURCE_MEM', formatJavaDouble(resources.mem)],
+    ['MARATHON_CONTAINER_RESOURCE_DISK', formatJavaDouble(resources.disk)],
     ['MARATHON_CONTAINER_RESOURCE_GPUS', String(resources.gpus)],
     ...labelVariables({ ...pod.labels, ...labels }),
     ...portVariables(pod, endpoints, context.config.envVarsPrefix ?? ''),

@@ -16,7 +16,7 @@ const maxVariableLength = 512;
 const labelPrefix = 'MARATHON_APP_LABEL_';
 
 /** A double as Java prints it: `1.0`, `0.1`, `1.0E-4`. */
-export function javaDouble(value: number): string {
+export function formatJavaDouble(value: number): string {
   if (value === 0 || (Math.abs(value) >= 1e-3 && Math.abs(value) < 1e7))
     return Number.isInteger(value) ? value.toFixed(1) : String(value);
   const [mantissa = '0', exponent = '0'] = value.toExponential().split('e');
@@ -40,9 +40,9 @@ function contextVariables(app: AppDefinition, { taskId, enforceRole }: TaskConte
     ['MARATHON_APP_ID', app.id],
     ['MARATHON_APP_VERSION', app.version],
     ...(image === undefined ? [] : ([['MARATHON_APP_DOCKER_IMAGE', image]] as [string, string][])),
-    ['MARATHON_APP_RESOURCE_CPUS', javaDouble(app.cpus)],
-    ['MARATHON_APP_RESOURCE_MEM', javaDouble(app.mem)],
-    ['MARATHON_APP_RESOURCE_DISK', javaDouble(app.disk)],
+    ['MARATHON_APP_RESOURCE_CPUS', formatJavaDouble(app.cpus)],
+    ['MARATHON_APP_RESOURCE_MEM', formatJavaDouble(app.mem)],
+    ['MARATHON_APP_RESOURCE_DISK', formatJavaDouble(app.disk)],
     ['MARATHON_APP_RESOURCE_GPUS', String(app.gpus)],
     ['MARATHON_APP_ENFORCE_GROUP_ROLE', enforceRole ? 'TRUE' : 'FALSE'],
     ...labelVariables(app.labels),
@@ -90,7 +90,10 @@ function portVariables(
 }
 
 /** Converts the definition's own variables. Secrets stay references, which the agent resolves. */
-export function ownVariables(env: AppDefinition['env'], secrets: AppDefinition['secrets']): EnvironmentVariable[] {
+export function definitionVariables(
+  env: AppDefinition['env'],
+  secrets: AppDefinition['secrets'],
+): EnvironmentVariable[] {
   return Object.entries(env).flatMap(([name, value]): EnvironmentVariable[] => {
     if (typeof value === 'string') return [{ name, value }];
     const source = Object.hasOwn(secrets, value.secret) ? secrets[value.secret]?.source : undefined;
@@ -101,7 +104,7 @@ export function ownVariables(env: AppDefinition['env'], secrets: AppDefinition['
 }
 
 /** The environment of a task. Later entries override earlier ones of the same name. */
-export function taskEnvironment(
+export function buildTaskEnvironment(
   app: AppDefinition,
   host: string,
   hostPorts: readonly (number | undefined)[],
@@ -113,6 +116,6 @@ export function taskEnvironment(
   for (const [name, value] of contextVariables(app, context)) set({ name, value });
   set({ name: `${prefix}HOST`, value: host });
   for (const [name, value] of portVariables(app, hostPorts, context.random)) set({ name: prefix + name, value });
-  for (const variable of ownVariables(app.env, app.secrets)) set(variable);
+  for (const variable of definitionVariables(app.env, app.secrets)) set(variable);
   return [...byName.values()];
 }

@@ -1,5 +1,5 @@
 /** Content negotiation for the Mesos v1 HTTP APIs of the embedded master and agent: JSON or protobuf. */
-import { type HttpAnswer, HttpError, type HttpRequest } from '../../support/http-server.ts';
+import { HttpError, type HttpRequest, type HttpResult } from '../../support/http/server.ts';
 import { fromJson, JsonFormError, parseJsonBody } from './json-form.ts';
 import { fromProtobuf, ProtobufError, toProtobuf } from './protobuf-form.ts';
 
@@ -45,9 +45,9 @@ export async function readCall<T>(request: HttpRequest, name: string): Promise<T
 }
 
 function contentType(request: HttpRequest): string {
-  const type = request.headers['content-type'];
-  if (type === undefined) throw new HttpError(400, "Expecting 'Content-Type' to be present");
-  return type.split(';')[0]!.trim().toLowerCase();
+  const header = request.headers['content-type'];
+  if (header === undefined) throw new HttpError(400, "Expecting 'Content-Type' to be present");
+  return header.split(';')[0]!.trim().toLowerCase();
 }
 
 function parseJson(text: string): unknown {
@@ -65,7 +65,7 @@ function parseJson(text: string): unknown {
  * @param header Message-Accept for the records of a streamed response, which has a media type of its own
  * @throws HttpError 406
  */
-export function acceptedEncoding(
+export function negotiateEncoding(
   { headers }: HttpRequest,
   name: string,
   header: 'Accept' | 'Message-Accept' = 'Accept',
@@ -78,7 +78,7 @@ export function acceptedEncoding(
 }
 
 /** Builds a response with status 200 and the encoded message. */
-export function encodedAnswer({ contentType, encode }: Encoding, message: object): HttpAnswer {
+export function buildEncodedResponse({ contentType, encode }: Encoding, message: object): HttpResult {
   return { status: 200, headers: { 'Content-Type': contentType }, body: encode(message) };
 }
 
@@ -87,7 +87,7 @@ function accepts(header: string | undefined, type: string): boolean {
   if (header === undefined) return true;
   const [main, sub] = type.split('/');
   return header.split(',').some((entry) => {
-    const [range = '', ...parameters] = entry.split(';').map((piece) => piece.trim().toLowerCase());
+    const [range = '', ...parameters] = entry.split(';').map((part) => part.trim().toLowerCase());
     const [rangeMain, rangeSub] = range.split('/');
     const matches = (rangeMain === '*' || rangeMain === main) && (rangeSub === '*' || rangeSub === sub);
     return matches && !parameters.some((parameter) => /^q=0(\.0*)?$/.test(parameter));

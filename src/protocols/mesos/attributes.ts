@@ -12,12 +12,12 @@ export class AttributeError extends Error {}
  */
 export function parseAttributes(text: string): Attribute[] {
   const attributes: Attribute[] = [];
-  for (const piece of text.split(/[;\n]/)) {
-    if (piece.trim() === '') continue;
-    const colon = piece.indexOf(':');
-    if (colon <= 0) throw new AttributeError(`Invalid attribute key:value pair '${piece.trim()}'`);
-    const name = piece.slice(0, colon).trim();
-    attributes.push({ name, ...parseValue(name, piece.slice(colon + 1)) });
+  for (const pair of text.split(/[;\n]/)) {
+    if (pair.trim() === '') continue;
+    const colon = pair.indexOf(':');
+    if (colon <= 0) throw new AttributeError(`Invalid attribute key:value pair '${pair.trim()}'`);
+    const name = pair.slice(0, colon).trim();
+    attributes.push({ name, ...parseValue(name, pair.slice(colon + 1)) });
   }
   return attributes;
 }
@@ -26,7 +26,7 @@ export function parseAttributes(text: string): Attribute[] {
  * Says why a text is invalid as the value of an attribute. The upstream agent exits if it gets an invalid value.
  * @returns undefined if the text is valid
  */
-export function attributeFault(text: string): string | undefined {
+export function validateAttributeValue(text: string): string | undefined {
   const value = withoutSpaces(text);
   if (value === '') return 'is empty';
   if (['{}', '[]', '()'].some((pair) => !bracketsMatch(value, pair))) return 'has unbalanced brackets';
@@ -38,8 +38,8 @@ export function attributeFault(text: string): string | undefined {
 }
 
 function parseValue(name: string, text: string): Omit<Attribute, 'name'> {
-  const fault = attributeFault(text);
-  if (fault) throw new AttributeError(`Attribute '${name}': its value '${text.trim()}' ${fault}`);
+  const problem = validateAttributeValue(text);
+  if (problem) throw new AttributeError(`Attribute '${name}': its value '${text.trim()}' ${problem}`);
   const value = withoutSpaces(text);
   const ranges = parseRanges(value);
   if (ranges) return { type: 'RANGES', ranges: { range: ranges } };

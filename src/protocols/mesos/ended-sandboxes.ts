@@ -14,10 +14,10 @@ import { messageOf, valueOr } from '../../support/errors.ts';
 const batchSize = 200;
 
 /**
- * Splits a list into batches that `measure` and `removeSandboxes` can take at once.
+ * Splits a list into batches that `measure` and `removeFoldersWithoutMounts` can take at once.
  * @throws the signal's reason
  */
-export function* batchesOf<T>(list: readonly T[], signal: AbortSignal): Iterable<T[]> {
+export function* splitIntoBatches<T>(list: readonly T[], signal: AbortSignal): Iterable<T[]> {
   for (let at = 0; at < list.length; at += batchSize) {
     signal.throwIfAborted();
     yield list.slice(at, at + batchSize);
@@ -25,11 +25,14 @@ export function* batchesOf<T>(list: readonly T[], signal: AbortSignal): Iterable
 }
 
 /** @returns the program's stdout and, if it has failed, the first line of its stderr */
-function run([program = '', ...args]: readonly string[], signal: AbortSignal) {
+function runProgram([program = '', ...args]: readonly string[], signal: AbortSignal) {
   const env = { PATH: ['/usr/bin', '/bin', process.env.PATH].filter(Boolean).join(':'), LC_ALL: 'C' };
   return new Promise<{ printed: string; failure: string | undefined }>((resolve) => {
-    execFile(program, args, { cwd: '/', env, signal, maxBuffer: 16 << 20 }, (error, printed, complaints) =>
-      resolve({ printed, failure: error ? complaints.split('\n', 1)[0] || `${program}: ${error.code}` : undefined }),
+    execFile(program, args, { cwd: '/', env, signal, maxBuffer: 16 << 20 }, (error, stdout, stderr) =>
+      resolve({
+        printed: stdout,
+        failure: error ? stderr.split('\n', 1)[0] || `${program}: ${error.code}` : undefined,
+      }),
     );
   });
 }
@@ -40,25 +43,28 @@ function run([program = '', ...args]: readonly string[], signal: AbortSignal) {
  * turn between batches.
  */
 export async function* findSandboxes(workDir: string, signal: AbortSignal): AsyncIterable<string> {
-  for (const agent of foldersIn(join(workDir, 'slaves')))
-    for (const framework of foldersIn(join(agent, 'frameworks'))) {
-      for (const batch of batchesOf(foldersIn(join(framework, 'executors')), signal)) {
-        for (const executor of batch) yield* foldersIn(join(executor, 'runs'));
+  for (const agent of listSubfolders(join(workDir, 'slaves')))
+    for (const framework of listSubfolders(join(agent, 'frameworks'))) {
+      for (const batch of splitIntoBatches(listSubfolders(join(framework, 'executors')), signal)) {
+        for (const executor of batch) yield* listSubfolders(join(executor, 'runs'));
         await setImmediate();
       }
     }
 }
 
-function foldersIn(folder: string): string[] {
+function listSubfolders(folder: string): string[] {
   const entries = valueOr(() => readdirSync(folder, { withFileTypes: true }), []);
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(folder, name));
 }
 
 /** Measures each folder's disk usage in bytes, as far as it can be read. Folders that don't exist are left out. */
-export async function measure(directories: readonly string[], signal: AbortSignal): Promise<Map<string, number>> {
-  const { printed } = await run(['du', '-skx', '--', ...directories], signal);
+export async function measureFolders(
+  directories: readonly string[],
+  signal: AbortSignal,
+): Promise<Map<string, number>> {
+  const { printed: stdout } = await runProgram(['du', '-skx', '--', ...directories], signal);
   const sizes = new Map<string, number>();
-  for (const [, kilobytes, path = ''] of printed.matchAll(/^(\d+)\t(.*)$/gm)) sizes.set(path, Number(kilobytes) * 1024);
+  for (const [, kilobytes, path = ''] of stdout.matchAll(/^(\d+)\t(.*)$/gm)) sizes.set(path, Number(kilobytes) * 1024);
   for (const directory of directories) if (!sizes.has(directory) && existsSync(directory)) sizes.set(directory, 0);
   return sizes;
 }
@@ -67,20 +73,20 @@ export async function measure(directories: readonly string[], signal: AbortSigna
  * Removes folders below `workDir`, such as sandboxes, except those in which something is mounted.
  * @returns the reason for each folder that is left
  */
-export async function removeSandboxes(
+export async function removeFoldersWithoutMounts(
   workDir: string,
   directories: readonly string[],
   signal: AbortSignal,
 ): Promise<Map<string, string>> {
   const left = new Map<string, string>();
-  const mounts = await mountsIn(workDir);
+  const mounts = await listMountPoints(workDir);
   for (const directory of directories) {
     const mount = mounts.find((path) => `${path}/`.startsWith(`${directory}/`));
     if (mount !== undefined) left.set(directory, `a file system is mounted at ${mount}`);
   }
   const free = directories.filter((directory) => !left.has(directory));
   try {
-    await removeFolders(free, signal).catch(() => removeReadOnly(free.filter(existsSync), signal));
+    await removeFolders(free, signal).catch(() => removeReadOnlyFolders(free.filter(existsSync), signal));
   } catch (error) {
     for (const directory of free.filter(existsSync)) left.set(directory, messageOf(error));
   }
@@ -95,7 +101,7 @@ async function removeFolders(folders: readonly string[], signal: AbortSignal): P
   if (folders.length === 0) return;
   const command =
     process.platform === 'linux' ? ['rm', '-rf', '--', ...folders] : ['find', ...folders, '-xdev', '-delete'];
-  const { failure } = await run(command, signal);
+  const { failure } = await runProgram(command, signal);
   if (failure !== undefined) throw new Error(failure);
 }
 
@@ -103,27 +109,27 @@ async function removeFolders(folders: readonly string[], signal: AbortSignal): P
  * Makes folders writable, and then removes them. Files keep their permissions, since a file may be a hard link into a
  * volume.
  */
-async function removeReadOnly(folders: readonly string[], signal: AbortSignal): Promise<void> {
+async function removeReadOnlyFolders(folders: readonly string[], signal: AbortSignal): Promise<void> {
   if (folders.length === 0) return;
   signal.throwIfAborted();
   const find = ['find', ...folders, '-xdev', '-type', 'd'];
   // A folder that can't be read has to be changed before find enters it; the others can be changed together.
   const unreadable = ['!', '-perm', '-500', '-exec', 'chmod', 'u+rwx', '{}', ';'];
   const readOnly = ['!', '-perm', '-200', '-exec', 'chmod', 'u+w', '{}', '+'];
-  await run([...find, '(', ...unreadable, '-o', ...readOnly, ')'], signal);
+  await runProgram([...find, '(', ...unreadable, '-o', ...readOnly, ')'], signal);
   await removeFolders(folders, signal);
 }
 
 /** Lists the mount points below a folder, as paths that begin with `folder`. Source: proc_pid_mountinfo(5). */
-async function mountsIn(folder: string): Promise<string[]> {
+async function listMountPoints(folder: string): Promise<string[]> {
   if (process.platform !== 'linux') return [];
-  const [real, table] = await Promise.all([realpath(folder), readFile('/proc/self/mountinfo', 'utf8')]);
+  const [resolvedFolder, table] = await Promise.all([realpath(folder), readFile('/proc/self/mountinfo', 'utf8')]);
   return table
     .split('\n')
     .map((line) => line.split(' ')[4] ?? '')
     .map((path) => path.replace(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8))))
-    .filter((path) => path.startsWith(`${real}/`))
-    .map((path) => join(folder, relative(real, path)));
+    .filter((path) => path.startsWith(`${resolvedFolder}/`))
+    .map((path) => join(folder, relative(resolvedFolder, path)));
 }
 
 /** Removes the folders above a removed sandbox that are empty. It is synchronous, so that no launch begins meanwhile. */

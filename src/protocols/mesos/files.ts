@@ -19,7 +19,7 @@ export const rawRead = { type: 'application/octet-stream', offsetHeader: 'devclu
 export const maxRawReadBytes = 1 << 20;
 
 /** Returns the length of the data without an incomplete UTF-8 character at its end. */
-export function wholeCharacters(data: Uint8Array): number {
+export function lengthOfCompleteUtf8(data: Uint8Array): number {
   for (let back = 1; back <= Math.min(3, data.length); back++) {
     const byte = data[data.length - back]!;
     if (byte < 0x80) break;
@@ -35,4 +35,4 @@ function utf8SequenceLength(leadingByte: number): number {
 }
 
 /** The prefix of the line in a task's `stderr` in which the embedded agent reports why a health check has failed. */
-export const checkFailureNote = 'devcluster: the health check ';
+export const checkFailurePrefix = 'devcluster: the health check ';

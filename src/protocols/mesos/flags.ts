@@ -1,7 +1,7 @@
 /** Parses the command-line flags and MESOS_* variables of the embedded master and agent from tables of flags. */
 import { hostname as systemHostname } from 'node:os';
 import { messageOf } from '../../support/errors.ts';
-import { FlagError, parseDuration, parseFlags } from '../../support/flags.ts';
+import { FlagError, parseDuration, parseFlags } from '../../support/processes/server-flags.ts';
 import { AttributeError } from './attributes.ts';
 import { ResourceError } from './resources.ts';
 
@@ -21,12 +21,12 @@ type ValuesOf<Table> = { [Key in keyof Table]: Table[Key] extends Flag<infer T> 
 
 /** A flag with a default. */
 export function flag<T>(name: string, fallback: string, parse: (text: string) => T): Flag<T> {
-  return { name, fallback, read: (text = fallback) => named(name, () => parse(text)) };
+  return { name, fallback, read: (text = fallback) => withFlagNameInErrors(name, () => parse(text)) };
 }
 
 /** A flag whose value is undefined unless it is given. */
-export function optional<T>(name: string, parse: (text: string) => T): Flag<T | undefined> {
-  return { name, read: (text) => (text === undefined ? undefined : named(name, () => parse(text))) };
+export function optionalFlag<T>(name: string, parse: (text: string) => T): Flag<T | undefined> {
+  return { name, read: (text) => (text === undefined ? undefined : withFlagNameInErrors(name, () => parse(text))) };
 }
 
 /** Hides a flag from /flags, because its value is a secret or the path of one. */
@@ -34,7 +34,7 @@ export const hidden = <T>(row: Flag<T>): Flag<T> => ({ ...row, hidden: true });
 
 export const isOn = (text: string) => text === 'true';
 
-export function json<T>(text: string): T {
+export function parseJsonFlag<T>(text: string): T {
   try {
     return JSON.parse(text) as T;
   } catch (error) {
@@ -47,7 +47,7 @@ export function json<T>(text: string): T {
  * for the upstream program.
  * @param list words of the form `name` or `name=default`
  */
-export function ignored(list: string, options: { hidden?: true } = {}): FlagTable {
+export function declareIgnoredFlags(list: string, options: { hidden?: true } = {}): FlagTable {
   const rows = list
     .trim()
     .split(/\s+/)
@@ -57,16 +57,16 @@ export function ignored(list: string, options: { hidden?: true } = {}): FlagTabl
 
 /** The flags of both masters and agents. */
 const common = {
-  ip: optional('ip', String),
-  advertiseIp: optional('advertise_ip', String),
-  hostname: optional('hostname', String),
+  ip: optionalFlag('ip', String),
+  advertiseIp: optionalFlag('advertise_ip', String),
+  hostname: optionalFlag('hostname', String),
   hostnameLookup: flag('hostname_lookup', 'true', isOn),
   zkSessionTimeoutMs: flag('zk_session_timeout', '10secs', parseDuration),
-  logDir: optional('log_dir', String),
-  externalLogFile: optional('external_log_file', String),
+  logDir: optionalFlag('log_dir', String),
+  externalLogFile: optionalFlag('external_log_file', String),
 };
 
-const commonIgnored = ignored(`
+const commonIgnored = declareIgnoredFlags(`
   firewall_rules help=false hooks initialize_driver_logging=true ip_discovery_command logbufsecs=0
   logging_level=INFO master_detector memory_profiling=false modules modules_dir quiet=false version=false`);
 
@@ -99,7 +99,7 @@ export function readMesosFlags(argv: readonly string[], env: Readonly<Record<str
      * Formats all flags for /flags, sorted by name.
      * @param computed defaults that depend on the machine
      */
-    shown(computed: Readonly<Record<string, string>> = {}): Record<string, string> {
+    formatAll(computed: Readonly<Record<string, string>> = {}): Record<string, string> {
       const entries = rows.flatMap(({ name, fallback, hidden }) => {
         const value = given[name] ?? computed[name] ?? fallback;
         return value === undefined || hidden ? [] : [[name, String(value)] as const];
@@ -110,7 +110,7 @@ export function readMesosFlags(argv: readonly string[], env: Readonly<Record<str
 }
 
 /** Reads a flag's value. @throws FlagError that names the flag if the value is invalid */
-function named<T>(name: string, read: () => T): T {
+function withFlagNameInErrors<T>(name: string, read: () => T): T {
   try {
     return read();
   } catch (error) {

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
-import { isAlive, type ProcessIdentity } from '../../support/process.ts';
+import { isAlive, type ProcessIdentity } from '../../support/processes/process.ts';
 
 /**
  * An agent registers here the session leaders of "foreign" tasks, which run as another user than the agent. Each leader
@@ -11,19 +11,20 @@ import { isAlive, type ProcessIdentity } from '../../support/process.ts';
 const folderIn = (metaFolder: string) => join(metaFolder, 'foreign-tasks');
 
 /** @param metaFolder `meta` in the agent's work folder */
-export function noteForeignTask(metaFolder: string, leader: ProcessIdentity): void {
+export function registerForeignTask(metaFolder: string, leader: ProcessIdentity): void {
   const folder = folderIn(metaFolder);
   mkdirSync(folder, { recursive: true });
-  for (const name of readdirSync(folder)) if (!isAlive(parse(name))) rmSync(join(folder, name), { force: true });
+  for (const name of readdirSync(folder))
+    if (!isAlive(parseFileName(name))) rmSync(join(folder, name), { force: true });
   writeFileSync(join(folder, `${leader.pid}.${leader.startTime}`), '');
 }
 
 /** Lists the registered leaders that are still running. */
-export function foreignTasks(metaFolder: string): ProcessIdentity[] {
-  return valueOr(() => readdirSync(folderIn(metaFolder)).map(parse).filter(isAlive), []);
+export function listForeignTasks(metaFolder: string): ProcessIdentity[] {
+  return valueOr(() => readdirSync(folderIn(metaFolder)).map(parseFileName).filter(isAlive), []);
 }
 
-function parse(name: string): ProcessIdentity {
+function parseFileName(name: string): ProcessIdentity {
   const dot = name.indexOf('.');
   return { pid: Number(name.slice(0, dot)), startTime: name.slice(dot + 1) };
 }

@@ -1,4 +1,4 @@
-import { isObject } from '../../support/is-object.ts';
+import { isObject } from '../../support/values/is-object.ts';
 import { type Field, messageType, type Scalar } from './schema.ts';
 
 /** The JSON isn't a valid message of the expected type. The error's text is the one that Mesos responds with. */
@@ -38,7 +38,7 @@ function readMessage(name: string, json: Record<string, unknown>, path: string, 
 
 function readField(field: Field, given: unknown, path: string, missing: string[]): unknown {
   if (field.label === 'repeated') {
-    if (!Array.isArray(given)) throw refuse(field, given);
+    if (!Array.isArray(given)) throw createTypeError(field, given);
     const values: unknown[] = [];
     given.forEach((element, index) => {
       const value = readValue(field, element, `${path}[${index}]`, missing);
@@ -47,7 +47,7 @@ function readField(field: Field, given: unknown, path: string, missing: string[]
     return values;
   }
   if (field.label === 'map') {
-    if (!isObject(given)) throw refuse(field, given);
+    if (!isObject(given)) throw createTypeError(field, given);
     const values: Record<string, unknown> = Object.create(null) as Record<string, unknown>;
     for (const [key, element] of Object.entries(given))
       values[key] = readValue(field, element, `${path}.${key}`, missing);
@@ -60,11 +60,11 @@ function readValue(field: Field, given: unknown, path: string, missing: string[]
   const { type } = field;
   switch (type.kind) {
     case 'message':
-      if (!isObject(given)) throw refuse(field, given);
+      if (!isObject(given)) throw createTypeError(field, given);
       return readMessage(type.message, given, `${path}.`, missing);
     case 'enum': {
       const name = typeof given === 'number' ? type.values.names.get(given) : given;
-      if (typeof name !== 'string') throw refuse(field, given);
+      if (typeof name !== 'string') throw createTypeError(field, given);
       if (type.values.numbers.has(name)) return name;
       if (type.values.numbers.has('UNKNOWN')) return undefined;
       throw new JsonFormError(`Failed to find enum for '${name}'`);
@@ -78,22 +78,22 @@ function readScalar(field: Field, scalar: Scalar, given: unknown): string | numb
   switch (scalar) {
     case 'string':
     case 'bytes':
-      if (typeof given !== 'string') throw refuse(field, given);
+      if (typeof given !== 'string') throw createTypeError(field, given);
       return given;
     case 'bool':
       if (typeof given === 'boolean') return given;
       if (given === 'true' || given === 'false') return given === 'true';
-      throw refuse(field, given);
+      throw createTypeError(field, given);
     default: {
       const number = typeof given === 'string' && given.trim() !== '' ? Number(given) : given;
-      if (typeof number !== 'number' || !Number.isFinite(number)) throw refuse(field, given);
+      if (typeof number !== 'number' || !Number.isFinite(number)) throw createTypeError(field, given);
       if (scalar === 'double' || scalar === 'float') return number;
       return Math.trunc(number);
     }
   }
 }
 
-function refuse(field: Field, given: unknown): JsonFormError {
+function createTypeError(field: Field, given: unknown): JsonFormError {
   return new JsonFormError(`Not expecting a JSON ${jsonTypeOf(given)} for field '${field.name}'`);
 }
 

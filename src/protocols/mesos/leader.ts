@@ -3,12 +3,12 @@
  * there.
  */
 
-import type { Clock } from '../../support/clock.ts';
-import { isObject } from '../../support/is-object.ts';
-import type { Logger } from '../../support/logger.ts';
-import { bySequence, followChildren, followLeader, type LeaderFollower } from '../zookeeper/children.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import { isObject } from '../../support/values/is-object.ts';
+import { followChildren, followLeader, type LeaderFollower, sortBySequence } from '../zookeeper/children.ts';
 import { openAcl, readableAcl, type ZooKeeperClient } from '../zookeeper/client-types.ts';
-import { isPath, parseConnectString } from '../zookeeper/connect-string.ts';
+import { isZnodePath, parseConnectString } from '../zookeeper/connect-string.ts';
 import type { Acl } from '../zookeeper/records.ts';
 import type { MasterInfo } from './types.ts';
 
@@ -30,7 +30,7 @@ export function parseZkUrl(text: string): ZkUrl {
   if (!match) throw new RangeError(`'${withoutPassword(text)}' is not a ZooKeeper URL: ${expected}`);
   const [, credentials, servers, rest = '/'] = match;
   const path = rest === '/' ? rest : rest.replace(/\/$/, '');
-  if (!isPath(path))
+  if (!isZnodePath(path))
     throw new RangeError(`The ZooKeeper URL '${withoutPassword(text)}' has the malformed path '${path}'`);
   if (credentials !== undefined && !/^[^:]+:.+$/.test(credentials))
     throw new RangeError(`The ZooKeeper URL '${withoutPassword(text)}' has malformed credentials: ${expected}`);
@@ -143,7 +143,7 @@ export function createLeaderDetector(options: LeaderDetectorOptions): LeaderDete
  * joined. The list is empty if there are no masters, or if the session has expired. Invalid members are left out; if
  * the first member is invalid, nobody leads.
  */
-export function followMasters(options: LeaderDetectorOptions & { onChange(masters: readonly MasterInfo[]): void }): {
+export function watchAllMasters(options: LeaderDetectorOptions & { onChange(masters: readonly MasterInfo[]): void }): {
   close(): void;
 } {
   return followChildren({
@@ -151,7 +151,7 @@ export function followMasters(options: LeaderDetectorOptions & { onChange(master
     clock: options.clock,
     log: options.log,
     path: options.path,
-    select: (names) => bySequence(names, '_'),
+    select: (names) => sortBySequence(names, '_'),
     forgetOnDisconnect: false,
     onChange(children) {
       const masters = children.map(({ data }) => decodeMasterInfo(data));

@@ -3,23 +3,23 @@
  * as HTTP POSTs.
  */
 import type { ServerResponse } from 'node:http';
-import type { HttpRequest } from '../../support/http-server.ts';
-import type { Network } from '../../support/network.ts';
+import type { HttpRequest } from '../../support/http/server.ts';
+import type { Network } from '../../support/net/network.ts';
 import { maxPendingBytes } from './record-stream.ts';
 
 /** A libprocess id: `scheduler-<uuid>@<ip>:<port>`. */
-export interface Process {
+export interface LibprocessPid {
   id: string;
   ip: string;
   port: number;
 }
 
-export function parseProcess(text: string): Process | undefined {
+export function parseLibprocessPid(text: string): LibprocessPid | undefined {
   const match = /^([\w().-]+)@(\d+\.\d+\.\d+\.\d+):(\d+)$/.exec(text.trim());
   return match ? { id: match[1]!, ip: match[2]!, port: Number(match[3]) } : undefined;
 }
 
-export function formatProcess({ id, ip, port }: Process): string {
+export function formatLibprocessPid({ id, ip, port }: LibprocessPid): string {
   return `${id}@${ip}:${port}`;
 }
 
@@ -27,11 +27,11 @@ export function formatProcess({ id, ip, port }: Process): string {
  * Returns the sender of a message, and turns off the connection's idle timeout. The sender uses this one connection for
  * all its messages, and would conclude from its end that the receiver is gone.
  */
-export function senderOf({ headers, raw }: HttpRequest, response: ServerResponse): Process | undefined {
+export function acceptSender({ headers, raw }: HttpRequest, response: ServerResponse): LibprocessPid | undefined {
   // Node.js sets the idle timeout again after each response.
   response.once('finish', () => raw.socket.setTimeout(0));
   const from = headers['libprocess-from'] ?? headers['user-agent']?.replace(/^libprocess\//, '');
-  return parseProcess(String(from));
+  return parseLibprocessPid(String(from));
 }
 
 /** A one-way connection to a process. Its end means that the process is gone. */
@@ -49,9 +49,9 @@ export interface ProcessLink {
  * @param from the sender's own id
  * @param onClose called once, also after `end`
  */
-export function linkProcess(
+export function connectToProcess(
   network: Network,
-  { id, ip, port }: Process,
+  { id, ip, port }: LibprocessPid,
   from: string,
   onClose: () => void,
 ): ProcessLink {

@@ -1,5 +1,5 @@
-import type { Cancel, Clock } from '../../support/clock.ts';
-import type { Logger } from '../../support/logger.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
 import type { ZooKeeperClient } from '../zookeeper/client.ts';
 import { createLeaderDetector, masterAddress } from './leader.ts';
 import type { MasterInfo } from './types.ts';
@@ -11,7 +11,7 @@ export interface MasterAddress {
 }
 
 /** Finds the leading master. */
-export interface Masters {
+export interface MasterLocator {
   /** Undefined while no leader is known. */
   readonly leader: MasterAddress | undefined;
   /** Whether `leader` may be any master, which redirects to the leading one. */
@@ -27,12 +27,12 @@ export interface Masters {
  * Follows the masters' election in ZooKeeper.
  * @param disconnect closes the client, unless others use it too
  */
-export function followMasters(
+export function followElectedMaster(
   client: ZooKeeperClient,
   path: string,
   { clock, log }: { clock: Clock; log: Logger },
   disconnect = async () => {},
-): Masters {
+): MasterLocator {
   const detector = createLeaderDetector({ client, path, clock, log });
   return {
     get leader() {
@@ -50,7 +50,7 @@ export function followMasters(
 }
 
 /** Uses a fixed list `host:port,host:port`, one after the other. */
-export function fixedMasters(list: string): Masters {
+export function useFixedMasters(list: string): MasterLocator {
   const masters = list
     .split(',')
     .map((master) =>

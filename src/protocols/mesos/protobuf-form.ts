@@ -37,7 +37,7 @@ function decodeMessage(type: MessageType, reader: Reader): Record<string, unknow
     const wire = tag & 7;
     const field = type.byNumber.get(tag >>> 3);
     if (field) readField(message, field, wire, reader);
-    else skip(reader, wire);
+    else skipField(reader, wire);
   }
   for (const field of type.fields.values()) {
     if (message[field.name] !== undefined) continue;
@@ -82,7 +82,7 @@ function readMapEntry(field: Field, reader: Reader): { key: string; value: unkno
     const tag = Number(readVarint(reader));
     if (tag >>> 3 === 1) key = readBytes(reader, tag & 7).toString('utf8');
     else if (tag >>> 3 === 2) value = readValue(field, tag & 7, reader);
-    else skip(reader, tag & 7);
+    else skipField(reader, tag & 7);
   }
   return { key, value };
 }
@@ -110,9 +110,9 @@ function readScalar(scalar: Scalar, wire: number, reader: Reader): string | numb
     case 'bool':
       return readVarint(reader) !== 0n;
     case 'double':
-      return take(reader, 8).readDoubleLE();
+      return takeBytes(reader, 8).readDoubleLE();
     case 'float':
-      return take(reader, 4).readFloatLE();
+      return takeBytes(reader, 4).readFloatLE();
     case 'int32':
       return Number(BigInt.asIntN(32, readVarint(reader)));
     case 'int64':
@@ -127,7 +127,7 @@ function readScalar(scalar: Scalar, wire: number, reader: Reader): string | numb
 function readVarint(reader: Reader): bigint {
   let value = 0n;
   for (let shift = 0n; shift < 70n; shift += 7n) {
-    const byte = take(reader, 1)[0]!;
+    const byte = takeBytes(reader, 1)[0]!;
     value |= BigInt(byte & 0x7f) << shift;
     if (byte < 0x80) return value;
   }
@@ -136,21 +136,21 @@ function readVarint(reader: Reader): bigint {
 
 function readBytes(reader: Reader, wire: number): Buffer {
   if (wire !== wireTypes.bytes) throw new ProtobufError(`the wire type ${wire} has no bytes`);
-  return take(reader, Number(readVarint(reader)));
+  return takeBytes(reader, Number(readVarint(reader)));
 }
 
-function take(reader: Reader, length: number): Buffer {
+function takeBytes(reader: Reader, length: number): Buffer {
   const { bytes, at } = reader;
   if (length > bytes.length - at) throw new ProtobufError('the message is cut short');
   reader.at += length;
   return bytes.subarray(at, at + length);
 }
 
-function skip(reader: Reader, wire: number): void {
+function skipField(reader: Reader, wire: number): void {
   if (wire === wireTypes.varint) readVarint(reader);
-  else if (wire === wireTypes.fixed64) take(reader, 8);
+  else if (wire === wireTypes.fixed64) takeBytes(reader, 8);
   else if (wire === wireTypes.bytes) readBytes(reader, wire);
-  else if (wire === wireTypes.fixed32) take(reader, 4);
+  else if (wire === wireTypes.fixed32) takeBytes(reader, 4);
   else throw new ProtobufError(`unknown wire type ${wire}`);
 }
 
@@ -175,76 +175,79 @@ function wireTypeOf({ type }: Field): number {
  * omitted.
  */
 export function toProtobuf(name: string, message: object): Buffer {
-  const pieces: Buffer[] = [];
-  writeMessage(messageType(name), message as Record<string, unknown>, pieces);
-  return Buffer.concat(pieces);
+  const chunks: Buffer[] = [];
+  writeMessage(messageType(name), message as Record<string, unknown>, chunks);
+  return Buffer.concat(chunks);
 }
 
-function writeMessage(type: MessageType, message: Record<string, unknown>, pieces: Buffer[]): void {
+function writeMessage(type: MessageType, message: Record<string, unknown>, chunks: Buffer[]): void {
   for (const [name, value] of Object.entries(message)) {
     const field = type.fields.get(name);
     if (!field || value === undefined || value === null) continue;
-    if (field.label === 'repeated') for (const element of value as unknown[]) writeField(field, element, pieces);
+    if (field.label === 'repeated') for (const element of value as unknown[]) writeField(field, element, chunks);
     else if (field.label === 'map')
       for (const [key, element] of Object.entries(value as object)) {
         const entry: Buffer[] = [];
         writeBytes(1, Buffer.from(key), entry);
         writeField({ ...field, number: 2 }, element, entry);
-        writeBytes(field.number, Buffer.concat(entry), pieces);
+        writeBytes(field.number, Buffer.concat(entry), chunks);
       }
-    else writeField(field, value, pieces);
+    else writeField(field, value, chunks);
   }
 }
 
-function writeField(field: Field, value: unknown, pieces: Buffer[]): void {
+function writeField(field: Field, value: unknown, chunks: Buffer[]): void {
   const { type } = field;
   switch (type.kind) {
     case 'message': {
       const inner: Buffer[] = [];
       writeMessage(messageType(type.message), value as Record<string, unknown>, inner);
-      writeBytes(field.number, Buffer.concat(inner), pieces);
+      writeBytes(field.number, Buffer.concat(inner), chunks);
       return;
     }
     case 'enum': {
       const number = type.values.numbers.get(String(value));
       if (number === undefined) return;
-      pieces.push(varint(BigInt(field.number << 3)), varint(BigInt.asUintN(64, BigInt(number))));
+      chunks.push(encodeVarint(BigInt(field.number << 3)), encodeVarint(BigInt.asUintN(64, BigInt(number))));
       return;
     }
     case 'scalar':
-      writeScalar(field.number, type.scalar, value, pieces);
+      writeScalar(field.number, type.scalar, value, chunks);
   }
 }
 
-function writeScalar(number: number, scalar: Scalar, value: unknown, pieces: Buffer[]): void {
+function writeScalar(number: number, scalar: Scalar, value: unknown, chunks: Buffer[]): void {
   switch (scalar) {
     case 'string':
-      writeBytes(number, Buffer.from(String(value)), pieces);
+      writeBytes(number, Buffer.from(String(value)), chunks);
       return;
     case 'bytes':
-      writeBytes(number, Buffer.from(String(value), 'base64'), pieces);
+      writeBytes(number, Buffer.from(String(value), 'base64'), chunks);
       return;
     case 'double':
     case 'float': {
       const bytes = Buffer.alloc(scalar === 'double' ? 8 : 4);
       if (scalar === 'double') bytes.writeDoubleLE(Number(value));
       else bytes.writeFloatLE(Number(value));
-      pieces.push(varint(BigInt((number << 3) | (scalar === 'double' ? wireTypes.fixed64 : wireTypes.fixed32))), bytes);
+      chunks.push(
+        encodeVarint(BigInt((number << 3) | (scalar === 'double' ? wireTypes.fixed64 : wireTypes.fixed32))),
+        bytes,
+      );
       return;
     }
     default: {
       const integer = typeof value === 'boolean' ? BigInt(value) : BigInt(Math.trunc(Number(value)));
       // Negative numbers are encoded with all 64 bits, even those of 32 bits.
-      pieces.push(varint(BigInt(number << 3)), varint(BigInt.asUintN(64, integer)));
+      chunks.push(encodeVarint(BigInt(number << 3)), encodeVarint(BigInt.asUintN(64, integer)));
     }
   }
 }
 
-function writeBytes(number: number, bytes: Buffer, pieces: Buffer[]): void {
-  pieces.push(varint(BigInt((number << 3) | wireTypes.bytes)), varint(BigInt(bytes.length)), bytes);
+function writeBytes(number: number, bytes: Buffer, chunks: Buffer[]): void {
+  chunks.push(encodeVarint(BigInt((number << 3) | wireTypes.bytes)), encodeVarint(BigInt(bytes.length)), bytes);
 }
 
-function varint(value: bigint): Buffer {
+function encodeVarint(value: bigint): Buffer {
   if (value < 0x80n) return Buffer.from([Number(value)]);
   const bytes: number[] = [];
   let left = value;

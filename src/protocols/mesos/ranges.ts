@@ -44,9 +44,9 @@ export function parseRanges(text: string): ValueRange[] | undefined {
   const inner = /^\[(.*)\]$/s.exec(text.trim())?.[1];
   if (inner === undefined) return undefined;
   const ranges: ValueRange[] = [];
-  for (const piece of inner.split(',')) {
-    if (piece.trim() === '') continue;
-    const match = /^\s*(\d+)\s*-\s*(\d+)\s*$/.exec(piece);
+  for (const part of inner.split(',')) {
+    if (part.trim() === '') continue;
+    const match = /^\s*(\d+)\s*-\s*(\d+)\s*$/.exec(part);
     if (!match) return undefined;
     const range = { begin: Number(match[1]), end: Number(match[2]) };
     if (!Number.isSafeInteger(range.begin) || !Number.isSafeInteger(range.end)) return undefined;

@@ -4,7 +4,7 @@ import type { ReservationInfo, Resource, ValueRange } from './types.ts';
 /**
  * Arithmetic on Mesos resources. All functions are pure, and work on the refined form: a reservation is a stack in
  * `reservations` (absent when unreserved), and neither `role` nor `reservation` is set. `refine` converts anything that
- * clients send; `toOldForm` and `toEndpointForm` convert to what clients read. Scalars have three decimals, as in
+ * clients send; `toPreRefinementForm` and `toEndpointForm` convert to what clients read. Scalars have three decimals, as in
  * Mesos. Source: src/common/resources.cpp, resources_utils.cpp and values.cpp of Apache Mesos.
  */
 
@@ -17,7 +17,7 @@ export type ResourcesState = { cpus: number; gpus: number; mem: number; disk: nu
   number | string
 >;
 
-const rounded = (value: number) => Math.round(value * 1000) / 1000;
+const roundScalar = (value: number) => Math.round(value * 1000) / 1000;
 
 /** The role of unreserved resources. */
 export const anyRole = '*';
@@ -36,7 +36,7 @@ export function isReserved(resource: Resource): boolean {
  * be in the pre-refinement form (`role`, `reservation`) or in the endpoint form (both).
  * @throws ResourceError
  */
-export function refine(resource: Resource): Resource {
+export function refineResource(resource: Resource): Resource {
   const { name, type } = resource;
   if (typeof name !== 'string' || name === '') throw new ResourceError('Empty resource name');
   const refined: Resource = { name, type, ...refineValue(resource) };
@@ -57,7 +57,7 @@ function refineValue({ name, type, scalar, ranges, set }: Resource): Pick<Resour
       const value = Number(scalar?.value);
       if (!scalar || !Number.isFinite(value)) throw new ResourceError(`Invalid scalar resource: '${name}'`);
       if (value < 0) throw new ResourceError('Invalid scalar resource: value < 0');
-      return { scalar: { value: rounded(value) } };
+      return { scalar: { value: roundScalar(value) } };
     }
     case 'RANGES':
       if (!Array.isArray(ranges?.range)) throw new ResourceError(`Invalid ranges resource: '${name}'`);
@@ -106,8 +106,8 @@ function refineReservations(resource: Resource): ReservationInfo[] {
 }
 
 /** Refines and merges resources. @throws ResourceError */
-export function refineAll(resources: readonly Resource[] | undefined): Resource[] {
-  return addResources([], (resources ?? []).map(refine));
+export function refineResources(resources: readonly Resource[] | undefined): Resource[] {
+  return addResources([], (resources ?? []).map(refineResource));
 }
 
 /** Resources with equal keys can be merged. */
@@ -136,7 +136,7 @@ function isEmpty(resource: Resource): boolean {
 function addOne(a: Resource, b: Resource): Resource {
   switch (a.type) {
     case 'SCALAR':
-      return { ...a, scalar: { value: rounded((a.scalar?.value ?? 0) + (b.scalar?.value ?? 0)) } };
+      return { ...a, scalar: { value: roundScalar((a.scalar?.value ?? 0) + (b.scalar?.value ?? 0)) } };
     case 'RANGES':
       return { ...a, ranges: { range: mergeRanges([...(a.ranges?.range ?? []), ...(b.ranges?.range ?? [])]) } };
     case 'SET':
@@ -149,7 +149,7 @@ function addOne(a: Resource, b: Resource): Resource {
 function subtractOne(a: Resource, b: Resource): Resource {
   switch (a.type) {
     case 'SCALAR':
-      return { ...a, scalar: { value: rounded((a.scalar?.value ?? 0) - (b.scalar?.value ?? 0)) } };
+      return { ...a, scalar: { value: roundScalar((a.scalar?.value ?? 0) - (b.scalar?.value ?? 0)) } };
     case 'RANGES':
       return { ...a, ranges: { range: subtractRanges(a.ranges?.range ?? [], b.ranges?.range ?? []) } };
     case 'SET': {
@@ -202,7 +202,7 @@ export function containsResources(whole: readonly Resource[], part: readonly Res
 function containsOne(a: Resource, b: Resource): boolean {
   switch (a.type) {
     case 'SCALAR':
-      return rounded(b.scalar?.value ?? 0) <= rounded(a.scalar?.value ?? 0);
+      return roundScalar(b.scalar?.value ?? 0) <= roundScalar(a.scalar?.value ?? 0);
     case 'RANGES':
       return subtractRanges(b.ranges?.range ?? [], a.ranges?.range ?? []).length === 0;
     case 'SET': {
@@ -240,7 +240,7 @@ export function allocationRole(resources: readonly Resource[] | undefined): stri
 export function scalarOf(resources: readonly Resource[] | undefined, name: string): number {
   let sum = 0;
   for (const resource of resources ?? []) if (resource.name === name) sum += resource.scalar?.value ?? 0;
-  return rounded(sum);
+  return roundScalar(sum);
 }
 
 /** All ranges of this name, merged. */
@@ -280,7 +280,7 @@ export function unreservedOf(resources: readonly Resource[]): Resource[] {
  * The form for frameworks without RESERVATION_REFINEMENT: `role`, and `reservation` if it is dynamic.
  * @returns undefined for a refined reservation, which has no old form
  */
-export function toOldForm(resource: Resource): Resource | undefined {
+export function toPreRefinementForm(resource: Resource): Resource | undefined {
   const { reservations, ...rest } = resource;
   if (!reservations || reservations.length === 0) return { ...rest, role: anyRole };
   if (reservations.length > 1) return undefined;
@@ -296,7 +296,7 @@ export function toOldForm(resource: Resource): Resource | undefined {
 /** The form of the operator endpoints, with both old and refined fields. */
 export function toEndpointForm(resources: readonly Resource[]): Resource[] {
   return resources.map((resource) => {
-    const old = toOldForm(resource);
+    const old = toPreRefinementForm(resource);
     if (!old) return resource;
     return resource.reservations ? { ...old, reservations: resource.reservations } : old;
   });
@@ -311,7 +311,7 @@ export function resourcesToState(resources: readonly Resource[] | undefined): Re
     const name = resource.revocable ? `${resource.name}_revocable` : resource.name;
     switch (resource.type) {
       case 'SCALAR':
-        state[name] = rounded(((state[name] as number | undefined) ?? 0) + (resource.scalar?.value ?? 0));
+        state[name] = roundScalar(((state[name] as number | undefined) ?? 0) + (resource.scalar?.value ?? 0));
         break;
       case 'RANGES':
         ranges.set(name, [...(ranges.get(name) ?? []), ...(resource.ranges?.range ?? [])]);
@@ -379,17 +379,17 @@ export function parseResources(text: string, defaultRole: string = anyRole): Res
   const trimmed = text.trim();
   if (trimmed.startsWith('[')) return parseJson(trimmed, defaultRole);
   const resources: Resource[] = [];
-  for (const piece of trimmed.split(/[;\n]/)) {
-    if (piece.trim() === '') continue;
-    const match = /^\s*([^:(]+?)\s*(?:\(\s*([^)]*?)\s*\))?\s*:(.*)$/s.exec(piece);
-    if (!match) throw new ResourceError(`Bad value for resources, missing or extra ':' in ${piece.trim()}`);
+  for (const part of trimmed.split(/[;\n]/)) {
+    if (part.trim() === '') continue;
+    const match = /^\s*([^:(]+?)\s*(?:\(\s*([^)]*?)\s*\))?\s*:(.*)$/s.exec(part);
+    if (!match) throw new ResourceError(`Bad value for resources, missing or extra ':' in ${part.trim()}`);
     const role = match[2] ?? defaultRole;
     resources.push({
       ...parseValue(match[1]!, match[3]!.trim()),
       ...(role === anyRole ? {} : { reservations: [{ type: 'STATIC' as const, role }] }),
     });
   }
-  return refineAll(resources);
+  return refineResources(resources);
 }
 
 function parseValue(name: string, text: string): Resource {
@@ -415,7 +415,7 @@ function parseJson(text: string, defaultRole: string): Resource[] {
   } catch (error) {
     throw new ResourceError(`Failed to parse resources JSON: ${(error as Error).message}`);
   }
-  return refineAll(
+  return refineResources(
     (parsed as Resource[]).map((resource) => {
       if (typeof resource !== 'object' || resource === null) throw new ResourceError('A resource must be an object');
       const named = resource.role !== undefined || (resource.reservations?.length ?? 0) > 0;

@@ -50,7 +50,7 @@ const enumTypes = new Map<string, EnumType>();
 export function messageType(name: string): MessageType {
   let type = messageTypes.get(name);
   if (!type) {
-    const words = table().messages.get(name);
+    const words = loadTable().messages.get(name);
     if (!words) throw new RangeError(`the schema has no message '${name}'`);
     const fields = words.map(parseField);
     type = {
@@ -64,13 +64,13 @@ export function messageType(name: string): MessageType {
 }
 
 export function messageNames(): string[] {
-  return [...table().messages.keys()];
+  return [...loadTable().messages.keys()];
 }
 
 function enumType(name: string): EnumType | undefined {
   let type = enumTypes.get(name);
   if (!type) {
-    const words = table().enums.get(name);
+    const words = loadTable().enums.get(name);
     if (!words) return undefined;
     const numbers = new Map(
       words.map((word) => {
@@ -125,7 +125,7 @@ function defaultValue(type: Field['type'], text: string): string | number | bool
   return type.scalar === 'bool' ? text === 'true' : Number(text);
 }
 
-function table() {
+function loadTable() {
   texts ??= { messages: readLines(messageLines), enums: readLines(enumLines) };
   return texts;
 }

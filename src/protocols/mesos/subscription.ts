@@ -4,15 +4,15 @@
  */
 
 import type { IncomingMessage } from 'node:http';
-import { computeBackoffDelay } from '../../support/backoff.ts';
-import type { Cancel, Clock } from '../../support/clock.ts';
+import { computeBackoffDelay } from '../../support/async/backoff.ts';
 import { messageOf } from '../../support/errors.ts';
-import { httpStream, keepsCredentials } from '../../support/http-client.ts';
-import type { Logger } from '../../support/logger.ts';
-import type { Network } from '../../support/network.ts';
-import { createWatchdog, type Watchdog } from '../../support/watchdog.ts';
+import { httpStream, keepsCredentials } from '../../support/http/client.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Network } from '../../support/net/network.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
+import { createWatchdog, type Watchdog } from '../../support/time/watchdog.ts';
 import { createRecordDecoder } from '../recordio.ts';
-import type { MasterAddress, Masters } from './masters.ts';
+import type { MasterAddress, MasterLocator } from './masters.ts';
 
 /** How to reach masters if plain HTTP isn't enough. */
 export interface Transport {
@@ -28,7 +28,7 @@ export interface Transport {
 export const plainHttp: Transport = { protocol: 'http:', headers: {} };
 
 export interface SubscriptionOptions<Message> {
-  masters: Masters;
+  masters: MasterLocator;
   /** The path that subscriptions are posted to. */
   path: string;
   /** The response header that has the stream's id. */
@@ -70,11 +70,11 @@ export interface Subscription {
   /** Whether a stream is being opened. */
   readonly isOpening: boolean;
   /** Ends this stream, unless it has ended, and subscribes again. */
-  renew(stream: MasterStream, reason: string): void;
+  resubscribe(stream: MasterStream, reason: string): void;
   close(): void;
 }
 
-const answerMs = 10_000;
+const responseTimeoutMs = 10_000;
 /** The first attempts follow quickly: a newly elected master needs a moment. */
 const firstRetryMs = 50;
 
@@ -101,7 +101,7 @@ export function keepSubscribed<Message>(options: SubscriptionOptions<Message>): 
     cancelRetry: () => {},
     failures: 0,
   };
-  const stopFollowing = options.masters.onChange(() => follow(state));
+  const stopFollowing = options.masters.onChange(() => onLeaderChange(state));
   // Deferred, since the caller may not be able to create a request yet.
   queueMicrotask(() => void connect(state));
   return {
@@ -111,34 +111,34 @@ export function keepSubscribed<Message>(options: SubscriptionOptions<Message>): 
     get isOpening() {
       return state.attempt !== undefined;
     },
-    renew: (stream, reason) => renew(state, stream, reason),
+    resubscribe: (stream, reason) => resubscribe(state, stream, reason),
     close() {
       state.closed = true;
       stopFollowing();
-      abandon(state);
+      cancelAttempt(state);
       state.stream?.close();
       state.stream = undefined;
     },
   };
 }
 
-function follow<M>(state: State<M>): void {
+function onLeaderChange<M>(state: State<M>): void {
   const { leader } = state.options.masters;
   state.failures = 0;
-  abandon(state);
+  cancelAttempt(state);
   // Without a leader, an open stream is kept until it breaks, as in the upstream agent.
   if (!leader || state.stream?.master.address === leader.address) return;
-  drop(state, `${leader.address} leads now`);
+  dropStream(state, `${leader.address} leads now`);
   void connect(state);
 }
 
-function renew<M>(state: State<M>, stream: MasterStream, reason: string): void {
+function resubscribe<M>(state: State<M>, stream: MasterStream, reason: string): void {
   if (state.stream !== stream) return;
-  drop(state, reason);
+  dropStream(state, reason);
   retryLater(state);
 }
 
-function drop<M>(state: State<M>, reason: string): void {
+function dropStream<M>(state: State<M>, reason: string): void {
   const { stream, options } = state;
   if (!stream) return;
   state.stream = undefined;
@@ -148,7 +148,7 @@ function drop<M>(state: State<M>, reason: string): void {
 }
 
 /** Ends the attempt to subscribe, or the wait for the next one. */
-function abandon<M>(state: State<M>): void {
+function cancelAttempt<M>(state: State<M>): void {
   state.cancelRetry();
   state.attempt?.abort();
   state.attempt = undefined;
@@ -156,7 +156,7 @@ function abandon<M>(state: State<M>): void {
 
 function retryLater<M>(state: State<M>): void {
   const { clock, maxRetryMs, random } = state.options;
-  abandon(state);
+  cancelAttempt(state);
   if (state.closed) return;
   // The delay is between half and all of the limit, so that the agents don't all connect at once.
   const limit = computeBackoffDelay({ firstMs: firstRetryMs, maxMs: maxRetryMs }, state.failures++);
@@ -165,18 +165,18 @@ function retryLater<M>(state: State<M>): void {
 
 async function connect<M>(state: State<M>): Promise<void> {
   const { masters, log } = state.options;
-  abandon(state);
+  cancelAttempt(state);
   const { leader } = masters;
   if (state.closed || state.stream || !leader) return;
-  const own = new AbortController();
-  state.attempt = own;
+  const attempt = new AbortController();
+  state.attempt = attempt;
   try {
-    const { response, master } = await subscribe(state.options, leader, own.signal);
-    if (own.signal.aborted) return void response.destroy();
+    const { response, master } = await subscribe(state.options, leader, attempt.signal);
+    if (attempt.signal.aborted) return void response.destroy();
     state.attempt = undefined;
-    listen(state, response, master);
+    readStream(state, response, master);
   } catch (error) {
-    if (own.signal.aborted) return;
+    if (attempt.signal.aborted) return;
     log.info('subscribing failed; trying again', { master: leader.address, reason: messageOf(error) });
     masters.failed();
     retryLater(state);
@@ -195,7 +195,7 @@ async function subscribe<M>(options: SubscriptionOptions<M>, leader: MasterAddre
       headers: { ...headers, 'Content-Type': 'application/json', Accept: 'application/json' },
       body,
       agent: network.httpAgent,
-      timeoutMs: answerMs,
+      timeoutMs: responseTimeoutMs,
       signal,
       ca,
       proxy,
@@ -211,14 +211,14 @@ async function subscribe<M>(options: SubscriptionOptions<M>, leader: MasterAddre
   }
 }
 
-function listen<M>(state: State<M>, response: IncomingMessage, master: MasterAddress): void {
+function readStream<M>(state: State<M>, response: IncomingMessage, master: MasterAddress): void {
   const { clock, idHeader, onMessage } = state.options;
   const header = response.headers[idHeader.toLowerCase()];
-  const breakOff = (reason: string) => renew(state, own, reason);
+  const breakOff = (reason: string) => resubscribe(state, stream, reason);
   const watch = (silenceMs: number) =>
     createWatchdog(clock, silenceMs, () => breakOff(`no message within ${silenceMs} ms`));
-  let watchdog: Watchdog = watch(answerMs);
-  const own: OpenStream = {
+  let watchdog: Watchdog = watch(responseTimeoutMs);
+  const stream: OpenStream = {
     id: typeof header === 'string' ? header : '',
     master,
     accepted(silenceMs) {
@@ -231,12 +231,12 @@ function listen<M>(state: State<M>, response: IncomingMessage, master: MasterAdd
       response.destroy();
     },
   };
-  state.stream = own;
+  state.stream = stream;
   const decode = createRecordDecoder((payload) => {
-    if (state.stream === own) onMessage(JSON.parse(payload.toString('utf8')) as M, own);
+    if (state.stream === stream) onMessage(JSON.parse(payload.toString('utf8')) as M, stream);
   });
   response.on('data', (chunk: Buffer) => {
-    watchdog.heard();
+    watchdog.recordMessage();
     try {
       decode(chunk);
     } catch (error) {

@@ -1,8 +1,8 @@
 import { type FileHandle, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemCode } from '../../support/errors.ts';
-import { openRegular } from '../../support/files.ts';
-import { identify, type ProcessIdentity, startTimeByPs } from '../../support/process.ts';
+import { openRegularFile } from '../../support/files/file-io.ts';
+import { identifyProcess, type ProcessIdentity, startTimeByPs } from '../../support/processes/process.ts';
 import { parseTaskRecord, type TaskRecord, taskRecordFile } from './task-record.ts';
 
 /**
@@ -14,16 +14,16 @@ import { parseTaskRecord, type TaskRecord, taskRecordFile } from './task-record.
  * This marker file in an agent's work folder says that the agent was stopped together with its tasks. At its next
  * start, the agent then knows that the tasks didn't end by themselves.
  */
-const stopNote = join('meta', 'stopped-with-tasks');
+const stopMarker = join('meta', 'stopped-with-tasks');
 
-export async function noteStop(workDir: string): Promise<void> {
+export async function writeStopMarker(workDir: string): Promise<void> {
   // A full disk must not keep a node from stopping.
-  await writeFile(join(workDir, stopNote), '').catch(() => {});
+  await writeFile(join(workDir, stopMarker), '').catch(() => {});
 }
 
 /** Removes the stop marker, which is only valid for one start. @returns whether there was one */
-export async function takeStopNote(workDir: string): Promise<boolean> {
-  return rm(join(workDir, stopNote))
+export async function takeStopMarker(workDir: string): Promise<boolean> {
+  return rm(join(workDir, stopMarker))
     .then(() => true, ignoreMissing)
     .then((taken) => taken === true);
 }
@@ -37,25 +37,25 @@ function ignoreMissing(error: unknown): void {
  * English and in the system's time zone, since tasks don't get our TZ.
  * @returns the leader as `identify` does; if the leader has ended, with a start time that no process has
  */
-function identityOf(leader: ProcessIdentity): ProcessIdentity {
+function upgradeIdentity(leader: ProcessIdentity): ProcessIdentity {
   const { pid, startTime, utc } = leader;
   if (process.platform === 'linux' || utc !== undefined) return leader;
   const runs = startTimeByPs(pid, { TZ: undefined, LC_ALL: 'C' }) === startTime;
-  return (runs && identify(pid)) || { pid, startTime: '' };
+  return (runs && identifyProcess(pid)) || { pid, startTime: '' };
 }
 
 /** The record in a sandbox; undefined if there is none (yet). */
 export async function readTaskRecord(sandbox: string): Promise<TaskRecord | undefined> {
   let handle: FileHandle;
   try {
-    handle = await openRegular(join(sandbox, taskRecordFile));
+    handle = await openRegularFile(join(sandbox, taskRecordFile));
   } catch {
     return undefined;
   }
   try {
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(4096), 0, 4096, 0);
     const record = parseTaskRecord(buffer.toString('utf8', 0, bytesRead));
-    return record && !record.end ? { leader: identityOf(record.leader) } : record;
+    return record && !record.end ? { leader: upgradeIdentity(record.leader) } : record;
   } catch {
     return undefined;
   } finally {
@@ -68,18 +68,19 @@ export async function readTaskRecord(sandbox: string): Promise<TaskRecord | unde
  */
 export async function findTaskRecords(workDir: string): Promise<{ sandbox: string; record: TaskRecord }[]> {
   const records: { sandbox: string; record: TaskRecord }[] = [];
-  const look = async (sandbox: string): Promise<void> => {
+  const visitSandbox = async (sandbox: string): Promise<void> => {
     const record = await readTaskRecord(sandbox);
     if (record) records.push({ sandbox, record });
-    for (const name of await folders(join(sandbox, 'containers'))) await look(join(sandbox, 'containers', name));
+    for (const name of await listSubfolderNames(join(sandbox, 'containers')))
+      await visitSandbox(join(sandbox, 'containers', name));
   };
-  for (const agent of await folders(join(workDir, 'slaves'))) {
+  for (const agent of await listSubfolderNames(join(workDir, 'slaves'))) {
     const frameworks = join(workDir, 'slaves', agent, 'frameworks');
-    for (const framework of await folders(frameworks)) {
+    for (const framework of await listSubfolderNames(frameworks)) {
       const executors = join(frameworks, framework, 'executors');
-      for (const executor of await folders(executors)) {
+      for (const executor of await listSubfolderNames(executors)) {
         const runs = join(executors, executor, 'runs');
-        for (const run of await folders(runs)) await look(join(runs, run));
+        for (const run of await listSubfolderNames(runs)) await visitSandbox(join(runs, run));
       }
     }
   }
@@ -87,7 +88,7 @@ export async function findTaskRecords(workDir: string): Promise<{ sandbox: strin
 }
 
 /** The folders in `path`, without links (`latest` is one). */
-async function folders(path: string): Promise<string[]> {
+async function listSubfolderNames(path: string): Promise<string[]> {
   try {
     return (await readdir(path, { withFileTypes: true })).filter((e) => e.isDirectory()).map((e) => e.name);
   } catch {

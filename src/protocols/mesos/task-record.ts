@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
-import type { ProcessIdentity } from '../../support/process.ts';
-import { parseStat } from '../../support/process.ts';
+import type { ProcessIdentity } from '../../support/processes/process.ts';
+import { parseStat } from '../../support/processes/process.ts';
 
 /**
  * The record that every process task of an embedded agent keeps in its sandbox, so that whoever comes later (a
@@ -57,13 +57,13 @@ function parseLeader(line: string): ProcessIdentity | undefined {
  * They don't for SIGINT and SIGPIPE, so the statuses of those two always count as signals.
  */
 function interpretStatus(status: number, messages: string): CommandEnd {
-  const end = endBySignal(status);
+  const end = parseSignalStatus(status);
   if (!end || (messages.trim() === '' && end.signal !== 'SIGINT' && end.signal !== 'SIGPIPE')) return { status };
   return { ...end, coreDumped: /core dumped/.test(messages) };
 }
 
 /** The signal that a status above 128 stands for, if there is one. */
-export function endBySignal(status: number): Extract<CommandEnd, { signal: string }> | undefined {
+export function parseSignalStatus(status: number): Extract<CommandEnd, { signal: string }> | undefined {
   const found = Object.entries(constants.signals).find(([, number]) => number === status - 128);
   return found && { signal: found[0], coreDumped: false };
 }

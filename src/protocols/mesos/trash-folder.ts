@@ -5,17 +5,17 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
-import { writeFileAtomicSync } from '../../support/files.ts';
+import { writeFileAtomicSync } from '../../support/files/file-io.ts';
 import type { TrashEntry } from '../trash.ts';
-import { measure, removeSandboxes } from './ended-sandboxes.ts';
+import { measureFolders, removeFoldersWithoutMounts } from './ended-sandboxes.ts';
 
 export const trashFolder = (workDir: string) => join(workDir, 'trash');
 export const dataFolder = (workDir: string, id: string) => join(trashFolder(workDir), id, 'data');
 const entryFile = (workDir: string, id: string) => join(trashFolder(workDir), id, 'entry.json');
-const idsIn = (workDir: string) => valueOr(() => readdirSync(trashFolder(workDir)), []);
+const listEntryIds = (workDir: string) => valueOr(() => readdirSync(trashFolder(workDir)), []);
 
 /** The stored entry, whether or not it has data. */
-export function storedEntry(workDir: string, id: string): TrashEntry | undefined {
+export function readStoredEntry(workDir: string, id: string): TrashEntry | undefined {
   return valueOr(() => JSON.parse(readFileSync(entryFile(workDir, id), 'utf8')) as TrashEntry, undefined);
 }
 
@@ -24,22 +24,22 @@ export function storedEntry(workDir: string, id: string): TrashEntry | undefined
  * data is moved, so it is ignored while the data is still in the trash.
  */
 export function readEntry(workDir: string, id: string): TrashEntry | undefined {
-  const entry = storedEntry(workDir, id);
+  const entry = readStoredEntry(workDir, id);
   if (!existsSync(dataFolder(workDir, id))) return entry?.restore?.into === undefined ? undefined : entry;
   return entry?.restore ? { ...entry, restore: { ...entry.restore, into: undefined } } : entry;
 }
 
 export function readEntries(workDir: string): TrashEntry[] {
-  return idsIn(workDir).flatMap((id) => readEntry(workDir, id) ?? []);
+  return listEntryIds(workDir).flatMap((id) => readEntry(workDir, id) ?? []);
 }
 
 /**
  * Lists the ids of the folders that an interrupted change has left. A folder with data and a damaged entry isn't
  * listed.
  */
-export function leftovers(workDir: string): string[] {
+export function listLeftoverIds(workDir: string): string[] {
   const isDamaged = (id: string) => existsSync(entryFile(workDir, id)) && existsSync(dataFolder(workDir, id));
-  return idsIn(workDir).filter((id) => !readEntry(workDir, id) && !isDamaged(id));
+  return listEntryIds(workDir).filter((id) => !readEntry(workDir, id) && !isDamaged(id));
 }
 
 export function writeEntry(workDir: string, entry: TrashEntry): void {
@@ -51,7 +51,7 @@ export function writeEntry(workDir: string, entry: TrashEntry): void {
 export async function measureEntry(workDir: string, id: string, signal: AbortSignal): Promise<number> {
   const data = dataFolder(workDir, id);
   if (valueOr(() => readdirSync(data).length === 0, !existsSync(data))) return 0;
-  const bytes = (await measure([data], signal)).get(data) ?? 0;
+  const bytes = (await measureFolders([data], signal)).get(data) ?? 0;
   signal.throwIfAborted();
   // Some file systems need no blocks for small files.
   return Math.max(1, bytes);
@@ -64,5 +64,6 @@ export async function measureEntry(workDir: string, id: string, signal: AbortSig
 export async function deleteEntry(workDir: string, id: string, signal: AbortSignal): Promise<void> {
   const file = entryFile(workDir, id);
   rmSync(file, { force: true });
-  for (const reason of (await removeSandboxes(workDir, [dirname(file)], signal)).values()) throw new Error(reason);
+  for (const reason of (await removeFoldersWithoutMounts(workDir, [dirname(file)], signal)).values())
+    throw new Error(reason);
 }

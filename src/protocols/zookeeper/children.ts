@@ -1,9 +1,9 @@
-import { createBackoff } from '../../support/backoff.ts';
-import type { Cancel, Clock } from '../../support/clock.ts';
-import { coalesce } from '../../support/coalesce.ts';
-import type { Logger } from '../../support/logger.ts';
+import { createBackoff } from '../../support/async/backoff.ts';
+import { coalesce } from '../../support/async/coalesce.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
 import type { ZooKeeperClient } from './client-types.ts';
-import { ifThere, isZooKeeperError } from './errors.ts';
+import { ignoreNoNode, isZooKeeperError } from './errors.ts';
 
 export interface Child {
   name: string;
@@ -54,7 +54,7 @@ export function followChildren(options: ChildrenOptions): { close(): void } {
       return 'done';
     }
     const chosen = select(names);
-    const read = await ifThere(Promise.all(chosen.map((name) => client.getData(childPath(path, name)))));
+    const read = await ignoreNoNode(Promise.all(chosen.map((name) => client.getData(childPath(path, name)))));
     if (!read) return 'again';
     const identity = chosen.map((name, i) => `${name} ${read[i]!.stat.czxid} ${read[i]!.stat.mzxid}`).join();
     report(
@@ -117,7 +117,7 @@ export function followLeader<T>(
   let known = false;
   const follower = followChildren({
     ...options,
-    select: (names) => bySequence(names, options.separator).slice(0, 1),
+    select: (names) => sortBySequence(names, options.separator).slice(0, 1),
     onChange([first]) {
       leader = first && read(first);
       known = true;
@@ -147,16 +147,16 @@ export function childPath(path: string, name: string): string {
 }
 
 /** The number at the end of a sequential node's name, after the separator; undefined if there is none. */
-export function sequenceOf(name: string, separator: '_' | '-'): number | undefined {
+export function parseSequence(name: string, separator: '_' | '-'): number | undefined {
   const digits = name.slice(name.lastIndexOf(separator) + 1);
   return /^\d{1,10}$/.test(digits) ? Number(digits) : undefined;
 }
 
 /** The names that have a number, lowest first. */
-export function bySequence(names: readonly string[], separator: '_' | '-'): string[] {
+export function sortBySequence(names: readonly string[], separator: '_' | '-'): string[] {
   const numbered: { name: string; sequence: number }[] = [];
   for (const name of names) {
-    const sequence = sequenceOf(name, separator);
+    const sequence = parseSequence(name, separator);
     if (sequence !== undefined) numbered.push({ name, sequence });
   }
   return numbered.sort((a, b) => a.sequence - b.sequence).map(({ name }) => name);

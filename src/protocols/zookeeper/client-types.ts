@@ -1,6 +1,6 @@
-import type { Cancel, Clock } from '../../support/clock.ts';
-import type { Logger } from '../../support/logger.ts';
-import type { Network } from '../../support/network.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import type { Network } from '../../support/net/network.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
 import type { Acl, MultiOp, MultiResult, Stat } from './records.ts';
 
 export interface ZooKeeperClientOptions {
@@ -14,12 +14,12 @@ export interface ZooKeeperClientOptions {
   /** Determines the order of the servers. Default Math.random. */
   random?: () => number;
   /** Credentials to send first on every connection. Any that a server rejects are logged, and not sent again. */
-  auth?: readonly Credentials[];
+  auth?: readonly ZooKeeperCredentials[];
   /** Whether to start a new session when one has expired, which is the default. If false, the client closes instead. */
-  renew?: boolean;
+  replacesExpiredSession?: boolean;
 }
 
-export interface Credentials {
+export interface ZooKeeperCredentials {
   scheme: string;
   /** For the scheme digest: `user:password`. */
   credentials: string | Buffer;
@@ -36,14 +36,14 @@ export type ClientState = 'connecting' | 'connected' | 'expired' | 'closed';
 
 export type WatchEventType = 'created' | 'deleted' | 'dataChanged' | 'childrenChanged';
 
-export interface Watched {
+export interface WatchNotification {
   type: WatchEventType;
   /** Relative to the chroot. */
   path: string;
 }
 
 /** Called once. Dropped without a call when the session expires or the client closes. */
-export type Watcher = (event: Watched) => void;
+export type Watcher = (event: WatchNotification) => void;
 
 export interface CreateOptions {
   /** Default persistent. */

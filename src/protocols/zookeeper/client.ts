@@ -1,4 +1,4 @@
-import type { Cancel } from '../../support/clock.ts';
+import type { Cancel } from '../../support/time/clock.ts';
 import {
   type ClientState,
   type CreateOptions,
@@ -9,13 +9,13 @@ import {
   type ZooKeeperClient,
   type ZooKeeperClientOptions,
 } from './client-types.ts';
-import { isPath, parseConnectString } from './connect-string.ts';
+import { isZnodePath, parseConnectString } from './connect-string.ts';
 import { anyVersion, createFlags, errorCodes } from './constants.ts';
-import { ifThere, isZooKeeperError, ZooKeeperError } from './errors.ts';
+import { ignoreNoNode, isZooKeeperError, ZooKeeperError } from './errors.ts';
 import type { Acl, MultiOp, MultiResult, Stat, WatchEvent } from './records.ts';
-import { ask } from './requests.ts';
-import { close, createSession } from './session.ts';
-import type { Session } from './session-state.ts';
+import { submitRequest } from './requests.ts';
+import { closeSession, createSession } from './session.ts';
+import type { ClientSession } from './session-state.ts';
 import { createWatchRegistry, type WatchKind, type WatchRegistry } from './watches.ts';
 
 export * from './client-types.ts';
@@ -41,8 +41,8 @@ export class MultiError extends ZooKeeperError {
 }
 
 /** What the client's operations work on: a session, its watches, and the node to which its paths are relative. */
-interface Connection {
-  readonly session: Session;
+interface ClientContext {
+  readonly session: ClientSession;
   readonly watches: WatchRegistry;
   /** '' for the root. */
   readonly chroot: string;
@@ -62,13 +62,13 @@ export function createZooKeeperClient(options: ZooKeeperClientOptions): ZooKeepe
     ...options,
     endpoints: servers,
     watchesToSet: (lastZxid) => watches.toSet(lastZxid),
-    onWatchEvent: (event) => notify(connection, event),
+    onWatchEvent: (event) => notifyWatchers(context, event),
     onExpired: () => watches.clear(),
   });
-  const connection: Connection = { session, watches, chroot };
+  const context: ClientContext = { session, watches, chroot };
   return {
-    ...reads(connection),
-    ...writes(connection),
+    ...createReadOperations(context),
+    ...createWriteOperations(context),
     get state() {
       return session.state;
     },
@@ -82,17 +82,17 @@ export function createZooKeeperClient(options: ZooKeeperClientOptions): ZooKeepe
       return session.server;
     },
     onState: (listener) => onState(session, listener),
-    connected: (signal) => connected(session, signal),
-    close: () => close(session),
+    connected: (signal) => waitUntilConnected(session, signal),
+    close: () => closeSession(session),
   };
 }
 
-function onState({ listeners }: Session, listener: (state: ClientState) => void): Cancel {
+function onState({ listeners }: ClientSession, listener: (state: ClientState) => void): Cancel {
   listeners.add(listener);
   return () => listeners.delete(listener);
 }
 
-function connected(session: Session, signal: AbortSignal | undefined): Promise<void> {
+function waitUntilConnected(session: ClientSession, signal: AbortSignal | undefined): Promise<void> {
   if (session.state === 'connected') return Promise.resolve();
   return new Promise((resolve, reject) => {
     const done = (settle: () => void) => {
@@ -112,10 +112,10 @@ function connected(session: Session, signal: AbortSignal | undefined): Promise<v
   });
 }
 
-function notify({ session, watches, chroot }: Connection, event: WatchEvent): void {
+function notifyWatchers({ session, watches, chroot }: ClientContext, event: WatchEvent): void {
   const taken = watches.take(event);
   if (!taken) return;
-  const seen = { type: taken.event.type, path: relative(chroot, taken.event.path) };
+  const seen = { type: taken.event.type, path: toClientPath(chroot, taken.event.path) };
   for (const watcher of taken.watchers) {
     try {
       watcher(seen);
@@ -125,14 +125,14 @@ function notify({ session, watches, chroot }: Connection, event: WatchEvent): vo
   }
 }
 
-function absolute(chroot: string, path: string): string {
+function toServerPath(chroot: string, path: string): string {
   // Otherwise the server would check chroot and path together.
   if (!path.startsWith('/')) throw new ZooKeeperError(errorCodes.badArguments, path, 'the path is not absolute');
   if (!chroot) return path;
   return path === '/' ? chroot : chroot + path;
 }
 
-function relative(chroot: string, path: string): string {
+function toClientPath(chroot: string, path: string): string {
   if (!chroot || !path.startsWith(chroot)) return path;
   return path.length === chroot.length ? '/' : path.slice(chroot.length);
 }
@@ -141,8 +141,8 @@ function relative(chroot: string, path: string): string {
  * Builds request options that register the watcher when the reply arrives. `kindOf` maps the reply's error code to the
  * kind of watch that the server has set, if any.
  */
-function watching(
-  { watches, chroot }: Connection,
+function withWatch(
+  { watches, chroot }: ClientContext,
   path: string,
   watcher: Watcher | undefined,
   kindOf: (err: number) => WatchKind | undefined,
@@ -152,43 +152,45 @@ function watching(
     path,
     onReply(err: number) {
       const kind = kindOf(err);
-      if (kind) watches.add(kind, absolute(chroot, path), watcher);
+      if (kind) watches.add(kind, toServerPath(chroot, path), watcher);
     },
   };
 }
 
-async function exists(connection: Connection, path: string, watch?: Watcher): Promise<Stat | undefined> {
-  const request = { path: absolute(connection.chroot, path), watch: watch !== undefined };
+async function exists(context: ClientContext, path: string, watch?: Watcher): Promise<Stat | undefined> {
+  const request = { path: toServerPath(context.chroot, path), watch: watch !== undefined };
   const kindOf = (err: number) => {
     if (err === errorCodes.ok) return 'data';
     return err === errorCodes.noNode ? 'exist' : undefined;
   };
-  return (await ifThere(ask(connection.session, 'exists', request, watching(connection, path, watch, kindOf))))?.stat;
+  return (
+    await ignoreNoNode(submitRequest(context.session, 'exists', request, withWatch(context, path, watch, kindOf)))
+  )?.stat;
 }
 
-function reads(connection: Connection): Reads {
-  const { session, chroot } = connection;
+function createReadOperations(context: ClientContext): Reads {
+  const { session, chroot } = context;
   const onSuccess = (kind: WatchKind) => (err: number) => (err === 0 ? kind : undefined);
   return {
-    exists: (path, { watch } = {}) => exists(connection, path, watch),
+    exists: (path, { watch } = {}) => exists(context, path, watch),
     async getData(path, { watch } = {}) {
-      const request = { path: absolute(chroot, path), watch: watch !== undefined };
-      return ask(session, 'getData', request, watching(connection, path, watch, onSuccess('data')));
+      const request = { path: toServerPath(chroot, path), watch: watch !== undefined };
+      return submitRequest(session, 'getData', request, withWatch(context, path, watch, onSuccess('data')));
     },
     async getChildren(path, { watch } = {}) {
-      const request = { path: absolute(chroot, path), watch: watch !== undefined };
-      return (await ask(session, 'getChildren', request, watching(connection, path, watch, onSuccess('child'))))
+      const request = { path: toServerPath(chroot, path), watch: watch !== undefined };
+      return (await submitRequest(session, 'getChildren', request, withWatch(context, path, watch, onSuccess('child'))))
         .children;
     },
-    getACL: async (path) => ask(session, 'getACL', { path: absolute(chroot, path) }, { path }),
+    getACL: async (path) => submitRequest(session, 'getACL', { path: toServerPath(chroot, path) }, { path }),
     async sync(path) {
-      await ask(session, 'sync', { path: absolute(chroot, path) }, { path });
+      await submitRequest(session, 'sync', { path: toServerPath(chroot, path) }, { path });
     },
   };
 }
 
-function writes(connection: Connection): Writes {
-  const { session, chroot } = connection;
+function createWriteOperations(context: ClientContext): Writes {
+  const { session, chroot } = context;
   const requestFor = (
     path: string,
     data: string | Buffer | null,
@@ -197,7 +199,7 @@ function writes(connection: Connection): Writes {
     // A sequential create of `/` makes a child of the root whose name is only its number.
     const nameless = path === '/' && mode.endsWith('Sequential');
     return {
-      path: nameless ? `${chroot}/` : absolute(chroot, path),
+      path: nameless ? `${chroot}/` : toServerPath(chroot, path),
       data: toBuffer(data),
       acl: [...acl],
       flags: createFlags[mode],
@@ -209,17 +211,19 @@ function writes(connection: Connection): Writes {
     } catch (error) {
       // The node may exist even if this session isn't allowed to create it.
       const isPresent =
-        isZooKeeperError(error, 'nodeExists') ||
-        (isZooKeeperError(error, 'noAuth') && (await exists(connection, path)));
+        isZooKeeperError(error, 'nodeExists') || (isZooKeeperError(error, 'noAuth') && (await exists(context, path)));
       if (!isPresent) throw error;
     }
   };
   const client: Writes = {
     async create(path, data = null, options = {}) {
-      return relative(chroot, (await ask(session, 'create', requestFor(path, data, options), { path })).path);
+      return toClientPath(
+        chroot,
+        (await submitRequest(session, 'create', requestFor(path, data, options), { path })).path,
+      );
     },
     async ensurePath(path, acl = openAcl) {
-      if (!isPath(path)) throw new ZooKeeperError(errorCodes.badArguments, path, 'malformed path');
+      if (!isZnodePath(path)) throw new ZooKeeperError(errorCodes.badArguments, path, 'malformed path');
       let prefix = '';
       for (const name of path.split('/').filter(Boolean)) {
         prefix += `/${name}`;
@@ -227,21 +231,23 @@ function writes(connection: Connection): Writes {
       }
     },
     async delete(path, { version = anyVersion } = {}) {
-      await ask(session, 'delete', { path: absolute(chroot, path), version }, { path });
+      await submitRequest(session, 'delete', { path: toServerPath(chroot, path), version }, { path });
     },
     async setData(path, data, { version = anyVersion } = {}) {
-      const request = { path: absolute(chroot, path), data: toBuffer(data), version };
-      return (await ask(session, 'setData', request, { path })).stat;
+      const request = { path: toServerPath(chroot, path), data: toBuffer(data), version };
+      return (await submitRequest(session, 'setData', request, { path })).stat;
     },
     async multi(ops) {
-      const absoluteOps = ops.map((op) => ({ ...op, path: absolute(chroot, op.path) }));
-      const { results } = await ask(session, 'multi', { ops: absoluteOps });
+      const absoluteOps = ops.map((op) => ({ ...op, path: toServerPath(chroot, op.path) }));
+      const { results } = await submitRequest(session, 'multi', { ops: absoluteOps });
       const failed = results.findIndex(
         (result) => result.op === 'error' && result.err !== 0 && result.err !== errorCodes.runtimeInconsistency,
       );
       if (failed >= 0 || results.some((result) => result.op === 'error'))
         throw new MultiError(Math.max(failed, 0), results, ops);
-      return results.map((result) => ('path' in result ? { ...result, path: relative(chroot, result.path) } : result));
+      return results.map((result) =>
+        'path' in result ? { ...result, path: toClientPath(chroot, result.path) } : result,
+      );
     },
   };
   return client;

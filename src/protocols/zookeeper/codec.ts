@@ -27,7 +27,11 @@ export type Decoded<C> = C extends Codec<infer T> ? T : never;
 
 export const int: Codec<number> = { shape: 'int', read: (r) => r.int(), write: (w, v) => w.int(v) };
 export const long: Codec<bigint> = { shape: 'long', read: (r) => r.long(), write: (w, v) => w.long(v) };
-export const millis: Codec<number> = { shape: 'millis', read: (r) => r.millis(), write: (w, v) => w.millis(v) };
+export const millis: Codec<number> = {
+  shape: 'millis',
+  read: (r) => r.longAsNumber(),
+  write: (w, v) => w.longAsNumber(v),
+};
 export const bool: Codec<boolean> = { shape: 'bool', read: (r) => r.bool(), write: (w, v) => w.bool(v) };
 export const string: Codec<string> = { shape: 'string', read: (r) => r.string(), write: (w, v) => w.string(v) };
 export const buffer: Codec<Buffer | null> = {

@@ -1,11 +1,11 @@
-export interface Server {
+export interface ServerAddress {
   host: string;
   port: number;
 }
 
 export interface ConnectString {
   /** At least one. */
-  servers: Server[];
+  servers: ServerAddress[];
   /** '' or a path without trailing slash. */
   chroot: string;
 }
@@ -15,9 +15,9 @@ export function parseConnectString(text: string): ConnectString {
   const slash = text.indexOf('/');
   const list = slash < 0 ? text : text.slice(0, slash);
   const chroot = slash < 0 ? '' : text.slice(slash).replace(/\/$/, '');
-  if (chroot && !isPath(chroot))
+  if (chroot && !isZnodePath(chroot))
     throw new RangeError(`The ZooKeeper servers '${text}' have the malformed chroot '${chroot}'`);
-  const servers: Server[] = [];
+  const servers: ServerAddress[] = [];
   for (const part of list.split(',')) {
     const trimmed = part.trim();
     if (!trimmed) continue;
@@ -33,6 +33,6 @@ export function parseConnectString(text: string): ConnectString {
 }
 
 /** Whether it is valid as a path in ZooKeeper: absolute, no empty, `.` or `..` segment, no trailing slash. */
-export function isPath(path: string): boolean {
+export function isZnodePath(path: string): boolean {
   return path === '/' || /^(?:\/(?!\.{1,2}(?:\/|$))[^/\0]+)+$/.test(path);
 }

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { createFrameSplitter } from './framing.ts';
 
 /** Sends and receives length-prefixed frames over one socket. */
-export interface Connection {
+export interface FrameConnection {
   /** Frames from one turn of the event loop are sent together. */
   send(frame: Buffer): void;
   /** Closes the socket. No handler is called afterwards. */
@@ -16,10 +16,10 @@ const maxReplyBytes = 64 << 20;
  * @param onFrame an error that it throws closes the connection
  * @param onClosed called once, with the reason
  */
-export function createConnection(
+export function createFrameConnection(
   socket: Socket,
   handlers: { onOpen(): void; onFrame(frame: Buffer): void; onClosed(reason: string): void },
-): Connection {
+): FrameConnection {
   let done = false;
   let corked = false;
   const end = (reason: string) => {

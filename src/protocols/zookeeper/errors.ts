@@ -24,9 +24,9 @@ export function isZooKeeperError(error: unknown, ...reasons: ErrorName[]): error
 }
 
 /** Awaits an operation, and resolves with undefined instead of failing if the node doesn't exist. */
-export async function ifThere<T>(answer: Promise<T>): Promise<T | undefined> {
+export async function ignoreNoNode<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer;
+    return await operation;
   } catch (error) {
     if (isZooKeeperError(error, 'noNode')) return undefined;
     throw error;

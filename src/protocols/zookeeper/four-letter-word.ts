@@ -6,37 +6,37 @@ import type { Socket } from 'node:net';
  * @param socket a connection that is being opened; it is always closed at the end
  * @throws the socket's errors; ETIMEDOUT when the response isn't complete after `timeoutMs`
  */
-export function fourLetterWord(word: string, socket: Socket, timeoutMs: number): Promise<string> {
+export function sendFourLetterWord(word: string, socket: Socket, timeoutMs: number): Promise<string> {
   return new Promise((resolve, reject) => {
-    let answer = '';
+    let response = '';
     const timedOut = () => Object.assign(new Error(`no answer in ${timeoutMs} ms`), { code: 'ETIMEDOUT' });
     const timer = setTimeout(() => socket.destroy(timedOut()), timeoutMs);
     socket.on('connect', () => socket.write(word));
     socket.on('data', (chunk) => {
-      answer += chunk.toString('latin1');
+      response += chunk.toString('latin1');
     });
     socket.on('error', reject);
     socket.on('close', () => {
       clearTimeout(timer);
-      resolve(answer);
+      resolve(response);
     });
   });
 }
 
 /** Parses the mode in a response to `srvr`: `leader`, `follower`, … Only a server that serves requests has a mode. */
-export function serverMode(answer: string): string | undefined {
-  return /^Mode: (\w+)/m.exec(answer)?.[1];
+export function parseServerMode(response: string): string | undefined {
+  return /^Mode: (\w+)/m.exec(response)?.[1];
 }
 
 /**
  * The prefix of the lines in which the embedded server reports problems with its data. Released nodes send this text.
  */
-export const troubleLine = 'Trouble: ';
+export const dataProblemPrefix = 'Trouble: ';
 
 /** Parses the problems with the server's data out of its response to `srvr`. */
-export function serverTroubles(answer: string): string[] {
-  return answer
+export function parseDataProblems(response: string): string[] {
+  return response
     .split('\n')
-    .filter((line) => line.startsWith(troubleLine))
-    .map((line) => line.slice(troubleLine.length));
+    .filter((line) => line.startsWith(dataProblemPrefix))
+    .map((line) => line.slice(dataProblemPrefix.length));
 }

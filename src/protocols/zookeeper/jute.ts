@@ -36,7 +36,7 @@ export class JuteReader {
   }
 
   /** Reads a 64-bit integer as a number, which is exact up to 2^53. */
-  millis(): number {
+  longAsNumber(): number {
     const at = this.take(8);
     return this.bytes.readInt32BE(at) * 0x1_0000_0000 + this.bytes.readUInt32BE(at + 4);
   }
@@ -127,7 +127,7 @@ export class JuteWriter {
   }
 
   /** Writes an integer within ±2^53 as 64 bits. */
-  millis(value: number): void {
+  longAsNumber(value: number): void {
     const at = this.reserve(8);
     this.bytes.writeInt32BE(Math.floor(value / 0x1_0000_0000), at);
     this.bytes.writeUInt32BE(value >>> 0, at + 4);

@@ -3,19 +3,19 @@
  * the connect request.
  */
 
-import { lateMs } from '../../support/attentive-clock.ts';
-import { computeBackoffDelay } from '../../support/backoff.ts';
-import type { Cancel, Clock } from '../../support/clock.ts';
-import type { Network } from '../../support/network.ts';
-import { patientTimer } from '../../support/watchdog.ts';
-import type { Server } from './connect-string.ts';
-import { type Connection, createConnection } from './connection.ts';
+import { computeBackoffDelay } from '../../support/async/backoff.ts';
+import type { Network } from '../../support/net/network.ts';
+import type { Cancel, Clock } from '../../support/time/clock.ts';
+import { lateTimerMs } from '../../support/time/lag-aware-clock.ts';
+import { startLagAwareTimer } from '../../support/time/watchdog.ts';
+import type { ServerAddress } from './connect-string.ts';
+import { createFrameConnection, type FrameConnection } from './connection.ts';
 import { encodeFrame } from './framing.ts';
 import { JuteReader } from './jute.ts';
 import { ConnectRequest, ConnectResponse } from './records.ts';
 
 export interface LinkOptions {
-  servers: readonly Server[];
+  servers: readonly ServerAddress[];
   network: Network;
   clock: Clock;
   random: () => number;
@@ -27,7 +27,7 @@ export interface LinkOptions {
    * Called with a server's response to the connect request; frames follow. It may call `drop` and `connect`. If it
    * throws, the attempt has failed.
    */
-  onAnswer(response: ConnectResponse, server: string): void;
+  onConnectResponse(response: ConnectResponse, server: string): void;
   /** If it throws, the connection is closed. */
   onFrame(frame: Buffer): void;
   /** Called when an established connection has ended. */
@@ -37,7 +37,7 @@ export interface LinkOptions {
 }
 
 /** The connection to one of several servers: at most one at a time. */
-export interface Link {
+export interface ServerLink {
   /** Tries the servers, one after the other, until one responds. */
   connect(): void;
   send(frame: Buffer): void;
@@ -54,20 +54,20 @@ const maxPauseMs = 500;
 // A server that accepts but doesn't respond (paused, without quorum) must not delay trying the others.
 const firstAttemptMs = 400;
 const minAttemptMs = 50;
-const minLifeMs = 50;
+const minReconnectIntervalMs = 50;
 
-export function createLink(options: LinkOptions): Link {
+export function createServerLink(options: LinkOptions): ServerLink {
   const { servers, clock, network } = options;
   // The node's own server is tried first. It runs whenever its clients do, so the loss of another node doesn't affect
   // their sessions.
-  const isOwn = ({ host }: Server) => Number(host === network.address);
+  const isOwn = ({ host }: ServerAddress) => Number(host === network.address);
   const order = shuffle(servers, options.random).sort((a, b) => isOwn(b) - isOwn(a));
   let next = 0;
   /** The number of servers tried since the last response. */
   let tried = 0;
-  let answeredAt = Number.NEGATIVE_INFINITY;
+  let respondedAt = Number.NEGATIVE_INFINITY;
   let dialingSince = 0;
-  let connection: Connection | undefined;
+  let connection: FrameConnection | undefined;
   let cancelTimer: Cancel = () => {};
 
   const drop = () => {
@@ -80,37 +80,37 @@ export function createLink(options: LinkOptions): Link {
     const server = order[next % order.length]!;
     next++;
     const name = server.host.includes(':') ? `[${server.host}]:${server.port}` : `${server.host}:${server.port}`;
-    let answered = false;
-    const mine = createConnection(network.connect(server.port, server.host), {
-      onOpen: () => mine.send(encodeFrame((writer) => ConnectRequest.write(writer, options.request()))),
+    let hasResponded = false;
+    const candidate = createFrameConnection(network.connect(server.port, server.host), {
+      onOpen: () => candidate.send(encodeFrame((writer) => ConnectRequest.write(writer, options.request()))),
       onFrame(frame) {
-        if (answered) return options.onFrame(frame);
+        if (hasResponded) return options.onFrame(frame);
         const response = ConnectResponse.read(new JuteReader(frame));
         cancelTimer();
-        options.onAnswer(response, name);
-        answered = true;
-        answeredAt = clock.monotonic();
+        options.onConnectResponse(response, name);
+        hasResponded = true;
+        respondedAt = clock.monotonic();
         tried = 0;
       },
       onClosed(reason) {
         cancelTimer();
         connection = undefined;
-        if (answered) options.onClosed(reason);
-        else failed(name, reason);
+        if (hasResponded) options.onClosed(reason);
+        else onAttemptFailed(name, reason);
       },
     });
-    connection = mine;
+    connection = candidate;
     const round = Math.floor(tried / order.length);
     const share = Math.max(options.sessionTimeoutMs() / order.length, minAttemptMs);
     const limit = computeBackoffDelay({ firstMs: firstAttemptMs, maxMs: share }, Math.min(round, 8));
-    cancelTimer = patientTimer(clock, limit, lateMs * 2, () => {
-      mine.destroy();
+    cancelTimer = startLagAwareTimer(clock, limit, lateTimerMs * 2, () => {
+      candidate.destroy();
       connection = undefined;
-      failed(name, `no answer in ${Math.round(limit)} ms`);
+      onAttemptFailed(name, `no answer in ${Math.round(limit)} ms`);
     });
   };
 
-  const failed = (server: string, reason: string) => {
+  const onAttemptFailed = (server: string, reason: string) => {
     tried++;
     options.onFailure(server, reason);
     if (tried % order.length !== 0) return attempt();
@@ -125,7 +125,7 @@ export function createLink(options: LinkOptions): Link {
       drop();
       dialingSince = clock.monotonic();
       // A server that responds and disconnects at once must not be tried again without a pause.
-      const early = minLifeMs - (clock.monotonic() - answeredAt);
+      const early = minReconnectIntervalMs - (clock.monotonic() - respondedAt);
       if (early > 0) cancelTimer = clock.after(early, attempt);
       else attempt();
     },

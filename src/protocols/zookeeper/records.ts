@@ -40,8 +40,8 @@ export const Stat: Codec<Stat> = {
   read: (r) => ({
     czxid: r.long(),
     mzxid: r.long(),
-    ctime: r.millis(),
-    mtime: r.millis(),
+    ctime: r.longAsNumber(),
+    mtime: r.longAsNumber(),
     version: r.int(),
     cversion: r.int(),
     aversion: r.int(),
@@ -53,8 +53,8 @@ export const Stat: Codec<Stat> = {
   write(w, s) {
     w.long(s.czxid);
     w.long(s.mzxid);
-    w.millis(s.ctime);
-    w.millis(s.mtime);
+    w.longAsNumber(s.ctime);
+    w.longAsNumber(s.mtime);
     w.int(s.version);
     w.int(s.cversion);
     w.int(s.aversion);

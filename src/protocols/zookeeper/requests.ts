@@ -1,9 +1,9 @@
 /** A session's requests and their replies, which come in the same order. */
 
+import { onAuthReply } from './auth.ts';
 import type { Codec } from './codec.ts';
 import { type ErrorName, errorCodes, specialXids } from './constants.ts';
 import { ZooKeeperError } from './errors.ts';
-import { onAuthReply } from './identities.ts';
 import { JuteReader } from './jute.ts';
 import {
   encodeRequest,
@@ -14,41 +14,41 @@ import {
   type RequestOf,
   WatchEvent,
 } from './records.ts';
-import { isOver, type Pending, type Session } from './session-state.ts';
+import { type ClientSession, isClosingOrClosed, type PendingRequest } from './session-state.ts';
 
 /** Sends a request as soon as there is a connection. Rejects as described at ZooKeeperClient. */
-export function ask<N extends OperationName>(
-  session: Session,
+export function submitRequest<N extends OperationName>(
+  session: ClientSession,
   op: N,
   request: RequestOf<N>,
-  options: Pick<Pending, 'path' | 'onReply'> = {},
+  options: Pick<PendingRequest, 'path' | 'onReply'> = {},
 ): Promise<ReplyOf<N>> {
   return new Promise<ReplyOf<N>>((resolve, reject) => {
-    if (isOver(session)) {
+    if (isClosingOrClosed(session)) {
       reject(new ZooKeeperError(errorCodes.sessionExpired, options.path, 'the client is closed'));
       return;
     }
     const pending = { ...options, op, request, xid: 0, resolve: resolve as (reply: object) => void, reject };
-    if (session.state === 'connected') send(session, pending);
+    if (session.state === 'connected') sendRequest(session, pending);
     else session.waiting.push(pending);
   });
 }
 
-export function send(session: Session, pending: Pending): void {
+export function sendRequest(session: ClientSession, pending: PendingRequest): void {
   session.xid = session.xid === 0x7fffffff ? 1 : session.xid + 1;
   pending.xid = session.xid;
   session.sent.push(pending);
   session.link.send(encodeRequest(pending.xid, pending.op, pending.request as never));
 }
 
-export function rejectAll(requests: readonly Pending[], reason: ErrorName, detail?: string): void {
+export function rejectAll(requests: readonly PendingRequest[], reason: ErrorName, detail?: string): void {
   for (const { reject, path } of requests) reject(new ZooKeeperError(errorCodes[reason], path, detail));
 }
 
 /** @throws if the connection can't be used after it */
-export function onFrame(session: Session, frame: Buffer): void {
-  session.lastHeard = session.options.clock.monotonic();
-  session.watchdog?.heard();
+export function onFrame(session: ClientSession, frame: Buffer): void {
+  session.lastFrameAt = session.options.clock.monotonic();
+  session.watchdog?.recordMessage();
   const reader = new JuteReader(frame);
   const header = ReplyHeader.read(reader);
   switch (header.xid) {
@@ -66,7 +66,7 @@ export function onFrame(session: Session, frame: Buffer): void {
   }
 }
 
-function onReply(session: Session, { xid, zxid, err }: ReplyHeader, reader: JuteReader): void {
+function onReply(session: ClientSession, { xid, zxid, err }: ReplyHeader, reader: JuteReader): void {
   const { sent } = session;
   const [pending] = sent;
   if (pending?.xid !== xid) throw new Error(`reply to request ${xid}, expected ${pending?.xid ?? 'none'}`);

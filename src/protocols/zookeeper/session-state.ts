@@ -1,12 +1,12 @@
-import type { Cancel } from '../../support/clock.ts';
-import type { Watchdog } from '../../support/watchdog.ts';
-import type { ClientState, Credentials, ZooKeeperClientOptions } from './client-types.ts';
-import type { Server } from './connect-string.ts';
-import type { Link } from './link.ts';
+import type { Cancel } from '../../support/time/clock.ts';
+import type { Watchdog } from '../../support/time/watchdog.ts';
+import type { ClientState, ZooKeeperClientOptions, ZooKeeperCredentials } from './client-types.ts';
+import type { ServerAddress } from './connect-string.ts';
+import type { ServerLink } from './link.ts';
 import type { OperationName, SetWatches, WatchEvent } from './records.ts';
 
 export interface SessionOptions extends ZooKeeperClientOptions {
-  endpoints: readonly Server[];
+  endpoints: readonly ServerAddress[];
   /** The watches to set on a new connection of the same session. */
   watchesToSet(lastZxid: bigint): SetWatches[];
   onWatchEvent(event: WatchEvent): void;
@@ -15,9 +15,9 @@ export interface SessionOptions extends ZooKeeperClientOptions {
 }
 
 /** The state of a client, which lasts across connections and sessions. session.ts and requests.ts change it. */
-export interface Session {
+export interface ClientSession {
   readonly options: SessionOptions;
-  readonly link: Link;
+  readonly link: ServerLink;
   readonly listeners: Set<(state: ClientState) => void>;
   state: ClientState;
   /** 0 before the first connection, and after the session expired. */
@@ -31,15 +31,15 @@ export interface Session {
 
   xid: number;
   /** Requests that were sent, in the order of their replies. */
-  sent: Pending[];
+  sent: PendingRequest[];
   /** Requests to send when there is a connection. */
-  readonly waiting: Pending[];
-  readonly identities: Credentials[];
+  readonly waiting: PendingRequest[];
+  readonly identities: ZooKeeperCredentials[];
   /** The credentials that await a reply, in order. */
-  authSent: Credentials[];
+  authSent: ZooKeeperCredentials[];
 
   /** When the last frame arrived, in monotonic milliseconds. */
-  lastHeard: number;
+  lastFrameAt: number;
   watchdog: Watchdog | undefined;
   /** Cancels the timers of the connection, or of the wait for one. */
   stopTimers: Cancel;
@@ -48,7 +48,7 @@ export interface Session {
   onceClosed: (() => void) | undefined;
 }
 
-export interface Pending {
+export interface PendingRequest {
   readonly op: OperationName;
   readonly request: object;
   xid: number;
@@ -61,6 +61,6 @@ export interface Pending {
 }
 
 /** Whether requests are impossible from now on. */
-export function isOver({ closing, state }: Session): boolean {
+export function isClosingOrClosed({ closing, state }: ClientSession): boolean {
   return closing !== undefined || state === 'closed';
 }

@@ -1,30 +1,30 @@
 /** Moves a client's session between its states: connecting, connected, expired and closed. */
 
-import { createWatchdog, patientTimer } from '../../support/watchdog.ts';
+import { createWatchdog, startLagAwareTimer } from '../../support/time/watchdog.ts';
+import { sendCredentials } from './auth.ts';
 import type { ClientState } from './client-types.ts';
 import { formatSessionId, specialXids } from './constants.ts';
-import { sendIdentity } from './identities.ts';
-import { createLink } from './link.ts';
+import { createServerLink } from './link.ts';
 import { type ConnectRequest, type ConnectResponse, encodeRequest } from './records.ts';
-import { onFrame, rejectAll, send } from './requests.ts';
-import type { Pending, Session, SessionOptions } from './session-state.ts';
+import { onFrame, rejectAll, sendRequest } from './requests.ts';
+import type { ClientSession, PendingRequest, SessionOptions } from './session-state.ts';
 
 const noPassword = Buffer.alloc(16);
 /** How long `close` waits for the server to confirm. */
-const closeMs = 1000;
+const closeTimeoutMs = 1000;
 
-export function createSession(options: SessionOptions): Session {
+export function createSession(options: SessionOptions): ClientSession {
   const { clock, log, network, sessionTimeoutMs } = options;
-  const session: Session = {
+  const session: ClientSession = {
     options,
-    link: createLink({
+    link: createServerLink({
       servers: options.endpoints,
       network,
       clock,
       random: options.random ?? Math.random,
       sessionTimeoutMs: () => session.timeoutMs,
-      request: () => connectRequest(session),
-      onAnswer: (response, server) => onAnswer(session, response, server),
+      request: () => buildConnectRequest(session),
+      onConnectResponse: (response, server) => onConnectResponse(session, response, server),
       onFrame: (frame) => onFrame(session, frame),
       onClosed: (reason) => onDisconnected(session, reason),
       onFailure: (server, reason) => log.debug('no connection to ZooKeeper', { server, reason }),
@@ -41,7 +41,7 @@ export function createSession(options: SessionOptions): Session {
     waiting: [],
     identities: [...(options.auth ?? [])],
     authSent: [],
-    lastHeard: 0,
+    lastFrameAt: 0,
     watchdog: undefined,
     stopTimers: () => {},
     closing: undefined,
@@ -52,12 +52,12 @@ export function createSession(options: SessionOptions): Session {
   return session;
 }
 
-function connectRequest({ lastZxid, options, sessionId, password }: Session): ConnectRequest {
+function buildConnectRequest({ lastZxid, options, sessionId, password }: ClientSession): ConnectRequest {
   const { sessionTimeoutMs: timeoutMs } = options;
   return { protocolVersion: 0, lastZxidSeen: lastZxid, timeoutMs, sessionId, password, readOnly: false };
 }
 
-function enter(session: Session, state: ClientState): void {
+function enterState(session: ClientSession, state: ClientState): void {
   session.state = state;
   for (const listener of [...session.listeners]) {
     try {
@@ -72,15 +72,15 @@ function enter(session: Session, state: ClientState): void {
  * Waits for a server to confirm the session. If none does in time, the session has expired by our own clock. Before the
  * first session, only waiting requests fail.
  */
-function awaitServer(session: Session, ms: number): void {
+function awaitServer(session: ClientSession, ms: number): void {
   const { clock, log, sessionTimeoutMs } = session.options;
   session.stopTimers();
-  session.stopTimers = patientTimer(clock, Math.max(ms, 0), session.timeoutMs / 3, () => {
+  session.stopTimers = startLagAwareTimer(clock, Math.max(ms, 0), session.timeoutMs / 3, () => {
     if (session.sessionId !== 0n) {
       log.warn('the ZooKeeper session expired: no server was reached in time', {
         session: formatSessionId(session.sessionId),
       });
-      expire(session);
+      expireSession(session);
       return;
     }
     rejectAll(session.waiting.splice(0), 'connectionLoss', `no server answered in ${sessionTimeoutMs} ms`);
@@ -92,12 +92,12 @@ function awaitServer(session: Session, ms: number): void {
  * Handles a server's response to the connect request. @throws to make the link try another server
  * @throws to try another server
  */
-function onAnswer(session: Session, response: ConnectResponse, server: string): void {
+function onConnectResponse(session: ClientSession, response: ConnectResponse, server: string): void {
   const { log, clock, watchesToSet } = session.options;
   if (response.timeoutMs <= 0) {
     if (session.sessionId === 0n) throw new Error('the server refused a new session');
     log.warn('the ZooKeeper session expired', { session: formatSessionId(session.sessionId), server });
-    expire(session);
+    expireSession(session);
     return;
   }
   session.stopTimers();
@@ -107,22 +107,22 @@ function onAnswer(session: Session, response: ConnectResponse, server: string): 
   session.password = Buffer.from(response.password);
   session.timeoutMs = timeoutMs;
   session.server = server;
-  session.lastHeard = clock.monotonic();
+  session.lastFrameAt = clock.monotonic();
   startTimers(session);
   const what = attached ? 'reconnected to the ZooKeeper session' : 'started a ZooKeeper session';
   log.info(what, { server, session: formatSessionId(sessionId), timeoutMs });
-  for (const identity of session.identities) sendIdentity(session, identity);
-  for (const piece of watchesToSet(session.lastZxid))
-    session.link.send(encodeRequest(specialXids.setWatches, 'setWatches', piece));
-  for (const pending of session.waiting.splice(0)) send(session, pending);
-  enter(session, 'connected');
+  for (const identity of session.identities) sendCredentials(session, identity);
+  for (const request of watchesToSet(session.lastZxid))
+    session.link.send(encodeRequest(specialXids.setWatches, 'setWatches', request));
+  for (const pending of session.waiting.splice(0)) sendRequest(session, pending);
+  enterState(session, 'connected');
 }
 
-function startTimers(session: Session): void {
+function startTimers(session: ClientSession): void {
   const { timeoutMs, link, options } = session;
   const { clock } = options;
   const watchdog = createWatchdog(clock, (timeoutMs * 2) / 3, () =>
-    onDisconnected(session, `no data for ${Math.round(clock.monotonic() - session.lastHeard)} ms`),
+    onDisconnected(session, `no data for ${Math.round(clock.monotonic() - session.lastFrameAt)} ms`),
   );
   const cancelPing = clock.every(timeoutMs / 4, () => link.send(encodeRequest(specialXids.ping, 'ping', {})));
   session.watchdog = watchdog;
@@ -133,7 +133,7 @@ function startTimers(session: Session): void {
 }
 
 /** @returns the requests that were sent and will get no reply */
-function disconnect(session: Session): Pending[] {
+function disconnect(session: ClientSession): PendingRequest[] {
   const { sent } = session;
   session.stopTimers();
   session.link.drop();
@@ -143,8 +143,8 @@ function disconnect(session: Session): Pending[] {
   return sent;
 }
 
-function onDisconnected(session: Session, reason: string): void {
-  const { link, options, server, timeoutMs, lastHeard } = session;
+function onDisconnected(session: ClientSession, reason: string): void {
+  const { link, options, server, timeoutMs, lastFrameAt } = session;
   if (session.closing) {
     session.stopTimers();
     link.drop();
@@ -155,19 +155,19 @@ function onDisconnected(session: Session, reason: string): void {
   const lost = disconnect(session);
   // Reconnecting gets at least the third of the timeout that remains after a read timeout. If this process was
   // suspended, the last frame is old although the session may still exist.
-  const left = Math.max(lastHeard + timeoutMs - options.clock.monotonic(), timeoutMs / 3);
+  const left = Math.max(lastFrameAt + timeoutMs - options.clock.monotonic(), timeoutMs / 3);
   // A server in this same process grants a longer timeout than the other servers would honour.
   session.timeoutMs = Math.min(timeoutMs, options.sessionTimeoutMs);
   awaitServer(session, Math.min(left, session.timeoutMs));
   link.connect();
   session.state = 'connecting';
   rejectAll(lost, 'connectionLoss', reason);
-  enter(session, 'connecting');
+  enterState(session, 'connecting');
 }
 
-function expire(session: Session): void {
+function expireSession(session: ClientSession): void {
   const { link, options } = session;
-  const { sessionTimeoutMs, renew = true } = options;
+  const { sessionTimeoutMs, replacesExpiredSession = true } = options;
   const lost = [...disconnect(session), ...session.waiting.splice(0)];
   session.sessionId = 0n;
   session.password = noPassword;
@@ -176,45 +176,45 @@ function expire(session: Session): void {
   options.onExpired();
   session.state = 'expired';
   rejectAll(lost, 'sessionExpired');
-  enter(session, 'expired');
+  enterState(session, 'expired');
   // A listener may have closed it.
   if (session.closing || session.state !== 'expired') return;
-  if (!renew) {
-    finish(session);
+  if (!replacesExpiredSession) {
+    finishClosing(session);
     return;
   }
   awaitServer(session, sessionTimeoutMs);
   link.connect();
-  enter(session, 'connecting');
+  enterState(session, 'connecting');
 }
 
 /** Ends the session here, and on the server if that confirms it soon. */
-export function close(session: Session): Promise<void> {
+export function closeSession(session: ClientSession): Promise<void> {
   session.closing ??= (async () => {
     if (session.state === 'closed') return;
     if (session.state === 'connected') await closeOnServer(session);
-    finish(session);
+    finishClosing(session);
   })();
   return session.closing;
 }
 
-function closeOnServer(session: Session): Promise<void> {
+function closeOnServer(session: ClientSession): Promise<void> {
   return new Promise((resolve) => {
-    const cancel = session.options.clock.after(Math.min(closeMs, session.timeoutMs / 3), resolve);
+    const cancel = session.options.clock.after(Math.min(closeTimeoutMs, session.timeoutMs / 3), resolve);
     const done = () => {
       cancel();
       resolve();
     };
     session.onceClosed = done;
-    send(session, { op: 'closeSession', request: {}, xid: 0, resolve: done, reject: done });
+    sendRequest(session, { op: 'closeSession', request: {}, xid: 0, resolve: done, reject: done });
   });
 }
 
-function finish(session: Session): void {
+function finishClosing(session: ClientSession): void {
   const { options, listeners } = session;
   const left = [...disconnect(session), ...session.waiting.splice(0)];
   options.onExpired();
   rejectAll(left, 'sessionExpired', 'the client was closed');
-  enter(session, 'closed');
+  enterState(session, 'closed');
   listeners.clear();
 }

@@ -1,4 +1,4 @@
-import type { WatchEventType, Watched, Watcher } from './client-types.ts';
+import type { WatchEventType, Watcher, WatchNotification } from './client-types.ts';
 import { eventTypes } from './constants.ts';
 import type { SetWatches, WatchEvent } from './records.ts';
 
@@ -14,7 +14,7 @@ type Watchers = Map<string, Set<Watcher>>;
 export interface WatchRegistry {
   add(kind: WatchKind, path: string, watcher: Watcher): void;
   /** Returns the watchers of an event, and removes them. */
-  take(event: WatchEvent): { event: Watched; watchers: Set<Watcher> } | undefined;
+  take(event: WatchEvent): { event: WatchNotification; watchers: Set<Watcher> } | undefined;
   /** Builds the requests that set all watches on a new connection, each of about `maxBytes` at most. */
   toSet(relativeZxid: bigint, maxBytes?: number): SetWatches[];
   clear(): void;
@@ -28,14 +28,14 @@ const typeNames = new Map<number, WatchEventType>([
 ]);
 
 /** The watches that a change triggers. */
-const sets: Record<WatchEventType, readonly WatchKind[]> = {
+const kindsByEvent: Record<WatchEventType, readonly WatchKind[]> = {
   created: ['data', 'exist'],
   dataChanged: ['data', 'exist'],
   deleted: ['data', 'exist', 'child'],
   childrenChanged: ['child'],
 };
 
-const lists = {
+const fieldsByKind = {
   data: 'dataWatches',
   exist: 'existWatches',
   child: 'childWatches',
@@ -53,28 +53,28 @@ export function createWatchRegistry(): WatchRegistry {
       const type = typeNames.get(event.type);
       if (!type) return undefined;
       const found = new Set<Watcher>();
-      for (const kind of sets[type]) {
+      for (const kind of kindsByEvent[type]) {
         for (const watcher of kinds[kind].get(event.path) ?? []) found.add(watcher);
         kinds[kind].delete(event.path);
       }
       return { event: { type, path: event.path }, watchers: found };
     },
     toSet(relativeZxid, maxBytes = 128 * 1024) {
-      const pieces: SetWatches[] = [];
-      let piece: SetWatches | undefined;
+      const requests: SetWatches[] = [];
+      let request: SetWatches | undefined;
       let size = 0;
       for (const kind of Object.keys(kinds) as WatchKind[])
         for (const path of kinds[kind].keys()) {
           const bytes = 4 + Buffer.byteLength(path);
-          if (!piece || size + bytes > maxBytes) {
-            piece = { relativeZxid, dataWatches: [], existWatches: [], childWatches: [] };
-            pieces.push(piece);
+          if (!request || size + bytes > maxBytes) {
+            request = { relativeZxid, dataWatches: [], existWatches: [], childWatches: [] };
+            requests.push(request);
             size = 0;
           }
-          piece[lists[kind]].push(path);
+          request[fieldsByKind[kind]].push(path);
           size += bytes;
         }
-      return pieces;
+      return requests;
     },
     clear() {
       for (const watchers of Object.values(kinds)) watchers.clear();

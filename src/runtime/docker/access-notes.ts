@@ -1,9 +1,9 @@
 import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
-import { isMadeBySudo, othersHaveLogins, rootsOwn } from '../process/access.ts';
+import { isMadeBySudo, othersHaveLogins, rootOwnerNote } from '../process/access.ts';
 
 /** Lists sentences about who besides its owner can use a cluster, and what that access allows. */
-export function accessNotesOf(plan: ClusterPlan): string[] {
+export function listDockerAccessNotes(plan: ClusterPlan): string[] {
   return [...engineNoteOf(plan), ...othersNotesOf(plan)];
 }
 
@@ -16,7 +16,7 @@ function engineNoteOf({ nodes }: ClusterPlan): string[] {
 }
 
 function othersNotesOf({ nodes, portForwarder }: ClusterPlan): string[] {
-  if (portForwarder && isMadeBySudo()) return [rootsOwn];
+  if (portForwarder && isMadeBySudo()) return [rootOwnerNote];
   if (!othersHaveLogins()) return [];
   if (!portForwarder)
     return ["Docker's published ports answer everybody who is logged in here, so others can use the cluster."];

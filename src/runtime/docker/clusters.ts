@@ -5,7 +5,7 @@ import { clusterNamePattern } from '../../config/names.ts';
 import type { FoundCluster } from '../types.ts';
 
 /** The clusters in an engine whose records should be below `root`, found by labels alone. */
-export async function clustersInDocker(docker: Docker, root: string): Promise<FoundCluster[]> {
+export async function findClustersInDocker(docker: Docker, root: string): Promise<FoundCluster[]> {
   const filters = { label: [labels.folder] };
   const [containers, networks, volumes] = await Promise.all([
     docker.listContainers({ all: true, filters }),

@@ -10,12 +10,12 @@ import {
   holderContainer,
   isHost,
   unitContainer,
-} from './containers.ts';
+} from './container-specs.ts';
 import { forwarderContainer } from './network/port-forwarder.ts';
 import { formatSubnet, gatewayOf, parseSubnet, poolOf } from './network/subnets.ts';
 
 /** A compose file and the files that it needs. */
-export interface Composition {
+export interface ComposeProject {
   document: Record<string, unknown>;
   /** The files of upstream programs, with paths relative to the compose file. */
   files: readonly { path: string; content: Buffer; mode: number }[];
@@ -27,7 +27,11 @@ export interface Composition {
  * @param subnet the cluster's network
  * @param cgroups the version that the engine has
  */
-export function compose(context: ContainerContext, subnet: string, cgroups: EngineTraits['cgroups']): Composition {
+export function toComposeProject(
+  context: ContainerContext,
+  subnet: string,
+  cgroups: EngineTraits['cgroups'],
+): ComposeProject {
   const { plan } = context;
   const parts: ComposeParts = { services: {}, volumes: {}, files: [] };
   for (const node of plan.nodes) {
@@ -37,14 +41,14 @@ export function compose(context: ContainerContext, subnet: string, cgroups: Engi
   if (plan.portForwarder) addPortForwarder(parts, context);
   const { services, volumes, files } = parts;
   const networks = { cluster: clusterNetwork(plan, subnet) };
-  return { document: escaped({ services, networks, volumes }) as Record<string, unknown>, files };
+  return { document: escapeDollars({ services, networks, volumes }) as Record<string, unknown>, files };
 }
 
 /** The sections of the compose file, and the files beside it, while they are being filled. */
 interface ComposeParts {
   services: Record<string, object>;
   volumes: Record<string, object>;
-  files: Composition['files'][number][];
+  files: ComposeProject['files'][number][];
 }
 
 function addUnit(
@@ -63,7 +67,7 @@ function addUnit(
     ...(cgroups === 'v2' && spec.options.HostConfig?.PidMode ? { cgroup: 'host' } : {}),
     ...(programs && { depends_on: [node.name, programsService] }),
   };
-  if (programs) services[programsService] = bringingPrograms(plan, programs);
+  if (programs) services[programsService] = toProgramsService(plan, programs);
 
   const volumeLabels = { [labels.cluster]: plan.name, [labels.node]: node.name, [labels.kind]: 'volume' };
   for (const mount of spec.options.HostConfig?.Mounts ?? [])
@@ -108,7 +112,7 @@ const programsService = 'docker-cli';
  * Docker copies the image's folder to the new volume when it creates this container. Nothing has to run in it, so it
  * exits at once.
  */
-function bringingPrograms(plan: ClusterPlan, { image, folder, volume }: NonNullable<ContainerPlan['programs']>) {
+function toProgramsService(plan: ClusterPlan, { image, folder, volume }: NonNullable<ContainerPlan['programs']>) {
   return {
     image,
     container_name: `devcluster-${plan.name}-${programsService}`,
@@ -125,7 +129,7 @@ function filesBeside(
   plan: ClusterPlan,
   name: string,
   spec: ContainerSpec,
-  all: Composition['files'][number][],
+  all: ComposeProject['files'][number][],
 ): Record<string, unknown> {
   const own = spec.files.flatMap((entry) => {
     if (!('content' in entry)) return [];
@@ -196,10 +200,10 @@ function mountsOf(options: ContainerCreateOptions): Record<string, unknown>[] {
 }
 
 /** Compose replaces variables in every text, so `$` must be doubled. */
-function escaped(value: unknown): unknown {
+function escapeDollars(value: unknown): unknown {
   if (typeof value === 'string') return value.replaceAll('$', '$$$$');
-  if (Array.isArray(value)) return value.map(escaped);
+  if (Array.isArray(value)) return value.map(escapeDollars);
   if (value !== null && typeof value === 'object')
-    return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, escaped(each)]));
+    return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, escapeDollars(each)]));
   return value;
 }

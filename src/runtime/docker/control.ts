@@ -2,10 +2,10 @@ import type Docker from 'dockerode';
 import type { ClusterPlan, NodePlan, ServicePlan, UnitPlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { common, containerName, inContainer, isHost } from './containers.ts';
-import { unlessStatus } from './engine/errors.ts';
+import { commonHostConfig, containerName, containerPaths, isHost } from './container-specs.ts';
+import { ignoreStatuses } from './engine/errors.ts';
 import { runInside, succeedsInContainer } from './exec.ts';
-import { inImage } from './images/embedded-image.ts';
+import { imagePaths } from './images/embedded-image.ts';
 import { stopUnit } from './lifecycle.ts';
 
 /**
@@ -27,16 +27,16 @@ export async function controlService(
   const supervisor = unit.services[0]?.container?.supervisor;
   if (supervisor && (await signalSupervisor(docker, container, supervisor, action))) return;
   if (action === 'stop') return stopUnit(docker, container);
-  const { RestartPolicy } = common(unit.services[0]?.container?.restart);
+  const { RestartPolicy } = commonHostConfig(unit.services[0]?.container?.restart);
   await docker.getContainer(container).update({ RestartPolicy });
-  await unlessStatus(docker.getContainer(container).start(), 304);
+  await ignoreStatuses(docker.getContainer(container).start(), 304);
 }
 
 /** Waits up to a second until a supervisor's file ($0) has the requested state ($1). */
-const isTaken =
+const waitForStateScript =
   'for i in 1 2 3 4 5 6 7 8 9 10; do if [ -e "$0" ]; then is=stop; else is=start; fi; ' +
   '[ "$is" = "$1" ] && exit 0; sleep 0.1; done; exit 1';
-const mostRequests = 10;
+const maxRequests = 10;
 
 /**
  * Repeats the signal until it has had its effect, since some shells miss a signal that arrives just before they wait
@@ -49,11 +49,19 @@ async function signalSupervisor(
   supervisor: NonNullable<NonNullable<ServicePlan['container']>['supervisor']>,
   action: 'start' | 'stop',
 ): Promise<boolean> {
-  for (let request = 0; request < mostRequests; request++) {
+  for (let request = 0; request < maxRequests; request++) {
     const signalled = docker.getContainer(container).kill({ signal: supervisor[action] });
     const isRunning = signalled.then(() => true);
-    if (!(await unlessStatus(isRunning, 404, 409))) return false;
-    if (await succeedsInContainer(docker, container, ['/bin/sh', '-c', isTaken, supervisor.stoppedFile, action]))
+    if (!(await ignoreStatuses(isRunning, 404, 409))) return false;
+    if (
+      await succeedsInContainer(docker, container, [
+        '/bin/sh',
+        '-c',
+        waitForStateScript,
+        supervisor.stoppedFile,
+        action,
+      ])
+    )
       return true;
   }
   throw new DevclusterError(
@@ -70,7 +78,7 @@ export async function advanceClock(docker: Docker, plan: ClusterPlan, node: Node
 }
 
 async function requestHost(docker: Docker, container: string, unit: UnitPlan, words: readonly string[]): Promise<void> {
-  const program = [inImage.node, inImage.host, '--control', inContainer.controlSocket];
+  const program = [imagePaths.node, imagePaths.host, '--control', containerPaths.controlSocket];
   const { code, output } = await runInside(docker, container, unit.node, [...program, ...words]);
   if (code !== 0)
     throw new DevclusterError(

@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { unitVariable } from './containers.ts';
+import { unitVariable } from './container-specs.ts';
 import { engineMessage, statusOf } from './engine/errors.ts';
 
 /**
@@ -35,12 +35,12 @@ export async function execInContainer(
     Tty: terminal,
   });
   const exec = await creating.catch((error: unknown) => {
-    throw notRunning(error, name);
+    throw toNotRunningError(error, name);
   });
   const stream = await exec.start({ hijack: true, stdin: true, Tty: terminal });
-  const restore = connect(docker, stream, exec, terminal);
+  const restore = attachTerminal(docker, stream, exec, terminal);
   try {
-    return await endOf(exec, stream);
+    return await waitForExitCode(exec, stream);
   } finally {
     restore();
   }
@@ -58,7 +58,7 @@ export async function runInside(
   user?: string,
 ) {
   return runToEnd(docker, container, command, user).catch((error: unknown) => {
-    throw notRunning(error, node);
+    throw toNotRunningError(error, node);
   });
 }
 
@@ -84,12 +84,12 @@ async function runToEnd(docker: Docker, container: string, command: readonly str
   const collect = new PassThrough();
   collect.on('data', (chunk: Buffer) => chunks.push(chunk));
   docker.modem.demuxStream(stream, collect, collect);
-  const code = await endOf(exec, stream);
+  const code = await waitForExitCode(exec, stream);
   return { code, output: Buffer.concat(chunks).toString('utf8') };
 }
 
 /** Resolves with the exit code. */
-async function endOf(exec: Docker.Exec, stream: NodeJS.ReadableStream): Promise<number> {
+async function waitForExitCode(exec: Docker.Exec, stream: NodeJS.ReadableStream): Promise<number> {
   await new Promise<void>((resolve, reject) => {
     stream.once('end', resolve);
     stream.once('close', resolve);
@@ -100,7 +100,7 @@ async function endOf(exec: Docker.Exec, stream: NodeJS.ReadableStream): Promise<
 }
 
 /** Converts the error for a container that isn't running to one with a hint; returns others unchanged. */
-function notRunning(error: unknown, name: string): unknown {
+function toNotRunningError(error: unknown, name: string): unknown {
   if (statusOf(error) !== 404 && statusOf(error) !== 409) return error;
   return new DevclusterError('conflict', 'NODE_NOT_RUNNING', `${name} is not running: ${engineMessage(error)}`, {
     hint: adaptCommands`Run 'devcluster start ${name}', or 'devcluster node resume ${name}' when it is paused.`,
@@ -108,7 +108,12 @@ function notRunning(error: unknown, name: string): unknown {
 }
 
 /** Connects the terminal and the command. @returns a function that disconnects them */
-function connect(docker: Docker, stream: NodeJS.ReadWriteStream, exec: Docker.Exec, terminal: boolean): () => void {
+function attachTerminal(
+  docker: Docker,
+  stream: NodeJS.ReadWriteStream,
+  exec: Docker.Exec,
+  terminal: boolean,
+): () => void {
   const { stdin, stdout, stderr } = process;
   if (terminal) stream.pipe(stdout, { end: false });
   else docker.modem.demuxStream(stream, stdout, stderr);

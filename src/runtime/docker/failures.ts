@@ -1,11 +1,11 @@
 import type Docker from 'dockerode';
 import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
 import { parseHostRecord } from '../../protocols/host-record.ts';
-import { errorInLog } from '../host-log.ts';
+import { findFinalErrorInLog } from '../host-log.ts';
 import type { UnitFailure } from '../types.ts';
-import { containerName, inContainer, isHost } from './containers.ts';
-import { firstFile } from './engine/archive.ts';
-import { unlessStatus } from './engine/errors.ts';
+import { containerName, containerPaths, isHost } from './container-specs.ts';
+import { readFirstFile } from './engine/archive.ts';
+import { ignoreStatuses } from './engine/errors.ts';
 import { createLineReader } from './engine/log-stream.ts';
 
 /** 128 and the number of SIGKILL. */
@@ -23,7 +23,7 @@ export async function inspectFailures(docker: Docker, plan: ClusterPlan): Promis
 }
 
 async function failureOf(container: Docker.Container, unit: UnitPlan): Promise<UnitFailure | undefined> {
-  const found = await unlessStatus(container.inspect(), 404);
+  const found = await ignoreStatuses(container.inspect(), 404);
   if (!found) return { unit: unit.id, restart: 'none', cause: 'removed' };
   const { State, RestartCount, HostConfig } = found;
   const restart = restartStateOf(State);
@@ -47,11 +47,11 @@ function restartStateOf({ Restarting, Running }: Docker.ContainerInspectInfo['St
 
 async function crashOf(container: Docker.Container, isRunning: boolean) {
   const file = await container
-    .getArchive({ path: inContainer.pidFile })
-    .then(firstFile)
+    .getArchive({ path: containerPaths.pidFile })
+    .then(readFirstFile)
     .catch(() => undefined);
   const record = file && parseHostRecord(file.toString('utf8'));
   if (isRunning || record?.end === 'crashed') return record?.crash;
   const log = await container.logs({ stdout: true, stderr: true, timestamps: true, tail: readLines });
-  return errorInLog(createLineReader()(log).map(({ text }) => text.replace(/^[a-z-]+ \| /, '')));
+  return findFinalErrorInLog(createLineReader()(log).map(({ text }) => text.replace(/^[a-z-]+ \| /, '')));
 }

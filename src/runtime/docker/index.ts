@@ -1,36 +1,42 @@
 import { availableParallelism } from 'node:os';
 import type Docker from 'dockerode';
 import { nodeContainerName } from '../../components/docker-names.ts';
-import type { ClusterPlan, NodePlan, PortName, Site, UnitPlan } from '../../plan/types.ts';
+import type { Allocation, ClusterPlan, NodePlan, PortName, UnitPlan } from '../../plan/types.ts';
+import { settleAll } from '../../support/async/promises.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import type { Progress } from '../../support/progress.ts';
-import { settleAll } from '../../support/settle.ts';
+import type { Progress } from '../../support/logging/progress.ts';
+import { releaseAllocation } from '../allocation/reserve.ts';
 import { nodeEnvironment } from '../node-environment.ts';
 import { pinsFileIn, type StatePaths, statePaths } from '../paths.ts';
-import { releaseSite } from '../places/reserve.ts';
-import type { ImageRequest, Runtime, SiteRequest, TaskPlace } from '../types.ts';
-import { accessNotesOf } from './access-notes.ts';
-import { clustersInDocker } from './clusters.ts';
-import { containerName, isHost } from './containers.ts';
+import type { AllocationRequest, ImageRequest, Runtime, TaskSandbox } from '../types.ts';
+import { listDockerAccessNotes } from './access-notes.ts';
+import { findClustersInDocker } from './clusters.ts';
+import { containerName, isHost } from './container-specs.ts';
 import { advanceClock, controlService } from './control.ts';
 import { busyEngineMs, openEngine } from './engine/engine.ts';
 import { engineError } from './engine/errors.ts';
 import { execInContainer } from './exec.ts';
 import { inspectFailures } from './failures.ts';
 import { inspectUnits } from './inspect.ts';
-import { inspectContainer } from './inspected.ts';
+import { inspectContainer } from './inspect-container.ts';
 import { killNode, partitionNode, pauseNode, resumeNode, stopNode, stopUnit } from './lifecycle.ts';
 import { readLogs } from './logs.ts';
-import { missingParts } from './missing.ts';
+import { findMissingParts } from './missing-parts.ts';
+import { canMountFolder } from './mount-check.ts';
 import { findNetworks } from './network/named-networks.ts';
 import { closeIdlePorts, forwarderContainer, inspectPorts, openPorts } from './network/port-forwarder.ts';
-import { seesFolder } from './own-folder.ts';
 import { removeFromDocker } from './remove.ts';
 import { reserveInDocker } from './reserve.ts';
 import { putSecrets, readSecrets } from './secrets.ts';
-import { taskContainer, taskSurroundings } from './task-exec.ts';
-import { contextOf, createUnits, embeddedImage, startUnit, type Units } from './units.ts';
+import { findTaskContainer, readTaskEnvironment } from './task-exec.ts';
+import {
+  createContainerContext,
+  createRuntimeState,
+  type DockerRuntimeState,
+  embeddedImage,
+  startUnit,
+} from './units.ts';
 import { watchUnits } from './watch.ts';
 
 export interface DockerRuntimeOptions {
@@ -47,14 +53,14 @@ export interface DockerRuntimeOptions {
 export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
   const paths = options.paths ?? statePaths(options.env);
   const engine = openEngine(options.env, busyEngineMs);
-  const units = createUnits(engine, paths, options.progress);
+  const units = createRuntimeState(engine, paths, options.progress);
   return {
     kind: 'docker',
     // Starting a container is much work for an engine, and the first should not be delayed by the last.
     startsAtOnce: Math.max(3, availableParallelism()),
     reserve: (request, known) => reserve(units, options, request, known),
-    missingParts: (plan) => engine.with((docker) => missingParts(docker, plan)),
-    seesFolder: (plan, folder) => engine.with((docker) => seesFolder(docker, plan, folder)),
+    missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),
+    seesFolder: (plan, folder) => engine.with((docker) => canMountFolder(docker, plan, folder)),
     hasNetwork: (name) => engine.with(async (docker) => (await findNetworks(docker, name)).length > 0),
     samplesImage: () => embeddedImage(units),
     ensureImages: (request) => pullImages(units, options.env, request),
@@ -64,7 +70,7 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
     },
     async openPorts(plan, limits) {
       if (!plan.portForwarder) return;
-      const spec = forwarderContainer(await contextOf(units, plan));
+      const spec = forwarderContainer(await createContainerContext(units, plan));
       await engine.with((docker) => openPorts(docker, spec, limits));
     },
     inspectPorts: async (plan) =>
@@ -80,7 +86,7 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
     stopService: (plan, node, component) =>
       engine.with((docker) => controlService(docker, plan, node, component, 'stop')),
     advance: (plan, node, ms) => engine.with((docker) => advanceClock(docker, plan, node, ms)),
-    accessNotes: accessNotesOf,
+    accessNotes: listDockerAccessNotes,
     inspect: (plan, how) => engine.with((docker) => inspectUnits(docker, plan, how)),
     inspectFailures: (plan) => engine.with((docker) => inspectFailures(docker, plan)),
     watch(plan, onEvent, signal) {
@@ -92,9 +98,9 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
       const { folder } = paths.cluster(cluster);
       await engine.with((docker) => removeFromDocker(docker, cluster, { folder, keepData }));
       // A cluster with kept data keeps its ports and addresses: an agent can't return with other task ports.
-      if (!keepData) releaseSite(paths.cluster(cluster), options.claimsFolder);
+      if (!keepData) releaseAllocation(paths.cluster(cluster), options.claimsFolder);
     },
-    clusters: () => engine.with((docker) => clustersInDocker(docker, paths.root)),
+    clusters: () => engine.with((docker) => findClustersInDocker(docker, paths.root)),
     async *logs(plan, { node, component }, query) {
       try {
         yield* await engine.with(async (docker) => readLogs(docker, plan, node, { ...query, component }));
@@ -108,30 +114,30 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
 }
 
 async function reserve(
-  units: Units,
+  units: DockerRuntimeState,
   { claimsFolder, standardPorts }: DockerRuntimeOptions,
-  request: SiteRequest,
-  known: Site | undefined,
-): Promise<Site> {
+  request: AllocationRequest,
+  known: Allocation | undefined,
+): Promise<Allocation> {
   // Builds the image in parallel with reserving addresses and ports, and always waits for its end, since it would leave
   // files behind.
   const existing = known && { name: request.cluster, image: known.image };
   const { canFallBack, timeoutSeconds } = request;
   const image = embeddedImage(units, { existing, canFallBack, timeoutSeconds });
   const paths = units.paths.cluster(request.cluster);
-  const site = reserveInDocker(units.engine, request, known, { paths, claimsFolder, standardPorts });
-  await settleAll<unknown>([site, image]);
-  return { ...(await site), image: await image };
+  const allocation = reserveInDocker(units.engine, request, known, { paths, claimsFolder, standardPorts });
+  await settleAll<unknown>([allocation, image]);
+  return { ...(await allocation), image: await image };
 }
 
 async function pullImages(
-  { engine, paths }: Units,
+  { engine, paths }: DockerRuntimeState,
   env: DockerRuntimeOptions['env'],
-  { configFolder, ...wanted }: ImageRequest,
+  { configFolder, ...request }: ImageRequest,
 ): Promise<boolean> {
   const { ensureImages } = await import('./images/ensure.ts');
   const pinsFile = pinsFileIn(configFolder, paths);
-  const ensured = await engine.with((docker) => ensureImages(docker, { ...wanted, pinsFile, update: false, env }));
+  const ensured = await engine.with((docker) => ensureImages(docker, { ...request, pinsFile, update: false, env }));
   return ensured.some(({ pulled }) => pulled);
 }
 
@@ -157,17 +163,17 @@ async function exec(
   plan: ClusterPlan,
   node: NodePlan,
   command: readonly string[],
-  task: TaskPlace | undefined,
+  task: TaskSandbox | undefined,
 ): Promise<number> {
-  const container = task && (await taskContainer(docker, task));
+  const container = task && (await findTaskContainer(docker, task));
   if (container) return execInContainer(docker, container, { command, env: {}, name: task.id });
   const host = hostContainerOf(plan, node);
-  const { environment, user } = task ? await taskSurroundings(docker, host, node.name, task) : {};
+  const { environment, user } = task ? await readTaskEnvironment(docker, host, node.name, task) : {};
   const own = task && { MESOS_SANDBOX: task.sandbox, ...environment };
   return execInContainer(docker, host, {
     command,
     env: { ...nodeEnvironment(plan, node), ...own },
-    folder: task?.sandbox ?? node.site.dataDir,
+    folder: task?.sandbox ?? node.allocation.dataDir,
     user,
     name: node.name,
   });

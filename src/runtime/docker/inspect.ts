@@ -3,10 +3,10 @@ import { networkName, nodeContainerName } from '../../components/docker-names.ts
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
 import { listStoppedServices, stoppedOnRequest } from '../stopped-services.ts';
 import type { InspectOptions, UnitState, UnitStatus } from '../types.ts';
-import { containerName, hasHolder, isHost } from './containers.ts';
-import { containersOf, type OwnContainer } from './containers-of.ts';
+import { type ClusterContainer, listClusterContainers } from './cluster-containers.ts';
+import { containerName, hasHolder, isHost } from './container-specs.ts';
 import { succeedsInContainer } from './exec.ts';
-import { type Inspected, inspectContainer, isCutOff } from './inspected.ts';
+import { hasLostHolderNetwork, type InspectedContainer, inspectContainer } from './inspect-container.ts';
 import { readStatus } from './status-file.ts';
 
 /** Gets the state of the plan's units from the engine and the node hosts. */
@@ -15,8 +15,8 @@ export async function inspectUnits(
   plan: ClusterPlan,
   { servicesOn = plan.nodes }: InspectOptions = {},
 ): Promise<UnitStatus[]> {
-  const containers = new Map((await containersOf(docker, plan.name)).map((each) => [each.name, each]));
-  const inspections = inspectOnce(docker);
+  const containers = new Map((await listClusterContainers(docker, plan.name)).map((each) => [each.name, each]));
+  const inspections = createInspectionCache(docker);
   return Promise.all(
     plan.nodes.flatMap((node) =>
       node.units.map(async (unit) => {
@@ -34,12 +34,12 @@ async function inspectUnit(
   plan: ClusterPlan,
   node: NodePlan,
   unit: UnitPlan,
-  containers: ReadonlyMap<string, OwnContainer>,
-  inspections: Inspections,
+  containers: ReadonlyMap<string, ClusterContainer>,
+  inspections: InspectionCache,
 ): Promise<UnitStatus> {
   const container = containers.get(containerName(plan, unit));
   const holder = hasHolder(node) ? containers.get(nodeContainerName(plan.name, node.name)) : container;
-  const state = await stateOf(inspections, container, hasHolder(node), holder);
+  const state = await findUnitState(inspections, container, hasHolder(node), holder);
   return {
     id: unit.id,
     node: node.name,
@@ -54,19 +54,19 @@ async function inspectUnit(
 }
 
 /** Caches the engine's responses, so that a holder is inspected once, and not for each unit of its node. */
-export interface Inspections {
+export interface InspectionCache {
   readonly docker: Docker;
   /** By the ids of the containers. */
-  readonly asked: Map<string, Promise<Inspected | undefined>>;
+  readonly cache: Map<string, Promise<InspectedContainer | undefined>>;
 }
 
-export function inspectOnce(docker: Docker): Inspections {
-  return { docker, asked: new Map() };
+export function createInspectionCache(docker: Docker): InspectionCache {
+  return { docker, cache: new Map() };
 }
 
-function inspect({ docker, asked }: Inspections, id: string): Promise<Inspected | undefined> {
-  const inspected = asked.get(id) ?? inspectContainer(docker, id);
-  asked.set(id, inspected);
+function inspect({ docker, cache }: InspectionCache, id: string): Promise<InspectedContainer | undefined> {
+  const inspected = cache.get(id) ?? inspectContainer(docker, id);
+  cache.set(id, inspected);
   return inspected;
 }
 
@@ -75,21 +75,21 @@ function inspect({ docker, asked }: Inspections, id: string): Promise<Inspected 
  * joined, which happens when the holder restarts.
  * @param joins whether its network is the holder's
  */
-export async function stateOf(
-  inspections: Inspections,
-  container: OwnContainer | undefined,
+export async function findUnitState(
+  inspections: InspectionCache,
+  container: ClusterContainer | undefined,
   joins: boolean,
-  holder: OwnContainer | undefined,
+  holder: ClusterContainer | undefined,
 ): Promise<UnitState> {
-  const state = ownState(container);
+  const state = containerState(container);
   if (!joins || state !== 'running') return state;
-  if (ownState(holder) !== 'running' || !container || !holder) return 'failed';
+  if (containerState(holder) !== 'running' || !container || !holder) return 'failed';
   const [own, held] = await Promise.all([container, holder].map(({ id }) => inspect(inspections, id)));
-  return own && held && (await isCutOff(inspections.docker, own, held)) ? 'failed' : 'running';
+  return own && held && (await hasLostHolderNetwork(inspections.docker, own, held)) ? 'failed' : 'running';
 }
 
 /** A program that was asked to end exits with 0, or by the signal for that; any other end is a failure. */
-export function ownState(container: OwnContainer | undefined): UnitState {
+export function containerState(container: ClusterContainer | undefined): UnitState {
   if (!container) return 'failed';
   switch (container.state) {
     case 'running':
@@ -107,7 +107,7 @@ export function ownState(container: OwnContainer | undefined): UnitState {
 
 async function stoppedServices(
   docker: Docker,
-  container: OwnContainer,
+  container: ClusterContainer,
   unit: UnitPlan,
 ): Promise<UnitStatus['stoppedServices']> {
   if (!isHost(unit)) return stoppedBySupervisor(docker, container, unit);
@@ -116,7 +116,7 @@ async function stoppedServices(
 }
 
 /** A supervisor in a service's own container has a file while its program is stopped on request. */
-async function stoppedBySupervisor(docker: Docker, container: OwnContainer, unit: UnitPlan) {
+async function stoppedBySupervisor(docker: Docker, container: ClusterContainer, unit: UnitPlan) {
   const [service] = unit.services;
   const file = service?.container?.supervisor?.stoppedFile;
   if (!service || file === undefined) return [];

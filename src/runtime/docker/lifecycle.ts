@@ -3,12 +3,18 @@
 import type Docker from 'dockerode';
 import { labels, networkName, nodeContainerName } from '../../components/docker-names.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
-import type { ContainerSpec } from './containers.ts';
-import { containersOf, forAll, isAlive, type OwnContainer, removeContainer } from './containers-of.ts';
+import {
+  type ClusterContainer,
+  forEachContainer,
+  isContainerAlive,
+  listClusterContainers,
+  removeContainer,
+} from './cluster-containers.ts';
+import type { ContainerSpec } from './container-specs.ts';
 import { packToBuffer } from './engine/archive.ts';
 import { createContainer } from './engine/client.ts';
-import { engineMessage, nameInUse, unlessStatus } from './engine/errors.ts';
-import { inspectContainer, isCutOff } from './inspected.ts';
+import { engineMessage, ignoreStatuses, nameInUseError } from './engine/errors.ts';
+import { hasLostHolderNetwork, inspectContainer } from './inspect-container.ts';
 
 /** The time between SIGTERM and SIGKILL for a unit. Node hosts give three seconds of it to their tasks. */
 const stopSeconds = 20;
@@ -37,7 +43,7 @@ export async function startContainer(
 ): Promise<void> {
   await holder?.made;
   // 409: a container with this name exists.
-  let made = await unlessStatus(createContainer(docker, spec.options), 409);
+  let made = await ignoreStatuses(createContainer(docker, spec.options), 409);
   if (made) onMade?.();
   else {
     await holder?.started;
@@ -46,7 +52,7 @@ export async function startContainer(
   }
   await putFiles(made, spec);
   await holder?.started;
-  await unlessStatus(made.start(), 304);
+  await ignoreStatuses(made.start(), 304);
 }
 
 /** @returns whether it is running now; otherwise the container was removed */
@@ -56,25 +62,25 @@ async function startExisting(
   ending: Set<string>,
   holder: string | undefined,
 ): Promise<boolean> {
-  const there = await inspectContainer(docker, spec.name);
-  if (!there) return false;
-  if (there.cluster !== spec.options.Labels?.[labels.cluster]) throw nameInUse(`a container '${spec.name}'`);
-  const running = ['running', 'paused', 'restarting'].includes(there.state);
+  const existing = await inspectContainer(docker, spec.name);
+  if (!existing) return false;
+  if (existing.cluster !== spec.options.Labels?.[labels.cluster]) throw nameInUseError(`a container '${spec.name}'`);
+  const running = ['running', 'paused', 'restarting'].includes(existing.state);
   const held = running && holder !== undefined ? await inspectContainer(docker, holder) : undefined;
-  const lost = held !== undefined && (await isCutOff(docker, there, held));
+  const lost = held !== undefined && (await hasLostHolderNetwork(docker, existing, held));
   if (running && !lost) return true;
-  const container = docker.getContainer(there.id);
-  if (there.hash === spec.hash) {
+  const container = docker.getContainer(existing.id);
+  if (existing.hash === spec.hash) {
     if (running) {
       ending.add(spec.name);
-      await unlessStatus(container.stop({ t: stopSeconds }), 304, 404);
+      await ignoreStatuses(container.stop({ t: stopSeconds }), 304, 404);
     }
     try {
       // Secrets may have changed, which doesn't recreate the container.
       await putFiles(container, spec);
       const { RestartPolicy } = spec.options.HostConfig ?? {};
-      if (there.restart !== RestartPolicy?.Name) await container.update({ RestartPolicy });
-      await unlessStatus(container.start(), 304);
+      if (existing.restart !== RestartPolicy?.Name) await container.update({ RestartPolicy });
+      await ignoreStatuses(container.start(), 304);
       return true;
     } catch (error) {
       // Its network, or the container that it joins, was recreated.
@@ -83,7 +89,7 @@ async function startExisting(
     }
   }
   ending.add(spec.name);
-  await unlessStatus(removeContainer(container), 404, 409);
+  await ignoreStatuses(removeContainer(container), 404, 409);
   return false;
 }
 
@@ -93,7 +99,7 @@ async function putFiles(container: Docker.Container, { files }: ContainerSpec): 
 
 /** A node's containers, including those of its tasks. */
 async function containersOfNode(docker: Docker, plan: ClusterPlan, node: NodePlan) {
-  const all = (await containersOf(docker, plan.name)).filter((each) => each.node === node.name);
+  const all = (await listClusterContainers(docker, plan.name)).filter((each) => each.node === node.name);
   return {
     holders: all.filter(({ kind }) => kind === 'holder'),
     units: all.filter(({ kind }) => kind === 'node' || kind === 'service'),
@@ -117,19 +123,19 @@ export async function stopNode(docker: Docker, plan: ClusterPlan, node: NodePlan
 }
 
 export async function stopUnit(docker: Docker, name: string): Promise<void> {
-  await unlessStatus(docker.getContainer(name).stop({ t: stopSeconds }), 304, 404);
-  await leaveDown(docker, [{ id: name }]);
+  await ignoreStatuses(docker.getContainer(name).stop({ t: stopSeconds }), 304, 404);
+  await disableRestart(docker, [{ id: name }]);
 }
 
 /** Removes the containers' restart policy, so that they stay down until `startContainer` starts them. */
-export function leaveDown(docker: Docker, containers: readonly Pick<OwnContainer, 'id'>[]): Promise<void> {
-  return forAll(docker, containers, (container) => container.update({ RestartPolicy: { Name: 'no' } }));
+export function disableRestart(docker: Docker, containers: readonly Pick<ClusterContainer, 'id'>[]): Promise<void> {
+  return forEachContainer(docker, containers, (container) => container.update({ RestartPolicy: { Name: 'no' } }));
 }
 
-async function stopAll(docker: Docker, containers: readonly OwnContainer[], seconds: number): Promise<void> {
+async function stopAll(docker: Docker, containers: readonly ClusterContainer[], seconds: number): Promise<void> {
   await unpauseAll(docker, containers);
-  await forAll(docker, containers.filter(isAlive), (container) => container.stop({ t: seconds }));
-  await leaveDown(
+  await forEachContainer(docker, containers.filter(isContainerAlive), (container) => container.stop({ t: seconds }));
+  await disableRestart(
     docker,
     containers.filter(({ kind }) => kind !== 'task'),
   );
@@ -140,16 +146,16 @@ export async function killNode(docker: Docker, plan: ClusterPlan, node: NodePlan
   const { holders, units, tasks } = await containersOfNode(docker, plan, node);
   const all = [...units, ...tasks, ...holders];
   await unpauseAll(docker, all);
-  await forAll(docker, all.filter(isAlive), (container) => container.kill());
-  await leaveDown(docker, [...units, ...holders]);
+  await forEachContainer(docker, all.filter(isContainerAlive), (container) => container.kill());
+  await disableRestart(docker, [...units, ...holders]);
 }
 
 /** Pauses the host or agent first, so that it starts no more tasks. */
 export async function pauseNode(docker: Docker, plan: ClusterPlan, node: NodePlan): Promise<void> {
   const { units } = await containersOfNode(docker, plan, node);
-  await forAll(docker, units.filter(isRunning), (container) => container.pause());
+  await forEachContainer(docker, units.filter(isRunning), (container) => container.pause());
   const { tasks } = await containersOfNode(docker, plan, node);
-  await forAll(docker, tasks.filter(isRunning), (container) => container.pause());
+  await forEachContainer(docker, tasks.filter(isRunning), (container) => container.pause());
 }
 
 /** Resumes tasks first, so that they pass their next health checks. */
@@ -159,12 +165,12 @@ export async function resumeNode(docker: Docker, plan: ClusterPlan, node: NodePl
   await unpauseAll(docker, units);
 }
 
-async function unpauseAll(docker: Docker, containers: readonly OwnContainer[]): Promise<void> {
+async function unpauseAll(docker: Docker, containers: readonly ClusterContainer[]): Promise<void> {
   const paused = containers.filter(({ state }) => state === 'paused');
-  await forAll(docker, paused, (container) => container.unpause());
+  await forEachContainer(docker, paused, (container) => container.unpause());
 }
 
-const isRunning = ({ state }: OwnContainer): boolean => state === 'running';
+const isRunning = ({ state }: ClusterContainer): boolean => state === 'running';
 
 /** Disconnects the node from the cluster's network, or reconnects it with its own address. */
 export async function partitionNode(docker: Docker, plan: ClusterPlan, node: NodePlan, cut: boolean): Promise<void> {
@@ -175,7 +181,7 @@ export async function partitionNode(docker: Docker, plan: ClusterPlan, node: Nod
     else
       await network.connect({
         Container: container,
-        EndpointConfig: { IPAMConfig: { IPv4Address: node.site.address }, Aliases: [node.name] },
+        EndpointConfig: { IPAMConfig: { IPv4Address: node.allocation.address }, Aliases: [node.name] },
       } as never);
   } catch (error) {
     // These errors mean that the node is already in the desired state.

@@ -2,12 +2,12 @@ import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
-import { sleep } from '../../support/retry.ts';
+import { sleep } from '../../support/async/retry.ts';
 import type { LogLine, LogQuery } from '../types.ts';
-import { containerName, isHost } from './containers.ts';
-import { unlessStatus } from './engine/errors.ts';
+import { containerName, isHost } from './container-specs.ts';
+import { ignoreStatuses } from './engine/errors.ts';
 import { type ContainerLine, createLineReader } from './engine/log-stream.ts';
-import { parseNumbered } from './status-file.ts';
+import { parseNumberedEvent } from './status-file.ts';
 
 interface NodeLogQuery extends LogQuery {
   component?: Component | undefined;
@@ -21,9 +21,12 @@ export async function* readLogs(
   docker: Docker,
   plan: ClusterPlan,
   node: NodePlan,
-  asked: NodeLogQuery,
+  requested: NodeLogQuery,
 ): AsyncGenerator<LogLine> {
-  const query = asked.since === undefined ? asked : { ...asked, since: asked.since + (await aheadMs(docker)) };
+  const query =
+    requested.since === undefined
+      ? requested
+      : { ...requested, since: requested.since + (await measureClockOffsetMs(docker)) };
   const units = node.units.filter(
     (unit) => query.component === undefined || unit.services.some(({ component }) => component === query.component),
   );
@@ -46,7 +49,7 @@ export async function* readLogs(
  * Measures how far the engine's clock, which stamps the log lines, is ahead of this machine's. A virtual machine's
  * clock may be wrong by minutes after the host machine was suspended.
  */
-async function aheadMs(docker: Docker): Promise<number> {
+async function measureClockOffsetMs(docker: Docker): Promise<number> {
   const { SystemTime } = (await docker.info()) as { SystemTime?: string };
   const ms = Date.parse(SystemTime ?? '') - Date.now();
   // A smaller difference is only the duration of the request.
@@ -68,7 +71,7 @@ function lineReader(node: NodePlan, unit: UnitPlan, query: NodeLogQuery): ToLine
     if (!isHost(unit)) return { source: unit.id, time, text };
     if (stream === 'stderr') {
       // Node.js' own output on a crash is shown for the whole node; events are for programs.
-      if (parseNumbered(text) || query.component !== undefined) return undefined;
+      if (parseNumberedEvent(text) || query.component !== undefined) return undefined;
       return { source: node.name, time, text };
     }
     const match = /^([a-z-]+) \| (.*)$/s.exec(text);
@@ -79,16 +82,16 @@ function lineReader(node: NodePlan, unit: UnitPlan, query: NodeLogQuery): ToLine
 }
 
 async function readPast(docker: Docker, name: string, query: NodeLogQuery, toLine: ToLine) {
-  const wanted = query.tail;
+  const count = query.tail;
   // The engine counts the lines of all components, so read more: usually that includes enough of the wanted one.
-  const fetches = wanted === undefined ? [undefined] : [wanted * 20 + 200, undefined];
+  const fetches = count === undefined ? [undefined] : [count * 20 + 200, undefined];
   for (const tail of fetches) {
     const all = await fetchLines(docker, name, tail);
     const lines = all.flatMap((each) => {
       const line = toLine(each);
       return line ? [{ stamp: each.stamp, line }] : [];
     });
-    if (tail === undefined || lines.length >= wanted! || all.length < tail) return lines;
+    if (tail === undefined || lines.length >= count! || all.length < tail) return lines;
   }
   return [];
 }
@@ -101,7 +104,7 @@ async function fetchLines(docker: Docker, name: string, tail: number | undefined
     timestamps: true,
     ...(tail === undefined ? {} : { tail }),
   };
-  const bytes = await unlessStatus(docker.getContainer(name).logs(options), 404);
+  const bytes = await ignoreStatuses(docker.getContainer(name).logs(options), 404);
   return bytes ? createLineReader()(bytes) : [];
 }
 

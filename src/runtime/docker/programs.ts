@@ -1,20 +1,20 @@
 import type Docker from 'dockerode';
 import { labels } from '../../components/docker-names.ts';
 import type { ContainerPlan } from '../../plan/types.ts';
-import { localDriver, programLabels } from './containers.ts';
+import { localDriver, programLabels } from './container-specs.ts';
 import { createContainer } from './engine/client.ts';
-import { unlessStatus } from './engine/errors.ts';
+import { ignoreStatuses } from './engine/errors.ts';
 
 /**
  * Fills a volume with programs for the cluster's containers, unless it exists. The engine copies them from an image
  * when it mounts the new volume, so nothing of that image is run.
  */
-export async function bringPrograms(
+export async function fillProgramsVolume(
   docker: Docker,
   cluster: string,
   { image, folder, volume }: NonNullable<ContainerPlan['programs']>,
 ): Promise<void> {
-  if (await unlessStatus(docker.getVolume(volume).inspect(), 404)) return;
+  if (await ignoreStatuses(docker.getVolume(volume).inspect(), 404)) return;
   try {
     const container = await createContainer(docker, {
       Image: image,

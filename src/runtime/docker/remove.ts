@@ -1,9 +1,9 @@
 import type Docker from 'dockerode';
 import { labels } from '../../components/docker-names.ts';
-import { retry } from '../../support/retry.ts';
-import { settleAll } from '../../support/settle.ts';
-import { containersOf, forAll, removeContainer } from './containers-of.ts';
-import { engineMessage, unlessStatus } from './engine/errors.ts';
+import { settleAll } from '../../support/async/promises.ts';
+import { retry } from '../../support/async/retry.ts';
+import { forEachContainer, listClusterContainers, removeContainer } from './cluster-containers.ts';
+import { engineMessage, ignoreStatuses } from './engine/errors.ts';
 import { releaseNamedNetworks } from './network/named-networks.ts';
 import { removeNetwork } from './network/network.ts';
 
@@ -19,17 +19,17 @@ export async function removeFromDocker(
   const filters = { label: [`${labels.cluster}=${cluster}`] };
   const isOurs = (each: { folder: string | undefined }) => each.folder === undefined || each.folder === options.folder;
   const [all, networks, volumes] = await Promise.all([
-    containersOf(docker, cluster),
+    listClusterContainers(docker, cluster),
     docker.listNetworks({ filters }),
     options.keepData ? undefined : docker.listVolumes({ filters }),
   ]);
   const foreign = all.some((each) => !isOurs(each));
   // Tasks have no folder label; they belong to the cluster with the nodes.
   const own = all.filter((each) => (each.kind === 'task' ? !foreign : isOurs(each)));
-  await forAll(docker, own, removeContainer);
+  await forEachContainer(docker, own, removeContainer);
   // Containers that an agent started while its node was being removed.
-  const late = own.length === 0 || foreign ? [] : await containersOf(docker, cluster);
-  await forAll(docker, late, removeContainer);
+  const late = own.length === 0 || foreign ? [] : await listClusterContainers(docker, cluster);
+  await forEachContainer(docker, late, removeContainer);
   await releaseNamedNetworks(docker, { cluster, folder: options.folder });
   const folderOf = (given: Record<string, string> | undefined | null) => given?.[labels.folder];
   await settleAll([
@@ -43,5 +43,5 @@ export async function removeFromDocker(
 /** The removal is retried, since a container that is being removed uses its volume a little longer. */
 async function removeVolume(volume: Docker.Volume): Promise<void> {
   const isUsed = (error: unknown) => /volume is in use/i.test(engineMessage(error));
-  await retry(() => unlessStatus(volume.remove(), 404), { delayMs: 20, timeoutMs: 5_000, retryable: isUsed });
+  await retry(() => ignoreStatuses(volume.remove(), 404), { delayMs: 20, timeoutMs: 5_000, retryable: isUsed });
 }

@@ -1,25 +1,31 @@
 import type Docker from 'dockerode';
 import { labels, networkName, portForwarderName, volumeName } from '../../components/docker-names.ts';
-import { cgroupsOf, suitableSet } from '../../components/image-sets.ts';
-import type { ImageSetName, NodeSite, PortName, Site } from '../../plan/types.ts';
+import { chooseSuitableImageSet, readCgroupVersion } from '../../components/image-sets.ts';
+import type { Allocation, ImageSetName, NodeAllocation, PortName } from '../../plan/types.ts';
 import { portNames } from '../../protocols/components.ts';
+import { settleAll } from '../../support/async/promises.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { settleAll } from '../../support/settle.ts';
+import { reserveAllocation } from '../allocation/reserve.ts';
 import type { ClusterPaths } from '../paths.ts';
-import { reserveSite } from '../places/reserve.ts';
-import type { SiteRequest } from '../types.ts';
-import { containersOf, forAll, isAlive, type OwnContainer, removeContainer } from './containers-of.ts';
+import type { AllocationRequest } from '../types.ts';
+import {
+  type ClusterContainer,
+  forEachContainer,
+  isContainerAlive,
+  listClusterContainers,
+  removeContainer,
+} from './cluster-containers.ts';
 import { isLocal } from './engine/endpoint.ts';
-import type { Engine } from './engine/engine.ts';
-import { nameInUse } from './engine/errors.ts';
+import type { DockerEngine } from './engine/engine.ts';
+import { nameInUseError } from './engine/errors.ts';
 import type { EngineMachine } from './engine/machine.ts';
-import { inImage } from './images/embedded-image.ts';
+import { imagePaths } from './images/embedded-image.ts';
 import { ensureNamedNetworks } from './network/named-networks.ts';
-import { ensureNetwork, inspectNetwork, nodeAddress, removeNetwork, surroundings } from './network/network.ts';
+import { ensureNetwork, inspectNetwork, nodeAddress, readHostNetworks, removeNetwork } from './network/network.ts';
 import { waitForReleasedPorts } from './network/released-ports.ts';
 import { upstreamResolvers } from './network/resolvers.ts';
 import { chooseServicePorts } from './network/service-ports.ts';
-import { formatSubnet, routeAround, type Subnet } from './network/subnets.ts';
+import { findEnclosingRoute, formatSubnet, type Subnet } from './network/subnets.ts';
 
 /** The folder with the cluster's secrets in the agents' containers. */
 export const secretsDir = '/run/devcluster/secrets';
@@ -27,7 +33,7 @@ export const secretsDir = '/run/devcluster/secrets';
 /** The default number of task ports per node if the engine runs a proxy for each. */
 const fewTaskPorts = 10;
 
-export function withFewPorts(request: SiteRequest): SiteRequest {
+export function withFewPorts(request: AllocationRequest): AllocationRequest {
   return { ...request, nodes: request.nodes.map((node) => ({ taskPorts: fewTaskPorts, ...node })) };
 }
 
@@ -43,11 +49,11 @@ export interface DockerReserveOptions {
  * @throws DevclusterError
  */
 export async function reserveInDocker(
-  engine: Engine,
-  request: SiteRequest,
-  known: Site | undefined,
+  engine: DockerEngine,
+  request: AllocationRequest,
+  known: Allocation | undefined,
   options: DockerReserveOptions,
-): Promise<Site> {
+): Promise<Allocation> {
   const { rootless, sharesNetwork, isThisMachine } = await engine.machine();
   // An existing cluster keeps its way of publishing ports; with the other way, it would find its own ports taken.
   const forwarded = known ? known.forwarded === true : sharesNetwork;
@@ -55,17 +61,17 @@ export async function reserveInDocker(
   const containers = await engine.with((docker) =>
     takeOverName(docker, request.cluster, { folder: options.paths.folder, isKnown: known !== undefined }),
   );
-  const alive = containers.filter(isAlive);
+  const alive = containers.filter(isContainerAlive);
   const running = new Set(alive.map(({ node }) => node));
   // After an interrupted command, the forwarder may still hold the ports of nodes that have ended.
   const hasPorts = alive.some(({ kind }) => kind === 'port-forwarder');
   // Volumes are created while the ports are reserved, because the engine's sync of each volume to disk is slow.
   const local = isLocal(engine.endpoint);
   const making = engine.with((docker) =>
-    makeParts(docker, request, known, { folder: options.paths.folder, local, forwarded }),
+    createNetworkAndVolumes(docker, request, known, { folder: options.paths.folder, local, forwarded }),
   );
   const reservePorts = () =>
-    reserveSite(
+    reserveAllocation(
       {
         ...(forwarded ? request : withFewPorts(request)),
         addresses: publishAt.addresses,
@@ -74,22 +80,26 @@ export async function reserveInDocker(
       known && asPublished(known),
       {
         paths: options.paths,
-        nodeBinary: inImage.node,
-        samplesDir: inImage.samples,
+        nodeBinary: imagePaths.node,
+        samplesDir: imagePaths.samples,
         isRunning: async (node) => hasPorts || running.has(node),
         privileged: !rootless,
         claimsFolder: options.claimsFolder,
         standard: options.standardPorts,
       },
     );
-  const placing = isThisMachine ? reservePorts() : waitForReleasedPorts(reservePorts);
-  await settleAll<unknown>([placing, making]);
-  const [places, { subnet, folders }] = [await placing, await making];
-  const site = {
-    ...toSite(places, subnet, folders, known, { ...publishAt, local, ports: chooseServicePorts(request) }),
+  const reserving = isThisMachine ? reservePorts() : waitForReleasedPorts(reservePorts);
+  await settleAll<unknown>([reserving, making]);
+  const [hostPorts, { subnet, folders }] = [await reserving, await making];
+  const allocation = {
+    ...toDockerAllocation(hostPorts, subnet, folders, known, {
+      ...publishAt,
+      local,
+      ports: chooseServicePorts(request),
+    }),
     forwarded,
   };
-  return request.programs ? { ...site, imageSet: known?.imageSet ?? (await suitableFor(engine)) } : site;
+  return request.programs ? { ...allocation, imageSet: known?.imageSet ?? (await chooseImageSet(engine)) } : allocation;
 }
 
 /**
@@ -101,27 +111,27 @@ async function takeOverName(
   docker: Docker,
   cluster: string,
   { folder, isKnown }: { folder: string; isKnown: boolean },
-): Promise<OwnContainer[]> {
+): Promise<ClusterContainer[]> {
   const [containers, network] = await Promise.all([
-    containersOf(docker, cluster),
+    listClusterContainers(docker, cluster),
     inspectNetwork(docker, networkName(cluster)),
   ]);
-  if (network && network.Labels?.[labels.cluster] !== cluster) throw nameInUse(`a network '${network.Name}'`);
-  refuseOtherFolder(cluster, folder, [
+  if (network && network.Labels?.[labels.cluster] !== cluster) throw nameInUseError(`a network '${network.Name}'`);
+  assertSameStateFolder(cluster, folder, [
     ...containers,
     ...(network ? [{ name: network.Name, folder: network.Labels?.[labels.folder] }] : []),
   ]);
   if (isKnown) return containers;
-  await forAll(docker, containers, removeContainer);
+  await forEachContainer(docker, containers, removeContainer);
   if (network) await removeNetwork(docker, network.Id);
   return [];
 }
 
 /** Creates the cluster's network and volumes. @returns the folders of the nodes' volumes on the engine's machine */
-async function makeParts(
+async function createNetworkAndVolumes(
   docker: Docker,
-  { cluster, nodes, subnet: fixed, programs, dockerNetworks = [] }: SiteRequest,
-  known: Site | undefined,
+  { cluster, nodes, subnet: fixed, programs, dockerNetworks = [] }: AllocationRequest,
+  known: Allocation | undefined,
   { folder, local, forwarded }: { folder: string; local: boolean; forwarded: boolean },
 ): Promise<{ subnet: Subnet; folders: string[] }> {
   const network = ensureNetwork(docker, {
@@ -159,24 +169,28 @@ async function ensureVolume(
     },
   });
   const volume = await docker.getVolume(name).inspect();
-  if (volume.Labels?.[labels.cluster] !== cluster) throw nameInUse(`a volume '${name}'`);
+  if (volume.Labels?.[labels.cluster] !== cluster) throw nameInUseError(`a volume '${name}'`);
   return volume.Mountpoint;
 }
 
 /** Only clusters with upstream programs need an image set. */
-async function suitableFor(engine: Engine): Promise<ImageSetName> {
-  const [{ arch }, info] = await Promise.all([engine.facts(), engine.info()]);
-  return suitableSet({ arch, cgroups: cgroupsOf(info) });
+async function chooseImageSet(engine: DockerEngine): Promise<ImageSetName> {
+  const [{ arch }, info] = await Promise.all([engine.version(), engine.info()]);
+  return chooseSuitableImageSet({ arch, cgroups: readCgroupVersion(info) });
 }
 
 /** Completes the ports that were reserved on the host machine with the nodes' addresses and folders in Docker. */
-function toSite(
-  places: Site,
+function toDockerAllocation(
+  hostPorts: Allocation,
   subnet: Subnet,
   folders: readonly string[],
-  known: Site | undefined,
-  { reach, local, ports }: { reach?: { host: string; publishedAt: string }; local: boolean; ports: NodeSite['ports'] },
-): Site {
+  known: Allocation | undefined,
+  {
+    reach,
+    local,
+    ports,
+  }: { reach?: { host: string; publishedAt: string }; local: boolean; ports: NodeAllocation['ports'] },
+): Allocation {
   const kept = known?.subnet === formatSubnet(subnet) ? known.nodes : [];
   const used = new Set(kept.map(({ address }) => address));
   const fresh = (): string => {
@@ -187,13 +201,13 @@ function toSite(
       return address;
     }
   };
-  const nodes = places.nodes.map((place, i): NodeSite => {
-    const before = kept.find(({ name }) => name === place.name);
+  const nodes = hostPorts.nodes.map((node, i): NodeAllocation => {
+    const before = kept.find(({ name }) => name === node.name);
     return {
-      ...place,
+      ...node,
       address: before?.address ?? fresh(),
       ports,
-      ...(reach ? { published: moved(place.published, reach.host), publishedAt: reach.publishedAt } : {}),
+      ...(reach ? { published: withPublishedHost(node.published, reach.host), publishedAt: reach.publishedAt } : {}),
       dataDir: folders[i]!,
     };
   });
@@ -201,47 +215,47 @@ function toSite(
   // While the machine is offline, the known resolvers stay, since a change would restart the nodes for nothing.
   const resolvers = current.length > 0 ? current : (known?.resolvers ?? []);
   return {
-    ...places,
+    ...hostPorts,
     nodes,
     subnet: formatSubnet(subnet),
     resolvers,
-    remarks: [
-      ...places.remarks.filter((remark) => !remark.startsWith(subnetRemark)),
-      remarkOn(subnet, surroundings(local).routes),
+    warnings: [
+      ...hostPorts.warnings.filter((warning) => !warning.startsWith(subnetNotePrefix)),
+      describeSubnet(subnet, readHostNetworks(local).routes),
     ],
     secretsDir,
   };
 }
 
-const subnetRemark = "The cluster's own network in Docker is ";
+const subnetNotePrefix = "The cluster's own network in Docker is ";
 
-function remarkOn(subnet: Subnet, routes: readonly Subnet[]): string {
-  const around = routeAround(subnet, routes);
+function describeSubnet(subnet: Subnet, routes: readonly Subnet[]): string {
+  const around = findEnclosingRoute(subnet, routes);
   const hidden = around
     ? `. This machine has a route to ${formatSubnet(around)}, perhaps a VPN's: while the cluster exists, it hides hosts there with the same addresses. Another network.subnet avoids that`
     : '';
-  return `${subnetRemark}${formatSubnet(subnet)}${hidden}.`;
+  return `${subnetNotePrefix}${formatSubnet(subnet)}${hidden}.`;
 }
 
 /** Converts an allocation back to the form in which its ports were reserved: as published on the host machine. */
-function asPublished(site: Site): Site {
+function asPublished(allocation: Allocation): Allocation {
   return {
-    ...site,
-    nodes: site.nodes.map((node) => ({
+    ...allocation,
+    nodes: allocation.nodes.map((node) => ({
       ...node,
       // Ports of another machine can't be tested from here; this machine's are tested instead.
       address: node.publishedAt === undefined ? node.published['mesos-agent'].host : '127.0.0.1',
       ports: Object.fromEntries(
         Object.entries(node.published).map(([name, { port }]) => [name, port]),
-      ) as NodeSite['ports'],
+      ) as NodeAllocation['ports'],
     })),
   };
 }
 
-function moved(published: NodeSite['published'], host: string): NodeSite['published'] {
+function withPublishedHost(published: NodeAllocation['published'], host: string): NodeAllocation['published'] {
   return Object.fromEntries(
     portNames.map((name) => [name, { host, port: published[name].port }]),
-  ) as NodeSite['published'];
+  ) as NodeAllocation['published'];
 }
 
 /**
@@ -250,10 +264,10 @@ function moved(published: NodeSite['published'], host: string): NodeSite['publis
  * whatever the address; one on another machine must be reachable there.
  */
 function publishAddress(
-  { endpoint }: Engine,
-  request: SiteRequest,
+  { endpoint }: DockerEngine,
+  request: AllocationRequest,
   { rootless, isThisMachine }: Pick<EngineMachine, 'rootless' | 'isThisMachine'>,
-): { addresses: SiteRequest['addresses']; address?: string; reach?: { host: string; publishedAt: string } } {
+): { addresses: AllocationRequest['addresses']; address?: string; reach?: { host: string; publishedAt: string } } {
   if (isLocal(endpoint)) {
     if (request.publish !== undefined) return { addresses: request.addresses, address: request.publish };
     const hasAddresses =
@@ -274,10 +288,10 @@ function publishAddress(
 }
 
 /** All users of an engine share the names of clusters. */
-function refuseOtherFolder(
+function assertSameStateFolder(
   cluster: string,
   folder: string,
-  found: readonly Pick<OwnContainer, 'name' | 'folder'>[],
+  found: readonly Pick<ClusterContainer, 'name' | 'folder'>[],
 ): void {
   const foreign = found.find((each) => each.folder !== undefined && each.folder !== folder);
   if (!foreign) return;

@@ -1,19 +1,19 @@
 import type Docker from 'dockerode';
-import { type NumberedEvent, type NumberedStatus, parseEvent } from '../../protocols/control.ts';
+import { type NumberedEvent, type NumberedStatus, parseControlEvent } from '../../protocols/control.ts';
 import { messageOf } from '../../support/errors.ts';
-import { inContainer } from './containers.ts';
-import { firstFile } from './engine/archive.ts';
+import { containerPaths } from './container-specs.ts';
+import { readFirstFile } from './engine/archive.ts';
 import { statusOf } from './engine/errors.ts';
 
 /** How often to retry if the file is replaced while the engine reads it. */
-const mostTries = 5;
+const maxTries = 5;
 
 /**
  * The last status of the node host in a container; undefined if there is none yet. Copying a file out of a container
  * costs Docker far more than reading a log, so this is for when a service doesn't answer.
  */
 export function readStatus(docker: Docker, container: string): Promise<NumberedStatus | undefined> {
-  return readJsonFile(docker, container, inContainer.statusFile);
+  return readJsonFile(docker, container, containerPaths.statusFile);
 }
 
 /** Reads a file that is always replaced atomically; undefined if it doesn't exist. */
@@ -21,14 +21,14 @@ async function readJsonFile<T>(docker: Docker, container: string, path: string):
   for (let tries = 1; ; tries++)
     try {
       const archive = await docker.getContainer(container).getArchive({ path });
-      const content = await firstFile(archive);
+      const content = await readFirstFile(archive);
       return content === undefined ? undefined : (JSON.parse(content.toString('utf8')) as T);
     } catch (error) {
       const status = statusOf(error);
       // The file doesn't exist yet, or the container is being removed.
       if (status === 404 || status === 409) return undefined;
       if (!isTorn(error)) throw error;
-      if (tries === mostTries) return undefined;
+      if (tries === maxTries) return undefined;
     }
 }
 
@@ -38,9 +38,9 @@ function isTorn(error: unknown): boolean {
 }
 
 /** Parses a line of a node host's stderr; undefined if it isn't an event. */
-export function parseNumbered(line: string): NumberedEvent | undefined {
+export function parseNumberedEvent(line: string): NumberedEvent | undefined {
   if (!line.startsWith('{"number":')) return undefined;
-  const event = parseEvent(line);
+  const event = parseControlEvent(line);
   if (!event) return undefined;
   const { number, host } = JSON.parse(line) as { number: unknown; host: unknown };
   return typeof number === 'number' && typeof host === 'number' ? { ...event, number, host } : undefined;

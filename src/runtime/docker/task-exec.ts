@@ -2,9 +2,9 @@ import { basename, join } from 'node:path';
 import type Docker from 'dockerode';
 import { taskLabels } from '../../protocols/docker-labels.ts';
 import { taskRecordFile } from '../../protocols/mesos/task-record.ts';
-import { parseEnvironment } from '../../support/process.ts';
-import type { TaskPlace } from '../types.ts';
-import { unlessStatus } from './engine/errors.ts';
+import { parseEnvironment } from '../../support/processes/process.ts';
+import type { TaskSandbox } from '../types.ts';
+import { ignoreStatuses } from './engine/errors.ts';
 import { runInside } from './exec.ts';
 
 /**
@@ -12,26 +12,26 @@ import { runInside } from './exec.ts';
  * An upstream agent names it `mesos-` followed by the Mesos container id, which is also the name of the sandbox's
  * folder.
  */
-export async function taskContainer(docker: Docker, { id, sandbox }: TaskPlace): Promise<string | undefined> {
+export async function findTaskContainer(docker: Docker, { id, sandbox }: TaskSandbox): Promise<string | undefined> {
   const labelled = await docker.listContainers({ filters: { label: [`${taskLabels.task}=${id}`] } });
   if (labelled[0]) return labelled[0].Id;
-  const real = await unlessStatus(docker.getContainer(`mesos-${basename(sandbox)}`).inspect(), 404);
-  return real?.State.Running ? real.Id : undefined;
+  const upstream = await ignoreStatuses(docker.getContainer(`mesos-${basename(sandbox)}`).inspect(), 404);
+  return upstream?.State.Running ? upstream.Id : undefined;
 }
 
 /**
  * Reads the environment and the user of a task that is a process on its node. It finds neither for the task of an
  * upstream agent, which writes no task record.
  */
-export async function taskSurroundings(
+export async function readTaskEnvironment(
   docker: Docker,
   container: string,
   node: string,
-  { sandbox }: TaskPlace,
+  { sandbox }: TaskSandbox,
 ): Promise<{ environment: Record<string, string>; user?: string }> {
   const read = 'read -r _ pid _ <"$1" && exec cat "/proc/$pid/environ" "/proc/$pid/status"';
   const command = ['sh', '-c', read, 'sh', join(sandbox, taskRecordFile)];
-  const ask = async (as?: string) => {
+  const readAs = async (as?: string) => {
     const { output } = await runInside(docker, container, node, command, as);
     const end = output.lastIndexOf('\0') + 1;
     const [uid, gid] = ['Uid', 'Gid'].map(
@@ -40,7 +40,7 @@ export async function taskSurroundings(
     const environment = parseEnvironment(output.slice(0, end));
     return uid === undefined ? { environment } : { environment, user: `${uid}:${gid}` };
   };
-  const seen = await ask();
+  const seen = await readAs();
   // In containers, root can't read the environment of other users' processes.
-  return seen.user === undefined || seen.user === '0:0' ? seen : ask(seen.user);
+  return seen.user === undefined || seen.user === '0:0' ? seen : readAs(seen.user);
 }

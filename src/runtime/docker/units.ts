@@ -1,21 +1,21 @@
 import type Docker from 'dockerode';
 import { nodeOf } from '../../plan/services.ts';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
-import { type Progress, silentProgress } from '../../support/progress.ts';
-import { withResolvers } from '../../support/settle.ts';
+import { withResolvers } from '../../support/async/promises.ts';
+import { noProgress, type Progress } from '../../support/logging/progress.ts';
 import type { StatePaths } from '../paths.ts';
-import { type ContainerContext, hasHolder, holderContainer, unitContainer } from './containers.ts';
-import type { Engine } from './engine/engine.ts';
+import { type ContainerContext, hasHolder, holderContainer, unitContainer } from './container-specs.ts';
+import type { DockerEngine } from './engine/engine.ts';
 import { startError } from './engine/errors.ts';
 import type { ImageOptions } from './images/embedded-image.ts';
 import { ensureEmbeddedImage } from './images/ensure-embedded.ts';
 import { type Holder, startContainer } from './lifecycle.ts';
-import { bringPrograms } from './programs.ts';
+import { fillProgramsVolume } from './programs.ts';
 import { readSecrets } from './secrets.ts';
 
 /** The state that a runtime's calls share while units are started and watched. */
-export interface Units {
-  readonly engine: Engine;
+export interface DockerRuntimeState {
+  readonly engine: DockerEngine;
   readonly paths: StatePaths;
   readonly progress: Progress;
   /** The reference of the embedded image, which is looked for or built only once. */
@@ -30,7 +30,7 @@ export interface Units {
   readonly ending: Set<string>;
 }
 
-export function createUnits(engine: Engine, paths: StatePaths, progress = silentProgress): Units {
+export function createRuntimeState(engine: DockerEngine, paths: StatePaths, progress = noProgress): DockerRuntimeState {
   return {
     engine,
     paths,
@@ -44,16 +44,18 @@ export function createUnits(engine: Engine, paths: StatePaths, progress = silent
 }
 
 export function embeddedImage(
-  units: Units,
+  units: DockerRuntimeState,
   cluster: Pick<ImageOptions, 'existing' | 'canFallBack' | 'timeoutSeconds'> = {},
 ): Promise<string> {
   const { engine, paths, progress } = units;
   const options = { ...cluster, paths, progress };
-  units.image ??= engine.facts().then((facts) => engine.with((docker) => ensureEmbeddedImage(docker, facts, options)));
+  units.image ??= engine
+    .version()
+    .then((engineInfo) => engine.with((docker) => ensureEmbeddedImage(docker, engineInfo, options)));
   return units.image;
 }
 
-export async function contextOf(units: Units, plan: ClusterPlan): Promise<ContainerContext> {
+export async function createContainerContext(units: DockerRuntimeState, plan: ClusterPlan): Promise<ContainerContext> {
   const cluster = units.paths.cluster(plan.name);
   return {
     plan,
@@ -65,13 +67,13 @@ export async function contextOf(units: Units, plan: ClusterPlan): Promise<Contai
 }
 
 /** @throws DevclusterError naming the unit that can't be started */
-export async function startUnit(units: Units, plan: ClusterPlan, unit: UnitPlan): Promise<void> {
+export async function startUnit(units: DockerRuntimeState, plan: ClusterPlan, unit: UnitPlan): Promise<void> {
   const { engine, ending } = units;
   const node = nodeOf(plan, unit);
-  const context = await contextOf(units, plan);
+  const context = await createContainerContext(units, plan);
   await Promise.all(units.watching);
   const holder = hasHolder(node) ? startHolder(units, context, node) : undefined;
-  await bringProgramsOf(units, plan, unit);
+  await ensureProgramsVolume(units, plan, unit);
   const spec = unitContainer(context, node, unit);
   try {
     await engine.with((docker) => startContainer(docker, spec, ending, { holder }));
@@ -81,7 +83,11 @@ export async function startUnit(units: Units, plan: ClusterPlan, unit: UnitPlan)
 }
 
 /** Starts the node's holder. Units of the node that start at the same time share one such start. */
-function startHolder({ engine, holders, ending }: Units, context: ContainerContext, node: NodePlan): Holder {
+function startHolder(
+  { engine, holders, ending }: DockerRuntimeState,
+  context: ContainerContext,
+  node: NodePlan,
+): Holder {
   const spec = holderContainer(context, node);
   const { name } = spec;
   const known = holders.get(name);
@@ -101,10 +107,14 @@ function startHolder({ engine, holders, ending }: Units, context: ContainerConte
 }
 
 /** Fills the volume with the unit's extra programs. Agents that start at the same time share that work. */
-async function bringProgramsOf({ engine, brought }: Units, plan: ClusterPlan, unit: UnitPlan): Promise<void> {
+async function ensureProgramsVolume(
+  { engine, brought }: DockerRuntimeState,
+  plan: ClusterPlan,
+  unit: UnitPlan,
+): Promise<void> {
   const programs = unit.services[0]?.container?.programs;
   if (!programs) return;
-  const bring = (docker: Docker) => bringPrograms(docker, plan.name, programs);
+  const bring = (docker: Docker) => fillProgramsVolume(docker, plan.name, programs);
   const bringing = brought.get(programs.volume) ?? engine.with(bring);
   brought.set(programs.volume, bringing);
   await bringing.finally(() => brought.delete(programs.volume));

@@ -3,17 +3,17 @@ import type Docker from 'dockerode';
 import { labels, nodeContainerName } from '../../components/docker-names.ts';
 import { nodeOf } from '../../plan/services.ts';
 import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
-import { jsonLines } from '../../support/json-lines.ts';
-import { retry, sleep } from '../../support/retry.ts';
+import { retry, sleep } from '../../support/async/retry.ts';
+import { parseJsonLines } from '../../support/text/json-lines.ts';
 import type { UnitEvent } from '../types.ts';
-import { containerName, hasHolder, isHost } from './containers.ts';
-import { containersOf, isAlive, type OwnContainer } from './containers-of.ts';
+import { type ClusterContainer, isContainerAlive, listClusterContainers } from './cluster-containers.ts';
+import { containerName, hasHolder, isHost } from './container-specs.ts';
 import { createLineReader } from './engine/log-stream.ts';
-import { inspectOnce, stateOf } from './inspect.ts';
-import { parseNumbered, readStatus } from './status-file.ts';
+import { createInspectionCache, findUnitState } from './inspect.ts';
+import { parseNumberedEvent, readStatus } from './status-file.ts';
 
 /** How long an engine may take to restart. */
-const patienceMs = 2_000;
+const engineRestartTimeoutMs = 2_000;
 /** How many of a host's last lines certainly include all events of its start. */
 const lastLines = 200;
 
@@ -74,7 +74,7 @@ async function subscribe(watch: Watch): Promise<void> {
 
 async function follow(watch: Watch, events: NodeJS.ReadableStream): Promise<void> {
   try {
-    for await (const event of jsonLines<EngineEvent>(events)) onEngineEvent(watch, event);
+    for await (const event of parseJsonLines<EngineEvent>(events)) onEngineEvent(watch, event);
   } catch {
     // The engine is gone, or the watch was ended.
   }
@@ -86,7 +86,7 @@ async function subscribeAgain(watch: Watch): Promise<void> {
   const { signal, units, onEvent } = watch;
   try {
     await sleep(250, signal);
-    await retry(() => subscribe(watch), { delayMs: 250, maxDelayMs: 250, timeoutMs: patienceMs, signal });
+    await retry(() => subscribe(watch), { delayMs: 250, maxDelayMs: 250, timeoutMs: engineRestartTimeoutMs, signal });
   } catch {
     if (signal.aborted) return;
     for (const unit of units.values())
@@ -126,17 +126,17 @@ function reportEnd({ ending, onEvent }: Watch, name: string, unit: UnitPlan, exi
 /** Finds out what is running, and what has ended since the last event. */
 async function findChanges(watch: Watch): Promise<void> {
   const { docker, plan, units, running } = watch;
-  const containers = new Map((await containersOf(docker, plan.name)).map((each) => [each.name, each]));
-  const inspections = inspectOnce(docker);
+  const containers = new Map((await listClusterContainers(docker, plan.name)).map((each) => [each.name, each]));
+  const inspections = createInspectionCache(docker);
   await Promise.all(
     [...units].map(async ([name, unit]) => {
       const container = containers.get(name);
-      if (container && isAlive(container)) running.add(name);
+      if (container && isContainerAlive(container)) running.add(name);
       else if (running.delete(name)) reportEnd(watch, name, unit, container?.exitCode);
       if (!container || !isHost(unit)) return;
       const joins = hasHolder(nodeOf(plan, unit));
       const holder = containers.get(nodeContainerName(plan.name, unit.node));
-      const state = await stateOf(inspections, container, joins, holder);
+      const state = await findUnitState(inspections, container, joins, holder);
       if (state === 'running') void watchHost(watch, container.id, unit.id, 'from now on');
       // Errors of a host that has lost its network say nothing about its successor.
       else await markSeen(watch, container);
@@ -145,11 +145,11 @@ async function findChanges(watch: Watch): Promise<void> {
 }
 
 /** Marks everything that is in a host's log by now as belonging to earlier hosts. */
-async function markSeen({ docker, seen }: Watch, { id, state }: OwnContainer): Promise<void> {
+async function markSeen({ docker, seen }: Watch, { id, state }: ClusterContainer): Promise<void> {
   if (state === 'created') return;
   const lines = await docker.getContainer(id).logs({ stdout: false, stderr: true, timestamps: true, tail: lastLines });
   for (const { text } of createLineReader()(lines)) {
-    const number = parseNumbered(text)?.number ?? 0;
+    const number = parseNumberedEvent(text)?.number ?? 0;
     if (number > (seen.get(id) ?? 0)) seen.set(id, number);
   }
 }
@@ -186,7 +186,7 @@ async function watchHost(
     const read = createLineReader();
     stream.on('data', (chunk: Buffer) => {
       for (const { text } of read(chunk)) {
-        const numbered = parseNumbered(text);
+        const numbered = parseNumberedEvent(text);
         // The log still has the lines of earlier hosts.
         if (!numbered || numbered.host <= before || numbered.number <= (seen.get(container) ?? 0)) continue;
         seen.set(container, numbered.number);

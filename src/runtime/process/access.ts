@@ -2,24 +2,24 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
 import type { Access } from '../../protocols/control.ts';
-import { ownUserName } from '../../support/user.ts';
+import { ownUserName } from '../../support/processes/user.ts';
 import type { ClusterPaths } from '../paths.ts';
 
 /** Whether this system can identify the owner of a connection's other end. */
-export function tellsOwners(): boolean {
+export function canIdentifyPeers(): boolean {
   return process.platform === 'linux' && existsSync('/proc/net/tcp');
 }
 
 /** Who may connect to the services of a node's host. */
 export function accessTo(unit: UnitPlan, { nodesDir }: ClusterPaths): Access {
-  return unit.shared || !tellsOwners() ? { to: 'everybody' } : { to: 'owner', nodesDir };
+  return unit.shared || !canIdentifyPeers() ? { to: 'everybody' } : { to: 'owner', nodesDir };
 }
 
 /** Lists sentences about who else can use a cluster that isn't shared; none if only its owner can. */
-export function accessNotesOf({ nodes }: ClusterPlan): string[] {
-  if (tellsOwners() && isMadeBySudo()) return [rootsOwn];
+export function listProcessAccessNotes({ nodes }: ClusterPlan): string[] {
+  if (canIdentifyPeers() && isMadeBySudo()) return [rootOwnerNote];
   if (!othersHaveLogins()) return [];
-  if (!tellsOwners())
+  if (!canIdentifyPeers())
     return [
       "This system doesn't show which user makes a connection, so others who are logged in here can use the cluster.",
     ];
@@ -29,7 +29,7 @@ export function accessNotesOf({ nodes }: ClusterPlan): string[] {
     : [];
 }
 
-export const rootsOwn =
+export const rootOwnerNote =
   'This cluster belongs to root, so it refuses your own programs, such as your browser. Create it without sudo.';
 
 export function isMadeBySudo(): boolean {

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { type ControlClient, ControlError, createControlClient, type HostRecord } from '../../protocols/control.ts';
+import { sleep } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, systemCode } from '../../support/errors.ts';
-import { signalProcess, stateOf } from '../../support/process.ts';
-import { sleep } from '../../support/retry.ts';
+import { readProcessState, signalProcess } from '../../support/processes/process.ts';
 import type { NodePaths } from '../paths.ts';
 import { findHost } from './hosts.ts';
 
@@ -21,7 +21,7 @@ const interrupted = ['ECONNRESET', 'EPIPE'];
  */
 export async function ensureSocket(record: HostRecord): Promise<boolean> {
   if (existsSync(record.controlSocket)) return true;
-  if (!record.program || stateOf(record) === 'T' || !signalProcess(record, 'SIGHUP')) return false;
+  if (!record.program || readProcessState(record) === 'T' || !signalProcess(record, 'SIGHUP')) return false;
   for (const deadline = performance.now() + reopenMs; performance.now() < deadline; ) {
     await sleep(pollMs);
     if (existsSync(record.controlSocket)) return true;
@@ -40,23 +40,23 @@ export async function requestHost<T>(
   { timeoutMs, idempotent = true }: { timeoutMs?: number; idempotent?: boolean } = {},
 ): Promise<T> {
   for (const deadline = performance.now() + startMs; ; await sleep(pollMs)) {
-    const record = await runningHost(own, names);
+    const record = await requireRunningHost(own, names);
     const isLate = performance.now() >= deadline;
     if (record.starting && !isLate) continue;
-    if (!record.starting && !(await ensureSocket(record))) throw socketMissing(names.node, record);
+    if (!record.starting && !(await ensureSocket(record))) throw socketMissingError(names.node, record);
     try {
       return await request(createControlClient(record.controlSocket, timeoutMs));
     } catch (error) {
       if (!(error instanceof ControlError)) throw error;
       const code = systemCode(error.cause) ?? '';
       const canRetry = notSent.includes(code) || (idempotent && interrupted.includes(code));
-      if (isLate || !canRetry) throw controlFailed(names.node, error);
+      if (isLate || !canRetry) throw controlFailedError(names.node, error);
     }
   }
 }
 
 /** @throws DevclusterError conflict when the node isn't running */
-export async function runningHost(
+export async function requireRunningHost(
   own: NodePaths,
   { cluster, node }: { cluster: string; node: string },
 ): Promise<HostRecord> {
@@ -70,7 +70,7 @@ export async function runningHost(
   });
 }
 
-export function socketMissing(node: string, { controlSocket }: HostRecord): DevclusterError {
+export function socketMissingError(node: string, { controlSocket }: HostRecord): DevclusterError {
   return new DevclusterError(
     'missing',
     'CONTROL_SOCKET_MISSING',
@@ -83,7 +83,7 @@ export function socketMissing(node: string, { controlSocket }: HostRecord): Devc
   );
 }
 
-function controlFailed(node: string, cause: ControlError): DevclusterError {
+function controlFailedError(node: string, cause: ControlError): DevclusterError {
   return new DevclusterError('unexpected', 'CONTROL_FAILED', `A request to ${node} failed: ${cause.message}`, {
     hint: adaptCommands`See \`devcluster logs ${node}\`. \`devcluster restart ${node}\` restarts the node and its tasks, and keeps its data.`,
     cause,

@@ -1,14 +1,14 @@
 import { constants } from 'node:os';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+import { readTaskExecContext } from '../../protocols/mesos/task-exec-context.ts';
 import { readTaskRecord } from '../../protocols/mesos/task-processes.ts';
-import { surroundingsOf } from '../../protocols/mesos/task-surroundings.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
-import { enterView } from '../../support/file-view.ts';
-import { isAlive } from '../../support/process.ts';
-import { isMissingProgram } from '../../support/program-path.ts';
+import { buildEnterViewPrefix } from '../../support/files/file-view.ts';
+import { isAlive } from '../../support/processes/process.ts';
+import { isMissingProgram } from '../../support/processes/program-path.ts';
 import { nodeEnvironment } from '../node-environment.ts';
-import type { TaskPlace } from '../types.ts';
+import type { TaskSandbox } from '../types.ts';
 
 /**
  * Runs a command on this machine, which all nodes share, with this process's own terminal: with the node's environment
@@ -19,19 +19,19 @@ export async function execOnNode(
   plan: ClusterPlan,
   node: NodePlan,
   command: readonly string[],
-  task?: TaskPlace,
+  task?: TaskSandbox,
 ): Promise<number> {
   const [file, ...args] = command;
   if (!file) throw new DevclusterError('usage', 'NO_COMMAND', 'There is no command to run');
-  const { within, ...place } = task
-    ? await placeOf(task)
-    : { within: [], cwd: node.site.dataDir, env: nodeEnvironment(plan, node) };
+  const { within, ...spawnOptions } = task
+    ? await buildTaskSpawnOptions(task)
+    : { within: [], cwd: node.allocation.dataDir, env: nodeEnvironment(plan, node) };
   const { execa } = await import('execa');
   const [first = file, ...others] = [...within, file, ...args];
-  const result = await execa(first, others, { ...place, stdio: 'inherit', reject: false });
+  const result = await execa(first, others, { ...spawnOptions, stdio: 'inherit', reject: false });
   if (result.exitCode !== undefined) return result.exitCode;
   if (result.signal) return 128 + constants.signals[result.signal as NodeJS.Signals];
-  const missing = isMissingProgram(result.cause, first, place.env.PATH);
+  const missing = isMissingProgram(result.cause, first, spawnOptions.env.PATH);
   throw new DevclusterError(
     'missing',
     'COMMAND_NOT_STARTED',
@@ -45,13 +45,13 @@ export async function execOnNode(
  * environment plus this terminal's TERM. `within` is the command prefix that enters the task's file system.
  * @throws DevclusterError notFound when the task has ended, missing if the environment can't be read
  */
-async function placeOf({ id, sandbox }: TaskPlace) {
+async function buildTaskSpawnOptions({ id, sandbox }: TaskSandbox) {
   const record = await readTaskRecord(sandbox);
   if (!record || record.end || !isAlive(record.leader))
     throw new DevclusterError('notFound', 'TASK_ENDED', `The task '${id}' is no longer running`, {
       hint: adaptCommands('See `devcluster apps --tasks`.'),
     });
-  const { environment, uid, gid } = await surroundingsOf(sandbox, record.leader).catch((error: unknown) => {
+  const { environment, uid, gid } = await readTaskExecContext(sandbox, record.leader).catch((error: unknown) => {
     throw new DevclusterError('missing', 'NO_TASK_ENVIRONMENT', `The environment of '${id}' can't be read`, {
       hint: `Its sandbox is ${sandbox}.`,
       cause: error,
@@ -59,10 +59,13 @@ async function placeOf({ id, sandbox }: TaskPlace) {
   });
   const { TERM } = process.env;
   const env: Record<string, string> = { ...(TERM === undefined ? {} : { TERM }), ...environment };
-  const place = { cwd: sandbox, env, extendEnv: false };
-  const within = enterView(record.leader.pid, sandbox);
-  if (uid === process.getuid?.()) return { within, ...place };
-  if (within.length === 0) return { within, ...place, uid, gid };
+  const spawnOptions = { cwd: sandbox, env, extendEnv: false };
+  const within = buildEnterViewPrefix(record.leader.pid, sandbox);
+  if (uid === process.getuid?.()) return { within, ...spawnOptions };
+  if (within.length === 0) return { within, ...spawnOptions, uid, gid };
   // Only root may enter the view, so the change of users comes after it.
-  return { within: [...within, '/usr/bin/setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--clear-groups'], ...place };
+  return {
+    within: [...within, '/usr/bin/setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--clear-groups'],
+    ...spawnOptions,
+  };
 }

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { uptime } from 'node:os';
 import type { ClusterPlan } from '../../plan/types.ts';
 import type { HostRecord } from '../../protocols/control.ts';
-import { errorInLog } from '../host-log.ts';
+import { findFinalErrorInLog } from '../host-log.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
 import type { UnitFailure } from '../types.ts';
 import { findHost } from './hosts.ts';
@@ -28,7 +28,7 @@ async function causeOf(own: NodePaths, record: HostRecord | undefined): Promise<
   if (record?.end === 'killed') return { cause: 'killed' };
   if (record?.crash && (record.end === 'crashed' || record.starting))
     return { cause: 'internal-error', ...record.crash };
-  const logged = errorInLog(await lastLines(own.logsDir, 'host', readLines).catch(() => []));
+  const logged = findFinalErrorInLog(await lastLines(own.logsDir, 'host', readLines).catch(() => []));
   if (logged) return { cause: 'internal-error', ...logged };
   const startedMs = statSync(own.pidFile, { throwIfNoEntry: false })?.mtimeMs ?? Date.now();
   return { cause: startedMs < Date.now() - uptime() * 1000 ? 'machine-restarted' : 'unknown' };

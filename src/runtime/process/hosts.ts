@@ -7,11 +7,11 @@ import { dirname, join } from 'node:path';
 import { createControlClient, type HostRecord, type HostSpec } from '../../protocols/control.ts';
 import { parseHostRecord, writeHostRecord } from '../../protocols/host-record.ts';
 import { DevclusterError, messageOf, systemCode, valueOr } from '../../support/errors.ts';
-import { writeFileAtomic } from '../../support/files.ts';
-import { withLock } from '../../support/lock.ts';
-import { identify, type ProcessIdentity, stateOf } from '../../support/process.ts';
+import { writeFileAtomic } from '../../support/files/file-io.ts';
+import { withLock } from '../../support/files/lock.ts';
+import { identifyProcess, type ProcessIdentity, readProcessState } from '../../support/processes/process.ts';
+import { fileError } from '../allocation/file-error.ts';
 import type { NodePaths } from '../paths.ts';
-import { fileError } from '../places/file-error.ts';
 import { hostVariable } from './processes.ts';
 
 /** What is known of a node's host without connecting to it. */
@@ -36,7 +36,7 @@ export interface HostExit extends ProcessIdentity {
 }
 
 /** The variables that a node host inherits; others could contain secrets. The host's services get none of them. */
-const passedOn = [
+const inheritedVariables = [
   'PATH',
   'HOME',
   'USER',
@@ -50,7 +50,7 @@ const passedOn = [
   'DEVCLUSTER_WRITE_CACHES',
 ];
 
-export function hostState(paths: NodePaths): HostState {
+export function readHostState(paths: NodePaths): HostState {
   let text: string;
   try {
     text = readFileSync(paths.pidFile, 'utf8');
@@ -59,16 +59,16 @@ export function hostState(paths: NodePaths): HostState {
   }
   const record = parseHostRecord(text);
   if (!record) return { state: 'failed' };
-  const state = stateOf(record);
+  const state = readProcessState(record);
   if (state !== undefined) return { state: state === 'T' ? 'paused' : 'running', record };
   // A crashing host writes its successor into the pid file before it exits, which may have happened after the read.
   const isReplaced = valueOr(() => readFileSync(paths.pidFile, 'utf8'), undefined) !== text;
-  return isReplaced ? hostState(paths) : { state: 'failed', record };
+  return isReplaced ? readHostState(paths) : { state: 'failed', record };
 }
 
-/** Like `hostState`, but finds a host that isn't in the pid file by its control socket, and writes the file again. */
+/** Like `readHostState`, but finds a host that isn't in the pid file by its control socket, and writes the file again. */
 export async function findHost(paths: NodePaths): Promise<HostState> {
-  const state = hostState(paths);
+  const state = readHostState(paths);
   const controlSocket = state.record?.controlSocket ?? paths.controlSocket;
   if (state.state === 'running' || state.state === 'paused' || !existsSync(controlSocket)) return state;
   try {
@@ -76,7 +76,7 @@ export async function findHost(paths: NodePaths): Promise<HostState> {
     const record = { pid, startTime, utc, controlSocket, program, crash };
     // The disk may be full.
     valueOr(() => writeHostRecord(paths.pidFile, record), undefined);
-    return stateOf(record) === undefined ? state : { state: 'running', record };
+    return readProcessState(record) === undefined ? state : { state: 'running', record };
   } catch {
     return state;
   }
@@ -138,7 +138,7 @@ async function launch(
     throw fileError(error, paths.logsDir);
   }
   try {
-    const variables = passedOn.flatMap((name) => {
+    const variables = inheritedVariables.flatMap((name) => {
       const value = process.env[name];
       return value === undefined ? [] : [[name, value]];
     });
@@ -157,7 +157,7 @@ async function launch(
       );
     }
     child.on('error', () => {});
-    const identity = identify(child.pid) ?? { pid: child.pid, startTime: '' };
+    const identity = identifyProcess(child.pid) ?? { pid: child.pid, startTime: '' };
     child.once('exit', (code, signal) => onExit({ ...identity, code, signal }));
     child.unref();
     return identity;

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import type { ClusterPlan, NodePlan, PortName, PortRange, Site } from '../../plan/types.ts';
-import { packageRoot } from '../../support/package-root.ts';
+import type { Allocation, ClusterPlan, NodePlan, PortName, PortRange } from '../../plan/types.ts';
+import { packageRoot } from '../../support/package/package-root.ts';
+import { reserveAllocation } from '../allocation/reserve.ts';
 import { type StatePaths, statePaths } from '../paths.ts';
-import { reserveSite } from '../places/reserve.ts';
-import type { Runtime, SiteRequest } from '../types.ts';
-import { accessNotesOf } from './access.ts';
+import type { AllocationRequest, Runtime } from '../types.ts';
+import { listProcessAccessNotes } from './access.ts';
 import { execOnNode } from './exec.ts';
 import { createExits } from './exits.ts';
 import { inspectFailures } from './failures.ts';
@@ -24,7 +24,7 @@ import { readLogs } from './logs.ts';
 import { processesByCluster } from './processes.ts';
 import { findPrograms } from './programs.ts';
 import { removeCluster } from './remove.ts';
-import { endLeftPrograms, startUnit } from './start.ts';
+import { killOrphanedPrograms, startUnit } from './start.ts';
 import { watchUnit } from './watch.ts';
 
 export interface ProcessRuntimeOptions {
@@ -72,7 +72,7 @@ export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runti
     advance: (plan, node, ms) => advanceClock(pathsOf(plan, node), plan, node, ms),
     inspect: (plan) => inspectUnits(clusterOf(plan), plan),
     inspectFailures: (plan) => inspectFailures(clusterOf(plan), plan),
-    accessNotes: accessNotesOf,
+    accessNotes: listProcessAccessNotes,
     watch(plan, onEvent, signal) {
       for (const node of plan.nodes)
         for (const unit of node.units) void watchUnit(unit.id, pathsOf(plan, node), exits, onEvent, signal);
@@ -93,13 +93,13 @@ async function reserve(
   paths: StatePaths,
   nodeBinary: string,
   options: ProcessRuntimeOptions,
-  request: SiteRequest,
-  known: Site | undefined,
-): Promise<Site> {
+  request: AllocationRequest,
+  known: Allocation | undefined,
+): Promise<Allocation> {
   const cluster = paths.cluster(request.cluster);
   const programs = findPrograms(request.programs ?? [], known?.programs, options.env ?? process.env);
-  if (known?.programs) await endLeftPrograms(known.nodes.map(({ name }) => cluster.node(name)));
-  const site = await reserveSite(request, known, {
+  if (known?.programs) await killOrphanedPrograms(known.nodes.map(({ name }) => cluster.node(name)));
+  const allocation = await reserveAllocation(request, known, {
     paths: cluster,
     nodeBinary,
     samplesDir: options.samplesDir ?? join(packageRoot(), 'templates', 'samples'),
@@ -108,7 +108,7 @@ async function reserve(
     standard: options.standardPorts,
     ephemeralPorts: options.ephemeralPorts,
   });
-  return programs === undefined ? site : { ...site, programs };
+  return programs === undefined ? allocation : { ...allocation, programs };
 }
 
 /** Options of Node.js for node hosts. V8's own options would invalidate its built-in code cache. */

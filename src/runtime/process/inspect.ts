@@ -21,13 +21,13 @@ export async function inspectUnits(cluster: ClusterPaths, plan: ClusterPlan): Pr
         const own = cluster.node(node.name);
         const { state, record } = await findHost(own);
         const isAlive = state === 'running' || state === 'paused';
-        const defects = isAlive && !record.starting ? await defectsOf(own, record) : {};
+        const defects = isAlive && !record.starting ? await findDefects(own, record) : {};
         return {
           id: unit.id,
           node: node.name,
           state,
           ...(record && state !== 'failed' ? { pid: record.pid } : {}),
-          ...(state === 'running' ? await askHost(record) : { stoppedServices: [] }),
+          ...(state === 'running' ? await fetchHostStatus(record) : { stoppedServices: [] }),
           ...defects,
           partitioned: partitioned.has(node.name),
         };
@@ -40,7 +40,7 @@ export async function inspectUnits(cluster: ClusterPaths, plan: ClusterPlan): Pr
  * Checks whether a host has lost its socket or its installation. Without the socket, only the unit file shows whether
  * the host can work with hosts of this version.
  */
-async function defectsOf(own: NodePaths, record: HostRecord): Promise<Pick<UnitStatus, 'defect' | 'other'>> {
+async function findDefects(own: NodePaths, record: HostRecord): Promise<Pick<UnitStatus, 'defect' | 'other'>> {
   if (await ensureSocket(record))
     return record.program?.some((path) => !existsSync(path)) ? { defect: 'no-installation' } : {};
   const other = valueOr(() => programOfUnitFile(JSON.parse(readFileSync(own.unitFile, 'utf8'))), undefined);
@@ -48,7 +48,7 @@ async function defectsOf(own: NodePaths, record: HostRecord): Promise<Pick<UnitS
 }
 
 /** If a host doesn't respond, none of its services is known to have stopped. */
-async function askHost(record: HostRecord): Promise<Pick<UnitStatus, 'stoppedServices' | 'lostMs' | 'other'>> {
+async function fetchHostStatus(record: HostRecord): Promise<Pick<UnitStatus, 'stoppedServices' | 'lostMs' | 'other'>> {
   try {
     const status = await createControlClient(record.controlSocket, statusTimeoutMs).status();
     const stoppedServices = listStoppedServices(status.services);

@@ -5,16 +5,16 @@ import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { ControlError, createControlClient, type HostRecord } from '../../protocols/control.ts';
 import { writeHostRecord } from '../../protocols/host-record.ts';
-import { noteStop } from '../../protocols/mesos/task-processes.ts';
+import { writeStopMarker } from '../../protocols/mesos/task-processes.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
-import { signalProcess } from '../../support/process.ts';
-import type { TaggedProcess } from '../../support/process-tree.ts';
+import { signalProcess } from '../../support/processes/process.ts';
+import type { TaggedProcess } from '../../support/processes/process-tree.ts';
+import { fileError } from '../allocation/file-error.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
-import { fileError } from '../places/file-error.ts';
-import { ensureSocket, requestHost, runningHost, socketMissing } from './control.ts';
-import { findHost, hostState } from './hosts.ts';
-import { destinationsCut, readPartitions, writePartitions } from './partitions.ts';
+import { ensureSocket, requestHost, requireRunningHost, socketMissingError } from './control.ts';
+import { findHost, readHostState } from './hosts.ts';
+import { listBlockedDestinations, readPartitions, writePartitions } from './partitions.ts';
 import { awaitEnd, findNodeProcesses, findTasks, killAll, signalAll } from './processes.ts';
 
 /** A host that doesn't respond for this long is killed. */
@@ -25,21 +25,21 @@ const advanceTimeoutMs = 60_000;
 const namesOf = (plan: ClusterPlan, node: NodePlan) => ({ cluster: plan.name, node: node.name });
 
 /** @param taskGraceMs the time between SIGTERM and SIGKILL for tasks */
-export async function stopNode(own: NodePaths, taskGraceMs: number): Promise<void> {
+export async function stopNode(nodePaths: NodePaths, taskGraceMs: number): Promise<void> {
   // The agent stops first, or else its whole host, since the agent would report the end of its tasks as failures.
-  if (!(await stopAgent(own))) await endHost(own);
-  await noteStop(join(own.dataDir, 'mesos-agent'));
-  await endTasks([own.dataDir], taskGraceMs);
-  await endHost(own);
-  await killAll(() => findNodeProcesses(own));
-  await rm(own.pidFile, { force: true });
+  if (!(await stopAgent(nodePaths))) await endHost(nodePaths);
+  await writeStopMarker(join(nodePaths.dataDir, 'mesos-agent'));
+  await endTasks([nodePaths.dataDir], taskGraceMs);
+  await endHost(nodePaths);
+  await killAll(() => findNodeProcesses(nodePaths));
+  await rm(nodePaths.pidFile, { force: true });
 }
 
 /** @returns whether the node's host has confirmed that no agent runs */
-async function stopAgent(own: NodePaths): Promise<boolean> {
-  const { state, record } = await findHost(own);
+async function stopAgent(nodePaths: NodePaths): Promise<boolean> {
+  const { state, record } = await findHost(nodePaths);
   if (!record || state === 'failed') return false;
-  if (state === 'paused') await resumeHost(record, own);
+  if (state === 'paused') await resumeHost(record, nodePaths);
   if (!(await ensureSocket(record))) return false;
   return createControlClient(record.controlSocket, stopTimeoutMs)
     .act('mesos-agent', 'stop')
@@ -50,9 +50,9 @@ async function stopAgent(own: NodePaths): Promise<boolean> {
 }
 
 /** Ends a node's host, but not its tasks: the agent of the next host finds them. */
-export async function endHost(own: NodePaths): Promise<void> {
-  await endEachHost(own, async (host, state) => {
-    if (state === 'paused') await resumeHost(host, own);
+export async function endHost(nodePaths: NodePaths): Promise<void> {
+  await endEachHost(nodePaths, async (host, state) => {
+    if (state === 'paused') await resumeHost(host, nodePaths);
     signalProcess(host, 'SIGTERM');
     if ((await awaitEnd([host], stopTimeoutMs)).length > 0) await killHost(host);
   });
@@ -63,11 +63,11 @@ export async function endHost(own: NodePaths): Promise<void> {
  * @returns the last host that was running
  */
 async function endEachHost(
-  own: NodePaths,
+  nodePaths: NodePaths,
   end: (host: HostRecord, state: 'running' | 'paused') => Promise<void>,
 ): Promise<HostRecord | undefined> {
   for (let last: HostRecord | undefined; ; ) {
-    const { state, record } = await findHost(own);
+    const { state, record } = await findHost(nodePaths);
     if ((state !== 'running' && state !== 'paused') || record.pid === last?.pid) return last;
     await end(record, state);
     last = record;
@@ -79,25 +79,25 @@ async function killHost(host: HostRecord): Promise<void> {
   await awaitEnd([host], stopTimeoutMs);
 }
 
-export async function killNode(own: NodePaths): Promise<void> {
-  const killed = await endEachHost(own, killHost);
-  await killAll(() => findNodeProcesses(own));
+export async function killNode(nodePaths: NodePaths): Promise<void> {
+  const killed = await endEachHost(nodePaths, killHost);
+  await killAll(() => findNodeProcesses(nodePaths));
   // Only `status` needs this, so a full disk is no error.
-  if (killed) valueOr(() => writeHostRecord(own.pidFile, { ...killed, end: 'killed' }), undefined);
+  if (killed) valueOr(() => writeHostRecord(nodePaths.pidFile, { ...killed, end: 'killed' }), undefined);
 }
 
-export async function pauseNode(own: NodePaths, plan: ClusterPlan, node: NodePlan): Promise<void> {
-  const before = hostState(own);
-  const host = before.state === 'paused' ? before.record : await runningHost(own, namesOf(plan, node));
+export async function pauseNode(nodePaths: NodePaths, plan: ClusterPlan, node: NodePlan): Promise<void> {
+  const before = readHostState(nodePaths);
+  const host = before.state === 'paused' ? before.record : await requireRunningHost(nodePaths, namesOf(plan, node));
   signalProcess(host, 'SIGSTOP');
   // The host is paused and starts no more tasks; the second round finds processes that were forked during the first.
-  for (let round = 0; round < 2; round++) signalAll(await findNodeProcesses(own, host), 'SIGSTOP');
+  for (let round = 0; round < 2; round++) signalAll(await findNodeProcesses(nodePaths, host), 'SIGSTOP');
 }
 
-export async function resumeNode(own: NodePaths, plan: ClusterPlan, node: NodePlan): Promise<void> {
-  const { state, record } = hostState(own);
-  if (record && state === 'paused') await resumeHost(record, own);
-  else await runningHost(own, namesOf(plan, node));
+export async function resumeNode(nodePaths: NodePaths, plan: ClusterPlan, node: NodePlan): Promise<void> {
+  const { state, record } = readHostState(nodePaths);
+  if (record && state === 'paused') await resumeHost(record, nodePaths);
+  else await requireRunningHost(nodePaths, namesOf(plan, node));
 }
 
 /** Resumes tasks first, so that they pass the host's next health checks. */
@@ -122,7 +122,7 @@ export async function partitionNode(
   node: NodePlan,
   cut: boolean,
 ): Promise<void> {
-  if (cut) refuseToCutPrograms(node);
+  if (cut) assertCanPartition(node);
   await Promise.all(plan.nodes.map(({ name }) => requireSocket(cluster.node(name), name)));
   const partitioned = new Set(await readPartitions(cluster.partitionsFile));
   if (cut) partitioned.add(node.name);
@@ -135,7 +135,7 @@ export async function partitionNode(
       const { state, record } = await findHost(cluster.node(each.name));
       // A stopped host reads the list at its start; a paused one gets this request when it resumes.
       if (state !== 'running' && state !== 'paused') return;
-      const destinations = destinationsCut(plan, each, partitioned);
+      const destinations = listBlockedDestinations(plan, each, partitioned);
       if (state === 'running')
         await requestHost(cluster.node(each.name), namesOf(plan, each), (host) => host.cut(destinations));
       else
@@ -150,35 +150,35 @@ export async function partitionNode(
  * Checks that a running host can be controlled, before a change that all hosts have to make.
  * @throws DevclusterError missing
  */
-async function requireSocket(own: NodePaths, node: string): Promise<void> {
-  const { state, record } = await findHost(own);
+async function requireSocket(nodePaths: NodePaths, node: string): Promise<void> {
+  const { state, record } = await findHost(nodePaths);
   if ((state !== 'running' && state !== 'paused') || record.starting) return;
-  if (!(await ensureSocket(record))) throw socketMissing(node, record);
+  if (!(await ensureSocket(record))) throw socketMissingError(node, record);
 }
 
 /** A partition relies on the embedded servers rejecting connections themselves, which upstream programs can't do. */
-function refuseToCutPrograms(node: NodePlan): void {
-  const real = servicesOf(node).find(({ engine }) => engine !== 'embedded');
-  if (real)
+function assertCanPartition(node: NodePlan): void {
+  const upstream = servicesOf(node).find(({ engine }) => engine !== 'embedded');
+  if (upstream)
     throw new DevclusterError(
       'missing',
       'PARTITION_NOT_POSSIBLE',
-      `${node.name} can't be cut off: it runs the upstream ${real.component}, and only the embedded servers support this`,
+      `${node.name} can't be cut off: it runs the upstream ${upstream.component}, and only the embedded servers support this`,
       {
-        hint: adaptCommands`Use 'devcluster node pause ${node.name}', or a cluster with the embedded ${real.component}.`,
+        hint: adaptCommands`Use 'devcluster node pause ${node.name}', or a cluster with the embedded ${upstream.component}.`,
       },
     );
 }
 
 /** Starts or stops one service of a node. @throws DevclusterError notFound, conflict when the node isn't running */
 export async function controlService(
-  own: NodePaths,
+  nodePaths: NodePaths,
   plan: ClusterPlan,
   node: NodePlan,
   component: Component,
   action: 'start' | 'stop',
 ): Promise<void> {
-  await requestHost(own, namesOf(plan, node), (host) =>
+  await requestHost(nodePaths, namesOf(plan, node), (host) =>
     host.act(component, action).catch((error: unknown) => {
       if (error instanceof ControlError && error.status === 404)
         throw new DevclusterError('notFound', 'NO_SUCH_SERVICE', `${node.name} has no service '${component}'`);
@@ -188,8 +188,8 @@ export async function controlService(
 }
 
 /** Advances the clock of a node's apps. */
-export async function advanceClock(own: NodePaths, plan: ClusterPlan, node: NodePlan, ms: number): Promise<void> {
-  await requestHost(own, namesOf(plan, node), (host) => host.advance(ms), {
+export async function advanceClock(nodePaths: NodePaths, plan: ClusterPlan, node: NodePlan, ms: number): Promise<void> {
+  await requestHost(nodePaths, namesOf(plan, node), (host) => host.advance(ms), {
     timeoutMs: advanceTimeoutMs,
     idempotent: false,
   });

@@ -1,6 +1,6 @@
 import { type FSWatcher, watch } from 'node:fs';
 import type { Component } from '../../protocols/components.ts';
-import { createAutoResetEvent } from '../../support/settle.ts';
+import { createAutoResetEvent } from '../../support/async/promises.ts';
 import type { LogLine, LogQuery } from '../types.ts';
 import { createLogCursor, type LogCursor, type LogFileSet, listLogs, readTail } from './log-files.ts';
 
@@ -14,30 +14,31 @@ interface NodeLogQuery extends LogQuery {
 /** Log lines of a node, oldest first; several logs are merged by time. */
 export async function* readLogs(query: NodeLogQuery): AsyncGenerator<LogLine> {
   const { node, component, tail, since = Number.NEGATIVE_INFINITY, signal } = query;
-  const wanted = () => listLogs(query.logsDir).filter(({ name }) => component === undefined || name === component);
+  const listSelectedLogs = () =>
+    listLogs(query.logsDir).filter(({ name }) => component === undefined || name === component);
   const sourceOf = (name: string) => (name === 'host' ? node : `${node}/${name}`);
   const cursors = new Map<string, LogCursor>();
   // Watching starts before the first read, so that nothing is missed.
   const changes = query.follow ? watchFolder(query.logsDir, signal) : undefined;
   try {
     const past: LogLine[] = [];
-    for (const set of wanted()) {
+    for (const set of listSelectedLogs()) {
       const { lines, cursor } = await readPast(set, tail);
       past.push(...toLogLines(sourceOf(set.name), lines));
       cursors.set(set.name, cursor);
     }
-    const chosen = inOrder(past).filter((line) => (line.time ?? 0) >= since);
+    const chosen = sortByTime(past).filter((line) => (line.time ?? 0) >= since);
     yield* tail === undefined ? chosen : chosen.slice(Math.max(0, chosen.length - tail));
     if (!changes) return;
     for (;;) {
       const fresh: LogLine[] = [];
-      for (const set of wanted()) {
+      for (const set of listSelectedLogs()) {
         const path = set.paths.at(-1) ?? '';
         let cursor = cursors.get(set.name);
         if (!cursor) cursors.set(set.name, (cursor = createLogCursor(path)));
         fresh.push(...toLogLines(sourceOf(set.name), await cursor.next()));
       }
-      yield* inOrder(fresh).filter((line) => (line.time ?? 0) >= since);
+      yield* sortByTime(fresh).filter((line) => (line.time ?? 0) >= since);
       if (signal.aborted) return;
       await changes.wait();
       if (signal.aborted) return;
@@ -69,7 +70,7 @@ function toLogLines(source: string, lines: readonly string[]): LogLine[] {
   });
 }
 
-function inOrder(lines: LogLine[]): LogLine[] {
+function sortByTime(lines: LogLine[]): LogLine[] {
   return lines.sort((a, b) => (a.time ?? 0) - (b.time ?? 0));
 }
 

@@ -1,5 +1,5 @@
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
-import { readTextIfExists, writeFileAtomic } from '../../support/files.ts';
+import { readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
 
 /**
  * Names of the nodes that are cut off from all others; stored in a file, so that hosts that start later know them too.
@@ -22,12 +22,12 @@ export async function writePartitions(file: string, names: ReadonlySet<string>):
  * The destinations to which a node's services may not connect: for a node that is cut off, all others; for the others,
  * those that are cut off. Nodes are identified by their address, or by each of their ports if they share one.
  */
-export function destinationsCut(plan: ClusterPlan, node: NodePlan, partitioned: ReadonlySet<string>): string[] {
+export function listBlockedDestinations(plan: ClusterPlan, node: NodePlan, partitioned: ReadonlySet<string>): string[] {
   const others = plan.nodes.filter(({ name }) => name !== node.name);
   const cut = partitioned.has(node.name) ? others : others.filter(({ name }) => partitioned.has(name));
   return cut.flatMap((other) => {
-    const { address, ports, taskPorts } = other.site;
-    const shared = plan.nodes.some((each) => each !== other && each.site.address === address);
+    const { address, ports, taskPorts } = other.allocation;
+    const shared = plan.nodes.some((each) => each !== other && each.allocation.address === address);
     if (!shared) return [address];
     const tasks = Array.from({ length: taskPorts.end - taskPorts.begin + 1 }, (_, i) => taskPorts.begin + i);
     return [...Object.values(ports), ...tasks].map((port) => `${address}:${port}`);

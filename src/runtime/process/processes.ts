@@ -7,11 +7,16 @@ import { join, sep } from 'node:path';
 import { clusterNamePattern } from '../../config/names.ts';
 import { findTaskRecords } from '../../protocols/mesos/task-processes.ts';
 import { sandboxVariable, taskRecordFile } from '../../protocols/mesos/task-record.ts';
-import { createBackoff } from '../../support/backoff.ts';
+import { createBackoff } from '../../support/async/backoff.ts';
+import { sleep } from '../../support/async/retry.ts';
 import { systemCode, valueOr } from '../../support/errors.ts';
-import { isAlive, type ProcessIdentity, signalPid } from '../../support/process.ts';
-import { type Leader, listProcesses, membersOf, type TaggedProcess } from '../../support/process-tree.ts';
-import { sleep } from '../../support/retry.ts';
+import { isAlive, type ProcessIdentity, signalPid } from '../../support/processes/process.ts';
+import {
+  findTreeMembers,
+  type Leader,
+  listProcesses,
+  type TaggedProcess,
+} from '../../support/processes/process-tree.ts';
 
 /**
  * This variable marks every node host, and every upstream program that a host runs. Its value is the node's folder,
@@ -24,7 +29,7 @@ export async function findTasks(dataDirs: readonly string[]): Promise<TaggedProc
   const [leaders, table] = await Promise.all([recordedTasks(dataDirs), listProcesses(sandboxVariable)]);
   const prefixes = dataDirs.flatMap(prefixesOf);
   const tagged = (tag: string) => prefixes.some((prefix) => tag.startsWith(prefix));
-  return notOurselves(membersOf(table, { leaders, tagged }));
+  return withoutThisProcess(findTreeMembers(table, { leaders, tagged }));
 }
 
 /**
@@ -42,13 +47,13 @@ export async function findNodeProcesses(
   ]);
   const [own, inData] = [prefixesOf(node.folder), prefixesOf(node.dataDir)];
   const tagged = (tag: string) => own.includes(tag) || inData.some((prefix) => tag.startsWith(prefix));
-  return notOurselves(membersOf(table, { leaders, tagged })).filter(({ pid }) => pid !== host?.pid);
+  return withoutThisProcess(findTreeMembers(table, { leaders, tagged })).filter(({ pid }) => pid !== host?.pid);
 }
 
 /** Finds the upstream programs of a node's host with their descendants, and the host itself if it is running. */
 export async function findNodePrograms(nodeFolder: string): Promise<TaggedProcess[]> {
   const own = prefixesOf(nodeFolder);
-  return notOurselves(membersOf(await listProcesses(hostVariable), { tagged: (tag) => own.includes(tag) }));
+  return withoutThisProcess(findTreeMembers(await listProcesses(hostVariable), { tagged: (tag) => own.includes(tag) }));
 }
 
 /** The running processes that belong to a folder: hosts of its nodes, their tasks, and all descendants of these. */
@@ -56,14 +61,14 @@ export async function findAllBelow(folder: string, leaders: readonly ProcessIden
   const table = await listProcesses([hostVariable, sandboxVariable]);
   const prefixes = prefixesOf(folder);
   const tagged = (tag: string) => prefixes.some((prefix) => tag.startsWith(prefix));
-  return notOurselves(membersOf(table, { leaders, tagged }));
+  return withoutThisProcess(findTreeMembers(table, { leaders, tagged }));
 }
 
 /** The number of running processes of each cluster with a folder below `root`, which itself may be gone. */
 export async function processesByCluster(root: string): Promise<Map<string, number>> {
   const prefixes = prefixesOf(root);
   const counts = new Map<string, number>();
-  for (const { tag = '' } of notOurselves(await listProcesses([hostVariable, sandboxVariable]))) {
+  for (const { tag = '' } of withoutThisProcess(await listProcesses([hostVariable, sandboxVariable]))) {
     const prefix = prefixes.find((each) => tag.startsWith(each));
     if (prefix === undefined) continue;
     const [name = ''] = tag.slice(prefix.length).split(sep);
@@ -109,7 +114,7 @@ async function folderNames(path: string): Promise<string[]> {
 }
 
 /** devcluster itself may run in a task. */
-function notOurselves(processes: TaggedProcess[]): TaggedProcess[] {
+function withoutThisProcess(processes: TaggedProcess[]): TaggedProcess[] {
   return processes.filter(({ pid }) => pid !== process.pid);
 }
 

@@ -1,6 +1,6 @@
 import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
-import type { Program, Site } from '../../plan/types.ts';
+import type { Allocation, Program } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { ProgramRequest } from '../types.ts';
@@ -22,24 +22,24 @@ export const systemJars = '/usr/share/java';
  */
 export function findPrograms(
   requests: readonly ProgramRequest[],
-  known: Site['programs'],
+  known: Allocation['programs'],
   env: Variables,
   jarsFolder = systemJars,
-): Site['programs'] {
+): Allocation['programs'] {
   if (requests.length === 0) return undefined;
   return Object.fromEntries(
     requests.map(({ component, version }) => {
-      if (!localPrograms.includes(component)) throw notAsProcess(component);
+      if (!localPrograms.includes(component)) throw needsDockerError(component);
       const before = known?.zookeeper;
-      const program = before && isThere(before) ? before : findZooKeeper(env, jarsFolder);
-      if (version !== undefined && version !== program.version) throw otherVersion(version, program);
+      const program = before && isStillInstalled(before) ? before : findZooKeeper(env, jarsFolder);
+      if (version !== undefined && version !== program.version) throw wrongVersionError(version, program);
       return [component, program];
     }),
   );
 }
 
 /** Creates the error for an upstream program that can't run as a local process. */
-export function notAsProcess(component: Component): DevclusterError {
+export function needsDockerError(component: Component): DevclusterError {
   return new DevclusterError('missing', 'NEEDS_DOCKER', `The upstream ${component} can't run as a local process`, {
     hint: "Use '--engine embedded'. With the runtime 'process', only ZooKeeper can be the upstream program.",
   });
@@ -70,7 +70,7 @@ function findZooKeeper(env: Variables, jarsFolder: string): Program {
     return { command: [java, ...javaOptions, '-cp', jars.classPath.join(':'), mainClass], version: jars.version };
   const missing = [
     ...(java ? [] : ["there is no 'java' on the PATH or in JAVA_HOME"]),
-    ...(jars ? [] : [`${placesOf(env, jarsFolder)} none of its jars`]),
+    ...(jars ? [] : [`${describeSearchedFolders(env, jarsFolder)} none of its jars`]),
   ];
   throw new DevclusterError(
     'missing',
@@ -85,18 +85,18 @@ function findZooKeeper(env: Variables, jarsFolder: string): Program {
   );
 }
 
-function placesOf({ ZOOKEEPER_HOME: home }: Variables, jarsFolder: string): string {
+function describeSearchedFolders({ ZOOKEEPER_HOME: home }: Variables, jarsFolder: string): string {
   return home
     ? `neither ZOOKEEPER_HOME (${home}) nor ${jarsFolder} has`
     : `ZOOKEEPER_HOME is not set, and ${jarsFolder} has`;
 }
 
-function otherVersion(asked: string, { command, version }: Program): DevclusterError {
+function wrongVersionError(requested: string, { command, version }: Program): DevclusterError {
   return new DevclusterError(
     'missing',
     'ZOOKEEPER_VERSION_MISSING',
-    `The configuration requires ZooKeeper ${asked}, but this machine has ${version} (${classPathOf(command).join(', ')})`,
-    { hint: `Set ZOOKEEPER_HOME to the folder of a release ${asked}, or leave out 'version' of zookeeper.` },
+    `The configuration requires ZooKeeper ${requested}, but this machine has ${version} (${classPathOf(command).join(', ')})`,
+    { hint: `Set ZOOKEEPER_HOME to the folder of a release ${requested}, or leave out 'version' of zookeeper.` },
   );
 }
 
@@ -170,6 +170,6 @@ function classPathOf(command: Program['command']): string[] {
   return command[command.indexOf('-cp') + 1]?.split(':') ?? [];
 }
 
-function isThere({ command }: Program): boolean {
+function isStillInstalled({ command }: Program): boolean {
   return isExecutable(command[0]) && classPathOf(command).every((path) => existsSync(path.replace(/\/\*$/, '')));
 }

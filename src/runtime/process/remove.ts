@@ -2,12 +2,12 @@ import { readdirSync, rmdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
-import { signalProcess } from '../../support/process.ts';
-import { removeTree } from '../../support/remove-tree.ts';
+import { removeTree } from '../../support/files/remove-tree.ts';
+import { signalProcess } from '../../support/processes/process.ts';
+import { fileError, removeIfEmpty } from '../allocation/file-error.ts';
+import { releaseAllocation } from '../allocation/reserve.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
-import { fileError, removeIfEmpty } from '../places/file-error.ts';
-import { releaseSite } from '../places/reserve.ts';
-import { hostState } from './hosts.ts';
+import { readHostState } from './hosts.ts';
 import { findAllBelow, killAll, recordedTasks } from './processes.ts';
 
 /**
@@ -21,7 +21,7 @@ export async function removeCluster(
   options: { keepData: boolean; claimsFolder: string | undefined },
 ): Promise<void> {
   const nodes = nodeNames(paths).map((name) => paths.node(name));
-  const records = nodes.flatMap((node) => hostState(node).record ?? []);
+  const records = nodes.flatMap((node) => readHostState(node).record ?? []);
   // All hosts are killed first and at once, so that none restarts what another loses.
   for (const record of records) signalProcess(record, 'SIGKILL');
   const left = await killAll(
@@ -52,7 +52,7 @@ export async function removeCluster(
   }
   removeIfEmpty(root);
   // A cluster with kept data keeps its ports and addresses: an agent can't return with other task ports.
-  if (!options.keepData) releaseSite(paths, options.claimsFolder);
+  if (!options.keepData) releaseAllocation(paths, options.claimsFolder);
 }
 
 /** The names of all nodes with a folder; invalid ones are removed with the whole cluster. */

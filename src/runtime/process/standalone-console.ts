@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { type ConsoleSettings, settingsForConsole } from '../../protocols/console.ts';
+import { type ConsoleSettings, encodeConsoleSettings } from '../../protocols/console.ts';
 import type { StandaloneService } from '../../protocols/control.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { packageRoot } from '../../support/package-root.ts';
-import { whyNotFree } from '../places/free-port.ts';
-import { blocksOf, portInBlock } from '../places/places.ts';
-import { tellsOwners } from './access.ts';
+import { packageRoot } from '../../support/package/package-root.ts';
+import { blocksOf, portInBlock } from '../allocation/candidates.ts';
+import { findBindError } from '../allocation/free-port.ts';
+import { canIdentifyPeers } from './access.ts';
 
 /** A console that belongs to no cluster; it ends with this process. */
 export interface StandaloneConsole {
@@ -30,8 +30,8 @@ export async function startStandaloneConsole(
   const service: StandaloneService = {
     component: 'console',
     argv: [],
-    env: settingsForConsole({ ...settingsAt(url), listen: { host, port } }),
-    guarded: tellsOwners(),
+    env: encodeConsoleSettings({ ...settingsAt(url), listen: { host, port } }),
+    guarded: canIdentifyPeers(),
   };
   const child = spawn(process.execPath, [join(packageRoot(), 'dist', 'node-host.cjs'), '--alone'], {
     stdio: ['pipe', 'pipe', 'pipe'],
@@ -56,7 +56,7 @@ export async function startStandaloneConsole(
 async function freePort(host: string, name: string): Promise<number> {
   for (const block of blocksOf(name)) {
     const port = portInBlock(block, 'console');
-    if ((await whyNotFree(host, port, 'tcp')) === undefined) return port;
+    if ((await findBindError(host, port, 'tcp')) === undefined) return port;
   }
   throw new DevclusterError('conflict', 'NO_PORTS_LEFT', `There is no port left at ${host} for the console`);
 }

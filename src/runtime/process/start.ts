@@ -1,16 +1,16 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { nodeOf } from '../../plan/services.ts';
-import type { ClusterPlan, NodeSite, ServicePlan, UnitPlan } from '../../plan/types.ts';
+import type { ClusterPlan, NodeAllocation, ServicePlan, UnitPlan } from '../../plan/types.ts';
 import type { HostedService, HostSpec } from '../../protocols/control.ts';
-import { writeFileAtomic } from '../../support/files.ts';
+import { writeFileAtomic } from '../../support/files/file-io.ts';
+import { claimFilesOf } from '../allocation/reserve.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
-import { claimFilesOf } from '../places/reserve.ts';
 import { accessTo } from './access.ts';
 import { findHost, type HostExit, type HostProgram, startHost } from './hosts.ts';
-import { destinationsCut, readPartitions } from './partitions.ts';
+import { listBlockedDestinations, readPartitions } from './partitions.ts';
 import { findNodePrograms, hostVariable, killAll } from './processes.ts';
-import { notAsProcess } from './programs.ts';
+import { needsDockerError } from './programs.ts';
 
 export interface StartOptions {
   program: HostProgram;
@@ -31,30 +31,30 @@ export async function startUnit(
   const spec: HostSpec = {
     cluster: plan.name,
     node: node.name,
-    address: node.site.address,
+    address: node.allocation.address,
     access: accessTo(unit, cluster),
     keysDir: cluster.keysDir,
     credentials: unit.credentials,
-    services: unit.services.map((service) => hostedService(service, node.site, own.folder)),
+    services: unit.services.map((service) => hostedService(service, node.allocation, own.folder)),
     controlSocket: own.controlSocket,
     pidFile: own.pidFile,
     logsDir: own.logsDir,
-    cut: destinationsCut(plan, node, await readPartitions(cluster.partitionsFile)),
+    cut: listBlockedDestinations(plan, node, await readPartitions(cluster.partitionsFile)),
     seed: plan.seed,
     keepFresh: claimFilesOf(cluster, claimsFolder),
   };
   const prepare = async () => {
-    if (spec.services.some((service) => service.program)) await endLeftPrograms([own]);
+    if (spec.services.some((service) => service.program)) await killOrphanedPrograms([own]);
     await writeServiceFiles(unit);
   };
   await startHost(own, spec, program, prepare, onExit);
 }
 
 /** @throws DevclusterError missing for a service that can only run in a container */
-function hostedService(service: ServicePlan, { published }: NodeSite, nodeFolder: string): HostedService {
+function hostedService(service: ServicePlan, { published }: NodeAllocation, nodeFolder: string): HostedService {
   const { component, args, env, command, engine } = service;
   if (engine === 'embedded') return { component, argv: args, env };
-  if (!command) throw notAsProcess(component);
+  if (!command) throw needsDockerError(component);
   return {
     component,
     argv: args,
@@ -67,7 +67,7 @@ function hostedService(service: ServicePlan, { published }: NodeSite, nodeFolder
 /**
  * If a host was killed from outside, its upstream programs still run, and hold the ports that their successors need.
  */
-export async function endLeftPrograms(nodes: readonly NodePaths[]): Promise<void> {
+export async function killOrphanedPrograms(nodes: readonly NodePaths[]): Promise<void> {
   for (const node of nodes) {
     const { state } = await findHost(node);
     if (state === 'failed' || state === 'stopped') await killAll(() => findNodePrograms(node.folder));

@@ -1,12 +1,12 @@
 import { type FSWatcher, watch } from 'node:fs';
 import { createControlClient } from '../../protocols/control.ts';
-import { createBackoff } from '../../support/backoff.ts';
-import { isAlive, type ProcessIdentity } from '../../support/process.ts';
-import { createScope } from '../../support/scope.ts';
+import { createBackoff } from '../../support/async/backoff.ts';
+import { createScope } from '../../support/async/scope.ts';
+import { isAlive, type ProcessIdentity } from '../../support/processes/process.ts';
 import type { NodePaths } from '../paths.ts';
 import type { UnitEvent } from '../types.ts';
 import type { HostExits } from './exits.ts';
-import { type HostExit, hostState } from './hosts.ts';
+import { type HostExit, readHostState } from './hosts.ts';
 import { lastLines } from './log-files.ts';
 
 /**
@@ -20,14 +20,14 @@ export async function watchUnit(
   onEvent: (event: UnitEvent) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const before = hostState(paths);
+  const before = readHostState(paths);
   /** The hosts whose end was reported already. */
   const ended = new Set(before.state === 'failed' && before.record ? [keyOf(before.record)] : []);
   const backoff = createBackoff({ firstMs: 5, maxMs: 250 });
   while (!signal.aborted) {
-    const { record } = hostState(paths);
+    const { record } = readHostState(paths);
     if (!record || ended.has(keyOf(record))) {
-      await change(paths.folder, exits, 500, signal);
+      await waitForChange(paths.folder, exits, 500, signal);
       backoff.reset();
       continue;
     }
@@ -45,10 +45,10 @@ export async function watchUnit(
     if (await endsSoon(record, connected ? 50 : 0)) {
       ended.add(keyOf(record));
       // After a crash the node goes on with another host.
-      if (hostState(paths).state === 'running') continue;
-      onEvent({ type: 'unit-exited', unit, reason: await reasonOf(record, paths, exits) });
+      if (readHostState(paths).state === 'running') continue;
+      onEvent({ type: 'unit-exited', unit, reason: await describeHostExit(record, paths, exits) });
     } else {
-      await change(paths.folder, exits, backoff.next(), signal);
+      await waitForChange(paths.folder, exits, backoff.next(), signal);
     }
   }
 }
@@ -64,7 +64,7 @@ async function endsSoon(identity: ProcessIdentity, withinMs: number): Promise<bo
   return true;
 }
 
-async function reasonOf(identity: ProcessIdentity, paths: NodePaths, exits: HostExits): Promise<string> {
+async function describeHostExit(identity: ProcessIdentity, paths: NodePaths, exits: HostExits): Promise<string> {
   // The parent is notified by a signal, a moment after others can see the end.
   if (!exits.find(identity)) await new Promise((resolve) => setTimeout(resolve, 5));
   const exit = exits.find(identity);
@@ -84,7 +84,7 @@ function describeExit(exit: HostExit | undefined): string {
  * Waits until something changes in the folder or among our child processes, for at most `limitMs` or until the signal
  * aborts.
  */
-async function change(folder: string, exits: HostExits, limitMs: number, signal: AbortSignal): Promise<void> {
+async function waitForChange(folder: string, exits: HostExits, limitMs: number, signal: AbortSignal): Promise<void> {
   const scope = createScope();
   await new Promise<void>((resolve) => {
     const done = () => resolve();

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../src/support/clock.ts';
-import { httpCall } from '../../../src/support/http-client.ts';
-import type { HttpAnswer } from '../../../src/support/http-server.ts';
-import { createNetwork, type Network } from '../../../src/support/network.ts';
+import { httpCall } from '../../../src/support/http/client.ts';
+import type { HttpResult } from '../../../src/support/http/server.ts';
+import { createNetwork, type Network } from '../../../src/support/net/network.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { skipped } from '../../support/skipped.ts';
 import { cleanUp, cleanUps, startConsole, startMarathon, startService } from './harness.ts';
 
@@ -23,7 +23,7 @@ function networkWithDeadNode(): Network {
 /** The app `/web`, whose instances Marathon lists as `address` or `address healthy|ill`. */
 async function startApp(...first: string[]) {
   const { address: agentAddress } = await startInstance('agent');
-  const app = { instances: first, marathon: undefined as HttpAnswer | Promise<HttpAnswer> | undefined, passedMs: 0 };
+  const app = { instances: first, marathon: undefined as HttpResult | Promise<HttpResult> | undefined, passedMs: 0 };
   const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + app.passedMs };
   const marathon = await startMarathon(
     () =>
@@ -55,8 +55,8 @@ async function startApp(...first: string[]) {
   const ask = async (method = 'GET') => {
     const body = method === 'POST' ? 'order' : undefined;
     const headers = { Host: `web.demo.localhost:${appsPort}` };
-    const answer = await httpCall(`http://127.0.0.1:${appsPort}/`, { method, headers, body });
-    return `${answer.status} ${answer.body}`;
+    const response = await httpCall(`http://127.0.0.1:${appsPort}/`, { method, headers, body });
+    return `${response.status} ${response.body}`;
   };
   return Object.assign(app, { ask, agentPort: Number(agentAddress.split(':')[1]) });
 }
@@ -145,8 +145,8 @@ describe('an app keeps answering at its own host name', () => {
     await only.close();
     app.instances = [`${next.address} healthy`];
     expect(await app.ask()).toBe('200 next');
-    for (const answer of [{ status: 502, body: 'no leader' }, new Promise<never>(() => {})]) {
-      app.marathon = answer;
+    for (const response of [{ status: 502, body: 'no leader' }, new Promise<never>(() => {})]) {
+      app.marathon = response;
       app.passedMs += 60_000;
       expect(await app.ask()).toBe('200 next');
     }

@@ -9,8 +9,8 @@ import { finished } from 'node:stream/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { openContainerLog } from '../../../src/embedded/console/container-logs.ts';
-import { httpCall, httpJson, httpStream } from '../../../src/support/http-client.ts';
-import { handled } from '../../../src/support/http-server.ts';
+import { httpCall, httpJson, httpStream } from '../../../src/support/http/client.ts';
+import { handled } from '../../../src/support/http/server.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startFakeDocker } from '../../support/fake-docker.ts';
 import { cleanUp, cleanUps, listen, startConsole, startMarathon, startMaster, startService } from './harness.ts';
@@ -100,8 +100,8 @@ describe('events', () => {
       { source: 'mesos', state: 'connected', leader: master.address },
     ];
     for (const { heard } of pages) await eventually(() => expect(heard).toEqual(expect.arrayContaining(connected)));
-    marathon.tell({ eventType: 'status_update_event' });
-    master.tell({ type: 'AGENT_ADDED' });
+    marathon.updatePorts({ eventType: 'status_update_event' });
+    master.updatePorts({ type: 'AGENT_ADDED' });
     const told = [{ eventType: 'status_update_event' }, { type: 'AGENT_ADDED' }];
     for (const { heard } of pages) await eventually(() => expect(heard).toEqual(expect.arrayContaining(told)));
     expect(marathon.streams.size).toBe(1);
@@ -206,9 +206,9 @@ describe('the host name of an app', () => {
     ];
     const { appsPort, get } = await startApp(ill.address, well.address);
     // Apps may be used by each other's pages.
-    const answer = await get('web.shop.demo.localhost', { Origin: 'http://other.shop.demo.localhost' });
-    expect([answer.statusCode, answer.headers['set-cookie']]).toEqual([201, ['a=1', 'b=2']]);
-    const chunks = await answer.toArray();
+    const response = await get('web.shop.demo.localhost', { Origin: 'http://other.shop.demo.localhost' });
+    expect([response.statusCode, response.headers['set-cookie']]).toEqual([201, ['a=1', 'b=2']]);
+    const chunks = await response.toArray();
     expect(JSON.parse(Buffer.concat(chunks).toString())).toEqual({
       host: `web.shop.demo.localhost:${appsPort}`,
       url: '/path?a=b',
@@ -237,13 +237,13 @@ describe('the host name of an app', () => {
   it('tells the app about the client, ignoring what the client claims', async () => {
     const app = await startService(({ headers }) => ({ status: 200, body: headers }));
     const { get, appsPort } = await startApp('127.0.0.1:1', app.address);
-    const answer = await get('web.shop.demo.localhost', {
+    const response = await get('web.shop.demo.localhost', {
       Connection: 'close, X-Forwarded-Proto',
       'X-Forwarded-For': '10.0.0.1',
       'x-forwarded-host': 'admin',
       Forwarded: 'for=10.0.0.1',
     });
-    const headers = JSON.parse(Buffer.concat(await answer.toArray()).toString());
+    const headers = JSON.parse(Buffer.concat(await response.toArray()).toString());
     expect(headers).toMatchObject({
       'x-forwarded-for': '127.0.0.1',
       'x-forwarded-host': `web.shop.demo.localhost:${appsPort}`,
@@ -255,9 +255,9 @@ describe('the host name of an app', () => {
   it('only works with the right host name', async () => {
     const { get } = await startApp();
     const statusOf = async (name: string) => {
-      const answer = await get(name);
-      answer.resume();
-      return answer.statusCode;
+      const response = await get(name);
+      response.resume();
+      return response.statusCode;
     };
     expect(await statusOf('nothing.demo.localhost')).toBe(404);
     expect(await statusOf('web.shop.demo.localhost')).toBe(503);
@@ -299,8 +299,8 @@ it('a failed command for a node is reported, and the console keeps working', asy
     nodesDir: '/nowhere',
     cluster: { name: 'demo', nodes: [], consoles: [], faults: true },
   });
-  const answer = await httpJson(`${url}/api/nodes/node-1/kill`, { method: 'POST', headers: { Origin: url } });
-  expect([answer.status, answer.json]).toEqual([500, { message: expect.stringContaining('ENOENT') }]);
+  const response = await httpJson(`${url}/api/nodes/node-1/kill`, { method: 'POST', headers: { Origin: url } });
+  expect([response.status, response.json]).toEqual([500, { message: expect.stringContaining('ENOENT') }]);
 });
 
 describe("a service's log", () => {

@@ -1,14 +1,14 @@
 import type { ServerResponse } from 'node:http';
 import { WebSocket } from 'ws';
 import { start } from '../../../src/embedded/console/index.ts';
-import { type ConsoleSettings, settingsForConsole } from '../../../src/protocols/console.ts';
-import { eventData } from '../../../src/protocols/event-stream.ts';
+import { type ConsoleSettings, encodeConsoleSettings } from '../../../src/protocols/console.ts';
+import { readEventData } from '../../../src/protocols/event-stream.ts';
 import { encodeRecord } from '../../../src/protocols/recordio.ts';
-import { type Clock, systemClock } from '../../../src/support/clock.ts';
-import { httpStream } from '../../../src/support/http-client.ts';
-import { createHttpServer, type HttpHandler, type HttpRequest, handled } from '../../../src/support/http-server.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork, type Network } from '../../../src/support/network.ts';
+import { httpStream } from '../../../src/support/http/client.ts';
+import { createHttpServer, type HttpHandler, type HttpRequest, handled } from '../../../src/support/http/server.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork, type Network } from '../../../src/support/net/network.ts';
+import { type Clock, systemClock } from '../../../src/support/time/clock.ts';
 import { freePorts } from '../../support/real-zookeeper.ts';
 
 /** Functions to call after a test, the last one first. */
@@ -30,7 +30,7 @@ export interface FakeService {
 export async function startService(handler: HttpHandler): Promise<FakeService> {
   const requests: HttpRequest[] = [];
   const server = createHttpServer({
-    log: silentLogger,
+    log: noLogger,
     routes: [
       {
         method: '*',
@@ -51,15 +51,15 @@ export interface FakeMarathon extends FakeService {
   streams: Set<ServerResponse>;
   /** `host:port` of the leader; by default its own. */
   leader: string | undefined;
-  tell(event: object): void;
+  updatePorts(event: object): void;
 }
 
 /** @param answer its answers besides events and the leader */
-export async function startMarathon(answer: HttpHandler = () => ({ status: 404 })): Promise<FakeMarathon> {
+export async function startMarathon(reply: HttpHandler = () => ({ status: 404 })): Promise<FakeMarathon> {
   const streams = new Set<ServerResponse>();
   const service = await startService((request, response) => {
     if (request.path === '/v2/leader') return { status: 200, body: { leader: marathon.leader ?? marathon.address } };
-    if (request.path !== '/v2/events') return answer(request, response);
+    if (request.path !== '/v2/events') return reply(request, response);
     response.writeHead(200, { 'Content-Type': 'text/event-stream' });
     response.flushHeaders();
     streams.add(response);
@@ -69,7 +69,7 @@ export async function startMarathon(answer: HttpHandler = () => ({ status: 404 }
   const marathon: FakeMarathon = Object.assign(service, {
     streams,
     leader: undefined,
-    tell(event: object) {
+    updatePorts(event: object) {
       for (const stream of streams) stream.write(`event: x\r\ndata: ${JSON.stringify(event)}\r\n\r\n`);
     },
   });
@@ -81,7 +81,7 @@ export interface FakeMaster extends FakeService {
   leader: string | undefined;
   slaves: object[];
   tasks: object[];
-  tell(event: object): void;
+  updatePorts(event: object): void;
 }
 
 export async function startMaster(): Promise<FakeMaster> {
@@ -104,7 +104,7 @@ export async function startMaster(): Promise<FakeMaster> {
     leader: undefined,
     slaves: [],
     tasks: [],
-    tell(event: object) {
+    updatePorts(event: object) {
       for (const stream of streams) stream.write(encodeRecord(JSON.stringify(event)));
     },
   });
@@ -124,7 +124,7 @@ export async function startConsole(
 ): Promise<TestConsole> {
   const [port = 0, appsPort = 0] = await freePorts(2);
   const url = `http://127.0.0.1:${port}`;
-  const env = settingsForConsole({
+  const env = encodeConsoleSettings({
     listen: { host: '127.0.0.1', port },
     apps: { host: '127.0.0.1', port: appsPort },
     cluster: { name: 'demo', nodes: [], consoles: [url], faults: 'These nodes are none.' },
@@ -132,7 +132,7 @@ export async function startConsole(
     mesos: [],
     ...settings,
   });
-  const context = { argv: [], env, log: silentLogger, clock, random: Math.random, network };
+  const context = { argv: [], env, log: noLogger, clock, random: Math.random, network };
   const service = await start(context);
   cleanUps.push(async () => {
     await service.stop();
@@ -144,10 +144,10 @@ export async function startConsole(
 /** A page that listens to the console's events. */
 export async function listen(url: string, stream = 'events'): Promise<{ heard: unknown[]; close(): void }> {
   const stop = new AbortController();
-  const answer = await httpStream(`${url}/api/${stream}`, { signal: stop.signal });
+  const response = await httpStream(`${url}/api/${stream}`, { signal: stop.signal });
   const heard: unknown[] = [];
   void (async () => {
-    for await (const data of eventData(answer)) heard.push(JSON.parse(data));
+    for await (const data of readEventData(response)) heard.push(JSON.parse(data));
   })().catch(() => {});
   cleanUps.push(() => stop.abort());
   return { heard, close: () => stop.abort() };

@@ -4,7 +4,7 @@ import { connect, createServer } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { withResolvers } from '../../../src/support/settle.ts';
+import { withResolvers } from '../../../src/support/async/promises.ts';
 import { cleanUp } from '../console/harness.ts';
 import { appWith, call, echo, serve, serveHttp, startBalancer, taskAt } from './harness.ts';
 
@@ -58,7 +58,7 @@ describe('the instances', () => {
     state.isAway = true;
     const count = () => marathon.requests.filter(({ path }) => path === '/v2/apps').length;
     const before = count();
-    marathon.tell({});
+    marathon.updatePorts({});
     await expect.poll(count).toBeGreaterThan(before + 1);
     expect(appOf(await call(port))).toBe('well');
     state.isAway = false;

@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { start } from '../../../src/embedded/load-balancer/index.ts';
 import { type BalancerSettings, balancerVariable } from '../../../src/protocols/marathon-lb/settings.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { httpJson } from '../../../src/support/http-client.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
-import { retry } from '../../../src/support/retry.ts';
+import { retry } from '../../../src/support/async/retry.ts';
+import { httpJson } from '../../../src/support/http/client.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { freePorts } from '../../support/real-zookeeper.ts';
 import { cleanUps, startMarathon } from '../console/harness.ts';
 
@@ -96,7 +96,7 @@ export async function startBalancer(changes: Partial<BalancerSettings> = {}) {
     start({
       argv: [],
       env: { [balancerVariable]: JSON.stringify(settings) },
-      log: silentLogger,
+      log: noLogger,
       clock: systemClock,
       random: Math.random,
       network,
@@ -118,7 +118,7 @@ export async function startBalancer(changes: Partial<BalancerSettings> = {}) {
     async setApps(...apps: object[]) {
       const name = `version-${++state.version}.test`;
       state.apps = [...apps, appWith('/marker', markerPort, { HAPROXY_0_VHOST: name }, [])];
-      marathon.tell({ eventType: 'api_post_event' });
+      marathon.updatePorts({ eventType: 'api_post_event' });
       const check = async () => expect((await call(browsers, { host: name })).text).toContain('/marker');
       await retry(check, { maxDelayMs: 50, timeoutMs: 30_000 });
     },

@@ -9,12 +9,12 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { readActivity } from '../../../src/apps/activity/read.ts';
 import { appHistory } from '../../../src/apps/deployments/history.ts';
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
-import { activityLine } from '../../../src/operations/activity.ts';
+import { formatActivityEntry } from '../../../src/operations/activity.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { planRollback } from '../../../src/operations/deploy/restore-version.ts';
 import { openTarget } from '../../../src/operations/destination.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
 
 let mesos: MesosForTests;
@@ -39,7 +39,8 @@ afterAll(async () => {
 const force = { force: true };
 const client = () => createMarathonClient({ urls: [mesos.marathon.url] });
 const entriesOf = async (app: string) => (await readActivity(client(), { app })).entries;
-const linesOf = async (app: string) => (await entriesOf(app)).map((entry) => activityLine(entry, undefined).text);
+const linesOf = async (app: string) =>
+  (await entriesOf(app)).map((entry) => formatActivityEntry(entry, undefined).text);
 const put = (id: string, fields: object) =>
   client().putApp({ id, cpus: 0.01, mem: 8, backoffSeconds: 0, ...fields }, force);
 const isDone = () => expect.poll(() => client().deployments()).toEqual([]);
@@ -71,7 +72,7 @@ test('`history` marks failed versions, and `rollback` skips them', async () => {
   ]);
 
   const notes: string[] = [];
-  const progress = { ...silentProgress, note: (text: string) => void notes.push(text) };
+  const progress = { ...noProgress, note: (text: string) => void notes.push(text) };
   const { title, change } = await planRollback({ progress }, client(), '/web', undefined);
   expect(title).toContain(good.version);
   expect(notes).toHaveLength(3);

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { deployCompletely } from '../../../src/apps/deployments/completion.ts';
-import type { Change } from '../../../src/apps/deployments/unlocked-change.ts';
+import type { MarathonChange } from '../../../src/apps/deployments/submit-when-unlocked.ts';
 import { createMarathonClient, type MarathonClient } from '../../../src/clients/marathon.ts';
 import { startEmbeddedMesos } from './embedded-mesos.ts';
 import { startAll } from './harness.ts';
@@ -12,7 +12,7 @@ afterEach(() => close());
 
 const small = { cpus: 0.1, mem: 32 };
 
-const deploy = (client: MarathonClient, apps: readonly string[], change: Change) =>
+const deploy = (client: MarathonClient, apps: readonly string[], change: MarathonChange) =>
   deployCompletely(client, (one) => one({ force: true }), change, {
     timeoutMs: 50_000,
     onProgress: () => {},
@@ -35,7 +35,7 @@ describe('an upgrade that waited for a faulty app is completed after a correctio
     ],
   });
   const good = 'exec sleep 2000';
-  const corrections: [string, string, (client: MarathonClient) => Change][] = [
+  const corrections: [string, string, (client: MarathonClient) => MarathonChange][] = [
     ['the whole group', '/shop', (client) => (force) => client.putGroup(shop('2', good), force)],
     ['this app alone', '/shop/api', (client) => (force) => client.patchApp('/shop/api', { cmd: good }, force)],
   ];

@@ -1,9 +1,9 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { roomOf } from '../../../src/apps/troubles/room.ts';
+import { listNodeCapacities } from '../../../src/apps/diagnosis/capacity.ts';
 import { planAgentResources, planMarathonRoles } from '../../../src/components/dcos-roles.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { QueueItem } from '../../../src/protocols/marathon/types.ts';
-import { httpJson } from '../../../src/support/http-client.ts';
+import { httpJson } from '../../../src/support/http/client.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
 
 /** One node with the flags that `platform: dcos` plans. No task opens its ports, so they needn't be free. */
@@ -72,7 +72,7 @@ test("counts the node's resources once when it looks for why something doesn't f
   await create('volume', withVolume);
   await countRunning('volume').toBe(1);
   const { json } = await httpJson<{ slaves: object[] }>(`${mesos.masterUrl}/state`);
-  expect(roomOf(json?.slaves ?? [])).toMatchObject([{ total: wholeNode }]);
+  expect(listNodeCapacities(json?.slaves ?? [])).toMatchObject([{ total: wholeNode }]);
 });
 
 test('keeps a port from one role while a task of the other has it', async () => {

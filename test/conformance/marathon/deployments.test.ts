@@ -12,9 +12,9 @@ afterEach(() => all.close());
 const small = { cmd: 'v1', cpus: 0.1, mem: 32 };
 
 async function put(path: string, body: object, query = ''): Promise<string> {
-  const answer = await all.marathon.call<{ deploymentId: string }>('PUT', `/v2${path}${query}`, body);
-  expect({ status: answer.status, text: answer.text }).toMatchObject({ status: expect.toBeOneOf([200, 201]) });
-  return answer.json.deploymentId;
+  const response = await all.marathon.call<{ deploymentId: string }>('PUT', `/v2${path}${query}`, body);
+  expect({ status: response.status, text: response.text }).toMatchObject({ status: expect.toBeOneOf([200, 201]) });
+  return response.json.deploymentId;
 }
 
 const commandOf = (task: { info: TaskInfo }) => task.info.command?.value;

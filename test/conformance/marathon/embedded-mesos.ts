@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { start as startAgent } from '../../../src/embedded/mesos-agent/index.ts';
 import { start as startMaster } from '../../../src/embedded/mesos-master/index.ts';
 import type { RunningService } from '../../../src/embedded/service.ts';
-import type { Clock } from '../../../src/support/clock.ts';
+import type { Clock } from '../../../src/support/time/clock.ts';
 import { killTasks } from '../../support/task-processes.ts';
 import {
   contextOf,

@@ -110,10 +110,10 @@ test('tasks that ended without a leader are replaced; unknown tasks are killed',
 
 test('instances that do not lead answer with the leader’s answers', async () => {
   const [leader, standby] = [await another(), await another()];
-  const answer = await standby.call('GET', '/v2/leader');
-  expect(answer.json).toEqual({ leader: leader.url.slice('http://'.length) });
-  expect(answer.headers['x-marathon-leader']).toBe(leader.url);
-  expect(answer.headers['x-marathon-via']).toBe(`1.1 ${standby.url.slice('http://'.length)}`);
+  const response = await standby.call('GET', '/v2/leader');
+  expect(response.json).toEqual({ leader: leader.url.slice('http://'.length) });
+  expect(response.headers['x-marathon-leader']).toBe(leader.url);
+  expect(response.headers['x-marathon-via']).toBe(`1.1 ${standby.url.slice('http://'.length)}`);
   const created = await standby.call('POST', '/v2/apps', { id: '/x', cmd: 'sleep 1', instances: 0 });
   expect(created.status).toBe(201);
   expect(await leader.app('/x')).toMatchObject({ id: '/x' });
@@ -132,8 +132,8 @@ test('instances that do not lead answer with the leader’s answers', async () =
 
 test('DELETE /v2/leader hands over: the leader ends, a standby takes its place', async () => {
   const [leader, standby] = [await another(), await another()];
-  const answer = await standby.call('DELETE', '/v2/leader');
-  expect(answer).toMatchObject({ status: 200, json: { message: 'Leadership abdicated' } });
+  const response = await standby.call('DELETE', '/v2/leader');
+  expect(response).toMatchObject({ status: 200, json: { message: 'Leadership abdicated' } });
   expect((await leader.service.exited).code).toBe(105);
   await master.until(() => master.subscriptions === 2);
   expect((await standby.call('GET', '/v2/leader')).json).toEqual({ leader: standby.url.slice('http://'.length) });

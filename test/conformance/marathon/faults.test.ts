@@ -1,6 +1,6 @@
 /** @module-tag slow */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { systemClock } from '../../../src/support/clock.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { marathonProcesses } from '../../support/marathon-processes.ts';
 import { type FakeMaster, startFakeMaster } from './fake-master.ts';
 import {
@@ -47,9 +47,9 @@ async function deploy(marathon: MarathonApi): Promise<void> {
 }
 
 const upgrade = async (marathon: MarathonApi): Promise<string> => {
-  const answer = await marathon.call<{ deploymentId: string }>('PUT', '/v2/apps/web', { cmd: 'sleep 2000' });
-  expect(answer.status).toBe(200);
-  return answer.json.deploymentId;
+  const response = await marathon.call<{ deploymentId: string }>('PUT', '/v2/apps/web', { cmd: 'sleep 2000' });
+  expect(response.status).toBe(200);
+  return response.json.deploymentId;
 };
 
 const isNew = (task: ReturnType<FakeMaster['running']>[0]) => task.info.command?.value === 'sleep 2000';

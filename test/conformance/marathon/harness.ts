@@ -10,17 +10,17 @@ import type { RunningService, ServiceContext } from '../../../src/embedded/servi
 import { start as startZooKeeperService } from '../../../src/embedded/zookeeper/index.ts';
 import type { AppInfo, DeploymentInfo } from '../../../src/protocols/marathon/types.ts';
 import {
-  type Credentials,
   createZooKeeperClient,
   type ZooKeeperClient,
+  type ZooKeeperCredentials,
 } from '../../../src/protocols/zookeeper/client.ts';
-import { type Clock, systemClock } from '../../../src/support/clock.ts';
-import { httpJson, httpStream } from '../../../src/support/http-client.ts';
-import { createLogger, silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { httpJson, httpStream } from '../../../src/support/http/client.ts';
+import { createLogger, noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { type Clock, systemClock } from '../../../src/support/time/clock.ts';
 import { type FakeMaster, startFakeMaster } from './fake-master.ts';
 
-const log = process.env.LOG ? createLogger((line) => process.stderr.write(line), 'test', 'debug') : silentLogger;
+const log = process.env.LOG ? createLogger((line) => process.stderr.write(line), 'test', 'debug') : noLogger;
 
 export function contextOf(
   argv: string[],
@@ -82,7 +82,7 @@ export async function startZooKeeper(data?: string): Promise<ZooKeeperForTests> 
 export function zooKeeperClient(
   address: string,
   closers: (() => unknown)[],
-  auth: readonly Credentials[] = [],
+  auth: readonly ZooKeeperCredentials[] = [],
 ): ZooKeeperClient {
   const network = createNetwork();
   const client = createZooKeeperClient({
@@ -91,7 +91,7 @@ export function zooKeeperClient(
     auth,
     network,
     clock: systemClock,
-    log: silentLogger,
+    log: noLogger,
     random: Math.random,
   });
   closers.push(async () => {

@@ -39,12 +39,12 @@ test.each([
   ['latin1', '{"id": "/text", "cmd": "echo Zürich", "instances": 0}', 400],
   ['utf8', '\ufeff{"id": "/text", "cmd": "echo Zürich", "instances": 0}', 201],
 ] as const)('a body in %s is stored as it is, or refused', async (encoding, text, status) => {
-  const answer = await fetch(`${all.marathon.url}/v2/apps/text`, {
+  const response = await fetch(`${all.marathon.url}/v2/apps/text`, {
     method: 'PUT',
     body: Buffer.from(text, encoding),
     headers: { 'Content-Type': 'application/json' },
   });
-  expect(answer.status).toBe(status);
+  expect(response.status).toBe(status);
   if (status === 201) expect((await all.marathon.app('/text')).cmd).toBe('echo Zürich');
 });
 
@@ -59,14 +59,14 @@ describe('bodies of 10 MB', () => {
 
   test('a list of many thousand apps is refused for what is wrong in it, not for its size', async () => {
     const apps = Array.from({ length: 10_000 }, (_, i) => ({ id: `/many/${i}`, cmd: 'x'.repeat(1000), cpus: 'none' }));
-    const answer = await all.marathon.call<{ details: unknown[] }>('PUT', '/v2/apps', apps);
-    expect(answer.status).toBe(422);
-    expect(answer.json.details.length).toBeGreaterThan(0);
+    const response = await all.marathon.call<{ details: unknown[] }>('PUT', '/v2/apps', apps);
+    expect(response.status).toBe(422);
+    expect(response.json.details.length).toBeGreaterThan(0);
     await stillServes();
   });
 
   test('more than 16 MB is refused with 413', async () => {
-    const answer = await fetch(`${all.marathon.url}/v2/apps`, {
+    const response = await fetch(`${all.marathon.url}/v2/apps`, {
       method: 'POST',
       body: JSON.stringify({ id: '/x', cmd: 'x'.repeat(17 << 20) }),
       headers: { 'Content-Type': 'application/json' },
@@ -75,19 +75,19 @@ describe('bodies of 10 MB', () => {
       // The server closes while the client still sends.
       () => 413,
     );
-    expect(answer).toBe(413);
+    expect(response).toBe(413);
     await stillServes();
   });
 
   test('deep nesting', async () => {
     const depth = 100_000;
     const body = `{"id":"/x","cmd":"a b","env":${'{"a":'.repeat(depth)}1${'}'.repeat(depth)}}`;
-    const answer = await fetch(`${all.marathon.url}/v2/apps`, {
+    const response = await fetch(`${all.marathon.url}/v2/apps`, {
       method: 'POST',
       body,
       headers: { 'Content-Type': 'application/json' },
     });
-    expect([400, 422]).toContain(answer.status);
+    expect([400, 422]).toContain(response.status);
     await stillServes();
   });
 });
@@ -125,13 +125,13 @@ describe('what is no proper request', () => {
   test('JSON with names that mean something to JavaScript', async () => {
     const body =
       '{"id":"/proto","cmd":"a b","instances":0,"env":{"__proto__":"x","constructor":"y"},"__proto__":{"cpus":9}}';
-    const answer = await fetch(`${all.marathon.url}/v2/apps`, {
+    const response = await fetch(`${all.marathon.url}/v2/apps`, {
       method: 'POST',
       body,
       headers: { 'Content-Type': 'application/json' },
     });
-    expect(answer.status).toBe(201);
-    const app = (await answer.json()) as { cpus: number; env: Record<string, string> };
+    expect(response.status).toBe(201);
+    const app = (await response.json()) as { cpus: number; env: Record<string, string> };
     expect(app.cpus).toBe(1);
     expect(Object.entries(app.env).sort()).toEqual([
       ['__proto__', 'x'],

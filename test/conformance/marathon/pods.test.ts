@@ -20,8 +20,8 @@ afterAll(() => mesos.close());
 const call = <T = Record<string, unknown>>(method: string, path: string, json?: unknown) =>
   mesos.marathon.call<T>(method, path, json);
 const status = async (id: string) => (await call<PodStatus>('GET', `/v2/pods${id}::status`)).json;
-const deployed = async (answer: { headers: Record<string, string | string[] | undefined> }) =>
-  mesos.marathon.deployed(String(answer.headers['marathon-deployment-id']));
+const deployed = async (response: { headers: Record<string, string | string[] | undefined> }) =>
+  mesos.marathon.deployed(String(response.headers['marathon-deployment-id']));
 
 const idle = { shell: 'exec sleep 1000' };
 const small = { cpus: 0.1, mem: 32 };
@@ -382,8 +382,8 @@ describe('a pod', () => {
 
 describe('what is refused', () => {
   const refused = async (pod: object) => {
-    const answer = await call<ErrorBody>('POST', '/v2/pods', pod);
-    return { status: answer.status, details: answer.json.details };
+    const response = await call<ErrorBody>('POST', '/v2/pods', pod);
+    return { status: response.status, details: response.json.details };
   };
   const container = (more: object = {}) => ({ name: 'one', resources: small, exec: { command: idle }, ...more });
 

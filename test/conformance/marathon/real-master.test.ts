@@ -47,7 +47,7 @@ async function startPlayer({ events, offers }: ReturnType<typeof recording>) {
       for (const stream of streams) stream.write(encodeRecord(JSON.stringify(event)));
     },
     /** Sends statuses as they were recorded, for another task. */
-    say(statuses: ReturnType<ReturnType<typeof recording>['statuses']>, taskId: string) {
+    warn(statuses: ReturnType<ReturnType<typeof recording>['statuses']>, taskId: string) {
       for (const status of statuses)
         player.send({ type: 'UPDATE', update: { status: { ...status, task_id: { value: taskId } } } });
     },
@@ -135,7 +135,7 @@ test('calls have the form that the real master took, and its updates are underst
   const updates = recorded.events.filter((event) => event.type === 'UPDATE');
   player.onCall = (call) => {
     if (call.type === 'ACCEPT')
-      player.say(
+      player.warn(
         updates.slice(0, 3).map((event) => event.update.status),
         player.taskId()!,
       );
@@ -192,7 +192,7 @@ test('a failure is told and remembered in the words of the real master', async (
   const recorded = recording('02-command-failed');
   await play(recorded);
   player.onCall = (call) => {
-    if (call.type === 'ACCEPT') player.say(recorded.statuses('fail-1'), player.taskId()!);
+    if (call.type === 'ACCEPT') player.warn(recorded.statuses('fail-1'), player.taskId()!);
   };
   await marathon.call('POST', '/v2/apps', { id: '/fails', cmd: 'exit 3', ...once });
   const last = recorded.statuses('fail-1').at(-1);
@@ -208,7 +208,7 @@ test('health and ends by Mesos’ own checks', async () => {
   const statuses = recorded.statuses('hc-cmd');
   const healthy = statuses.findIndex((status) => status.healthy === true);
   player.onCall = (call) => {
-    if (call.type === 'ACCEPT') player.say(statuses.slice(0, healthy + 1), player.taskId()!);
+    if (call.type === 'ACCEPT') player.warn(statuses.slice(0, healthy + 1), player.taskId()!);
   };
   const healthChecks = [{ protocol: 'COMMAND', command: { value: 'true' } }];
   const created = await marathon.call<{ deployments: { id: string }[] }>('POST', '/v2/apps', {
@@ -220,7 +220,7 @@ test('health and ends by Mesos’ own checks', async () => {
   await marathon.deployed(created.json.deployments[0]?.id);
   expect(await marathon.app('/checked')).toMatchObject({ tasksRunning: 1, tasksHealthy: 1, tasksUnhealthy: 0 });
   const events = await marathon.events();
-  player.say(statuses.slice(healthy + 1), player.taskId()!);
+  player.warn(statuses.slice(healthy + 1), player.taskId()!);
   await events.next('health_status_changed_event', ({ alive }) => alive === false);
   await events.next('instance_changed_event', ({ condition }) => condition === 'Killing');
   await events.next('instance_changed_event', ({ condition }) => condition === 'Killed');
@@ -234,8 +234,8 @@ test('a KILL has the recorded form, and its updates end the instance', async () 
   const statuses = recorded.statuses('kill-3');
   const running = statuses.findIndex(({ state }) => state === 'TASK_RUNNING');
   player.onCall = (call) => {
-    if (call.type === 'ACCEPT') player.say(statuses.slice(0, running + 1), player.taskId()!);
-    if (call.type === 'KILL') player.say(statuses.slice(running + 1), player.taskId()!);
+    if (call.type === 'ACCEPT') player.warn(statuses.slice(0, running + 1), player.taskId()!);
+    if (call.type === 'KILL') player.warn(statuses.slice(running + 1), player.taskId()!);
   };
   const created = await marathon.call<{ deployments: { id: string }[] }>('POST', '/v2/apps', {
     id: '/ended',

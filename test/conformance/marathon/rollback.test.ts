@@ -6,13 +6,13 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { readActivity } from '../../../src/apps/activity/read.ts';
 import { renewedLabels } from '../../../src/apps/source/folder.ts';
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
-import { activityLine } from '../../../src/operations/activity.ts';
+import { formatActivityEntry } from '../../../src/operations/activity.ts';
 import { type Deployment, runDeployment } from '../../../src/operations/deploy/deploy.ts';
 import { deployPlanned, planDeployment } from '../../../src/operations/deploy/plan.ts';
 import { planRollback } from '../../../src/operations/deploy/restore-version.ts';
 import { openTarget } from '../../../src/operations/destination.ts';
 import type { DevclusterError } from '../../../src/support/errors.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../support/skipped.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
 
@@ -35,7 +35,7 @@ async function project(id: string) {
   git('init', '-q');
   await writeFile(join(cwd, '.gitignore'), 'answer\nstate\n');
   const warnings: string[] = [];
-  const progress = { ...silentProgress, warn: (text: string) => void warnings.push(text) };
+  const progress = { ...noProgress, warn: (text: string) => void warnings.push(text) };
   const context = { cwd, env: { XDG_STATE_HOME: join(cwd, 'state') }, progress, signal: new AbortController().signal };
   const destination = await openTarget(context, { name: 'test', url: mesos.marathon.url });
   const { marathon } = destination;
@@ -64,7 +64,7 @@ async function project(id: string) {
     answers: (text: string) => expect.poll(() => readFile(join(cwd, 'answer'), 'utf8')).toBe(`${text}\n`),
     events: async () =>
       (await readActivity(createMarathonClient({ urls: [mesos.marathon.url] }), { app: id })).entries.map(
-        (entry) => activityLine(entry, undefined).text,
+        (entry) => formatActivityEntry(entry, undefined).text,
       ),
     label: async () => (await marathon.app(id)).labels['devcluster.commit'],
   };
@@ -149,7 +149,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
 
     // A target's client doesn't ask which versions have failed.
     const local = createMarathonClient({ urls: [mesos.marathon.url] });
-    await run(await planRollback({ progress: silentProgress }, local, '/cancelled', undefined));
+    await run(await planRollback({ progress: noProgress }, local, '/cancelled', undefined));
     expect((await marathon.app('/cancelled')).env).toEqual({ WORD: 'one' });
   });
 

@@ -27,8 +27,8 @@ describe('options of the server', () => {
   test('--access_control_allow_origin: answers and preflights name the origin', async () => {
     const { marathon } = await start({ access_control_allow_origin: 'http://ui.example' });
     const origin = { Origin: 'http://ui.example' };
-    const answer = await marathon.call('GET', '/v2/apps', undefined, origin);
-    expect(answer.headers['access-control-allow-origin']).toBe('http://ui.example');
+    const response = await marathon.call('GET', '/v2/apps', undefined, origin);
+    expect(response.headers['access-control-allow-origin']).toBe('http://ui.example');
     const preflight = await marathon.call('OPTIONS', '/v2/apps', undefined, {
       ...origin,
       'Access-Control-Request-Headers': 'X-Custom',
@@ -71,8 +71,8 @@ describe('an instance without a leader', () => {
     closers.push(zk.close);
     const nowhere: MarathonForTests = await startMarathon({ address: '127.0.0.1:1' }, '127.0.0.1:1');
     closers.push(nowhere.stop);
-    const answer = await nowhere.call('GET', '/v2/apps');
-    expect(answer).toMatchObject({ status: 502, json: { message: 'Could not determine the current leader' } });
+    const response = await nowhere.call('GET', '/v2/apps');
+    expect(response).toMatchObject({ status: 502, json: { message: 'Could not determine the current leader' } });
 
     const early = await startMarathon(zk, '127.0.0.1:1');
     closers.push(early.stop);

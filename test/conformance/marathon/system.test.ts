@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { start } from '../../../src/embedded/marathon/index.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
-import { httpJson } from '../../../src/support/http-client.ts';
+import { httpJson } from '../../../src/support/http/client.ts';
 import { skipped } from '../../support/skipped.ts';
 import { contextOf, freePort, startAll, startMarathon } from './harness.ts';
 
@@ -100,8 +100,8 @@ describe('copies of the state', () => {
     const file = join(folder, 'state.gz');
     const uri = encodeURIComponent(pathToFileURL(file).href);
     const handOver = async (from: typeof marathon, query: string) => {
-      const answer = await from.call('DELETE', `/v2/leader?${query}`);
-      expect(answer).toMatchObject({ status: 200, json: { message: 'Leadership abdicated' } });
+      const response = await from.call('DELETE', `/v2/leader?${query}`);
+      expect(response).toMatchObject({ status: 200, json: { message: 'Leadership abdicated' } });
       expect(await from.service.exited).toMatchObject({ code: 105 });
       const next = await startMarathon(zk, master);
       await next.service.ready;
@@ -129,8 +129,11 @@ describe('copies of the state', () => {
 
   test('go to files only', async () => {
     all = await startAll();
-    const answer = await all.marathon.call('DELETE', '/v2/leader?backup=s3://bucket/state');
-    expect(answer).toMatchObject({ status: 422, json: { message: expect.stringContaining('file:///absolute/path') } });
+    const response = await all.marathon.call('DELETE', '/v2/leader?backup=s3://bucket/state');
+    expect(response).toMatchObject({
+      status: 422,
+      json: { message: expect.stringContaining('file:///absolute/path') },
+    });
     expect((await all.marathon.call('GET', '/v2/info')).status).toBe(200);
   });
 });

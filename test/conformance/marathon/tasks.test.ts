@@ -203,8 +203,8 @@ describe('ending tasks by request', () => {
   test('without scaling they are replaced', async () => {
     await run({ id: '/web', instances: 2 });
     const before = all.master.running('/web').map(idOf);
-    const answer = await all.marathon.call<{ tasks: Task[] }>('DELETE', '/v2/apps/web/tasks');
-    expect(answer.json.tasks.map(({ id }) => id).sort()).toEqual(before.sort());
+    const response = await all.marathon.call<{ tasks: Task[] }>('DELETE', '/v2/apps/web/tasks');
+    expect(response.json.tasks.map(({ id }) => id).sort()).toEqual(before.sort());
     await all.master.until(() => {
       const now = all.master.running('/web').map(idOf);
       return now.length === 2 && now.every((id) => !before.includes(id));
@@ -215,11 +215,11 @@ describe('ending tasks by request', () => {
   test('with scaling the app shrinks by exactly these', async () => {
     await run({ id: '/web', instances: 3 });
     const victim = idOf(all.master.running('/web')[1]!);
-    const answer = await all.marathon.call<{ deploymentId: string }>(
+    const response = await all.marathon.call<{ deploymentId: string }>(
       'DELETE',
       `/v2/apps/web/tasks/${victim}?scale=true`,
     );
-    await all.marathon.deployed(answer.json.deploymentId);
+    await all.marathon.deployed(response.json.deploymentId);
     expect(await all.marathon.app('/web')).toMatchObject({ instances: 2 });
     expect(all.master.running('/web').map(idOf)).not.toContain(victim);
     expect(all.master.running('/web')).toHaveLength(2);
@@ -227,15 +227,15 @@ describe('ending tasks by request', () => {
 
   test('those of one host', async () => {
     await run({ id: '/web', instances: 3, constraints: [['hostname', 'UNIQUE']] });
-    const answer = await all.marathon.call<{ tasks: Task[] }>('DELETE', '/v2/apps/web/tasks?host=127.0.0.2');
-    expect(answer.json.tasks.map(({ host }) => host)).toEqual(['127.0.0.2']);
+    const response = await all.marathon.call<{ tasks: Task[] }>('DELETE', '/v2/apps/web/tasks?host=127.0.0.2');
+    expect(response.json.tasks.map(({ host }) => host)).toEqual(['127.0.0.2']);
   });
 
   test('several by their ids, wiped: other instances take their place', async () => {
     await run({ id: '/web', instances: 2 });
     const ids = all.master.running('/web').map(idOf);
-    const answer = await all.marathon.call<{ tasks: Task[] }>('POST', '/v2/tasks/delete?wipe=true', { ids });
-    expect(answer.json.tasks).toHaveLength(2);
+    const response = await all.marathon.call<{ tasks: Task[] }>('POST', '/v2/tasks/delete?wipe=true', { ids });
+    expect(response.json.tasks).toHaveLength(2);
     await all.master.until(() => {
       const now = all.master.running('/web').map(idOf);
       return now.length === 2 && now.every((id) => id.endsWith('._app.1') && !ids.includes(id));

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { PodStatus } from '../../../src/protocols/marathon/pods.ts';
 import type { AppInfo, ErrorBody } from '../../../src/protocols/marathon/types.ts';
-import { httpJson } from '../../../src/support/http-client.ts';
+import { httpJson } from '../../../src/support/http/client.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
 
 /** Apps and pods that keep data, on the embedded Mesos. */
@@ -61,9 +61,9 @@ async function create(app: object): Promise<void> {
 }
 
 async function change(method: string, path: string, json?: unknown): Promise<void> {
-  const answer = await call<{ deploymentId: string }>(method, path, json);
-  expect({ status: answer.status, text: answer.text }).toMatchObject({ status: 200 });
-  await mesos.marathon.deployed(answer.json.deploymentId);
+  const response = await call<{ deploymentId: string }>(method, path, json);
+  expect({ status: response.status, text: response.text }).toMatchObject({ status: 200 });
+  await mesos.marathon.deployed(response.json.deploymentId);
 }
 
 const running = async (id: string) =>
@@ -187,9 +187,9 @@ describe('an app that keeps data', () => {
       'A resident app must have `acceptedResourceRoles = ["*"]`.',
     ],
   ])('%s', async (_, more, path, error) => {
-    const answer = await call<ErrorBody>('POST', '/v2/apps', keeper('/bad', more));
-    expect(answer.status).toBe(422);
-    expect(answer.json.details).toEqual(expect.arrayContaining([{ path, errors: expect.arrayContaining([error]) }]));
+    const response = await call<ErrorBody>('POST', '/v2/apps', keeper('/bad', more));
+    expect(response.status).toBe(422);
+    expect(response.json.details).toEqual(expect.arrayContaining([{ path, errors: expect.arrayContaining([error]) }]));
   });
 
   test('has its data on the disk it asks for: a part of a path, the whole of the smallest mount that does', async () => {

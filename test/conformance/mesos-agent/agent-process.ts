@@ -1,7 +1,7 @@
 import { start } from '../../../src/embedded/mesos-agent/index.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 
 const [master, workDir] = process.argv.slice(2);
 const resources = 'cpus:2;mem:2048;disk:4096;ports:[31000-31019]';
@@ -16,7 +16,7 @@ await start({
     '--attributes=node:node-1',
   ],
   env: {},
-  log: silentLogger,
+  log: noLogger,
   clock: systemClock,
   random: Math.random,
   network: createNetwork(),

@@ -6,8 +6,8 @@ import { readTaskLogs } from '../../../src/apps/tasks/logs.ts';
 import { copyTaskOutput } from '../../../src/apps/tasks/output.ts';
 import { createMesosClient, type MasterState, type MesosClient } from '../../../src/clients/mesos.ts';
 import { type Budgets, endedSandboxesPath } from '../../../src/protocols/budgets.ts';
-import { toVariables } from '../../../src/protocols/server-settings.ts';
-import { httpJson } from '../../../src/support/http-client.ts';
+import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
+import { httpJson } from '../../../src/support/http/client.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type Scene, setScene, type TestAgent } from './harness.ts';
 
@@ -18,7 +18,7 @@ beforeEach(async () => {
   return scene.close;
 });
 
-const start = (budgets: Partial<Budgets>, flags = {}) => scene.start(flags, toVariables({ budgets }));
+const start = (budgets: Partial<Budgets>, flags = {}) => scene.start(flags, encodeServerSettings({ budgets }));
 const executors = () => join(scene.work.path, 'slaves/latest/frameworks/framework-1/executors');
 const sandboxOf = (id: string) => realpath(join(executors(), id, 'runs/latest'));
 const left = async () => (await readdir(executors()).catch(() => [])).sort();

@@ -11,7 +11,7 @@ import {
   type TaskStatus,
 } from '../../../src/protocols/mesos/types.ts';
 import { createRecordDecoder } from '../../../src/protocols/recordio.ts';
-import { httpStream } from '../../../src/support/http-client.ts';
+import { httpStream } from '../../../src/support/http/client.ts';
 import { startDriver } from '../../support/libprocess.ts';
 import { findTaskProcesses, killTasks } from '../../support/task-processes.ts';
 import {

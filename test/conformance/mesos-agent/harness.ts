@@ -13,11 +13,11 @@ import {
 } from '../../../src/protocols/mesos/agent-link.ts';
 import type { FrameworkInfo, KillPolicy, TaskInfo, TaskState, TaskStatus } from '../../../src/protocols/mesos/types.ts';
 import { encodeRecord } from '../../../src/protocols/recordio.ts';
-import { type Clock, createMovableClock, type MovableClock, systemClock } from '../../../src/support/clock.ts';
-import { httpCall } from '../../../src/support/http-client.ts';
-import { createHttpServer, handled } from '../../../src/support/http-server.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { httpCall } from '../../../src/support/http/client.ts';
+import { createHttpServer, handled } from '../../../src/support/http/server.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { type Clock, createMovableClock, type MovableClock, systemClock } from '../../../src/support/time/clock.ts';
 import { killTasks } from '../../support/task-processes.ts';
 
 type Registration = AgentMessage & { type: 'SUBSCRIBE' };
@@ -141,7 +141,7 @@ export async function startFakeMaster(options: { pingMs?: number; missed?: numbe
   };
 
   const server = createHttpServer({
-    log: silentLogger,
+    log: noLogger,
     routes: [
       {
         method: 'POST',
@@ -225,11 +225,11 @@ export async function startAgent(
     env,
     // The port is learned the way an operator would: from the log.
     log: {
-      ...silentLogger,
+      ...noLogger,
       info: (text, fields) => {
         if (text === 'listening') port = Number(fields?.port);
       },
-      named: () => silentLogger,
+      named: () => noLogger,
     },
     clock,
     random: Math.random,

@@ -5,8 +5,8 @@ import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { fromJson } from '../../../src/protocols/mesos/json-form.ts';
 import { fromProtobuf, toProtobuf } from '../../../src/protocols/mesos/protobuf-form.ts';
 import type { AgentCall } from '../../../src/protocols/mesos/types.ts';
-import { toVariables } from '../../../src/protocols/server-settings.ts';
-import { httpCall } from '../../../src/support/http-client.ts';
+import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
+import { httpCall } from '../../../src/support/http/client.ts';
 import { type FakeMaster, golden, setScene, type TestAgent, type WorkDir } from './harness.ts';
 
 let master: FakeMaster;
@@ -24,7 +24,10 @@ beforeAll(async () => {
   ({ master, work } = scene);
   const log = join(work.path, 'agent.log');
   await writeFile(log, 'first line\nsecond line\n');
-  agent = await scene.start({ external_log_file: log }, toVariables({ jsonpPages: ['http://127.1.2.3:5050'] }));
+  agent = await scene.start(
+    { external_log_file: log },
+    encodeServerSettings({ jsonpPages: ['http://127.1.2.3:5050'] }),
+  );
   // The recorded tasks were commands with ports, labels, discovery and a health check.
   master.launch('plain.1', 'env | sort > env.txt; echo started; sleep 1000');
   master.launch('api.1', 'sleep 1000', {
@@ -218,10 +221,10 @@ describe('/files', () => {
   });
 
   test('download sends a file whole', async () => {
-    const answer = await fetch(`${agent.url}/files/download?path=${directory}/stdout`);
-    expect(answer.headers.get('content-type')).toBe('application/octet-stream');
-    expect(answer.headers.get('content-disposition')).toBe('attachment; filename=stdout');
-    expect(await answer.text()).toBe('started\n');
+    const response = await fetch(`${agent.url}/files/download?path=${directory}/stdout`);
+    expect(response.headers.get('content-type')).toBe('application/octet-stream');
+    expect(response.headers.get('content-disposition')).toBe('attachment; filename=stdout');
+    expect(await response.text()).toBe('started\n');
     expect((await agent.get(`/files/download?path=${directory}`)).status).toBe(400);
   });
 
@@ -253,8 +256,8 @@ describe('/files', () => {
       `${directory}%00/stdout`,
     ]) {
       for (const endpoint of ['browse', 'read', 'download']) {
-        const answer = await agent.get(`/files/${endpoint}?path=${path}&offset=0`);
-        expect([answer.status, path]).toEqual([404, path]);
+        const response = await agent.get(`/files/${endpoint}?path=${path}&offset=0`);
+        expect([response.status, path]).toEqual([404, path]);
       }
     }
   });
@@ -358,14 +361,14 @@ describe('/api/v1', () => {
           .filter(([name]) => !['Host', 'Content-Length'].includes(name)),
       );
       const body = method === 'POST' ? request.slice(end + 1).join('\n') : undefined;
-      const answer = await fetch(agent.url + path, {
+      const response = await fetch(agent.url + path, {
         method: method!,
         headers,
         ...(body === undefined ? {} : { body }),
       });
-      expect([title, answer.status]).toEqual([title, Number(response_head[0]!.split(' ')[1])]);
+      expect([title, response.status]).toEqual([title, Number(response_head[0]!.split(' ')[1])]);
       // Which endpoint's query is wrong differs; the recorded 404 of a foreign path has the text of an unknown one.
-      if (!title.includes('files/download')) expect(await answer.text(), title).toBe(response_body_raw);
+      if (!title.includes('files/download')) expect(await response.text(), title).toBe(response_body_raw);
     }
   });
 });

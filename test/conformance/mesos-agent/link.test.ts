@@ -9,9 +9,9 @@ import { start as startZooKeeperService } from '../../../src/embedded/zookeeper/
 import type { MasterMessage } from '../../../src/protocols/mesos/agent-link.ts';
 import { encodeMasterInfo, toMasterInfo } from '../../../src/protocols/mesos/leader.ts';
 import { createZooKeeperClient } from '../../../src/protocols/zookeeper/client.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { findTaskProcesses } from '../../support/task-processes.ts';
 import {
   commandTask,
@@ -92,8 +92,8 @@ test('a master that does not lead redirects to the one that does', async () => {
   await leader.update('t', 'TASK_FINISHED');
 });
 
-async function serve(answer: RequestListener): Promise<{ address: string }> {
-  const server = createServer(answer);
+async function serve(response: RequestListener): Promise<{ address: string }> {
+  const server = createServer(response);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   undo.push(() => {
     server.close();
@@ -221,7 +221,7 @@ async function startElection() {
     sessionTimeoutMs: 10_000,
     network,
     clock: systemClock,
-    log: silentLogger,
+    log: noLogger,
   });
   undo.push(async () => {
     await client.close();
@@ -291,7 +291,7 @@ async function startZooKeeper(): Promise<string> {
   const service: RunningService = await startZooKeeperService({
     argv: [config],
     env: {},
-    log: silentLogger,
+    log: noLogger,
     clock: systemClock,
     random: Math.random,
     network,

@@ -2,7 +2,7 @@ import { readlinkSync } from 'node:fs';
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { toVariables } from '../../../src/protocols/server-settings.ts';
+import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
 import { noFileViews } from '../../support/file-views.ts';
 import { skipped } from '../../support/skipped.ts';
 import { type FakeMaster, setScene, type WorkDir } from './harness.ts';
@@ -19,7 +19,7 @@ describe.skipIf(noFileViews)("the cluster's names", () => {
     await chmod(work.path, 0o755);
     const hostsFile = join(work.path, 'hosts');
     await writeFile(hostsFile, `127.1.2.3 ${name}\n`);
-    await scene.start({ switch_user: 'true' }, toVariables({ hostsFile }));
+    await scene.start({ switch_user: 'true' }, encodeServerSettings({ hostsFile }));
     return scene.close;
   });
 

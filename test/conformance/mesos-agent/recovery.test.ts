@@ -3,7 +3,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { noteStop, readTaskRecord } from '../../../src/protocols/mesos/task-processes.ts';
+import { readTaskRecord, writeStopMarker } from '../../../src/protocols/mesos/task-processes.ts';
 import { findTaskProcesses, killTasks, signalTasks } from '../../support/task-processes.ts';
 import { type FakeMaster, framework, type Scene, setScene, startAgent, type WorkDir } from './harness.ts';
 
@@ -91,7 +91,7 @@ describe('an agent that restarts', () => {
     master.launch('stubborn', 'sleep 1000');
     for (const id of ['graceful', 'stubborn']) await master.update(id, 'TASK_RUNNING');
     await first.service.stop();
-    await noteStop(work.path);
+    await writeStopMarker(work.path);
     await signalTasks([work.path], 'SIGTERM');
     await killTasks([work.path]);
 

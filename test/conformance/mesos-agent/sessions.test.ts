@@ -1,7 +1,7 @@
 import { request as startRequest } from 'node:http';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { createRecordDecoder, encodeRecord } from '../../../src/protocols/recordio.ts';
-import { httpStream } from '../../../src/support/http-client.ts';
+import { httpStream } from '../../../src/support/http/client.ts';
 import { eventually } from '../../support/eventually.ts';
 import { commandTask, type FakeMaster, framework, setScene, type TestAgent } from './harness.ts';
 
@@ -22,7 +22,7 @@ beforeAll(async () => {
 /** The output in a stream of `ProcessIO` so far, by stream. */
 async function follow(call: object) {
   const stop = new AbortController();
-  const answer = await httpStream(`${agent.url}/api/v1`, {
+  const response = await httpStream(`${agent.url}/api/v1`, {
     method: 'POST',
     headers: {
       'Content-Type': 'application/json',
@@ -32,14 +32,14 @@ async function follow(call: object) {
     body: JSON.stringify(call),
     signal: stop.signal,
   });
-  const told = { STDOUT: '', STDERR: '', ended: false, status: answer.statusCode, leave: () => stop.abort() };
+  const told = { STDOUT: '', STDERR: '', ended: false, status: response.statusCode, leave: () => stop.abort() };
   const decode = createRecordDecoder((record) => {
     const { data } = JSON.parse(record.toString()) as { data: { type: 'STDOUT' | 'STDERR'; data: string } };
     told[data.type] += Buffer.from(data.data, 'base64').toString();
   });
   // A refusal is text.
-  answer.on('data', answer.statusCode === 200 ? decode : () => {}).on('error', () => {});
-  answer.once('end', () => {
+  response.on('data', response.statusCode === 200 ? decode : () => {}).on('error', () => {});
+  response.once('end', () => {
     told.ended = true;
   });
   return told;
@@ -56,14 +56,14 @@ function startInput() {
     method: 'POST',
     headers: { 'Content-Type': 'application/recordio', 'Message-Content-Type': 'application/json' },
   });
-  const answered = new Promise((resolve) => request.once('response', (answer) => resolve(answer.statusCode)));
+  const answered = new Promise((resolve) => request.once('response', (response) => resolve(response.statusCode)));
   const say = (attached: object) =>
     request.write(encodeRecord(JSON.stringify({ type: 'ATTACH_CONTAINER_INPUT', attach_container_input: attached })));
   const type = (text: string) => {
     const data = { type: 'STDIN', data: Buffer.from(text).toString('base64') };
     say({ type: 'PROCESS_IO', process_io: { type: 'DATA', data } });
   };
-  return { request, answered, say, type };
+  return { request, answered, warn: say, type };
 }
 
 const wait = async (value: string) => {
@@ -86,8 +86,8 @@ describe('a further command in a task', () => {
       type: 'ATTACH_CONTAINER_OUTPUT',
       attach_container_output: { container_id: { value: 'b', parent } },
     });
-    const { request: input, answered, say, type } = startInput();
-    say({ type: 'CONTAINER_ID', container_id: { value: 'b', parent } });
+    const { request: input, answered, warn, type } = startInput();
+    warn({ type: 'CONTAINER_ID', container_id: { value: 'b', parent } });
     type('me\n');
     for (const each of [told, other]) await eventually(() => expect(each.STDOUT).toBe('heard me\n'));
     // An empty piece is the end of the input.
@@ -119,7 +119,7 @@ describe('a further command in a task', () => {
     const id = (await master.update('typed', 'TASK_RUNNING')).container_status?.container_id;
     const told = await follow({ type: 'ATTACH_CONTAINER_OUTPUT', attach_container_output: { container_id: id } });
     const input = startInput();
-    input.say({ type: 'CONTAINER_ID', container_id: id });
+    input.warn({ type: 'CONTAINER_ID', container_id: id });
     input.type('me\n');
     await eventually(() => expect(told.STDOUT).toContain('33 99\r\nheard me\r\n'));
     input.request.end();

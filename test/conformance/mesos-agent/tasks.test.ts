@@ -2,7 +2,7 @@ import { chmod, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { TaskStatus } from '../../../src/protocols/mesos/types.ts';
-import { listProcesses } from '../../../src/support/process-tree.ts';
+import { listProcesses } from '../../../src/support/processes/process-tree.ts';
 import { skipped } from '../../support/skipped.ts';
 import { commandTask, type FakeMaster, framework, setScene, type TestAgent, type WorkDir } from './harness.ts';
 
@@ -185,8 +185,8 @@ describe('a kill', () => {
 
   test('of an unknown task is answered accordingly', async () => {
     master.kill('nobody');
-    const answer = await master.hears('UNKNOWN_TASKS');
-    expect(answer.task_ids).toEqual([{ value: 'nobody' }]);
+    const response = await master.hears('UNKNOWN_TASKS');
+    expect(response.task_ids).toEqual([{ value: 'nobody' }]);
   });
 
   test('before the start ends the task without running it', async () => {

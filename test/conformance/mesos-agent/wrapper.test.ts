@@ -3,11 +3,11 @@ import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { createCommands } from '../../../src/embedded/mesos-agent/processes/commands.ts';
+import { createCommandLauncher } from '../../../src/embedded/mesos-agent/processes/commands.ts';
 import { createProcessScans } from '../../../src/embedded/mesos-agent/processes/scans.ts';
 import { findTaskRecords, readTaskRecord } from '../../../src/protocols/mesos/task-processes.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { identify } from '../../../src/support/process.ts';
+import { identifyProcess } from '../../../src/support/processes/process.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { skipped } from '../../support/skipped.ts';
 
 let folder: string;
@@ -24,7 +24,7 @@ const shells = ['/bin/sh', '/bin/dash', '/bin/bash', '/bin/ash'].filter(existsSy
 describe.each(shells)('the wrapper run by %s', (shell) => {
   const scans = createProcessScans(systemClock);
   const launch = (...command: [string, ...string[]]) =>
-    createCommands({ clock: systemClock, scans, folder, shell }).launch({
+    createCommandLauncher({ clock: systemClock, scans, folder, shell }).launch({
       directory,
       command,
       environment: { PATH: '/usr/bin:/bin', MESOS_SANDBOX: directory },
@@ -51,7 +51,7 @@ describe.each(shells)('the wrapper run by %s', (shell) => {
   test('records its process before the command runs', async () => {
     const container = await launch('/bin/sh', '-c', 'cat .devcluster-task; exec sleep 1000');
     await expect.poll(() => readFile(join(directory, 'stdout'), 'utf8').catch(() => '')).toMatch(/^started .*\n/);
-    expect((await readTaskRecord(directory))?.leader).toEqual(identify(container.pid));
+    expect((await readTaskRecord(directory))?.leader).toEqual(identifyProcess(container.pid));
     container.kill(1000);
     expect(await container.exited).toMatchObject({ signal: 'SIGTERM' });
     expect(await findTaskRecords(directory)).toEqual([]);

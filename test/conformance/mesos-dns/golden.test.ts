@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs';
 import dnsPacket from 'dns-packet';
 import { describe, expect, it } from 'vitest';
 import type { Zone } from '../../../src/embedded/mesos-dns/answer.ts';
-import { type MesosDnsConfig, parseConfig } from '../../../src/embedded/mesos-dns/config.ts';
-import { respond } from '../../../src/embedded/mesos-dns/dns-server.ts';
+import { type MesosDnsConfig, parseDnsConfig } from '../../../src/embedded/mesos-dns/config.ts';
+import { respondToQuery } from '../../../src/embedded/mesos-dns/dns-server.ts';
 import { generateRecords } from '../../../src/embedded/mesos-dns/generator.ts';
 import { createHttpApi } from '../../../src/embedded/mesos-dns/http-api.ts';
-import { parseState } from '../../../src/embedded/mesos-dns/state.ts';
-import { httpCall } from '../../../src/support/http-client.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { parseMasterState } from '../../../src/embedded/mesos-dns/state.ts';
+import { httpCall } from '../../../src/support/http/client.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
 
 const folder = new URL('../../fixtures/golden/mesos-dns/', import.meta.url);
 const text = (name: string) => readFileSync(new URL(name, folder), 'utf8');
@@ -19,8 +19,8 @@ const recorded = json<MesosDnsConfig>('v1-config.json');
 
 /** The zone that the real Mesos-DNS served while it was recorded. */
 function recordedZone(): Zone {
-  const config = parseConfig(text('v1-config.json'), '/config.json');
-  const records = generateRecords(parseState(text('master-state.json'))!, config, {
+  const config = parseDnsConfig(text('v1-config.json'), '/config.json');
+  const records = generateRecords(parseMasterState(text('master-state.json'))!, config, {
     masters: config.Masters,
     resolve: () => [],
     interfaces: () => ['172.31.77.11'],
@@ -91,7 +91,7 @@ async function dig(question: string): Promise<Dig> {
     flags: dnsPacket.RECURSION_DESIRED,
     questions: [{ type: type as 'A', name: name! }],
   });
-  const reply = await respond(query, tcp ? 'tcp' : 'udp', {
+  const reply = await respondToQuery(query, tcp ? 'tcp' : 'udp', {
     zone: () => zone,
     forward: async () => undefined,
     random: () => 0.5,
@@ -135,7 +135,7 @@ describe('the answers of the real Mesos-DNS, by dig', () => {
 
 describe('the HTTP API of the real Mesos-DNS', () => {
   const get = async (path: string) => {
-    const api = createHttpApi(() => zone, silentLogger);
+    const api = createHttpApi(() => zone, noLogger);
     try {
       const port = await api.listen(0, '127.0.0.1', createNetwork());
       const { status, headers, body } = await httpCall(`http://127.0.0.1:${port}${path}`);

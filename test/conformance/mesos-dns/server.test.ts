@@ -14,13 +14,13 @@ import type { RunningService } from '../../../src/embedded/service.ts';
 import { encodeMasterInfo, toMasterInfo } from '../../../src/protocols/mesos/leader.ts';
 import { createZooKeeperClient } from '../../../src/protocols/zookeeper/client.ts';
 import { createContender } from '../../../src/protocols/zookeeper/group.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { httpCall } from '../../../src/support/http-client.ts';
-import { createHttpServer } from '../../../src/support/http-server.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { httpCall } from '../../../src/support/http/client.ts';
+import { createHttpServer } from '../../../src/support/http/server.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { eventually } from '../../support/eventually.ts';
-import { freePorts, startRealZooKeeper, withRealZooKeeper } from '../../support/real-zookeeper.ts';
+import { freePorts, startUpstreamZooKeeper, withUpstreamZooKeeper } from '../../support/real-zookeeper.ts';
 import { skipped } from '../../support/skipped.ts';
 import { realClock, startMaster } from '../mesos-master/harness.ts';
 
@@ -47,7 +47,7 @@ interface FakeMaster {
 async function fakeMaster(answer: FakeMaster['answer'], host = '127.0.0.1', port = 0): Promise<FakeMaster> {
   const master: FakeMaster = { port, requests: 0, answer };
   const server = createHttpServer({
-    log: silentLogger,
+    log: noLogger,
     routes: [
       {
         method: 'GET',
@@ -121,7 +121,7 @@ async function mesosDns(settings: object): Promise<Started> {
   const service = await start({
     argv: [`-config=${file}`],
     env: {},
-    log: silentLogger,
+    log: noLogger,
     clock: systemClock,
     random: Math.random,
     network,
@@ -358,9 +358,9 @@ describe.skipIf(!hasDig)('Mesos-DNS, asked by dig', () => {
   });
 });
 
-describe('Mesos-DNS on a real ZooKeeper', withRealZooKeeper(), () => {
+describe('Mesos-DNS on a real ZooKeeper', withUpstreamZooKeeper(), () => {
   it.skipIf(oneLoopback)('follows the leader from master to master', async () => {
-    const ensemble = await startRealZooKeeper();
+    const ensemble = await startUpstreamZooKeeper();
     cleanUps.push(() => ensemble.close());
     const join = async (ip: string, port: number) => {
       const network = createNetwork();
@@ -369,7 +369,7 @@ describe('Mesos-DNS on a real ZooKeeper', withRealZooKeeper(), () => {
         sessionTimeoutMs: 2000,
         network,
         clock: systemClock,
-        log: silentLogger,
+        log: noLogger,
       });
       cleanUps.push(async () => {
         await client.close();
@@ -381,7 +381,7 @@ describe('Mesos-DNS on a real ZooKeeper', withRealZooKeeper(), () => {
         path: '/mesos',
         label: 'json.info',
         data: encodeMasterInfo(info),
-        log: silentLogger,
+        log: noLogger,
       }).joined;
       return client;
     };

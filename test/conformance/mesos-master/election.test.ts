@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { encodeMasterInfo, toMasterInfo } from '../../../src/protocols/mesos/leader.ts';
 import { createZooKeeperClient } from '../../../src/protocols/zookeeper/client.ts';
-import type { Clock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import type { Clock } from '../../../src/support/time/clock.ts';
 import { startEmbeddedZooKeeper } from '../../support/embedded-zookeeper.ts';
 import {
   createManualClock,
@@ -57,7 +57,7 @@ function clientOf(servers: string) {
     sessionTimeoutMs: 5000,
     network,
     clock: realClock,
-    log: silentLogger,
+    log: noLogger,
   });
   undo.push(async () => {
     await client.close();

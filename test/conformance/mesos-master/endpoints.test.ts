@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stateTagHeader } from '../../../src/protocols/mesos/state-tag.ts';
-import type { HttpReply } from '../../../src/support/http-client.ts';
+import type { HttpReply } from '../../../src/support/http/client.ts';
 import { golden, goldenFramework, startGoldenCluster, type TestMaster } from './harness.ts';
 
 /**
@@ -206,17 +206,17 @@ describe('the operator API shows what the real master showed of the same cluster
   it('GET_VERSION', async () => {
     const { get_version } = golden<{ get_version: { version_info: Json } }>('v1/GET_VERSION.json');
     const { git_sha: _, ...recorded } = get_version.version_info;
-    const answer = await call<{ get_version: { version_info: Json } }>('GET_VERSION');
-    expect(shape(answer.get_version.version_info)).toEqual(shape(recorded));
+    const response = await call<{ get_version: { version_info: Json } }>('GET_VERSION');
+    expect(shape(response.get_version.version_info)).toEqual(shape(recorded));
   });
 
   it('GET_AGENTS', async () => {
     type Answer = { get_agents: { agents: Json[]; recovered_agents: Json[] } };
     const agents = ({ get_agents }: Answer) =>
       comparable(get_agents.agents.map(({ reregistered_time, ...agent }) => agent));
-    const answer = await call<Answer>('GET_AGENTS');
-    expect(agents(answer)).toEqual(agents(golden('v1/GET_AGENTS.json')));
-    expect(answer.get_agents.recovered_agents).toEqual([]);
+    const response = await call<Answer>('GET_AGENTS');
+    expect(agents(response)).toEqual(agents(golden('v1/GET_AGENTS.json')));
+    expect(response.get_agents.recovered_agents).toEqual([]);
   });
 
   it('GET_FRAMEWORKS', async () => {
@@ -270,10 +270,10 @@ describe('/state, asked with the tag of its last answer', () => {
     const before = tagOf(await master.request('/state'));
     const next = ask(before);
     const agent = await master.agent({ hostname: 'node-4', ip: '172.31.77.14' });
-    const answer = await next;
-    expect(answer.body.toString()).toContain(agent.id);
-    expect(tagOf(answer)).not.toBe(before);
-    expect(tagOf(await ask(before))).toBe(tagOf(answer));
+    const response = await next;
+    expect(response.body.toString()).toContain(agent.id);
+    expect(tagOf(response)).not.toBe(before);
+    expect(tagOf(await ask(before))).toBe(tagOf(response));
     expect((await ask("another master's")).status).toBe(200);
   });
 
@@ -296,11 +296,11 @@ describe('/state, asked with the tag of its last answer', () => {
 
   it('answers after a while although nothing has changed', async () => {
     const tag = tagOf(await master.request('/state'));
-    let answer: HttpReply | undefined;
+    let response: HttpReply | undefined;
     void ask(tag).then((reply) => {
-      answer = reply;
+      response = reply;
     });
-    expect(tagOf(await master.until('the answer', () => answer, 1000))).toBe(tag);
+    expect(tagOf(await master.until('the answer', () => response, 1000))).toBe(tag);
   });
 });
 

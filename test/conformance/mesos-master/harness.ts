@@ -12,10 +12,10 @@ import {
 import { parseResources } from '../../../src/protocols/mesos/resources.ts';
 import type { FrameworkInfo, SchedulerEvent, TaskStatus } from '../../../src/protocols/mesos/types.ts';
 import { createRecordDecoder } from '../../../src/protocols/recordio.ts';
-import { type Clock, systemClock } from '../../../src/support/clock.ts';
-import { type HttpCall, type HttpReply, httpCall, httpStream } from '../../../src/support/http-client.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { type HttpCall, type HttpReply, httpCall, httpStream } from '../../../src/support/http/client.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { type Clock, systemClock } from '../../../src/support/time/clock.ts';
 
 /** A recorded answer of the real cluster. */
 export function golden<T>(path: string): T {
@@ -40,7 +40,7 @@ export function createManualClock(): ManualClock {
     monotonic: () => time,
     after: (ms, fn) => add(ms, undefined, fn),
     every: (ms, fn) => add(ms, ms, fn),
-    patience: () => 0,
+    lagAllowanceMs: () => 0,
     advance(ms) {
       const end = time + ms;
       for (;;) {
@@ -69,7 +69,7 @@ export interface FakeAgent extends Peer {
   /** What the master sent, PINGs (answered) excepted. */
   readonly received: MasterMessage[];
   readonly closed: boolean;
-  say(message: AgentMessage): Promise<number>;
+  warn(message: AgentMessage): Promise<number>;
 }
 
 export interface FakeScheduler extends Peer {
@@ -104,7 +104,7 @@ export async function startMaster(
     ],
     env: {},
     log: {
-      ...silentLogger,
+      ...noLogger,
       info(text, fields) {
         if (text === 'Master started') port = Number(String(fields?.bound).split(':').at(-1));
       },
@@ -209,7 +209,7 @@ export async function startMaster(
         get closed() {
           return closed;
         },
-        say,
+        warn: say,
         close: () => void response.destroy(),
       };
       peers.push(agent);

@@ -76,7 +76,7 @@ it('a driver that knows only the older messages runs a task to its end', async (
 
   const uuid = Buffer.alloc(16, 7).toString('base64');
   const status = { task_id: task.task_id, state: 'TASK_FINISHED' as const, timestamp: 7, uuid };
-  await agent.say({ type: 'UPDATE', framework_id, status });
+  await agent.warn({ type: 'UPDATE', framework_id, status });
   const { update, pid } = await master.until('its end', () => driver.updates().at(0));
   expect(update).toMatchObject({ framework_id, agent_id, uuid, status: { state: 'TASK_FINISHED' } });
   // Where to send the acknowledgement.

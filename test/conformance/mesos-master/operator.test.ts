@@ -77,7 +77,7 @@ describe('the stream of events', () => {
     expect(fields(await of('TASK_ADDED'))).toEqual(fields(like('TASK_ADDED')));
 
     const example = recorded.find((event) => event.task_updated?.state === 'TASK_STARTING')!.task_updated!.status;
-    await agents.get('node-1')!.say({
+    await agents.get('node-1')!.warn({
       type: 'UPDATE',
       framework_id: frameworkId,
       status: { ...example, task_id: { value: 't' }, state: 'TASK_STARTING' },

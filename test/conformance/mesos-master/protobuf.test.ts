@@ -3,7 +3,7 @@ import { fromJson } from '../../../src/protocols/mesos/json-form.ts';
 import { fromProtobuf, toProtobuf } from '../../../src/protocols/mesos/protobuf-form.ts';
 import type { MasterCall, MasterEvent, SchedulerCall, SchedulerEvent } from '../../../src/protocols/mesos/types.ts';
 import { createRecordDecoder } from '../../../src/protocols/recordio.ts';
-import { httpStream } from '../../../src/support/http-client.ts';
+import { httpStream } from '../../../src/support/http/client.ts';
 import { startGoldenCluster, startMaster, type TestMaster } from './harness.ts';
 
 let master: TestMaster;
@@ -66,7 +66,7 @@ it('a scheduler that speaks protobuf, as mesos-go does, is served like one that 
   expect([reply.status, reply.body.toString()]).toEqual([202, '']);
   await master.until('the launch', () => agent.received.some(({ type }) => type === 'LAUNCH'));
   const uuid = Buffer.alloc(16, 7).toString('base64');
-  await agent.say({
+  await agent.warn({
     type: 'UPDATE',
     framework_id: offer.framework_id,
     status: { task_id: { value: 't' }, state: 'TASK_RUNNING', source: 'SOURCE_EXECUTOR', uuid, timestamp: 1.5 },
@@ -99,13 +99,13 @@ const filled = (message: object): unknown =>
 it('operators get the same answers in protobuf as in JSON', async () => {
   ({ master } = await startGoldenCluster({ running: true }));
   const ask = async (call: MasterCall, type: string) => {
-    const answer = await master.request('/api/v1', {
+    const response = await master.request('/api/v1', {
       method: 'POST',
       headers: { 'Content-Type': protobuf, Accept: type },
       body: toProtobuf('master.Call', call),
     });
-    expect([call.type, answer.status, answer.headers['content-type']]).toEqual([call.type, 200, type]);
-    return answer.body;
+    expect([call.type, response.status, response.headers['content-type']]).toEqual([call.type, 200, type]);
+    return response.body;
   };
   for (const type of [
     'GET_HEALTH',

@@ -86,13 +86,13 @@ export async function replay(
     if (event.type === 'UPDATE' && event.update.status.uuid !== undefined) {
       const { agent_id, ...status } = today(event.update.status);
       const agent = [...agents.values()].find(({ id }) => id === agent_id!.value)!;
-      await agent.say({ type: 'UPDATE', framework_id: { value: frameworkId }, status });
+      await agent.warn({ type: 'UPDATE', framework_id: { value: frameworkId }, status });
       return true;
     }
     if (event.type === 'FAILURE' && event.failure.executor_id) {
       const { agent_id, executor_id, status } = today(event.failure);
       const agent = [...agents.values()].find(({ id }) => id === agent_id!.value)!;
-      await agent.say({
+      await agent.warn({
         type: 'EXECUTOR_EXITED',
         framework_id: { value: frameworkId },
         executor_id: executor_id!,

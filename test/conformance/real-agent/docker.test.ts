@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { agentDocker, agentSupervisor } from '../../../src/components/real-agent.ts';
+import { readAgentSupervisorScript, renderAgentDockerScript } from '../../../src/components/upstream-agent.ts';
 import { runOptions } from '../../support/docker-help.ts';
 import { findProgram, shells } from '../../support/shells.ts';
 import { skipped } from '../../support/skipped.ts';
@@ -36,7 +36,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const wrapper = () =>
-  agentDocker({
+  renderAgentDockerScript({
     cluster: 'dev-me',
     node: 'node-2',
     network: 'devcluster-dev-me',
@@ -337,7 +337,7 @@ describe.skipIf(skipped(shellcheck !== undefined, 'a check of the scripts in age
   () => {
     it.each([
       ['docker command', wrapper],
-      ['supervisor', agentSupervisor],
+      ['supervisor', readAgentSupervisorScript],
     ])('pass shellcheck: the %s', (_, script) => {
       const file = join(folder, 'script');
       writeFileSync(file, script());

@@ -7,7 +7,7 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { agentDocker } from '../../../src/components/real-agent.ts';
+import { renderAgentDockerScript } from '../../../src/components/upstream-agent.ts';
 import { findProgram, shells } from '../../support/shells.ts';
 import { skipped } from '../../support/skipped.ts';
 
@@ -25,7 +25,7 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'agent-forward-'));
   writeFileSync(join(folder, 'docker'), docker, { mode: 0o755 });
   const values = { cluster: 'c', node: 'node-1', network: 'devcluster-c', holder: 'h', nameservers: [] };
-  writeFileSync(join(folder, 'wrapper'), agentDocker(values));
+  writeFileSync(join(folder, 'wrapper'), renderAgentDockerScript(values));
 });
 afterEach(() => {
   writeFileSync(join(folder, 'end'), '');
@@ -111,9 +111,9 @@ describe.skipIf(skipped(ways.length > 0, 'tests of forwarded ports', 'neither pe
       const ask = (from: Socket, text: string) =>
         expect
           .poll(async () => {
-            const answer = once(from, 'message');
+            const response = once(from, 'message');
             from.send(text, port, '127.0.0.1');
-            return Promise.race([answer, new Promise((resolve) => setTimeout(resolve, 500, []))]).then((found) =>
+            return Promise.race([response, new Promise((resolve) => setTimeout(resolve, 500, []))]).then((found) =>
               String((found as unknown[])[0]),
             );
           }, soon)

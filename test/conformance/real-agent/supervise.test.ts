@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { agentSupervisor, inAgent } from '../../../src/components/real-agent.ts';
+import { agentContainerPaths, readAgentSupervisorScript } from '../../../src/components/upstream-agent.ts';
 import { shells } from '../../support/shells.ts';
 import { skipped } from '../../support/skipped.ts';
 
@@ -37,7 +37,7 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
   ({ command: [program, ...first] }) => {
     const supervise = (script: string, ...flags: string[]) => {
       const file = join(folder, 'supervise');
-      writeFileSync(file, agentSupervisor().replaceAll('/tmp/', `${folder}/`));
+      writeFileSync(file, readAgentSupervisorScript().replaceAll('/tmp/', `${folder}/`));
       const child = spawn(program, [...first, file, '/bin/sh', '-c', script, ...flags], {
         stdio: 'ignore',
         cwd: folder,
@@ -52,7 +52,7 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
         return [];
       }
     };
-    const stoppedFile = () => existsSync(inAgent.stoppedFile.replace('/tmp', folder));
+    const stoppedFile = () => existsSync(agentContainerPaths.stoppedFile.replace('/tmp', folder));
     const eventually = { timeout: 10_000, interval: 5 };
 
     it("exits with the code of an agent that can't even start", async () => {

@@ -7,7 +7,7 @@ import type { AgentRecord } from '../../../src/embedded/mesos-master/registry/re
 import type { PodStatus } from '../../../src/protocols/marathon/pods.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
 import { rangesOf } from '../../../src/protocols/mesos/resources.ts';
-import { thisBuild } from '../../../src/support/build.ts';
+import { thisBuild } from '../../../src/support/package/build-info.ts';
 import { openRaw } from '../../support/raw-zookeeper-client.ts';
 import { openReleased, type ReleasedState, releases } from '../../support/released.ts';
 import { type MesosForTests, startEmbeddedMesos } from '../marathon/embedded-mesos.ts';

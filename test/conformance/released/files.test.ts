@@ -3,7 +3,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { createSecretStore, storedValues } from '../../../src/apps/secrets/store.ts';
 import { readTargets, writeTargets } from '../../../src/apps/targets.ts';
 import { readPins } from '../../../src/runtime/docker/images/lock-file.ts';
-import { thisBuild } from '../../../src/support/build.ts';
+import { thisBuild } from '../../../src/support/package/build-info.ts';
 import { openReleased, releases } from '../../support/released.ts';
 
 describe.each(releases)('of a user of %s', (commit) => {

@@ -5,15 +5,15 @@ import {
   creatorAcl,
   MultiError,
   readableAcl,
-  type Watched,
+  type WatchNotification,
   type ZooKeeperClient,
   type ZooKeeperClientOptions,
 } from '../../../src/protocols/zookeeper/client.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { type Logger, silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { type Logger, noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { eventually } from '../../support/eventually.ts';
-import { startRealZooKeeper, withRealZooKeeper } from '../../support/real-zookeeper.ts';
+import { startUpstreamZooKeeper, withUpstreamZooKeeper } from '../../support/real-zookeeper.ts';
 import { type Target, targets } from './targets.ts';
 
 for (const target of targets) describe(`our client on ${target.name}`, target.options, () => suite(target.start));
@@ -41,7 +41,7 @@ function suite(startTarget: () => Promise<Target>): void {
       sessionTimeoutMs: 2000,
       network,
       clock: systemClock,
-      log: silentLogger,
+      log: noLogger,
       ...options,
     });
     open.push(async () => {
@@ -129,8 +129,8 @@ function suite(startTarget: () => Promise<Target>): void {
   it('notifies one-shot watches once', async () => {
     const zk = await fresh();
     const other = start();
-    const seen: Watched[] = [];
-    const watch = (event: Watched) => seen.push(event);
+    const seen: WatchNotification[] = [];
+    const watch = (event: WatchNotification) => seen.push(event);
     await zk.exists('/w', { watch });
     await other.create('/w');
     await zk.getData('/w', { watch });
@@ -168,7 +168,7 @@ function suite(startTarget: () => Promise<Target>): void {
 
   it('reports an unknown scheme, and works without it', async () => {
     const errors: unknown[] = [];
-    const log: Logger = { ...silentLogger, error: (_message, fields) => void errors.push(fields?.error) };
+    const log: Logger = { ...noLogger, error: (_message, fields) => void errors.push(fields?.error) };
     const zk = await fresh({ auth: [{ scheme: 'nonsense', credentials: 'x' }], log });
     await eventually(async () => expect(await zk.getChildren('/')).toEqual([]));
     expect(errors).toEqual([expect.objectContaining({ reason: 'authFailed' })]);
@@ -178,7 +178,7 @@ function suite(startTarget: () => Promise<Target>): void {
     const zk = await fresh();
     const other = start();
     await other.create('/e', null, { mode: 'ephemeral' });
-    const gone = new Promise<Watched>((resolve) => void zk.exists('/e', { watch: resolve }));
+    const gone = new Promise<WatchNotification>((resolve) => void zk.exists('/e', { watch: resolve }));
     // Requests of one connection are answered in order: with this answer, the watch is set.
     await zk.sync('/');
     await other.close();
@@ -193,7 +193,7 @@ function suite(startTarget: () => Promise<Target>): void {
     const id = zk.sessionId;
     const other = start();
     await other.create('/d');
-    const missed = new Promise<Watched>((resolve) => void zk.getData('/d', { watch: resolve }));
+    const missed = new Promise<WatchNotification>((resolve) => void zk.getData('/d', { watch: resolve }));
     await zk.sync('/');
     zk.onState((state) => states.push(state));
     const address = server;
@@ -211,7 +211,7 @@ function suite(startTarget: () => Promise<Target>): void {
     const zk = await fresh({ network, sessionTimeoutMs: 1000 });
     const other = start();
     await zk.create('/e', null, { mode: 'ephemeral' });
-    const deleted = new Promise<Watched>((resolve) => void other.exists('/e', { watch: resolve }));
+    const deleted = new Promise<WatchNotification>((resolve) => void other.exists('/e', { watch: resolve }));
     await other.sync('/');
     const expired = new Promise<void>((resolve) => zk.onState((state) => state === 'expired' && resolve()));
     network.cut([server]);
@@ -224,9 +224,9 @@ function suite(startTarget: () => Promise<Target>): void {
   });
 }
 
-describe('our client on a real ensemble', withRealZooKeeper(), () => {
+describe('our client on a real ensemble', withUpstreamZooKeeper(), () => {
   it('moves to another server of an ensemble when its own dies, is paused, or comes back', async () => {
-    const three = await startRealZooKeeper({ servers: 3 });
+    const three = await startUpstreamZooKeeper({ servers: 3 });
     const network = createNetwork();
     let closeClient = async () => {};
     try {
@@ -236,7 +236,7 @@ describe('our client on a real ensemble', withRealZooKeeper(), () => {
         random: () => 0.999,
         network,
         clock: systemClock,
-        log: silentLogger,
+        log: noLogger,
       });
       closeClient = () => zk.close();
       await zk.create('/e', null, { mode: 'ephemeral' });

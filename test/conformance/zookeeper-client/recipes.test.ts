@@ -6,13 +6,13 @@ import {
   toMasterInfo,
 } from '../../../src/protocols/mesos/leader.ts';
 import type { MasterInfo } from '../../../src/protocols/mesos/types.ts';
-import { bySequence } from '../../../src/protocols/zookeeper/children.ts';
+import { sortBySequence } from '../../../src/protocols/zookeeper/children.ts';
 import { createZooKeeperClient, type ZooKeeperClient } from '../../../src/protocols/zookeeper/client.ts';
 import { createContender } from '../../../src/protocols/zookeeper/group.ts';
 import { createLeaderLatch } from '../../../src/protocols/zookeeper/latch.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork, type Network } from '../../../src/support/network.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork, type Network } from '../../../src/support/net/network.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type Target, targets } from './targets.ts';
 
@@ -25,7 +25,7 @@ function suite(startTarget: () => Promise<Target>): void {
   let count = 0;
   let root = '';
   const open: (() => unknown)[] = [];
-  const log = silentLogger;
+  const log = noLogger;
   const clock = systemClock;
 
   beforeAll(async () => {
@@ -178,7 +178,7 @@ function suite(startTarget: () => Promise<Target>): void {
     const latch = createLeaderLatch({ client: zk, path: latchPath, id, clock, log, onChange });
     open.push(() => latch.close());
     const queue = async () => {
-      const names = bySequence(await zk.getChildren(latchPath), '-');
+      const names = sortBySequence(await zk.getChildren(latchPath), '-');
       return Promise.all(names.map(async (name) => String((await zk.getData(`${latchPath}/${name}`)).data)));
     };
     return { zk, network, latch, changes, queue };

@@ -1,6 +1,6 @@
 import type { TestOptions } from 'vitest';
 import { startEmbeddedZooKeeper } from '../../support/embedded-zookeeper.ts';
-import { startRealZooKeeper, withRealZooKeeper } from '../../support/real-zookeeper.ts';
+import { startUpstreamZooKeeper, withUpstreamZooKeeper } from '../../support/real-zookeeper.ts';
 
 export interface Target {
   /** `127.0.0.1:port,…`. */
@@ -12,5 +12,5 @@ export interface Target {
 export const targets: { name: string; options: TestOptions; start(): Promise<Target> }[] = [
   { name: 'the embedded ZooKeeper, one server', options: {}, start: () => startEmbeddedZooKeeper({ servers: 1 }) },
   { name: 'the embedded ZooKeeper, three servers', options: {}, start: () => startEmbeddedZooKeeper({ servers: 3 }) },
-  { name: 'the real ZooKeeper', options: withRealZooKeeper(), start: () => startRealZooKeeper() },
+  { name: 'the real ZooKeeper', options: withUpstreamZooKeeper(), start: () => startUpstreamZooKeeper() },
 ];

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
-import { createLinks } from '../../../src/embedded/zookeeper/peers/links.ts';
+import { createPeerLinks } from '../../../src/embedded/zookeeper/peers/links.ts';
 import {
   decodePeerMessage,
   encodePeerMessage,
@@ -10,9 +10,9 @@ import {
 } from '../../../src/embedded/zookeeper/peers/wire.ts';
 import { createFrameSplitter } from '../../../src/protocols/zookeeper/framing.ts';
 import { JuteReader } from '../../../src/protocols/zookeeper/jute.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { createLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { createLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { eventually } from '../../support/eventually.ts';
 import { freePorts } from '../../support/real-zookeeper.ts';
 
@@ -22,12 +22,12 @@ afterEach(async () => {
 });
 
 /** Server 1 and its peer, server 2, whose answer to each hello is up to the test. Pauses take no time, but are noted. */
-async function startWithPeer(answer: (socket: Socket, nonce: bigint) => void) {
+async function startWithPeer(response: (socket: Socket, nonce: bigint) => void) {
   const peer = createServer((socket) => {
     const split = createFrameSplitter(
       (frame) => {
         const message = decodePeerMessage(new JuteReader(frame));
-        if (message.kind === 'hello') answer(socket, message.hello.nonce);
+        if (message.kind === 'hello') response(socket, message.hello.nonce);
       },
       () => 1024,
     );
@@ -38,7 +38,7 @@ async function startWithPeer(answer: (socket: Socket, nonce: bigint) => void) {
   const server = { quorumPort, pauses: [] as number[], logged: [] as string[], onConnected() {} };
   const network = createNetwork();
   const at = (id: number, port: number) => ({ id, host: '127.0.0.1', quorumPort: port, electionPort: 0 });
-  const links = createLinks({
+  const links = createPeerLinks({
     self: at(1, quorumPort),
     others: [at(2, (peer.address() as AddressInfo).port)],
     network,

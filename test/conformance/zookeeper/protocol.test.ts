@@ -860,7 +860,7 @@ describeServers('a connection', (bench) => {
       Buffer.from('00000002ffff', 'hex'),
       Buffer.from('GET / HTTP/1.1\r\n\r\n'),
     ]) {
-      const client = await bench.client(0, { silent: true });
+      const client = await bench.client(0, { unresponsive: true });
       client.write(bytes);
       await client.closed;
     }
@@ -884,10 +884,10 @@ describeServers('a connection', (bench) => {
     for (const type of [opCodes.auth, opCodes.sync]) {
       const request = Buffer.from('0000000c00000001000000007fffffff', 'hex');
       request.writeInt32BE(type, 8);
-      const client = await bench.client(0, { silent: true });
+      const client = await bench.client(0, { unresponsive: true });
       client.write(Buffer.concat([connect, request]));
       // The real server keeps the connection until the session is over; ours ends it at once.
-      if (!bench.real) await client.closed;
+      if (!bench.realPath) await client.closed;
     }
     expect(await other.code('exists', { path: '/', watch: false })).toBe(0);
   });

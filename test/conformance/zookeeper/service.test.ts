@@ -4,15 +4,15 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { encodeCommand } from '../../../src/embedded/zookeeper/state/commands.ts';
-import { encodeFrameOf } from '../../../src/embedded/zookeeper/storage/frames.ts';
-import { recover } from '../../../src/embedded/zookeeper/storage/recover.ts';
+import { encodeLogFrame } from '../../../src/embedded/zookeeper/storage/frames.ts';
+import { recoverFromDisk } from '../../../src/embedded/zookeeper/storage/recover.ts';
 import { listSnapshots, readSnapshot, writeSnapshot } from '../../../src/embedded/zookeeper/storage/snapshots.ts';
 import { opCodes } from '../../../src/protocols/zookeeper/constants.ts';
-import { serverTroubles } from '../../../src/protocols/zookeeper/four-letter-word.ts';
+import { parseDataProblems } from '../../../src/protocols/zookeeper/four-letter-word.ts';
 import { encodeRequest } from '../../../src/protocols/zookeeper/records.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { createLogger } from '../../../src/support/logger.ts';
-import { sleep } from '../../../src/support/retry.ts';
+import { sleep } from '../../../src/support/async/retry.ts';
+import { createLogger } from '../../../src/support/logging/logger.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import {
   type EmbeddedEnsemble,
   type EmbeddedServer,
@@ -94,7 +94,7 @@ describe('a server starts', () => {
     await server!.stop();
 
     const folder = join(server!.folder, 'embedded-1');
-    const { log, term } = recover(folder, folder);
+    const { log, term } = recoverFromDisk(folder, folder);
     const origin = { server: 0, run: 1, sequence: 1 };
     const sessionId = client.session!.sessionId;
     // What an error among the operations of a multi brought into the log once, and a command of another version.
@@ -104,7 +104,7 @@ describe('a server starts', () => {
     unknown.writeInt32BE(99, 0);
     const list = [poison, unknown].map((data) => ({ term, data }));
     const file = readdirSync(folder).find((name) => name.startsWith('log.'))!;
-    appendFileSync(join(folder, file), encodeFrameOf([{ kind: 'entries', from: log.lastIndex + 1, list }]));
+    appendFileSync(join(folder, file), encodeLogFrame([{ kind: 'entries', from: log.lastIndex + 1, list }]));
 
     await (await server!.start()).ready;
     const again = await openRaw(server!.port);
@@ -113,7 +113,7 @@ describe('a server starts', () => {
     const left = lines.filter((line) => line.includes('skipping an entry'));
     expect(left.join('')).toContain(`index=${log.lastIndex + 2}`);
     expect(left).toHaveLength(1);
-    expect(serverTroubles(await fourLetterWord(server!.port, 'srvr'))).toEqual([
+    expect(parseDataProblems(await fourLetterWord(server!.port, 'srvr'))).toEqual([
       expect.stringContaining(`entry ${log.lastIndex + 2} of the log can't be applied`),
     ]);
   });
@@ -144,7 +144,7 @@ describe('a server starts', () => {
       const file = damage(servers[0]!, '/second');
       await Promise.all(servers.map(async (server) => (await server.start()).ready));
       expect(await childrenAt(servers[0]!)).toEqual(['first', 'second', 'third', 'zookeeper']);
-      expect(serverTroubles(await fourLetterWord(servers[0]!.port, 'srvr'))).toEqual([
+      expect(parseDataProblems(await fourLetterWord(servers[0]!.port, 'srvr'))).toEqual([
         expect.stringMatching(
           `^${file} is damaged at byte \\d+: the following entries were copied from the other servers`,
         ),
@@ -156,9 +156,9 @@ describe('a server starts', () => {
       const servers = await beginWithNodes();
       for (const server of servers) damage(server, '/second');
       await Promise.all(servers.map((server) => server.start()));
-      const answer = await fourLetterWord(servers[0]!.port, 'srvr');
-      const [trouble] = serverTroubles(answer);
-      expect(answer).toContain('not currently serving');
+      const response = await fourLetterWord(servers[0]!.port, 'srvr');
+      const [trouble] = parseDataProblems(response);
+      expect(response).toContain('not currently serving');
       expect(trouble).toContain('no other server has sent them');
       const note = /delete (\S+)/.exec(trouble!)![1]!;
       await Promise.all(servers.map((server) => server.stop()));
@@ -179,7 +179,7 @@ describe('a server starts', () => {
     const [index] = listSnapshots(folder);
     const { lastTerm } = readSnapshot(folder, index!)!;
     // Whole, but of a version to come.
-    await writeSnapshot(folder, { index: index!, lastTerm, pieces: [Buffer.from('00000063', 'hex')] }, false);
+    await writeSnapshot(folder, { index: index!, lastTerm, chunks: [Buffer.from('00000063', 'hex')] }, false);
     await (await server!.start()).ready;
     const again = await openRaw(server!.port);
     expect((await again.ok('getChildren', { path: '/', watch: false })).children).toHaveLength(41);
@@ -358,8 +358,8 @@ describe('clients cannot', () => {
     const clock = createManualClock();
     const { servers } = await begin({ servers: 1, clock: () => clock });
     const [{ port }] = servers as [EmbeddedServer];
-    const silent = await openRaw(port, { silent: true });
-    const half = await openRaw(port, { silent: true });
+    const silent = await openRaw(port, { unresponsive: true });
+    const half = await openRaw(port, { unresponsive: true });
     half.write(Buffer.from('0000002d0000', 'hex'));
     const session = await openRaw(port, { timeoutMs: 10_000 });
     // The length of a frame that never comes.
@@ -384,10 +384,10 @@ describe('clients cannot', () => {
 
   test('keep a silent connection open, nor can others on the quorum port', async () => {
     const { servers } = await begin();
-    const stranger = await openRaw(servers[0]!.quorumPort, { silent: true });
+    const stranger = await openRaw(servers[0]!.quorumPort, { unresponsive: true });
     stranger.write(Buffer.from('GET / HTTP/1.1\r\n\r\n'));
     await stranger.closed;
-    const nobody = await openRaw(servers[0]!.quorumPort, { silent: true });
+    const nobody = await openRaw(servers[0]!.quorumPort, { unresponsive: true });
     nobody.write(Buffer.from('00000004000000ff', 'hex'));
     await nobody.closed;
     expect(await fourLetterWord(servers[0]!.port, 'srvr')).toContain('Mode:');

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe } from 'vitest';
 import { startEmbeddedZooKeeper } from '../../support/embedded-zookeeper.ts';
 import { openRaw, type RawClient } from '../../support/raw-zookeeper-client.ts';
-import { startRealZooKeeper, withRealZooKeeper } from '../../support/real-zookeeper.ts';
+import { startUpstreamZooKeeper, withUpstreamZooKeeper } from '../../support/real-zookeeper.ts';
 
 export interface Target {
   /** `127.0.0.1:port,…` */
@@ -16,7 +16,7 @@ export interface Target {
 export interface Bench {
   readonly target: Target;
   readonly ensemble: boolean;
-  readonly real: boolean;
+  readonly realPath: boolean;
   /** A client of the server `server`; closed after the tests. */
   client(server?: number, options?: Parameters<typeof openRaw>[1]): Promise<RawClient>;
   /** A new path, which exists already, with open access. */
@@ -27,10 +27,10 @@ export interface Bench {
 const checks = { 'znode.container.checkIntervalMs': '200' };
 
 const targets = [
-  { name: 'embedded, standalone', real: false, servers: 1 },
-  { name: 'embedded, ensemble of three', real: false, servers: 3 },
-  { name: 'real, standalone', real: true, servers: 1 },
-  { name: 'real, ensemble of three', real: true, servers: 3 },
+  { name: 'embedded, standalone', realPath: false, servers: 1 },
+  { name: 'embedded, ensemble of three', realPath: false, servers: 3 },
+  { name: 'real, standalone', realPath: true, servers: 1 },
+  { name: 'real, ensemble of three', realPath: true, servers: 3 },
 ] as const;
 
 /** Started by the first tests that need them, closed after the last test of the file. */
@@ -45,7 +45,7 @@ async function closeTargets(): Promise<void> {
 
 async function startTarget(real: boolean, servers: 1 | 3): Promise<Target> {
   const ensemble = real
-    ? await startRealZooKeeper({ servers, properties: checks })
+    ? await startUpstreamZooKeeper({ servers, properties: checks })
     : await startEmbeddedZooKeeper({ servers, settings: checks });
   return {
     connect: ensemble.connect,
@@ -57,12 +57,12 @@ async function startTarget(real: boolean, servers: 1 | 3): Promise<Target> {
 /** Runs the tests against every target. */
 export function describeServers(title: string, tests: (bench: Bench) => void): void {
   afterAll(closeTargets);
-  for (const { name, real, servers } of targets) {
-    describe(`${title}: ${name}`, real ? withRealZooKeeper() : {}, () => {
+  for (const { name, realPath, servers } of targets) {
+    describe(`${title}: ${name}`, realPath ? withUpstreamZooKeeper() : {}, () => {
       let target: Target | undefined;
       const clients: RawClient[] = [];
       beforeAll(async () => {
-        if (!started.has(name)) started.set(name, startTarget(real, servers));
+        if (!started.has(name)) started.set(name, startTarget(realPath, servers));
         target = await started.get(name);
       });
       afterAll(() => {
@@ -73,7 +73,7 @@ export function describeServers(title: string, tests: (bench: Bench) => void): v
           return target!;
         },
         ensemble: servers > 1,
-        real,
+        realPath,
         async client(server = 0, options = {}) {
           const client = await openRaw(target!.ports[server % target!.ports.length]!, options);
           clients.push(client);

@@ -29,8 +29,8 @@ export async function buildTestImages(
   if (missing.length === 0) return [];
   const before = await Promise.all(missing.map(({ tag }) => idOf(docker, tag)));
   await withArchive(missing, contents, async (archive) => {
-    const answer = await docker.loadImage(archive, { quiet: true });
-    for await (const chunk of answer) {
+    const response = await docker.loadImage(archive, { quiet: true });
+    for await (const chunk of response) {
       const said = String(chunk);
       if (said.includes('"error"')) throw new Error(`the engine can't load the images: ${said}`);
     }

@@ -1,12 +1,12 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, watch } from 'node:fs';
 import { dirname } from 'node:path';
-import { loadComponent } from '../../../src/embedded/node-host/components.ts';
+import { componentLoaders } from '../../../src/embedded/node-host/components.ts';
 import { type Component, components } from '../../../src/protocols/components.ts';
-import { systemClock } from '../../../src/support/clock.ts';
 import { messageOf } from '../../../src/support/errors.ts';
-import { createLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { createLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 
 /**
  * One embedded server as a program: what the images that stand in for the real ones start. It takes the process's
@@ -29,7 +29,7 @@ async function run(which: Component): Promise<void> {
   if (env.HOLD_UNTIL) await appears(env.HOLD_UNTIL);
   const network = createNetwork();
   try {
-    const start = await loadComponent[which]();
+    const start = await componentLoaders[which]();
     const running = await start({ argv, env, log, clock: systemClock, random: Math.random, network });
     if (which === 'marathon' || which === 'mesos-dns')
       process.on('SIGTERM', () => void running.stop().finally(() => process.exit(which === 'marathon' ? 143 : 0)));

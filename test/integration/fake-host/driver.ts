@@ -4,7 +4,7 @@ import { components } from '../../../src/protocols/components.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
 import { createProcessRuntime } from '../../../src/runtime/process/index.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
-import { siteRequest } from '../../unit/runtime/sites.ts';
+import { allocationRequest } from '../../unit/runtime/allocations.ts';
 import { fakePlan } from './plan.ts';
 
 /**
@@ -22,8 +22,10 @@ const runtime = createProcessRuntime({
 });
 
 async function up(): Promise<ClusterPlan> {
-  const site = await runtime.reserve(siteRequest(cluster, { addresses: addresses ?? 'auto', ports: ports ?? {} }));
-  const plan = fakePlan(cluster, site);
+  const allocation = await runtime.reserve(
+    allocationRequest(cluster, { addresses: addresses ?? 'auto', ports: ports ?? {} }),
+  );
+  const plan = fakePlan(cluster, allocation);
   const abort = new AbortController();
   const ready = new Promise<void>((resolve, reject) => {
     let count = 0;
@@ -40,7 +42,7 @@ async function up(): Promise<ClusterPlan> {
   for (const node of plan.nodes) await runtime.start(plan, node.units[0]!);
   await ready;
   abort.abort();
-  return Object.assign(plan, { remarks: site.remarks, folder: join(stateHome, 'devcluster', cluster) });
+  return Object.assign(plan, { remarks: allocation.warnings, folder: join(stateHome, 'devcluster', cluster) });
 }
 
 try {

@@ -8,8 +8,8 @@ import type { Component } from '../../../src/protocols/components.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
 import { createProcessRuntime, type ProcessRuntimeOptions } from '../../../src/runtime/process/index.ts';
 import type { Runtime } from '../../../src/runtime/types.ts';
-import { httpCall, httpJson } from '../../../src/support/http-client.ts';
-import { freePorts } from '../../unit/runtime/sites.ts';
+import { httpCall, httpJson } from '../../../src/support/http/client.ts';
+import { freePorts } from '../../unit/runtime/allocations.ts';
 
 /** Bundles a file of this folder: `main`, the host with fake services, or `driver`, the runtime as a command. */
 export async function bundle(name: 'main' | 'driver', folder: string): Promise<string> {

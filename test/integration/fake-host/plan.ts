@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { ClusterPlan, Endpoints, NodePlan, ServicePlan, Site } from '../../../src/plan/types.ts';
+import type { Allocation, ClusterPlan, Endpoints, NodePlan, ServicePlan } from '../../../src/plan/types.ts';
 import { type Component, components, portNames, portsOf, portTable } from '../../../src/protocols/components.ts';
 
 /** Fake services speak HTTP. */
@@ -11,24 +11,28 @@ const noEndpoints = Object.fromEntries(
 ) as unknown as Endpoints;
 
 /** A plan with fake services: each has its address and port, and a different value of the same variable. */
-export function fakePlan(cluster: string, site: Site, extra: Partial<Record<Component, string[]>> = {}): ClusterPlan {
-  const nodes = site.nodes.map((place): NodePlan => {
+export function fakePlan(
+  cluster: string,
+  allocation: Allocation,
+  extra: Partial<Record<Component, string[]>> = {},
+): ClusterPlan {
+  const nodes = allocation.nodes.map((workspace): NodePlan => {
     const service = (component: Component): ServicePlan => {
-      const port = place.ports[portOf(component)];
-      const url = `http://${place.address}:${port}`;
+      const port = workspace.ports[portOf(component)];
+      const url = `http://${workspace.address}:${port}`;
       return {
         component,
-        node: place.name,
+        node: workspace.name,
         engine: 'embedded',
         version: '0',
         args: [
-          `--ip=${place.address}`,
+          `--ip=${workspace.address}`,
           `--port=${port}`,
-          `--work_dir=${place.dataDir}/mesos-agent`,
+          `--work_dir=${workspace.dataDir}/mesos-agent`,
           ...(extra[component] ?? []),
         ],
-        env: { MESOS_PORT: String(port), MESOS_WORK_DIR: `/of/${place.name}/${component}` },
-        files: [{ path: join(place.dataDir, component, 'settings'), content: component }],
+        env: { MESOS_PORT: String(port), MESOS_WORK_DIR: `/of/${workspace.name}/${component}` },
+        files: [{ path: join(workspace.dataDir, component, 'settings'), content: component }],
         ports: [portOf(component)],
         url,
         probe: { url },
@@ -36,12 +40,12 @@ export function fakePlan(cluster: string, site: Site, extra: Partial<Record<Comp
       };
     };
     return {
-      name: place.name,
+      name: workspace.name,
       control: true,
-      site: place,
+      allocation: workspace,
       resources: { cpus: 1, mem: 1, disk: 1, gpus: 0 },
       attributes: {},
-      units: [{ id: place.name, node: place.name, services: components.map(service) }],
+      units: [{ id: workspace.name, node: workspace.name, services: components.map(service) }],
     };
   });
   return {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { createOwnerAccess, judge } from '../../../src/embedded/access/owner-access.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
+import { classifyClientSocket, createOwnerAccess } from '../../../src/embedded/access/owner-access.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
 
 const owner = { uid: 1000, fromWindows: false };
 
@@ -12,21 +12,21 @@ describe('who may connect', () => {
     ['a client that has closed already, which the system shows as root', { uid: 0, inode: 0 }, 'gone'],
     ['nobody who could be found', undefined, 'untraced'],
   ])('%s', (_who, socket, verdict) => {
-    expect(judge(socket, owner)).toBe(verdict);
+    expect(classifyClientSocket(socket, owner)).toBe(verdict);
   });
 
   it('includes everybody in Windows who shares the loopback address, but no other user of this system', () => {
     const inWsl = { ...owner, fromWindows: true };
-    expect(judge(undefined, inWsl)).toBe('admitted');
-    expect(judge({ uid: 1001, inode: 1 }, inWsl)).toBe('other-user');
-    expect(judge({ uid: 0, inode: 0 }, inWsl)).toBe('gone');
+    expect(classifyClientSocket(undefined, inWsl)).toBe('admitted');
+    expect(classifyClientSocket({ uid: 1001, inode: 1 }, inWsl)).toBe('other-user');
+    expect(classifyClientSocket({ uid: 0, inode: 0 }, inWsl)).toBe('gone');
   });
 });
 
 describe('a service that has refused a connection', () => {
   it('logs that once for each user, and how to open the cluster to others', async () => {
     const told: unknown[] = [];
-    const log = { ...silentLogger, warn: (text: string, fields?: object) => void told.push({ text, ...fields }) };
+    const log = { ...noLogger, warn: (text: string, fields?: object) => void told.push({ text, ...fields }) };
     let uid = 1001;
     const access = createOwnerAccess({ nodesDir: '/nowhere', uid: 1000, lookup: async () => ({ uid, inode: 1 }) });
     const admit = access(log);
@@ -40,7 +40,7 @@ describe('a service that has refused a connection', () => {
 
   it("keeps working when the tasks can't be listed", async () => {
     const lookup = async () => ({ uid: 1001, inode: 1 });
-    const admit = createOwnerAccess({ nodesDir: '/nowhere', uid: 0, lookup })(silentLogger);
+    const admit = createOwnerAccess({ nodesDir: '/nowhere', uid: 0, lookup })(noLogger);
     expect(await admit({ address: '127.0.0.1', port: 1 }, { address: '127.0.0.1', port: 2 })).toBe(false);
   });
 });

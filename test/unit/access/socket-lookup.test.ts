@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { createSocketLookup } from '../../../src/embedded/access/socket-lookup.ts';
-import { rowKey, type SocketTable } from '../../../src/embedded/access/socket-table.ts';
+import { formatRowKey, type SocketTable } from '../../../src/embedded/access/socket-table.ts';
 
 const server = { address: '127.0.0.1', port: 8080 };
 const client = (port: number) => ({ address: '127.0.0.1', port });
@@ -14,7 +14,7 @@ function fakeSystem() {
     reads,
     connected(table: SocketTable, port: number) {
       rows[table].push(
-        `   0: ${rowKey(table, client(port), server)} 01 00000000:00000000 00:00000000 00000000  1000        0 ${port} 1`,
+        `   0: ${formatRowKey(table, client(port), server)} 01 00000000:00000000 00:00000000 00000000  1000        0 ${port} 1`,
       );
     },
     async readTable(table: SocketTable) {

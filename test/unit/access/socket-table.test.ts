@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { endianness } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { findSockets, rowKey } from '../../../src/embedded/access/socket-table.ts';
+import { findSockets, formatRowKey } from '../../../src/embedded/access/socket-table.ts';
 import { skipped } from '../../support/skipped.ts';
 
 const client = { address: '127.0.0.1', port: 50000 };
@@ -19,18 +19,18 @@ describe.skipIf(skipped(endianness() === 'LE', "tables in a PC's order of bytes"
   'a table of connections',
   () => {
     it('has the owner of the other end, not of this one', () => {
-      const key = rowKey('tcp', client, server);
+      const key = formatRowKey('tcp', client, server);
       expect(findSockets(table, new Set([key]))).toEqual(new Map([[key, { uid: 1001, inode: 2222 }]]));
     });
 
     it('shows a closed socket without its owner', () => {
-      const key = rowKey('tcp', { ...client, port: 50001 }, server);
+      const key = formatRowKey('tcp', { ...client, port: 50001 }, server);
       expect(findSockets(table, new Set([key])).get(key)).toEqual({ uid: 0, inode: 0 });
     });
 
     it('has nothing for a connection that is not in it', () => {
-      expect(findSockets(table, new Set([rowKey('tcp', { ...client, port: 1 }, server)])).size).toBe(0);
-      expect(findSockets('', new Set([rowKey('tcp', client, server)])).size).toBe(0);
+      expect(findSockets(table, new Set([formatRowKey('tcp', { ...client, port: 1 }, server)])).size).toBe(0);
+      expect(findSockets('', new Set([formatRowKey('tcp', client, server)])).size).toBe(0);
     });
 
     it.each([
@@ -40,7 +40,7 @@ describe.skipIf(skipped(endianness() === 'LE', "tables in a PC's order of bytes"
       ['fe80::1:2%eth0', '000080FE000000000000000002000100:0050'],
     ])('writes %s like the system does for IPv6', (address, written) => {
       const end = { address, port: 80 };
-      expect(rowKey('tcp6', end, end)).toBe(`${written} ${written}`);
+      expect(formatRowKey('tcp6', end, end)).toBe(`${written} ${written}`);
     });
   },
 );
@@ -57,7 +57,11 @@ describe.skipIf(skipped(process.platform === 'linux', "the system's own table", 
       const { port } = listening.address() as AddressInfo;
       const socket = connect(port, host);
       await new Promise((resolve) => socket.once('connect', resolve));
-      const key = rowKey(name, { address: socket.localAddress!, port: socket.localPort! }, { address: host, port });
+      const key = formatRowKey(
+        name,
+        { address: socket.localAddress!, port: socket.localPort! },
+        { address: host, port },
+      );
       const found = findSockets(await readFile(`/proc/net/${name}`, 'latin1'), new Set([key]));
       expect(found.get(key)?.uid).toBe(process.getuid?.());
       socket.destroy();

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { EntryDestination } from '../../../src/apps/catalog/destination.ts';
 import { readEntry } from '../../../src/apps/catalog/entry.ts';
 import { entryNames, withEntry } from '../../../src/apps/catalog/find.ts';
-import { entryId, installedAs } from '../../../src/apps/catalog/installed.ts';
-import type { EntryPlace } from '../../../src/apps/catalog/place.ts';
-import { type EntryWish, prepareEntry } from '../../../src/apps/catalog/prepare.ts';
+import { entryId, findInstalledEntry } from '../../../src/apps/catalog/installed.ts';
+import { type EntryChoices, prepareEntry } from '../../../src/apps/catalog/prepare.ts';
 import { findPrograms } from '../../../src/apps/catalog/programs.ts';
 import { readApp } from '../../../src/embedded/marathon/model/update.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
@@ -23,7 +23,7 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 const finding = () => ({ cwd: folder, signal: new AbortController().signal });
-const place = (more: Partial<EntryPlace> = {}): EntryPlace => ({
+const place = (more: Partial<EntryDestination> = {}): EntryDestination => ({
   containers: true,
   addresses: ['127.0.0.1'],
   cluster: { domain: 'mesos', marathons: ['http://a:1', 'http://b:2'], tasksAt: '127.0.0.1' },
@@ -31,7 +31,7 @@ const place = (more: Partial<EntryPlace> = {}): EntryPlace => ({
   apps: [],
   ...more,
 });
-const prepare = (text: string, where: EntryPlace, wish?: EntryWish) =>
+const prepare = (text: string, where: EntryDestination, wish?: EntryChoices) =>
   withEntry(text, finding(), (entry) => prepareEntry(entry, where, wish));
 
 async function write(files: Record<string, string>): Promise<void> {
@@ -47,7 +47,7 @@ async function program(path: string): Promise<void> {
 }
 
 /** The app as Marathon has it once it took the definition. */
-async function deployed(text: string, where: EntryPlace, wish?: EntryWish): Promise<AppInfo> {
+async function deployed(text: string, where: EntryDestination, wish?: EntryChoices): Promise<AppInfo> {
   const { definitions } = await prepare(text, where, wish);
   const context = { config: { ...config, features: new Set<string>() }, root: makeRoot(), now: t0 };
   return accepted(readApp(definitions.apps[0], context)) as unknown as AppInfo;
@@ -254,8 +254,8 @@ it('an installed entry keeps data if any of its apps has a persistent volume', (
   const app = (id: string, ...volumes: object[]) => ({ id, labels: {}, container: { volumes } }) as unknown as AppInfo;
   const volume = { containerPath: 'data', mode: 'RW', persistent: { size: 10 } };
   const apps = [app('/catalog/shop/web'), app('/catalog/shop/db', volume), app('/catalog/sho')];
-  expect(installedAs(apps, '/catalog/shop')).toMatchObject({ isGroup: true, keepsData: true });
-  expect(installedAs(apps, '/catalog/sho')).toMatchObject({ isGroup: false, keepsData: false });
+  expect(findInstalledEntry(apps, '/catalog/shop')).toMatchObject({ isGroup: true, keepsData: true });
+  expect(findInstalledEntry(apps, '/catalog/sho')).toMatchObject({ isGroup: false, keepsData: false });
 });
 
 describe('the URL of an entry', () => {
@@ -265,7 +265,7 @@ describe('the URL of an entry', () => {
     const app = await deployed(name, place({ containers, addresses: [], env: { PATH: join(folder, 'bin') } }));
     const tasks = [{ state: 'TASK_RUNNING', host: 'node', ports }];
     const reaching = { domain: 'mesos', taskHost: (host: string) => `at-${host}` };
-    return installedAs([{ ...app, tasks } as unknown as AppInfo], app.id, reaching)?.urls;
+    return findInstalledEntry([{ ...app, tasks } as unknown as AppInfo], app.id, reaching)?.urls;
   };
 
   it('has the same name and port for all tasks, and the published port for the host machine', async () => {

@@ -2,17 +2,17 @@ import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { assertGroupsNotSplit } from '../../../src/apps/definitions/cross-validate.ts';
 import {
   allApps,
   appsOfGroup,
-  definedAgain,
-  refuseImages,
+  assertNoImages,
+  describeRedefinitions,
   toDefinitions,
 } from '../../../src/apps/definitions/definition.ts';
 import { readDefinitionFiles } from '../../../src/apps/definitions/files.ts';
 import type { Json } from '../../../src/apps/definitions/template.ts';
-import { refusePartsOfGroups } from '../../../src/apps/definitions/together.ts';
-import { unknownFields } from '../../../src/apps/definitions/unknown-fields.ts';
+import { describeUnknownFields } from '../../../src/apps/definitions/unknown-fields.ts';
 
 const readDefinitions = async (paths: string[]) =>
   (await readDefinitionFiles(paths)).map(({ path, document }) => toDefinitions(path, document));
@@ -229,7 +229,7 @@ pods:
       toDefinitions('a.yml', { id: '/shop', apps: [{ id: 'web' }] }),
       toDefinitions('b.yml', { id: 'shop/web' }),
     ];
-    expect(definedAgain(files)).toEqual(['a.yml and b.yml both define /shop/web; the second one wins']);
+    expect(describeRedefinitions(files)).toEqual(['a.yml and b.yml both define /shop/web; the second one wins']);
   });
 
   it.each([
@@ -240,7 +240,7 @@ pods:
     ['the same app', { id: '/shop/web' }, undefined],
   ])("refuses a group that would remove another file's part of it: %s", (_, other, lost) => {
     const group = toDefinitions('a.yml', { id: 'shop', apps: [{ id: 'web' }] });
-    const check = () => refusePartsOfGroups([group, toDefinitions('b.yml', other)]);
+    const check = () => assertGroupsNotSplit([group, toDefinitions('b.yml', other)]);
     if (lost) expect(check).toThrowError(`a.yml: the group /shop would remove ${lost}, which b.yml defines`);
     else expect(check).not.toThrow();
   });
@@ -278,14 +278,14 @@ describe('groups and images', () => {
   });
 
   it('refuses Docker-image apps where tasks are processes, naming them and the way out', () => {
-    expect(() => refuseImages([toDefinitions('f', group)])).toThrowError(
+    expect(() => assertNoImages([toDefinitions('f', group)])).toThrowError(
       expect.objectContaining({
         kind: 'missing',
         message: expect.stringContaining('/shop/back/api (api:1)'),
         hint: expect.stringContaining('--runtime docker'),
       }),
     );
-    expect(() => refuseImages([toDefinitions('f', { id: '/a', cmd: 'true' })])).not.toThrow();
+    expect(() => assertNoImages([toDefinitions('f', { id: '/a', cmd: 'true' })])).not.toThrow();
   });
 
   it('refuses pods with images too', () => {
@@ -294,13 +294,13 @@ describe('groups and images', () => {
         id: '/shop',
         groups: [{ id: 'back', pods: [{ id: 'pair', containers: [{}, container] }] }],
       });
-    expect(() => refuseImages([pod({ image: { kind: 'DOCKER', id: 'api:1' } })])).toThrowError(
+    expect(() => assertNoImages([pod({ image: { kind: 'DOCKER', id: 'api:1' } })])).toThrowError(
       expect.objectContaining({
         message: expect.stringContaining('/shop/back/pair (api:1)'),
         hint: expect.stringContaining('--runtime docker'),
       }),
     );
-    expect(() => refuseImages([pod({ exec: { command: { shell: 'true' } } })])).not.toThrow();
+    expect(() => assertNoImages([pod({ exec: { command: { shell: 'true' } } })])).not.toThrow();
   });
 
   it('treats a definition with only pods as a group', () => {
@@ -310,11 +310,11 @@ describe('groups and images', () => {
 
 it('warns of fields that Marathon would ignore, and suggests the right name', () => {
   const pair = { id: 'pair', containers: [{ name: 'a', resources: {}, enviroment: {} }] };
-  expect(unknownFields(toDefinitions('pair.json', pair))).toEqual([
+  expect(describeUnknownFields(toDefinitions('pair.json', pair))).toEqual([
     "pair.json: Marathon ignores 'containers(0)/enviroment' of /pair, did you mean environment?",
   ]);
   const web = { id: 'web', healthcheck: [], healthChecks: [{ intervalSecond: 2 }], env: { anything: 'x' }, tasks: [] };
-  expect(unknownFields(toDefinitions('shop.json', { id: '/shop', apps: [web] }))).toEqual([
+  expect(describeUnknownFields(toDefinitions('shop.json', { id: '/shop', apps: [web] }))).toEqual([
     "shop.json: Marathon ignores 'healthcheck' of /shop/web, did you mean healthChecks?",
     "shop.json: Marathon ignores 'healthChecks(0)/intervalSecond' of /shop/web, did you mean intervalSeconds?",
   ]);

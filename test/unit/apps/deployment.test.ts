@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { deployAndWait, type Proof } from '../../../src/apps/deployments/deployment.ts';
+import { type DeploymentVerification, deployAndWait } from '../../../src/apps/deployments/deployment.ts';
 import type { MarathonClient } from '../../../src/clients/marathon.ts';
 import type { MarathonEvent } from '../../../src/protocols/marathon/types.ts';
 
@@ -100,7 +100,7 @@ describe('a deployment that Marathon calls a success', () => {
     } as unknown as MarathonClient;
   }
   const quickMarathon = (...sights: ReturnType<typeof app>[]) => marathonAfter([1], ...sights);
-  const deploy = (marathon: MarathonClient, timeoutMs = 60_000, more: Partial<Proof> = {}) =>
+  const deploy = (marathon: MarathonClient, timeoutMs = 60_000, more: Partial<DeploymentVerification> = {}) =>
     deployAndWait(marathon, async () => result, {
       timeoutMs,
       onProgress: () => {},

@@ -1,14 +1,14 @@
 // Scripts read these field names. They are pinned as strings, so that renaming a property in the source fails here.
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { listedApp } from '../../../src/apps/listed.ts';
-import type { MarathonAnswers } from '../../../src/apps/troubles/cause.ts';
-import { type Evidence, findTroubles } from '../../../src/apps/troubles/trouble.ts';
+import type { MarathonResponses } from '../../../src/apps/diagnosis/cause.ts';
+import { diagnoseApps, type Evidence } from '../../../src/apps/diagnosis/diagnose.ts';
+import { toAppListing } from '../../../src/apps/listing.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
 
 const recorded = JSON.parse(
   readFileSync(new URL('../../fixtures/marathon/troubles.json', import.meta.url), 'utf8'),
-) as MarathonAnswers;
+) as MarathonResponses;
 
 const evidence: Evidence = {
   lines: async () => [],
@@ -21,7 +21,7 @@ const evidence: Evidence = {
 const findApp = (id: string) => recorded.apps.find((app) => app.id === id)!;
 
 async function diagnose(app: AppInfo) {
-  const [diagnosis] = await findTroubles({ ...recorded, apps: [app], pods: [] }, evidence);
+  const [diagnosis] = await diagnoseApps({ ...recorded, apps: [app], pods: [] }, evidence);
   return diagnosis!;
 }
 
@@ -50,7 +50,7 @@ describe('a diagnosis in JSON output', () => {
 
   it('is in the field "trouble" of a listed app', async () => {
     const app = findApp('/crash');
-    const { document } = listedApp(app, await diagnose(app), (host) => ({ host }));
+    const { document } = toAppListing(app, await diagnose(app), (host) => ({ host }));
     expect(listJsonKeys(document)).toContain('trouble');
   });
 });

@@ -6,9 +6,9 @@ import { readTaskLogs, type TaskLogOptions } from '../../../src/apps/tasks/logs.
 import { copyTaskOutput } from '../../../src/apps/tasks/output.ts';
 import type { OnLines } from '../../../src/apps/tasks/stream-reader.ts';
 import { createOutput } from '../../../src/cli/terminal/output.ts';
-import { taskLinePrinter } from '../../../src/cli/terminal/task-lines.ts';
+import { createTaskLinePrinter } from '../../../src/cli/terminal/task-lines.ts';
 import type { MesosClient } from '../../../src/clients/mesos.ts';
-import { withResolvers } from '../../../src/support/settle.ts';
+import { withResolvers } from '../../../src/support/async/promises.ts';
 
 interface File {
   /** Called once for each request. @returns the offsets of the oldest byte that is left and of the end */
@@ -225,7 +225,7 @@ it.each([
     },
   });
   const output = createOutput(() => {}, { json, color: false });
-  const print = taskLinePrinter({ output }, Object.assign(stdout, { isTTY }));
+  const print = createTaskLinePrinter({ output }, Object.assign(stdout, { isTTY }));
   await print({ taskId: 'web', stream: 'stderr', lines: ['\x1b[1ma', 'b\x1b[2J'] });
   expect(writes).toEqual([expected]);
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withMeantId } from '../../../src/apps/find-pod.ts';
+import { withIdSuggestion } from '../../../src/apps/find-pod.ts';
 import type { MarathonClient } from '../../../src/clients/marathon.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 
@@ -14,5 +14,5 @@ it.each([
   ['/something-else', 'See the list.'],
 ])('for %s, the hint is: %s', async (id, hint) => {
   const error = new DevclusterError('notFound', 'NO_SUCH_APP', 'There is none', { hint: 'See the list.' });
-  expect(await withMeantId(marathon, id, error)).toMatchObject({ code: 'NO_SUCH_APP', hint });
+  expect(await withIdSuggestion(marathon, id, error)).toMatchObject({ code: 'NO_SUCH_APP', hint });
 });

@@ -1,8 +1,8 @@
 import { Writable } from 'node:stream';
 import { expect, it } from 'vitest';
-import { createReader, readSome, type TaskLines } from '../../../src/apps/tasks/stream-reader.ts';
+import { createStreamReader, readSome, type TaskLines } from '../../../src/apps/tasks/stream-reader.ts';
 import { createOutput } from '../../../src/cli/terminal/output.ts';
-import { taskLinePrinter } from '../../../src/cli/terminal/task-lines.ts';
+import { createTaskLinePrinter } from '../../../src/cli/terminal/task-lines.ts';
 import type { MesosClient, Sandbox } from '../../../src/clients/mesos.ts';
 
 /** Follows a task as `logs -f` does. `poll` gives a file new content, and returns all that was printed so far. */
@@ -18,9 +18,9 @@ function follow(showsUnfinished = true) {
       done();
     },
   });
-  const print = taskLinePrinter({ output: createOutput(() => {}, { json: false, color: false }) }, stdout);
+  const print = createTaskLinePrinter({ output: createOutput(() => {}, { json: false, color: false }) }, stdout);
   const open = (stream: TaskLines['stream']) =>
-    createReader({ mesos, sandbox: { taskId: 'web' } as Sandbox, stream }, { showsUnfinished }, print);
+    createStreamReader({ mesos, sandbox: { taskId: 'web' } as Sandbox, stream }, { showsUnfinished }, print);
   const readers = { stdout: open('stdout'), stderr: open('stderr') };
   return async function poll(stream: TaskLines['stream'], content: string): Promise<string> {
     files[stream] = content;

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { manyFiles } from '../../../src/apps/source/file-hashes.ts';
-import { gitFacts } from '../../../src/apps/source/git.ts';
+import { readGitInfo } from '../../../src/apps/source/git.ts';
 import { withoutIgnored } from '../../../src/apps/source/ignored.ts';
 import { findDockerfile, imageName } from '../../../src/apps/source/image.ts';
 import { skippedWithout } from '../../support/skipped.ts';
@@ -35,7 +35,7 @@ describe.skipIf(skippedWithout('git', 'the source of a folder'))('the source of 
     git('commit', '-qm', 'one');
     await mkdir(join(folder, 'below'));
     const commit = git('rev-parse', 'HEAD');
-    expect(await gitFacts(join(folder, 'below'))).toMatchObject({
+    expect(await readGitInfo(join(folder, 'below'))).toMatchObject({
       commit,
       branch: 'topic/one',
       dirty: false,
@@ -51,7 +51,7 @@ describe.skipIf(skippedWithout('git', 'the source of a folder'))('the source of 
     git('add', '.');
     git('commit', '-qm', 'one');
     const commit = git('rev-parse', 'HEAD');
-    const version = async () => (await gitFacts(folder)).version;
+    const version = async () => (await readGitInfo(folder)).version;
     await writeFile(join(folder, 'ignored'), 'x');
     expect(await version()).toBe(commit);
     await writeFile(join(folder, 'a'), '2');
@@ -76,18 +76,18 @@ describe.skipIf(skippedWithout('git', 'the source of a folder'))('the source of 
     git('add', '.');
     git('commit', '-qm', 'notes');
     await writeFile(join(folder, 'notes'), 'y');
-    expect(await gitFacts(join(folder, 'web'))).toMatchObject({ version: commit, dirty: false });
+    expect(await readGitInfo(join(folder, 'web'))).toMatchObject({ version: commit, dirty: false });
   });
 
   it('gives a clear error when it is missing', async () => {
-    await expect(gitFacts(folder)).rejects.toMatchObject({ kind: 'usage', code: 'NOT_A_REPOSITORY' });
+    await expect(readGitInfo(folder)).rejects.toMatchObject({ kind: 'usage', code: 'NOT_A_REPOSITORY' });
     git('init', '-q');
-    await expect(gitFacts(folder)).rejects.toMatchObject({ kind: 'usage', code: 'NO_COMMIT' });
+    await expect(readGitInfo(folder)).rejects.toMatchObject({ kind: 'usage', code: 'NO_COMMIT' });
     // What a Mac has in its place before Apple's tools are installed.
     const text = 'xcode-select: note: No developer tools were found, requesting install.';
     await writeFile(join(folder, 'git'), `#!/bin/sh\necho '${text}' >&2; exit 1\n`, { mode: 0o755 });
     vi.stubEnv('PATH', `${folder}:${process.env.PATH}`);
-    await expect(gitFacts(folder)).rejects.toMatchObject({
+    await expect(readGitInfo(folder)).rejects.toMatchObject({
       code: 'NO_GIT',
       hint: expect.stringContaining('xcode-select --install'),
     });
@@ -116,7 +116,7 @@ describe.skipIf(skippedWithout('git', 'changes that git status hides'))('the ver
     await repository('library');
     addSubmodule('app', 'library');
   };
-  const version = async (path = 'app') => (await gitFacts(join(folder, path))).version;
+  const version = async (path = 'app') => (await readGitInfo(join(folder, path))).version;
   beforeEach(() => repository('app'));
 
   it.each<[string, string, () => Promise<unknown>]>([
@@ -199,7 +199,7 @@ describe.skipIf(skippedWithout('git', 'changes that git status hides'))('the ver
     const versions: string[] = [];
     for (const text of ['a', 'b', 'a']) {
       await write('app/src/cache/0/0', text);
-      versions.push((await gitFacts(join(folder, 'app'), warn)).version);
+      versions.push((await readGitInfo(join(folder, 'app'), warn)).version);
     }
     expect(versions[1]).not.toBe(versions[0]);
     expect(versions[2]).toBe(versions[0]);
@@ -252,7 +252,7 @@ describe.skipIf(skippedWithout('git', 'the image of a definition'))('the image o
     }
     git('add', '.');
     git('commit', '-qm', 'one');
-    const names = await Promise.all(folders.map(async (each) => imageName(await gitFacts(join(folder, each)))));
+    const names = await Promise.all(folders.map(async (each) => imageName(await readGitInfo(join(folder, each)))));
     expect(new Set(names).size).toBe(folders.length);
     for (const name of names) expect(name).toMatch(/^devcluster(\/[a-z0-9]+([._-][a-z0-9]+)*)+:[0-9a-f]{40}$/);
     expect(names[2]).toContain('/services/web:');

@@ -9,8 +9,8 @@ import { storeConfiguredSecrets } from '../../../src/apps/secrets/configured.ts'
 import { parseDotenv } from '../../../src/apps/secrets/dotenv.ts';
 import { createSecretStore } from '../../../src/apps/secrets/store.ts';
 import { loadConfig } from '../../../src/config/load.ts';
-import { largeYaml } from '../../../src/config/yaml-outline.ts';
-import { decodeText, readPipe } from '../../../src/support/text-file.ts';
+import { largeYamlLength } from '../../../src/config/yaml-outline.ts';
+import { decodeText, readPipe } from '../../../src/support/files/text-file.ts';
 
 let folder: string;
 beforeEach(async () => {
@@ -63,7 +63,7 @@ it('errors name the limit of nesting', async () => {
 
 describe('large YAML', () => {
   /** The parser would report the syntax error at the end, so any other result shows that it wasn't used. */
-  const data = (part: string, head = '') => `${head}${part.repeat(largeYaml / part.length + 1)}  x: "\n`;
+  const data = (part: string, head = '') => `${head}${part.repeat(largeYamlLength / part.length + 1)}  x: "\n`;
   const orders = data('- order: 12345\n  item: green tea\n');
 
   it.each([
@@ -90,7 +90,7 @@ describe('large YAML', () => {
   it('is refused as a configuration, unless it has settings', async () => {
     const load = async (text: string) => loadConfig({ cwd: folder, env: {}, file: await save('c.yml', text) });
     await expect(load(orders)).rejects.toThrow('it is not one map of settings');
-    expect((await load(`# ${'x'.repeat(largeYaml)}\nnodes: 1\n`)).config.nodes).toHaveLength(1);
+    expect((await load(`# ${'x'.repeat(largeYamlLength)}\nnodes: 1\n`)).config.nodes).toHaveLength(1);
   });
 
   it.each([
@@ -107,6 +107,6 @@ describe('large YAML', () => {
     'id: /a\ncmd: x\n...\n\ufeffid: /b\ncmd: x\n',
   ])('that defines apps is read like a small file: %j', async (text) => {
     const [small] = await read(await save('app.yml', text));
-    expect(await read(await save('app.yml', `${text}# ${'x'.repeat(largeYaml)}\n`))).toEqual([small]);
+    expect(await read(await save('app.yml', `${text}# ${'x'.repeat(largeYamlLength)}\n`))).toEqual([small]);
   });
 });

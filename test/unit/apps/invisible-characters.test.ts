@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
 import { readDefinitionFiles } from '../../../src/apps/definitions/files.ts';
-import { invisibleCharacters } from '../../../src/apps/definitions/invisible-characters.ts';
+import { findInvisibleCharacters } from '../../../src/apps/definitions/invisible-characters.ts';
 
 async function warningsOf(text: string): Promise<string[]> {
   const folder = await mkdtemp(join(tmpdir(), 'invisible-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   await writeFile(join(folder, 'app'), text);
-  const [{ document, placeOf } = { document: null }] = await readDefinitionFiles([join(folder, 'app')]);
-  return invisibleCharacters({ ...toDefinitions('app', document), ...(placeOf && { placeOf }) });
+  const [{ document, findPosition } = { document: null }] = await readDefinitionFiles([join(folder, 'app')]);
+  return findInvisibleCharacters({ ...toDefinitions('app', document), ...(findPosition && { findPosition }) });
 }
 
 it.each([

@@ -82,7 +82,7 @@ async function run({ mesos }: { mesos: MesosClient }, options: Partial<JobOption
         written[stream] += text;
       },
       onWaiting: () => {},
-      placeWithinMs: 60_000,
+      placementTimeoutMs: 60_000,
       signal: new AbortController().signal,
       ...options,
     },
@@ -167,7 +167,7 @@ describe('a job', () => {
   it('whose node does not come back is an error', async () => {
     const notes: string[] = [];
     const lost = run(master([offer('a', 2)], [{ state: 'TASK_UNREACHABLE' }]), {
-      returnWithinMs: 1,
+      unreachableTimeoutMs: 1,
       onWaiting: (why) => notes.push(why),
     });
     await expect(lost).rejects.toMatchObject({ code: 'JOB_NOT_RUN', message: expect.stringContaining('unknown') });
@@ -177,7 +177,7 @@ describe('a job', () => {
   it('that fits on no node fails at once if it never can, and otherwise at the timeout', async () => {
     const tooLarge = run(master([], []), {}, { cpus: 8 });
     await expect(tooLarge).rejects.toThrow('it needs 8 cpus, no node has more than 4');
-    const waiting = run(master([], []), { placeWithinMs: 1 });
+    const waiting = run(master([], []), { placementTimeoutMs: 1 });
     await expect(waiting).rejects.toMatchObject({ code: 'JOB_NOT_PLACED' });
   });
 

@@ -130,8 +130,8 @@ describe('patches', () => {
   });
 
   it('reports a malformed path with its line', () => {
-    const { mistakes } = parse('patches:\n  - app: /a\n    set:\n      a..b: 1\n    remove:\n      - uris[x\n');
-    expect(mistakes).toMatchObject([
+    const { errors } = parse('patches:\n  - app: /a\n    set:\n      a..b: 1\n    remove:\n      - uris[x\n');
+    expect(errors).toMatchObject([
       { line: 4, message: expect.stringContaining('must be a path') },
       { line: 6, message: expect.stringContaining('must be a path') },
     ]);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { imagesOf } from '../../../src/apps/definitions/definition.ts';
-import { planChanges, unnoticedFiles } from '../../../src/apps/deployments/plan-changes.ts';
+import { describeUntrackedSources, planChanges } from '../../../src/apps/deployments/plan-changes.ts';
 import type { AppInput, MarathonClient } from '../../../src/clients/marathon.ts';
 
 const source = (commit: string, time: string) => ({ 'devcluster.commit': commit, 'devcluster.time': time });
@@ -30,8 +30,10 @@ it('explains how to restart an app whose files are outside git', () => {
     const change = id === '/new' ? ('create' as const) : ('none' as const);
     return { id, change, differences: [] };
   });
-  expect(unnoticedFiles({ definitions, changes })).toEqual([expect.stringContaining('`devcluster restart-app /same`')]);
-  expect(unnoticedFiles({ definitions: { ...definitions, isUnversioned: false }, changes })).toEqual([]);
+  expect(describeUntrackedSources({ definitions, changes })).toEqual([
+    expect.stringContaining('`devcluster restart-app /same`'),
+  ]);
+  expect(describeUntrackedSources({ definitions: { ...definitions, isUnversioned: false }, changes })).toEqual([]);
 });
 
 it.each(['shop-old', 'shop.bak', 'shops', 'shop2'])('%s is another folder than shop', async (other) => {

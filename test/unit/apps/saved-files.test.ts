@@ -11,8 +11,8 @@ import { parseDotenv } from '../../../src/apps/secrets/dotenv.ts';
 import { createSecretStore } from '../../../src/apps/secrets/store.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { readPins } from '../../../src/runtime/docker/images/lock-file.ts';
-import { readCertificates } from '../../../src/support/certificates.ts';
-import { readTextFile } from '../../../src/support/text-file.ts';
+import { readTextFile } from '../../../src/support/files/text-file.ts';
+import { readCertificates } from '../../../src/support/secrets/certificates.ts';
 
 /** A kind of file, with the spellings of its parts, which may come in any order. */
 interface Kind {

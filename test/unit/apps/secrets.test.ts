@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { renderDefinitions } from '../../../src/apps/definitions/render.ts';
 import { referenceSecrets } from '../../../src/apps/definitions/secret-references.ts';
-import { secretIn, storeConfiguredSecrets } from '../../../src/apps/secrets/configured.ts';
+import { extractSecret, storeConfiguredSecrets } from '../../../src/apps/secrets/configured.ts';
 import { parseDotenv } from '../../../src/apps/secrets/dotenv.ts';
 import { createSecretStore } from '../../../src/apps/secrets/store.ts';
 import { asMac } from '../../support/as-mac.ts';
@@ -97,10 +97,10 @@ describe('the store', () => {
     [' grün ÄÖ \n', ' grün ÄÖ '],
     ['\ufeffsecret\r\n', 'secret'],
   ])('strips the newline and byte order mark from a single line: %j', (text, value) => {
-    expect(secretIn(Buffer.from(text)).toString()).toBe(value);
+    expect(extractSecret(Buffer.from(text)).toString()).toBe(value);
     const utf16 = Buffer.from(`\ufeff${text.replace('\ufeff', '')}`, 'utf16le');
-    expect(secretIn(utf16).toString()).toBe(value);
-    expect(secretIn(utf16.swap16()).toString()).toBe(value);
+    expect(extractSecret(utf16).toString()).toBe(value);
+    expect(extractSecret(utf16.swap16()).toString()).toBe(value);
   });
 
   it.each([
@@ -113,7 +113,7 @@ describe('the store', () => {
     '\xff\xfe\x12\x34\x56\x78',
   ])('keeps every byte of several lines and of binary data: %j', (text) => {
     const bytes = Buffer.from(text, text.includes('\ufeff') ? 'utf8' : 'latin1');
-    expect(secretIn(bytes)).toEqual(bytes);
+    expect(extractSecret(bytes)).toEqual(bytes);
   });
 });
 

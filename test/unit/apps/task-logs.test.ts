@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readPiece } from '../../../src/apps/tasks/files.ts';
+import { readTextChunk } from '../../../src/apps/tasks/files.ts';
 import { timeOfLine } from '../../../src/apps/tasks/line-time.ts';
 import { lastTaskLines, readTaskLogs } from '../../../src/apps/tasks/logs.ts';
 import type { MesosClient, Sandbox } from '../../../src/clients/mesos.ts';
@@ -22,7 +22,7 @@ async function readAll(bytes: Buffer): Promise<string> {
   let text = '';
   let offset = 0;
   for (;;) {
-    const piece = await readPiece((...at) => files(bytes).read(sandbox, ...at), 'stdout', offset);
+    const piece = await readTextChunk((...at) => files(bytes).read(sandbox, ...at), 'stdout', offset);
     if (piece.next === offset) return text;
     offset = piece.next;
     text += piece.text;

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { compareApp } from '../../../src/apps/deployments/differences.ts';
 import type { AppInput } from '../../../src/clients/marathon.ts';
 import { readApp, readAppUpdate, updateApp } from '../../../src/embedded/marathon/model/update.ts';
-import { serialiseApp } from '../../../src/protocols/marathon/definition/normalize.ts';
+import { serializeApp } from '../../../src/protocols/marathon/definition/normalize.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
 import { accepted, config, makeRoot, t0 } from '../marathon-model/make.ts';
 
@@ -21,7 +21,7 @@ it.each(readdirSync(folder))('nothing is left to change once %s is deployed', (f
   const put = update.ok ? updateApp(created.id, update.value, mode, context) : update;
   // Some old forms are only taken by POST.
   for (const deployed of put.ok ? [created, put.value] : [created]) {
-    const answer = JSON.parse(JSON.stringify(serialiseApp(deployed))) as AppInfo;
+    const answer = JSON.parse(JSON.stringify(serializeApp(deployed))) as AppInfo;
     expect(compareApp(answer, fixture.app as AppInput).differences).toEqual([]);
   }
 });

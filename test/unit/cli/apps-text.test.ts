@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Listed, ListedTask } from '../../../src/apps/listed.ts';
-import { appsText } from '../../../src/cli/commands/apps.ts';
+import type { AppListing, ListedTask } from '../../../src/apps/listing.ts';
+import { formatAppsTable } from '../../../src/cli/commands/apps.ts';
 import { createStyle } from '../../../src/cli/terminal/style.ts';
 
 const task = (host: string, state: string): ListedTask => ({
@@ -19,6 +19,6 @@ test('the table of apps names no address on an unreachable node', () => {
   ];
   const counts = { instances: 3, tasksRunning: 2, tasksHealthy: 0, tasksUnhealthy: 0 };
   const document = { id: '/web', ...counts, version: undefined, deployments: [], tasks };
-  const apps: Listed[] = [{ document, instancesRunning: 2, checked: false }];
-  expect(appsText(apps, false, createStyle(false)).split('\n')[1]).toMatch(/10\.0\.0\.2:8000 \+1$/);
+  const apps: AppListing[] = [{ document, instancesRunning: 2, checked: false }];
+  expect(formatAppsTable(apps, false, createStyle(false)).split('\n')[1]).toMatch(/10\.0\.0\.2:8000 \+1$/);
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { commandLinesWith, commandName } from '../../../src/cli/command-name.ts';
+import { createCommandLineAdapter, resolveProgramName } from '../../../src/cli/command-name.ts';
 
 const nameOf = (program: string, { cwd = '/home/anna/shop', ...env }: Record<string, string> = {}) =>
-  commandName({ program, cwd, env: { PATH: '/usr/local/bin:/usr/bin', ...env } });
+  resolveProgramName({ program, cwd, env: { PATH: '/usr/local/bin:/usr/bin', ...env } });
 
 describe('what to type to run devcluster again', () => {
   it('is its name where the shell finds it', () => {
@@ -32,7 +32,7 @@ describe('what to type to run devcluster again', () => {
 });
 
 it('command lines in texts change, and nothing else does', () => {
-  const asTyped = commandLinesWith('npx devcluster', ['up', 'status', 'support-bundle']);
+  const asTyped = createCommandLineAdapter('npx devcluster', ['up', 'status', 'support-bundle']);
   expect(asTyped(['Run `devcluster up`, or eval "$(devcluster status)".\n  devcluster support-bundle'])).toBe(
     'Run `npx devcluster up`, or eval "$(npx devcluster status)".\n  npx devcluster support-bundle',
   );
@@ -41,7 +41,7 @@ it('command lines in texts change, and nothing else does', () => {
 });
 
 it('command lines name the cluster that -c named, once', () => {
-  const asTyped = commandLinesWith('devcluster', ['down', 'up'], 'shop');
+  const asTyped = createCommandLineAdapter('devcluster', ['down', 'up'], 'shop');
   expect(asTyped(['Run `devcluster down -c shop`, then `devcluster up`.'])).toBe(
     'Run `devcluster down -c shop`, then `devcluster -c shop up`.',
   );
@@ -49,7 +49,7 @@ it('command lines name the cluster that -c named, once', () => {
 
 it('command lines name the target that --target named, if they can have one', () => {
   const target = { name: 'shared', commands: ['scale', 'restart-app'] };
-  const asTyped = commandLinesWith('devcluster', ['scale', 'restart', 'restart-app'], undefined, target);
+  const asTyped = createCommandLineAdapter('devcluster', ['scale', 'restart', 'restart-app'], undefined, target);
   expect(asTyped`Run \`devcluster scale ${'/db'} 0\` or \`devcluster restart-app /db\`.`).toBe(
     'Run `devcluster scale --target shared /db 0` or `devcluster restart-app --target shared /db`.',
   );
@@ -58,7 +58,7 @@ it('command lines name the target that --target named, if they can have one', ()
 });
 
 it('values in a text stay as they are, whatever they look like', () => {
-  const asTyped = commandLinesWith('npx devcluster', ['logs', 'up'], 'shop');
+  const asTyped = createCommandLineAdapter('npx devcluster', ['logs', 'up'], 'shop');
   expect(asTyped`It said: ${'Run `devcluster up`.'} See devcluster ${'logs'}, not devcluster ${'0.1.0'}.`).toBe(
     'It said: Run `devcluster up`. See npx devcluster -c shop logs, not devcluster 0.1.0.',
   );
@@ -66,8 +66,8 @@ it('values in a text stay as they are, whatever they look like', () => {
 
 it("another program's -c names no cluster and no target", () => {
   const line = ['devcluster job run -- sh -c ls'];
-  expect(commandLinesWith('devcluster', ['job'], 'shop')(line)).toBe('devcluster -c shop job run -- sh -c ls');
-  expect(commandLinesWith('devcluster', ['job'], undefined, { name: 'shared', commands: ['job'] })(line)).toBe(
+  expect(createCommandLineAdapter('devcluster', ['job'], 'shop')(line)).toBe('devcluster -c shop job run -- sh -c ls');
+  expect(createCommandLineAdapter('devcluster', ['job'], undefined, { name: 'shared', commands: ['job'] })(line)).toBe(
     'devcluster job --target shared run -- sh -c ls',
   );
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { reportDeployments } from '../../../src/cli/deploying/deploying.ts';
+import { reportDeployments } from '../../../src/cli/deploying/change-apps.ts';
 import type { CommandContext } from '../../../src/cli/spec.ts';
 
 test('a removal that completes the upgrade of another app names only what it removed', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { defaultType, describeReply } from '../../../src/cli/commands/dns.ts';
+import { defaultRecordType, formatDnsReply } from '../../../src/cli/commands/dns.ts';
 import type { DnsReply } from '../../../src/protocols/dns-query.ts';
 
 it.each([
@@ -7,7 +7,7 @@ it.each([
   ['_leader._tcp.mesos', 'SRV'],
   ['my_app.marathon.mesos', 'A'],
 ])('looks up %s as %s', (name, type) => {
-  expect(defaultType(name)).toBe(type);
+  expect(defaultRecordType(name)).toBe(type);
 });
 
 it.each([
@@ -16,5 +16,5 @@ it.each([
   ['example.test', 'A', 'NOERROR: example.test has no A record'],
 ] as const)("doesn't show the SOA record as the answer for %s %s", (name, type, text) => {
   const reply = { rcode: 'NOERROR', answers: [], authorities: [{ name: 'mesos', type: 'SOA', data: {} }] };
-  expect(describeReply(name, type, reply as unknown as DnsReply)).toBe(text);
+  expect(formatDnsReply(name, type, reply as unknown as DnsReply)).toBe(text);
 });

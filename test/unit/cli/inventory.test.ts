@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { inventory } from '../../../src/cli/inventory.ts';
+import { buildInventory } from '../../../src/cli/inventory.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { RuntimeKind } from '../../../src/config/types.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
-import { makeSite } from '../cluster/fakes.ts';
+import { makeAllocation } from '../cluster/fakes.ts';
 
 interface Inventory {
   all: { vars: object; hosts: Record<string, Record<string, unknown>> };
@@ -11,8 +11,8 @@ interface Inventory {
 
 function inventoryOf(runtime: RuntimeKind, inNodes: boolean) {
   const config = applyDefaults({}, 'shop');
-  const plan = makePlan({ config, site: makeSite(config), runtime, engine: 'embedded' });
-  const { vars, hosts } = (inventory(plan, { inNodes }) as Inventory).all;
+  const plan = makePlan({ config, allocation: makeAllocation(config), runtime, engine: 'embedded' });
+  const { vars, hosts } = (buildInventory(plan, { inNodes }) as Inventory).all;
   return { vars, host: hosts['node-1']! };
 }
 

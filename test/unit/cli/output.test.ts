@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { sinceOption } from '../../../src/cli/commands/logs.ts';
-import { formatError, reportOf } from '../../../src/cli/errors.ts';
+import { parseSinceOption } from '../../../src/cli/commands/logs.ts';
+import { formatError, toErrorReport } from '../../../src/cli/errors.ts';
 import { createOutput, jsonText, writeNewFile } from '../../../src/cli/terminal/output.ts';
-import { canBeDrawnOn, createPlainProgress } from '../../../src/cli/terminal/progress.ts';
-import { createStyle, textFor, wantsColor } from '../../../src/cli/terminal/style.ts';
+import { canRedrawSteps, createPlainProgress } from '../../../src/cli/terminal/progress.ts';
+import { createStyle, sanitizeFor, wantsColor } from '../../../src/cli/terminal/style.ts';
 import { formatTable } from '../../../src/cli/terminal/table.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 
@@ -36,9 +36,9 @@ describe('text from apps and servers', () => {
   const text = 'a\u001b]0;title\u0007\u001b[31mb';
 
   it('is sanitized for a terminal, and unchanged in a pipe', () => {
-    expect(textFor({ isTTY: true }, text, true)).toBe('a\u001b[31mb\u001b[0m');
-    expect(textFor({ isTTY: true }, text, false)).toBe('ab');
-    expect(textFor({}, text, false)).toBe(text);
+    expect(sanitizeFor({ isTTY: true }, text, true)).toBe('a\u001b[31mb\u001b[0m');
+    expect(sanitizeFor({ isTTY: true }, text, false)).toBe('ab');
+    expect(sanitizeFor({}, text, false)).toBe(text);
   });
 
   it('has its control characters escaped in JSON', () => {
@@ -55,7 +55,7 @@ describe('an error', () => {
   });
 
   it('becomes a document and an exit code', () => {
-    expect(reportOf(error)).toEqual({
+    expect(toErrorReport(error)).toEqual({
       exitCode: 6,
       document: {
         error: { code: 'PORT_IN_USE', message: 'Port 8080 is taken', hint: 'Take another.', details: { port: 8080 } },
@@ -73,7 +73,7 @@ describe('an error', () => {
     ['EMFILE', 3, 'TOO_MANY_FILES'],
     ['EPROTO', 1, 'UNEXPECTED'],
   ])('of the system, %s, has exit code %i', (code, exitCode, name) => {
-    const report = reportOf(Object.assign(new Error(`${code}: something`), { code, path: '/x' }));
+    const report = toErrorReport(Object.assign(new Error(`${code}: something`), { code, path: '/x' }));
     expect(report.exitCode).toBe(exitCode);
     expect(report.document.error.code).toBe(name);
   });
@@ -84,8 +84,8 @@ describe('an error', () => {
   });
 
   it('may be anything that was thrown', () => {
-    expect(reportOf('a text').document.error.message).toBe('a text');
-    expect(reportOf(undefined).exitCode).toBe(1);
+    expect(toErrorReport('a text').document.error.message).toBe('a text');
+    expect(toErrorReport(undefined).exitCode).toBe(1);
   });
 });
 
@@ -158,7 +158,7 @@ describe('progress', () => {
     ['a terminal without a width', terminal, { ...terminal, columns: 0 } as NodeJS.WriteStream, 'xterm', false],
     ['a dumb terminal', terminal, terminal, 'dumb', false],
   ])('on %s: redrawn or not', (_, stdout, stderr, TERM, drawn) => {
-    expect(canBeDrawnOn({ stdout, stderr, env: { TERM } })).toBe(drawn);
+    expect(canRedrawSteps({ stdout, stderr, env: { TERM } })).toBe(drawn);
   });
 });
 
@@ -171,7 +171,7 @@ describe('--since', () => {
     ['1.5h', 5_400_000],
     ['1d', 86_400_000],
   ])('%s is that long ago', (text, ms) => {
-    expect(sinceOption(text, now)).toBe(now - ms);
+    expect(parseSinceOption(text, now)).toBe(now - ms);
   });
 
   it.each([
@@ -180,7 +180,7 @@ describe('--since', () => {
     ['Thu Jan  1 00:00:00 UTC 2026', '2026-01-01T00:00:00Z'],
     ['1 January 2026 00:00 GMT', '2026-01-01T00:00:00Z'],
   ])('may be a date and time: %s', (text, time) => {
-    expect(sinceOption(text, now)).toBe(Date.parse(time));
+    expect(parseSinceOption(text, now)).toBe(Date.parse(time));
   });
 
   it.each([
@@ -191,8 +191,8 @@ describe('--since', () => {
     ['may 5', '30s, 5m'],
     ['yesterday-ish', '30s, 5m'],
   ])("is refused where it isn't clear: %s", (text, hint) => {
-    expect(sinceOption(undefined, now)).toBeUndefined();
-    expect(() => sinceOption(text, now)).toThrow(
+    expect(parseSinceOption(undefined, now)).toBeUndefined();
+    expect(() => parseSinceOption(text, now)).toThrow(
       expect.objectContaining({ kind: 'usage', hint: expect.stringContaining(hint) }),
     );
   });

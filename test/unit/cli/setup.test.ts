@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { initFile, nameFor } from '../../../src/cli/init-file.ts';
-import { statusChanges } from '../../../src/cli/status/changes.ts';
+import { formatInitFile, toClusterName } from '../../../src/cli/init-file.ts';
+import { describeStatusChanges } from '../../../src/cli/status/changes.ts';
 import { formatList, formatTable } from '../../../src/cli/terminal/table.ts';
 import type { StatusDocument } from '../../../src/cluster/status.ts';
 import { parseConfigFile } from '../../../src/config/file.ts';
@@ -13,21 +13,21 @@ describe('the file that init writes', () => {
   const parse = (text: string) => parseConfigFile('/p/devcluster.yml', text, '/p');
 
   it('is valid, also with its commented settings enabled', () => {
-    const { raw, mistakes } = parse(initFile(answers));
-    expect(mistakes).toEqual([]);
+    const { raw, errors } = parse(formatInitFile(answers));
+    expect(errors).toEqual([]);
     expect(raw).toMatchObject({ name: 'shop', nodes: 5, runtime: 'process', samples: false });
-    const used = initFile(answers).replace(/^# (?=[a-z]+:| {2})/gm, '');
+    const used = formatInitFile(answers).replace(/^# (?=[a-z]+:| {2})/gm, '');
     const all = parse(used);
-    expect(all.mistakes).toEqual([]);
+    expect(all.errors).toEqual([]);
     expect(Object.keys(all.raw)).toEqual(expect.arrayContaining(['apps', 'secrets', 'components', 'timeouts']));
   });
 
   it('names the cluster after the folder, whatever that is called', () => {
-    expect(nameFor('My Shop_2')).toBe('my-shop-2');
-    expect(nameFor('2016')).toBe('dev');
+    expect(toClusterName('My Shop_2')).toBe('my-shop-2');
+    expect(toClusterName('2016')).toBe('dev');
     fc.assert(
       fc.property(unicodeText(), (folder) => {
-        expect(nameFor(folder)).toMatch(clusterNamePattern);
+        expect(toClusterName(folder)).toMatch(clusterNamePattern);
       }),
     );
   });
@@ -53,12 +53,12 @@ describe('a status that is watched', () => {
     }) as unknown as StatusDocument;
 
   it('reports only what has changed', () => {
-    expect(statusChanges(status(), status())).toEqual([]);
+    expect(describeStatusChanges(status(), status())).toEqual([]);
     const full = { ...status(), fullDisk: { path: '/state', lacks: 'space' } } as const;
-    expect(statusChanges(status(), full)).toEqual([expect.stringContaining('no space is left for /state')]);
-    expect(statusChanges(full, status())).toEqual(['The disk is no longer full']);
+    expect(describeStatusChanges(status(), full)).toEqual([expect.stringContaining('no space is left for /state')]);
+    expect(describeStatusChanges(full, status())).toEqual(['The disk is no longer full']);
     expect(
-      statusChanges(
+      describeStatusChanges(
         status(),
         status(
           { state: 'degraded', mesos: { leader: null, agents: 0, frameworks: 0, tasksRunning: 0 } },
@@ -73,8 +73,10 @@ describe('a status that is watched', () => {
       'tasks running: 2 → 0',
     ]);
     const services = [{ component: 'marathon', ready: false, state: 'running', leader: false, reason: 'no leader' }];
-    expect(statusChanges(status(), status({}, { services }))).toEqual(['node-1/marathon: not ready, no leader']);
-    expect(statusChanges(status(), { name: 'a', state: 'absent', nodes: [] })).toEqual([
+    expect(describeStatusChanges(status(), status({}, { services }))).toEqual([
+      'node-1/marathon: not ready, no leader',
+    ]);
+    expect(describeStatusChanges(status(), { name: 'a', state: 'absent', nodes: [] })).toEqual([
       'cluster a: running → absent',
       'node-1: gone',
     ]);

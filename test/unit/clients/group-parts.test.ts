@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { groupInParts } from '../../../src/clients/group-parts.ts';
+import { splitGroupDefinition } from '../../../src/clients/group-parts.ts';
 import type { GroupInfo } from '../../../src/protocols/marathon/types.ts';
 
 const group = (id: string, apps: string[], groups: GroupInfo[] = [], more = {}) =>
@@ -23,7 +23,7 @@ test('splits a definition into groups without apps, removed apps, and apps with 
       { id: 'new' },
     ],
   };
-  expect(groupInParts(definition, now)).toEqual({
+  expect(splitGroupDefinition(definition, now)).toEqual({
     groups: {
       id: '/shop',
       enforceRole: true,
@@ -39,7 +39,7 @@ test('splits a definition into groups without apps, removed apps, and apps with 
 
 test('keeps what a definition does not mention', () => {
   const now = group('/shop', ['web'], [group('/shop/data', ['db'])], { enforceRole: false });
-  expect(groupInParts({ id: '/shop', groups: [{ id: 'data', apps: [] }], enforceRole: true }, now)).toEqual({
+  expect(splitGroupDefinition({ id: '/shop', groups: [{ id: 'data', apps: [] }], enforceRole: true }, now)).toEqual({
     groups: { id: '/shop', enforceRole: true, groups: [{ id: '/shop/data' }] },
     removed: ['/shop/data/db'],
     apps: [],

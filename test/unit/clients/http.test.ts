@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { askAny } from '../../../src/clients/http.ts';
+import { requestAnyInstance } from '../../../src/clients/http.ts';
 
 const servers: Server[] = [];
 afterEach(() => {
@@ -19,7 +19,7 @@ async function serve(answer: RequestListener): Promise<string> {
 test('a hanging instance does not use up the timeout of the first request', async () => {
   const urls = [await serve(() => {}), await serve((_request, response) => response.end('here'))];
   // Longer than the test may take.
-  const { body } = await askAny('Marathon', { urls, timeoutMs: 600_000 }, '/ping');
+  const { body } = await requestAnyInstance('Marathon', { urls, timeoutMs: 600_000 }, '/ping');
   expect(String(body)).toBe('here');
 });
 
@@ -29,7 +29,7 @@ test('tries again with the whole timeout if an instance timed out in the first r
   const slow = await serve((_request, response) => {
     if (++requests > 1) response.end('here');
   });
-  const { body } = await askAny('Marathon', { urls: [leaderless, slow], timeoutMs: 600_000 }, '/ping');
+  const { body } = await requestAnyInstance('Marathon', { urls: [leaderless, slow], timeoutMs: 600_000 }, '/ping');
   expect(String(body)).toBe('here');
 });
 
@@ -40,6 +40,8 @@ test('does not try again if no instance timed out, whatever the responses say', 
     response.writeHead(503).end('no answer from the leader');
   };
   const urls = [await serve(leaderless), await serve(leaderless)];
-  await expect(askAny('Marathon', { urls }, '/ping')).rejects.toMatchObject({ code: 'SERVICE_UNREACHABLE' });
+  await expect(requestAnyInstance('Marathon', { urls }, '/ping')).rejects.toMatchObject({
+    code: 'SERVICE_UNREACHABLE',
+  });
   expect(requests).toBe(2);
 });

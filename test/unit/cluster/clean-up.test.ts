@@ -3,15 +3,19 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import {
+  describeOrphanedCluster,
+  findOrphanedClusters,
+  removeOrphanedCluster,
+} from '../../../src/cluster/cleanup/orphaned-clusters.ts';
 import type { ClusterContext } from '../../../src/cluster/context.ts';
 import { down } from '../../../src/cluster/down.ts';
-import { type ClusterRecord, createRecords } from '../../../src/cluster/record.ts';
-import { describeRemnant, findRemnants, removeRemnant } from '../../../src/cluster/remnants.ts';
-import { undoUp } from '../../../src/cluster/undo-up.ts';
+import { type ClusterRecord, createRecordStore } from '../../../src/cluster/state/record.ts';
+import { undoUp } from '../../../src/cluster/up/undo.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 import { type FakeRuntime, fakeProbe, fakeRuntime } from './fakes.ts';
 
 let folder: string;
@@ -23,7 +27,7 @@ beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'devcluster-clean-up-'));
   runtime = fakeRuntime();
   warnings = [];
-  const records = createRecords({ XDG_STATE_HOME: folder });
+  const records = createRecordStore({ XDG_STATE_HOME: folder });
   let plan: ClusterRecord['plan'];
   context = {
     records: {
@@ -33,10 +37,10 @@ beforeEach(async () => {
         return records.write(record);
       },
     },
-    progress: { ...silentProgress, warn: (text) => warnings.push(text) },
+    progress: { ...noProgress, warn: (text) => warnings.push(text) },
     signal: new AbortController().signal,
     runtime: async () => runtime,
-    survey: async () => undefined,
+    detectDocker: async () => undefined,
     probe: fakeProbe(() => plan!),
   };
 });
@@ -128,16 +132,16 @@ describe('prune', () => {
   it('keeps the data of a kept cluster whose up was killed', async () => {
     await keepData();
     await failToBringUp(true);
-    const remnants = await findRemnants(context);
-    expect(remnants.map(describeRemnant)).toEqual([`${unfinished}; its data is kept`]);
-    expect(await removeRemnant(context, remnants[0]!)).toBe(true);
+    const remnants = await findOrphanedClusters(context);
+    expect(remnants.map(describeOrphanedCluster)).toEqual([`${unfinished}; its data is kept`]);
+    expect(await removeOrphanedCluster(context, remnants[0]!)).toBe(true);
     expect([await phase(), existsSync(volume())]).toEqual(['kept', true]);
-    expect(await findRemnants(context)).toEqual([]);
+    expect(await findOrphanedClusters(context)).toEqual([]);
   });
 
   it('says when volumes would be deleted', async () => {
     await failToBringUp(true);
-    const lines = async () => (await findRemnants(context)).map(describeRemnant);
+    const lines = async () => (await findOrphanedClusters(context)).map(describeOrphanedCluster);
     expect(await lines()).toEqual([unfinished]);
     await addVolume();
     expect(await lines()).toEqual([`${unfinished}; its data is kept`]);
@@ -149,16 +153,16 @@ describe('prune', () => {
 
   it('leaves a cluster that became ready while the user was asked', async () => {
     await failToBringUp(true);
-    const [remnant] = await findRemnants(context);
+    const [remnant] = await findOrphanedClusters(context);
     await bringUp();
-    expect(await removeRemnant(context, remnant!)).toBe(false);
+    expect(await removeOrphanedCluster(context, remnant!)).toBe(false);
     expect(await phase()).toBe('up');
   });
 
   it("leaves a newer version's cluster", async () => {
     await bringUp();
     await writeFile(recordFile(), '{"format":2,"name":"test"}');
-    expect(await findRemnants(context)).toEqual([]);
+    expect(await findOrphanedClusters(context)).toEqual([]);
     expect(warnings).toEqual([expect.stringContaining("'test' is left alone: ")]);
   });
 });

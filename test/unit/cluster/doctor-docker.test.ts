@@ -4,42 +4,45 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
-  type EngineInfo,
+  checkDockerHost,
+  checkDockerMemory,
+  checkEngineVersion,
+  checkProxies,
+  type DockerHostInfo,
+  judgeImageSet,
   judgeLimits,
-  judgeSet,
-  machine,
-  memory,
-  proxies,
-  whoAnswers,
 } from '../../../src/cluster/doctor/docker.ts';
 import { runChecks } from '../../../src/cluster/doctor/doctor.ts';
-import { cgroupsOf, imageSets, referencesOf } from '../../../src/components/image-sets.ts';
+import { imageSets, listImageReferences, readCgroupVersion } from '../../../src/components/image-sets.ts';
 
 const amd64 = { arch: 'amd64', cgroups: 'v2' } as const;
 /** Recorded answers of engines about themselves. */
-const recorded = (name: string): EngineInfo =>
+const recorded = (name: string): DockerHostInfo =>
   JSON.parse(readFileSync(new URL(`../../fixtures/docker/engine-${name}.json`, import.meta.url), 'utf8')).info;
 
 describe('the check of the Docker host', () => {
   it('has no findings for a suitable engine', () => {
-    expect(machine({ OperatingSystem: 'Debian', Driver: 'overlay2' }, amd64)).toEqual({
+    expect(checkDockerHost({ OperatingSystem: 'Debian', Driver: 'overlay2' }, amd64)).toEqual({
       state: 'ok',
       title: 'The Docker host: Debian, cgroup v2, storage overlay2',
     });
-    expect(memory({ MemTotal: 16e9, NCPU: 8 })?.state).toBe('ok');
-    expect(proxies({})).toBeUndefined();
+    expect(checkDockerMemory({ MemTotal: 16e9, NCPU: 8 })?.state).toBe('ok');
+    expect(checkProxies({})).toBeUndefined();
     expect(judgeLimits(8192, 1_048_576).state).toBe('ok');
   });
 
   it('reports limitations, with a hint', () => {
-    expect(machine({ Driver: 'vfs' }, amd64)).toMatchObject({ state: 'warning', hint: expect.stringContaining('vfs') });
-    expect(machine({ SecurityOptions: ['name=rootless'] }, amd64).state).toBe('note');
-    expect(machine({ OperatingSystem: 'Docker Desktop' }, amd64)).toMatchObject({
+    expect(checkDockerHost({ Driver: 'vfs' }, amd64)).toMatchObject({
+      state: 'warning',
+      hint: expect.stringContaining('vfs'),
+    });
+    expect(checkDockerHost({ SecurityOptions: ['name=rootless'] }, amd64).state).toBe('note');
+    expect(checkDockerHost({ OperatingSystem: 'Docker Desktop' }, amd64)).toMatchObject({
       state: 'note',
       hint: expect.stringContaining('published ports'),
     });
-    expect(memory({ MemTotal: 2e9 })?.state).toBe('note');
-    expect(memory({ MemTotal: 5e8 })?.state).toBe('warning');
+    expect(checkDockerMemory({ MemTotal: 2e9 })?.state).toBe('note');
+    expect(checkDockerMemory({ MemTotal: 5e8 })?.state).toBe('warning');
     expect(judgeLimits(100, 256)).toMatchObject({ state: 'warning', hint: expect.stringContaining('ulimit') });
   });
 
@@ -51,18 +54,18 @@ describe('the check of the Docker host', () => {
     ['28.5-rootless', 'warning', 'no cgroups, storage overlay2, rootless', 'a block of ports'],
   ])('describes engine %s', (name, state, title, hint) => {
     const info = recorded(name);
-    const finding = machine(info, { arch: 'amd64', cgroups: cgroupsOf(info) });
+    const finding = checkDockerHost(info, { arch: 'amd64', cgroups: readCgroupVersion(info) });
     expect(finding).toMatchObject({ state, title: expect.stringContaining(title) });
     expect(finding.hint ?? '').toContain(hint);
   });
 
   it('warns that Podman is not supported', () => {
     const docker = { version: '28.5.2', apiVersion: '1.51', os: 'linux', arch: 'amd64' };
-    expect(whoAnswers(docker, 'unix:///d.sock')).toEqual({
+    expect(checkEngineVersion(docker, 'unix:///d.sock')).toEqual({
       state: 'ok',
       title: 'Docker 28.5.2 (API 1.51, linux/amd64) answers at unix:///d.sock',
     });
-    expect(whoAnswers({ ...docker, version: '5.8.6', podman: true }, 'unix:///d.sock')).toMatchObject({
+    expect(checkEngineVersion({ ...docker, version: '5.8.6', podman: true }, 'unix:///d.sock')).toMatchObject({
       state: 'warning',
       title: expect.stringMatching(/^Podman 5\.8\.6 .*supports only Docker engines$/),
       hint: expect.stringContaining('--runtime process'),
@@ -70,14 +73,14 @@ describe('the check of the Docker host', () => {
   });
 
   it('hides the password of a proxy', () => {
-    const told = proxies({ HttpsProxy: 'http://me:secret@proxy:3128', NoProxy: 'localhost' });
+    const told = checkProxies({ HttpsProxy: 'http://me:secret@proxy:3128', NoProxy: 'localhost' });
     expect(JSON.stringify(told)).not.toContain('secret');
     expect(told?.hint).toContain('localhost');
   });
 
   it('works with an engine that omits all fields', () => {
-    expect(machine({}, amd64).title).toContain('unknown');
-    expect(memory({})).toBeUndefined();
+    expect(checkDockerHost({}, amd64).title).toContain('unknown');
+    expect(checkDockerMemory({})).toBeUndefined();
   });
 });
 
@@ -85,7 +88,7 @@ describe('which set of images suits an engine', () => {
   const states = (arch: string, cgroups: 'v1' | 'v2' | 'none') =>
     Object.fromEntries(
       Object.entries(imageSets).map(([name, set]) => {
-        const { state, title } = judgeSet(name as keyof typeof imageSets, set, { arch, cgroups }, 'none is here');
+        const { state, title } = judgeImageSet(name as keyof typeof imageSets, set, { arch, cgroups }, 'none is here');
         return [name, title.includes('by default') ? 'default' : state];
       }),
     );
@@ -113,6 +116,6 @@ describe('doctor', () => {
 });
 
 it("counts the image with the agents' docker command among those of a set", () => {
-  expect(referencesOf(imageSets.apache)).toContain('docker:28-cli');
-  expect(referencesOf(imageSets.clusterd)).not.toContain('docker:28-cli');
+  expect(listImageReferences(imageSets.apache)).toContain('docker:28-cli');
+  expect(listImageReferences(imageSets.clusterd)).not.toContain('docker:28-cli');
 });

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readVmStat, runChecks } from '../../../src/cluster/doctor/doctor.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
-import { makeSite } from './fakes.ts';
+import { makeAllocation } from './fakes.ts';
 
 /** The output of `doctor` if there is something else than a working engine. */
 describe('doctor', () => {
@@ -81,11 +81,11 @@ describe('doctor', () => {
 
   it('reports the DNS port that an existing cluster has, whatever this user could open', async () => {
     const config = applyDefaults({}, 'test');
-    const site = makeSite(config);
+    const site = makeAllocation(config);
     const dns = { host: '127.9.0.1', port: 53 };
     const nodes = site.nodes.map((node) => ({ ...node, published: { ...node.published, dns } }));
     const inDocker = { ...site, nodes, forwarded: true, subnet: '10.210.0.0/24' };
-    const plan = makePlan({ config, site: inDocker, runtime: 'docker', engine: 'embedded' });
+    const plan = makePlan({ config, allocation: inDocker, runtime: 'docker', engine: 'embedded' });
     const checks = await runChecks({ root: folder, env: { DOCKER_HOST: `unix://${folder}/none` }, plan });
     expect(checks).toContainEqual({ name: 'dns-port', state: 'ok', title: "Mesos-DNS of 'test' has port 53" });
   });

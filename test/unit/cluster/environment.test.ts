@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { pastProxy } from '../../../src/runtime/past-proxy.ts';
+import { buildNoProxyVariables } from '../../../src/runtime/no-proxy.ts';
 
 const cluster = {
   addresses: ['127.9.0.1', '127.9.0.2'],
@@ -15,5 +15,5 @@ it.each([
   ['a proxy and exceptions', { HTTPS_PROXY: 'http://proxy:1', no_proxy: 'a, b', NO_PROXY: 'b,c' }, `a,b,c,${hosts}`],
   ['exceptions for all', { ALL_PROXY: 'http://proxy:1', NO_PROXY: '*' }, '*'],
 ])('with %s', (_what, env, list) => {
-  expect(pastProxy(env, cluster)).toEqual(list === undefined ? {} : { no_proxy: list, NO_PROXY: list });
+  expect(buildNoProxyVariables(env, cluster)).toEqual(list === undefined ? {} : { no_proxy: list, NO_PROXY: list });
 });

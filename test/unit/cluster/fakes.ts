@@ -2,15 +2,15 @@ import type { probe } from '../../../src/cluster/readiness/probes.ts';
 import type { Health } from '../../../src/components/definition.ts';
 import type { ClusterConfig } from '../../../src/config/types.ts';
 import type { OtherProgram } from '../../../src/migrations/node-programs.ts';
-import type { ClusterPlan, NodePlan, NodeSite, ServicePlan, Site } from '../../../src/plan/types.ts';
+import type { Allocation, ClusterPlan, NodeAllocation, NodePlan, ServicePlan } from '../../../src/plan/types.ts';
 import { standardPorts } from '../../../src/plan/types.ts';
 import type { Component } from '../../../src/protocols/components.ts';
 import type { FoundCluster, Runtime, UnitEvent, UnitState } from '../../../src/runtime/types.ts';
 
 /** Places on 127.9.9.x; nothing is listened on. */
-export function makeSite(config: ClusterConfig): Site {
+export function makeAllocation(config: ClusterConfig): Allocation {
   return {
-    nodes: config.nodes.map((node, i): NodeSite => {
+    nodes: config.nodes.map((node, i): NodeAllocation => {
       const address = `127.9.9.${i + 1}`;
       return {
         name: node.name,
@@ -18,12 +18,12 @@ export function makeSite(config: ClusterConfig): Site {
         ports: standardPorts,
         published: Object.fromEntries(
           Object.entries(standardPorts).map(([name, port]) => [name, { host: address, port }]),
-        ) as NodeSite['published'],
+        ) as NodeAllocation['published'],
         taskPorts: { begin: 20000 + i * 100, end: 20000 + i * 100 + (node.taskPorts ?? 20) - 1 },
         dataDir: `/nowhere/${node.name}/data`,
       };
     }),
-    remarks: [],
+    warnings: [],
     nodeBinary: process.execPath,
     samplesDir: '/nowhere/samples',
   };
@@ -71,7 +71,7 @@ export function fakeRuntime(logText = 'the last words'): FakeRuntime {
     },
     async reserve(request, known) {
       calls.push(`reserve${known ? ' known' : ''}`);
-      return makeSite({
+      return makeAllocation({
         nodes: request.nodes.map((node) => ({ ...node })),
       } as unknown as ClusterConfig);
     },
@@ -166,7 +166,7 @@ export function fakeProbe(plan: () => ClusterPlan, notReady: ReadonlyMap<string,
                 agents: new Set(
                   plan()
                     .nodes.filter((each) => !notReady.has(`${each.name}/mesos-agent`))
-                    .map((each) => `${each.site.address}:${each.site.ports['mesos-agent']}`),
+                    .map((each) => `${each.allocation.address}:${each.allocation.ports['mesos-agent']}`),
                 ),
                 frameworks: [{ name: 'marathon', active: !notReady.has('framework') }],
                 tasksRunning: 2,

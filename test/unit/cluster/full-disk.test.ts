@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { lackOf } from '../../../src/cluster/full-disk.ts';
+import { findExhaustedResource } from '../../../src/cluster/state/full-disk.ts';
 
 const roomy = { bsize: 4096, blocks: 1e7, bfree: 1e6, bavail: 5e5, files: 1e6, ffree: 1e5 };
 
@@ -14,6 +14,6 @@ describe('a disk', () => {
     ["that doesn't count inodes", { files: 0, ffree: 0 }, false, undefined],
     ['without a size', { blocks: 0, bfree: 0, bavail: 0 }, false, undefined],
   ])('%s', (_, figures, isRoot, lacks) => {
-    expect(lackOf({ ...roomy, ...figures }, isRoot)).toBe(lacks);
+    expect(findExhaustedResource({ ...roomy, ...figures }, isRoot)).toBe(lacks);
   });
 });

@@ -7,18 +7,18 @@ import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import type { Style } from '../../../src/cli/spec.ts';
 import { formatStatus } from '../../../src/cli/status/text.ts';
+import { findEndedSandboxes, removeEndedSandboxes } from '../../../src/cluster/cleanup/ended-sandboxes.ts';
 import { type ClusterContext, openCluster } from '../../../src/cluster/context.ts';
 import { down } from '../../../src/cluster/down.ts';
-import { findEndedSandboxes, removeEndedSandboxes } from '../../../src/cluster/ended-sandboxes.ts';
-import { type ClusterRecord, createRecords } from '../../../src/cluster/record.ts';
-import { clusterStatus } from '../../../src/cluster/status.ts';
+import { type ClusterRecord, createRecordStore } from '../../../src/cluster/state/record.ts';
+import { fetchClusterStatus } from '../../../src/cluster/status.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { loadConfig } from '../../../src/config/load.ts';
-import { writeClaims } from '../../../src/runtime/places/claims.ts';
-import { reserveSite } from '../../../src/runtime/places/reserve.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { writeClaims } from '../../../src/runtime/allocation/claims.ts';
+import { reserveAllocation } from '../../../src/runtime/allocation/reserve.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 import { noSmallDisk, openSmallDisk } from '../../support/small-disk.ts';
-import { freePorts } from '../runtime/sites.ts';
+import { freePorts } from '../runtime/allocations.ts';
 import { fakeProbe, fakeRuntime } from './fakes.ts';
 
 let folder: string;
@@ -30,11 +30,11 @@ beforeEach(async () => {
 
 /** A cluster after `down --keep-data`, with real ports and fake nodes. */
 async function keptCluster(stateHome = folder) {
-  const records = createRecords({ XDG_STATE_HOME: stateHome });
+  const records = createRecordStore({ XDG_STATE_HOME: stateHome });
   const runtime = fakeRuntime();
   const places = { paths: records.paths.cluster('test'), claimsFolder: join(folder, 'claims') };
   const options = { ...places, nodeBinary: 'node', samplesDir: '/', standard: await freePorts() };
-  runtime.reserve = (request, known) => reserveSite(request, known, { ...options, isRunning: async () => false });
+  runtime.reserve = (request, known) => reserveAllocation(request, known, { ...options, isRunning: async () => false });
   let plan: ClusterRecord['plan'];
   const write = (record: ClusterRecord) => {
     plan = record.plan ?? plan;
@@ -42,14 +42,14 @@ async function keptCluster(stateHome = folder) {
   };
   const context: ClusterContext = {
     records: { ...records, write },
-    progress: silentProgress,
+    progress: noProgress,
     signal: new AbortController().signal,
     runtime: async () => runtime,
-    survey: async () => undefined,
+    detectDocker: async () => undefined,
     probe: fakeProbe(() => plan!),
   };
   const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test', runtime: 'process' } });
-  const bringUp = async () => (await up(context, { loaded, keepFailed: false, wait: false })).record.site.nodes;
+  const bringUp = async () => (await up(context, { loaded, keepFailed: false, wait: false })).record.allocation.nodes;
   const nodes = await bringUp();
   await down(context, 'test', { keepData: true, wait: false });
   return { context, nodes, bringUp };
@@ -78,7 +78,7 @@ it('stays as it is while another cluster has its task ports', async () => {
   await mkdir(rival);
   await writeClaims(join(folder, 'claims'), rival, [nodes[0]!.taskPorts]);
   await expect(bringUp()).rejects.toMatchObject({ code: 'TASK_PORTS_IN_USE' });
-  expect(await context.records.read('test')).toMatchObject({ phase: 'kept', site: { nodes } });
+  expect(await context.records.read('test')).toMatchObject({ phase: 'kept', allocation: { nodes } });
 });
 
 it('is reported as kept by commands that need it to run', async () => {
@@ -92,7 +92,7 @@ it('is reported as kept by commands that need it to run', async () => {
 
 it('is reported as kept by `status` until `down` removes the data', async () => {
   const { context } = await keptCluster();
-  const shown = async () => formatStatus(await clusterStatus(context, 'test'), {} as Style);
+  const shown = async () => formatStatus(await fetchClusterStatus(context, 'test'), {} as Style);
   expect(await shown()).toBe("The cluster 'test' is down. Its data is kept: `devcluster up` starts it with that.");
   await down(context, 'test', { keepData: false, wait: false });
   expect(await shown()).toContain("There is no cluster 'test'");

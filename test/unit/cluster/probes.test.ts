@@ -5,10 +5,10 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { probe } from '../../../src/cluster/readiness/probes.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
-import { makeSite } from './fakes.ts';
+import { makeAllocation } from './fakes.ts';
 
 const config = applyDefaults({}, 'test');
-const plan = makePlan({ config, site: makeSite(config), runtime: 'process', engine: 'embedded' });
+const plan = makePlan({ config, allocation: makeAllocation(config), runtime: 'process', engine: 'embedded' });
 const [node] = plan.nodes;
 const planned = node!.units.flatMap(({ services }) => services).find(({ component }) => component === 'mesos-dns')!;
 

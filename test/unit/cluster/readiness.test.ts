@@ -3,12 +3,12 @@ import { awaitReady } from '../../../src/cluster/readiness/readiness.ts';
 import type { ReadinessOptions } from '../../../src/cluster/readiness/state.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
-import type { Progress } from '../../../src/support/progress.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
-import { fakeProbe, makeSite } from './fakes.ts';
+import type { Progress } from '../../../src/support/logging/progress.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
+import { fakeProbe, makeAllocation } from './fakes.ts';
 
 const config = applyDefaults({}, 'test');
-const plan = makePlan({ config, site: makeSite(config), runtime: 'process', engine: 'embedded' });
+const plan = makePlan({ config, allocation: makeAllocation(config), runtime: 'process', engine: 'embedded' });
 
 /** Marathon as one on a JVM. */
 const slow: typeof plan = {
@@ -30,7 +30,7 @@ function wait(more: Partial<ReadinessOptions> = {}, notReady = new Map<string, s
     nodes: plan.nodes,
     timeoutSeconds: 60,
     serviceTimeoutSeconds: 60,
-    progress: silentProgress,
+    progress: noProgress,
     signal: new AbortController().signal,
     eventsOnlyMs: 0,
     contention: () => 1,
@@ -177,7 +177,7 @@ describe('waiting until a cluster is ready', () => {
           nodes: slow.nodes,
           timeoutSeconds: 300,
           probe: fakeProbe(() => slow, notReady),
-          progress: { ...silentProgress, note: (text) => void notes.push(text) },
+          progress: { ...noProgress, note: (text) => void notes.push(text) },
         },
         notReady,
       );
@@ -232,7 +232,7 @@ describe('waiting until a cluster is ready', () => {
 
   it('works without a master if the cluster has none', async () => {
     const config = applyDefaults({ only: ['zookeeper'] }, 'test');
-    const ensemble = makePlan({ config, site: makeSite(config), runtime: 'process', engine: 'embedded' });
+    const ensemble = makePlan({ config, allocation: makeAllocation(config), runtime: 'process', engine: 'embedded' });
     expect(await wait({ plan: ensemble, nodes: ensemble.nodes }).result).toEqual({
       ready: true,
       leaders: { zookeeper: 'node-1' },
@@ -250,7 +250,7 @@ describe('waiting until a cluster is ready', () => {
   it('reports what it is waiting for, and the leaders at the end', async () => {
     const told: string[] = [];
     const progress: Progress = {
-      ...silentProgress,
+      ...noProgress,
       steps: (titles) =>
         titles.map((title) => ({
           update: (text) => told.push(`${title}: ${text}`),

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterContext } from '../../../src/cluster/context.ts';
-import { createRecords } from '../../../src/cluster/record.ts';
+import { createRecordStore } from '../../../src/cluster/state/record.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { ClusterPlan } from '../../../src/plan/types.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 import { releases } from '../../support/released.ts';
 import { fakeProbe, fakeRuntime } from './fakes.ts';
 
@@ -18,7 +18,7 @@ let context: ClusterContext;
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'devcluster-stored-'));
-  const records = createRecords({ XDG_STATE_HOME: folder });
+  const records = createRecordStore({ XDG_STATE_HOME: folder });
   const runtime = fakeRuntime();
   let plan: ClusterPlan | undefined;
   context = {
@@ -29,10 +29,10 @@ beforeEach(async () => {
         return records.write(record);
       },
     },
-    progress: silentProgress,
+    progress: noProgress,
     signal: new AbortController().signal,
     runtime: async () => runtime,
-    survey: async () => undefined,
+    detectDocker: async () => undefined,
     probe: fakeProbe(() => plan!, new Map()),
   };
 });
@@ -88,9 +88,9 @@ describe('the keys of cluster.json', () => {
         "plan":{"endpoints":{},"nodes":[{"site":{"address":"127.9.9.1","published":{}},"units":[]}]}}`,
     );
     const record = await context.records.read('test');
-    expect(record?.site?.remarks).toEqual(['a port has moved']);
-    expect(record?.leftPlaces).toEqual([{ name: 'node-2' }]);
-    expect(record?.plan?.nodes[0]?.site.address).toBe('127.9.9.1');
+    expect(record?.allocation?.warnings).toEqual(['a port has moved']);
+    expect(record?.removedNodeAllocations).toEqual([{ name: 'node-2' }]);
+    expect(record?.plan?.nodes[0]?.allocation.address).toBe('127.9.9.1');
   });
 
   it("don't affect names that the user chose", async () => {

@@ -2,18 +2,18 @@ import { chown, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { credentialsOf } from '../../../src/cluster/access/credentials.ts';
 import type { ClusterContext } from '../../../src/cluster/context.ts';
-import { credentialsOf } from '../../../src/cluster/credentials.ts';
 import { down, downAll } from '../../../src/cluster/down.ts';
-import { nodeFault, restart, start, stop } from '../../../src/cluster/lifecycle.ts';
+import { applyNodeFault, restart, start, stop } from '../../../src/cluster/lifecycle.ts';
 import { listClusters } from '../../../src/cluster/list.ts';
-import { type ClusterRecord, createRecords, type PlannedRecord } from '../../../src/cluster/record.ts';
-import { clusterStatus } from '../../../src/cluster/status.ts';
+import { type ClusterRecord, createRecordStore, type PlannedRecord } from '../../../src/cluster/state/record.ts';
+import { fetchClusterStatus } from '../../../src/cluster/status.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { type ConfigSources, loadConfig } from '../../../src/config/load.ts';
-import { secretStore } from '../../../src/operations/secrets.ts';
+import { openSecretStore } from '../../../src/operations/secrets.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skipped } from '../../support/skipped.ts';
 import { type FakeRuntime, fakeProbe, fakeRuntime } from './fakes.ts';
 
@@ -35,7 +35,7 @@ beforeEach(async () => {
   abort = new AbortController();
   notReady = new Map();
   notes = [];
-  const records = createRecords({ XDG_STATE_HOME: folder });
+  const records = createRecordStore({ XDG_STATE_HOME: folder });
   let plan: ClusterRecord['plan'];
   context = {
     records: {
@@ -45,10 +45,10 @@ beforeEach(async () => {
         return records.write(record);
       },
     },
-    progress: { ...silentProgress, note: (text) => notes.push(text), warn: (text) => notes.push(text) },
+    progress: { ...noProgress, note: (text) => notes.push(text), warn: (text) => notes.push(text) },
     signal: abort.signal,
     runtime: async () => runtime,
-    survey: async () => noDocker,
+    detectDocker: async () => noDocker,
     probe: fakeProbe(() => plan!, notReady),
   };
 });
@@ -107,7 +107,7 @@ describe('up', () => {
         throw new DevclusterError('missing', 'NO_SUBNET_LEFT', 'There is no free subnet for the cluster');
       };
       context.runtime = async (kind) => (kind === 'docker' ? docker : processes);
-      context.survey = async () => ({ available: true, ...engine });
+      context.detectDocker = async () => ({ available: true, ...engine });
     });
 
     it('falls back to processes when Docker has no addresses for the cluster, and says why', async () => {
@@ -151,8 +151,8 @@ describe('up', () => {
 
   it('resumes paused and disconnected nodes, and starts stopped services', async () => {
     await bringUp();
-    await nodeFault(context, 'test', 'pause', 'node-1', { wait: false });
-    await nodeFault(context, 'test', 'partition', 'node-3', { wait: false });
+    await applyNodeFault(context, 'test', 'pause', 'node-1', { wait: false });
+    await applyNodeFault(context, 'test', 'partition', 'node-3', { wait: false });
     await stop(context, 'test', { part: 'node-2/marathon', wait: false });
     runtime.calls.length = 0;
     expect((await bringUp()).outcome).toBe('repaired');
@@ -173,7 +173,7 @@ describe('up', () => {
   ])('starts the stopped services of a paused node: %s', async (_, command) => {
     await bringUp();
     await stop(context, 'test', { part: 'node-2/marathon', wait: false });
-    await nodeFault(context, 'test', 'pause', 'node-2', { wait: false });
+    await applyNodeFault(context, 'test', 'pause', 'node-2', { wait: false });
     runtime.calls.length = 0;
     await command();
     const onNode = runtime.calls.filter((call) => call.includes('node-2'));
@@ -211,7 +211,7 @@ describe('up', () => {
     const { outcome } = await bringUp();
     expect(outcome).toBe('changed');
     expect(runtime.calls).toEqual(['reserve known', 'stop node-1', 'start node-1', 'stop node-3', 'start node-3']);
-    const { nodes } = await clusterStatus(context, 'test');
+    const { nodes } = await fetchClusterStatus(context, 'test');
     expect(nodes.map(({ warning }) => warning)).toEqual([
       undefined,
       'it runs devcluster 9.0.0, which is newer than this one',
@@ -230,14 +230,14 @@ describe('up', () => {
       runtime.units.set('node-2', 'failed');
       return { ready: false as const, reason: 'it does not listen' };
     };
-    const { nodes } = await clusterStatus({ ...context, probe }, 'test');
+    const { nodes } = await fetchClusterStatus({ ...context, probe }, 'test');
     expect(nodes[1]).toMatchObject({ state: 'failed', failure: { cause: 'unknown', restart: 'none' } });
   });
 
   it('brings back nodes that are down before a rolling restart', async () => {
     await bringUp({ nodes: 5 });
-    await nodeFault(context, 'test', 'partition', 'node-2', { wait: false });
-    await nodeFault(context, 'test', 'pause', 'node-3', { wait: false });
+    await applyNodeFault(context, 'test', 'partition', 'node-2', { wait: false });
+    await applyNodeFault(context, 'test', 'pause', 'node-3', { wait: false });
     await stop(context, 'test', { part: 'node-4/zookeeper', wait: false });
     runtime.units.set('node-5', 'failed');
     for (const node of ['node-1', 'node-2']) runtime.others.set(node, { age: 'older' });
@@ -322,9 +322,9 @@ describe('up', () => {
       ['node-1', 'node-2', 'node-3', 'node-4'],
     ];
     expect(known).toEqual([undefined, four, four, four, four]);
-    expect((await record())?.leftPlaces).toBeUndefined();
+    expect((await record())?.removedNodeAllocations).toBeUndefined();
     await bringUp({ nodes: 3 });
-    expect((await record())?.site?.nodes.map(({ name }) => name)).toEqual(three);
+    expect((await record())?.allocation?.nodes.map(({ name }) => name)).toEqual(three);
   });
 
   it('refuses another engine of a component, also over data that was kept', async () => {
@@ -519,11 +519,11 @@ describe.skipIf(skipped(process.getuid?.() === 0, "another user's clusters", 'it
       await expect(bringUp()).rejects.toMatchObject({ kind: 'conflict', code: 'OTHERS_FOLDER' });
       await expect(start(context, 'test', { wait: false })).rejects.toMatchObject({ code: 'OTHERS_FOLDER' });
       expect(runtime.calls).toEqual([]);
-      await expect(secretStore({ env: { XDG_STATE_HOME: folder } }, 'test').set('PASSWORD', 'x')).rejects.toMatchObject(
-        {
-          code: 'OTHERS_FOLDER',
-        },
-      );
+      await expect(
+        openSecretStore({ env: { XDG_STATE_HOME: folder } }, 'test').set('PASSWORD', 'x'),
+      ).rejects.toMatchObject({
+        code: 'OTHERS_FOLDER',
+      });
       await expect(down(context, 'test', { keepData: true, wait: false })).rejects.toMatchObject({
         code: 'OTHERS_FOLDER',
       });
@@ -555,7 +555,7 @@ describe('down', () => {
   ])('works with %s record, unless the data has to be kept', async (_what, text, code) => {
     await bringUp();
     await writeFile(join(folder, 'devcluster', 'test', 'cluster.json'), text);
-    await expect(clusterStatus(context, 'test')).rejects.toMatchObject({ code });
+    await expect(fetchClusterStatus(context, 'test')).rejects.toMatchObject({ code });
     await expect(down(context, 'test', { keepData: true, wait: false })).rejects.toMatchObject({ code });
     expect(await context.records.names()).toEqual(['test']);
     expect(await down(context, 'test', { keepData: false, wait: false })).toBe(true);
@@ -566,7 +566,7 @@ describe('down', () => {
     await bringUp();
     await down(context, 'test', { keepData: true, wait: false });
     expect(runtime.calls.at(-1)).toBe('remove test but its data');
-    expect((await clusterStatus(context, 'test')).state).toBe('absent');
+    expect((await fetchClusterStatus(context, 'test')).state).toBe('absent');
     runtime.calls.length = 0;
     expect((await bringUp()).outcome).toBe('created');
     expect(runtime.calls[0]).toBe('reserve known');
@@ -593,13 +593,13 @@ describe('down', () => {
     };
     await expect(bringUp()).rejects.toMatchObject({ code: 'UNEXPECTED' });
     expect(runtime.calls.at(-1)).toBe('remove test but its data');
-    expect(await record()).toMatchObject({ phase: 'kept', site: kept!.site });
+    expect(await record()).toMatchObject({ phase: 'kept', allocation: kept!.allocation });
   });
 
   it('keeps the data where it is, whatever auto would choose now', async () => {
     await bringUp();
     await down(context, 'test', { keepData: true, wait: false });
-    context.survey = async () => ({ available: true, version: '28', traits: {}, images: new Set() }) as never;
+    context.detectDocker = async () => ({ available: true, version: '28', traits: {}, images: new Set() }) as never;
     expect((await bringUp()).record.runtime).toBe('process');
     await down(context, 'test', { keepData: true, wait: false });
     await expect(bringUp({ runtime: 'docker' })).rejects.toMatchObject({ code: 'CLUSTER_DIFFERS' });
@@ -625,8 +625,13 @@ describe('stop, start and restart', () => {
     const made = (await record()) as PlannedRecord;
     const { components } = made.config;
     const real = { ...components, zookeeper: { ...components.zookeeper, engine: 'mesos' as const } };
-    const site = { ...made.site, subnet: '10.1.0.0/24' };
-    await context.records.write({ ...made, site, config: { ...made.config, components: real }, configFolder: '/here' });
+    const site = { ...made.allocation, subnet: '10.1.0.0/24' };
+    await context.records.write({
+      ...made,
+      allocation: site,
+      config: { ...made.config, components: real },
+      configFolder: '/here',
+    });
     runtime.missingParts = async () => ({ parts: ['its network'], dataOf: [] });
     runtime.reserve = async () => ({
       ...site,
@@ -637,7 +642,7 @@ describe('stop, start and restart', () => {
     runtime.ensureImages = async ({ images, configFolder }) => fetched.push(images[0]?.reference, configFolder) > 0;
     const { record: after } = await start(context, 'test', { wait: false });
     expect(fetched).toEqual(['zookeeper:3.9', '/here']);
-    expect(after.plan.nodes.map((node) => node.site.address)).toEqual(['10.2.0.1', '10.2.0.2', '10.2.0.3']);
+    expect(after.plan.nodes.map((node) => node.allocation.address)).toEqual(['10.2.0.1', '10.2.0.2', '10.2.0.3']);
     expect(await record()).toEqual(JSON.parse(JSON.stringify(after)));
     expect(notes.at(-1)).toContain('another network has 10.1.0.0/24 now: the nodes get addresses in 10.2.0.0/24');
   });
@@ -645,18 +650,18 @@ describe('stop, start and restart', () => {
   it('of the whole cluster keeps its data', async () => {
     await bringUp();
     await stop(context, 'test', { wait: false });
-    expect((await clusterStatus(context, 'test')).state).toBe('stopped');
+    expect((await fetchClusterStatus(context, 'test')).state).toBe('stopped');
     await start(context, 'test', { wait: false });
-    expect((await clusterStatus(context, 'test')).state).toBe('running');
+    expect((await fetchClusterStatus(context, 'test')).state).toBe('running');
   });
 
   it.each([start, restart])('%o ends a partition', async (command) => {
     await bringUp();
-    await nodeFault(context, 'test', 'partition', 'node-2', { wait: false });
+    await applyNodeFault(context, 'test', 'partition', 'node-2', { wait: false });
     runtime.calls.length = 0;
     await command(context, 'test', { part: 'node-2', wait: false });
     expect(runtime.calls[0]).toBe('heal node-2');
-    expect((await clusterStatus(context, 'test')).state).toBe('running');
+    expect((await fetchClusterStatus(context, 'test')).state).toBe('running');
   });
 
   it("of a node or a service doesn't affect the others", async () => {
@@ -699,12 +704,12 @@ describe('stop, start and restart', () => {
 
 describe('status', () => {
   it('of an absent cluster is a document too', async () => {
-    expect(await clusterStatus(context, 'test')).toEqual({ name: 'test', state: 'absent', nodes: [] });
+    expect(await fetchClusterStatus(context, 'test')).toEqual({ name: 'test', state: 'absent', nodes: [] });
   });
 
   it('says what runs, where, and who leads', async () => {
     await bringUp();
-    const status = await clusterStatus(context, 'test');
+    const status = await fetchClusterStatus(context, 'test');
     expect(status).toMatchObject({
       name: 'test',
       state: 'running',
@@ -735,7 +740,7 @@ describe('status', () => {
 
   it('names only what the cluster has', async () => {
     await bringUp({ only: 'zookeeper' });
-    const status = await clusterStatus(context, 'test');
+    const status = await fetchClusterStatus(context, 'test');
     expect(status.state).toBe('running');
     expect(status.endpoints).toEqual({ zookeeper: '127.9.9.1:2181,127.9.9.2:2181,127.9.9.3:2181' });
     expect([status.mesos, status.marathon]).toEqual([undefined, undefined]);
@@ -745,7 +750,7 @@ describe('status', () => {
     await bringUp();
     runtime.units.set('node-3', 'failed');
     notReady.set('node-2/mesos-dns', 'it does not answer');
-    const status = await clusterStatus(context, 'test');
+    const status = await fetchClusterStatus(context, 'test');
     expect(status.state).toBe('degraded');
     expect(status.nodes.map((node) => node.state)).toEqual(['running', 'running', 'failed']);
     const dns = status.nodes[1]?.services.find(({ component }) => component === 'mesos-dns');
@@ -755,11 +760,11 @@ describe('status', () => {
 
   it('shows deliberate faults as such', async () => {
     await bringUp();
-    await nodeFault(context, 'test', 'pause', 'node-1', { wait: false });
-    await nodeFault(context, 'test', 'partition', 'node-2', { wait: false });
+    await applyNodeFault(context, 'test', 'pause', 'node-1', { wait: false });
+    await applyNodeFault(context, 'test', 'partition', 'node-2', { wait: false });
     await stop(context, 'test', { part: 'node-3/marathon', wait: false });
     notReady.set('node-3/marathon', 'connection refused');
-    const status = await clusterStatus(context, 'test');
+    const status = await fetchClusterStatus(context, 'test');
     expect(status.nodes.map((node) => node.state)).toEqual(['paused', 'partitioned', 'running']);
     const marathon = status.nodes[2]?.services.find(({ component }) => component === 'marathon');
     expect(marathon).toMatchObject({ state: 'stopped', ready: false });

@@ -2,8 +2,8 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { listEnabledComponents } from '../../../src/config/enabled-components.ts';
 import { type ConfigSources, loadClusterName, loadConfig } from '../../../src/config/load.ts';
-import { presentIn } from '../../../src/config/present.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 
 let folder: string;
@@ -280,9 +280,9 @@ describe('the rules', () => {
 describe('a cluster of some components', () => {
   it('has those that are named, or all that are not left out', async () => {
     const only = await load({ flags: { only: 'zookeeper,mesos-master' } });
-    expect(presentIn(only.config)).toEqual(['zookeeper', 'mesos-master']);
+    expect(listEnabledComponents(only.config)).toEqual(['zookeeper', 'mesos-master']);
     await write('components:\n  marathon: false\n  mesos-dns: { flags: { ttl: 9 } }\n');
-    expect(presentIn((await load()).config)).toEqual([
+    expect(listEnabledComponents((await load()).config)).toEqual([
       'zookeeper',
       'mesos-master',
       'mesos-agent',

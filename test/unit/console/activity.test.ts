@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { filterOf, type Row, rowsOfChunk, trimFairly } from '../../../src/console/model/activity.ts';
+import { type ActivityRow, buildRowFilter, rowsOfChunk, trimFairly } from '../../../src/console/model/activity.ts';
 import { type OutputChunk, parseTaskId } from '../../../src/protocols/console-activity.ts';
 
 const uuid = '6e9074ef-fa65-11ee-8000-0242ac110002';
@@ -8,7 +8,7 @@ const at = Date.parse('2026-01-01T12:00:00Z');
 const chunk = (text: string, offset = 0, more: Partial<OutputChunk> = {}): OutputChunk => {
   return { agent: 'a', task, stream: 'stdout', offset, next: offset + Buffer.byteLength(text), text, at, ...more };
 };
-const texts = (rows: readonly Row[]) => rows.map(({ text }) => text);
+const texts = (rows: readonly ActivityRow[]) => rows.map(({ text }) => text);
 
 describe('the activity', () => {
   it('finds the app and the sandbox of a task by its id', () => {
@@ -49,8 +49,8 @@ describe('the activity', () => {
 
   it('is filtered by group, kind and words', () => {
     const rows = rowsOfChunk(chunk('Refused\nrefused debug\nok\n'), undefined);
-    expect(texts(rows.filter(filterOf({ app: '/x,/shop', text: 'refused -debug' })))).toEqual(['Refused']);
+    expect(texts(rows.filter(buildRowFilter({ app: '/x,/shop', text: 'refused -debug' })))).toEqual(['Refused']);
     for (const query of [{ app: '/sho' }, { show: 'events' }, { show: 'errors' }])
-      expect(rows.filter(filterOf(query))).toEqual([]);
+      expect(rows.filter(buildRowFilter(query))).toEqual([]);
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { type Filter, matches, offeredLabels, rowsOf } from '../../../src/console/model/app-list.ts';
+import { type AppFilter, listVisibleRows, matches, offeredLabels } from '../../../src/console/model/app-list.ts';
 import type { Workload } from '../../../src/console/model/workloads.ts';
 
-const noFilter: Filter = { text: '', conditions: [], health: 'any', label: '', group: '/' };
+const noFilter: AppFilter = { text: '', conditions: [], health: 'any', label: '', group: '/' };
 
 function workload(id: string, changes: Partial<Workload> = {}): Workload {
   return {
@@ -31,8 +31,8 @@ const all = [
 
 describe('the list of apps', () => {
   it('is a tree of groups, which count what is in them', () => {
-    const rows = rowsOf(all, new Set()).map((row) =>
-      row.kind === 'group' ? [row.depth, row.id, row.apps, row.troubled] : [row.depth, row.id],
+    const rows = listVisibleRows(all, new Set()).map((row) =>
+      row.kind === 'group' ? [row.depth, row.id, row.apps, row.needingAttention] : [row.depth, row.id],
     );
     expect(rows).toEqual([
       [0, '/shop', 2, 1],
@@ -46,12 +46,16 @@ describe('the list of apps', () => {
   });
 
   it('hides what is in closed groups', () => {
-    expect(rowsOf(all, new Set(['/shop', '/shop-old'])).map(({ id }) => id)).toEqual(['/shop', '/shop-old', '/hello']);
+    expect(listVisibleRows(all, new Set(['/shop', '/shop-old'])).map(({ id }) => id)).toEqual([
+      '/shop',
+      '/shop-old',
+      '/hello',
+    ]);
   });
 
   it('begins below the group that is looked at', () => {
     const inside = all.filter((each) => matches(each, { ...noFilter, group: '/shop' }));
-    expect(rowsOf(inside, new Set(), '/shop').map(({ id, depth }) => [depth, id])).toEqual([
+    expect(listVisibleRows(inside, new Set(), '/shop').map(({ id, depth }) => [depth, id])).toEqual([
       [0, '/shop/db'],
       [1, '/shop/db/main'],
       [0, '/shop/web'],

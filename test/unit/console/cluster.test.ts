@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { happeningsBetween, isAlone, nodeServing } from '../../../src/console/model/cluster.ts';
+import { isIsolated, listClusterChanges, nodeServing } from '../../../src/console/model/cluster.ts';
 import type { ConsoleCluster, ConsoleNode } from '../../../src/protocols/console.ts';
 
 function cluster(leader: string | undefined, states: Record<string, ConsoleNode['state']>): ConsoleCluster {
@@ -27,7 +27,7 @@ function cluster(leader: string | undefined, states: Record<string, ConsoleNode[
 }
 
 const between = (before: ConsoleCluster, after: ConsoleCluster) =>
-  happeningsBetween(before, after, () => 'Marathon').map(({ tone, text }) => `${tone}: ${text}`);
+  listClusterChanges(before, after, () => 'Marathon').map(({ tone, text }) => `${tone}: ${text}`);
 
 it('a failure and the new leader are reported one after the other', () => {
   const well = cluster('a', { a: 'running', b: 'running' });
@@ -63,7 +63,7 @@ it('a console is isolated if it reaches none of the nodes that should be running
     ],
     ...more,
   });
-  const alone = (...nodes: ConsoleNode[]) => isAlone({ ...cluster(undefined, {}), nodes }, 'http://a:8300');
+  const alone = (...nodes: ConsoleNode[]) => isIsolated({ ...cluster(undefined, {}), nodes }, 'http://a:8300');
   expect(alone(node('a', 'running'), node('b', 'down'), node('c', 'down'))).toBe(true);
   expect(alone(node('a', 'running'), node('b', 'down'), node('c', 'running'))).toBe(false);
   expect(alone(node('a', 'running'), node('b', 'down', { state: 'failed' }))).toBe(false);

@@ -4,9 +4,9 @@ import type { Diagnostic } from '@codemirror/lint';
 import { EditorState } from '@codemirror/state';
 import { describe, expect, it } from 'vitest';
 import { completeDefinition } from '../../../src/console/editor/completion.ts';
-import { placeOfField } from '../../../src/console/editor/json-places.ts';
-import { findMistakes } from '../../../src/console/editor/mistakes.ts';
-import { writtenDefinition } from '../../../src/console/model/definitions.ts';
+import { findFieldRange } from '../../../src/console/editor/json-paths.ts';
+import { lintDefinition } from '../../../src/console/editor/lint.ts';
+import { formatDefinition } from '../../../src/console/model/definitions.ts';
 
 const stateOf = (doc: string) => EditorState.create({ doc, extensions: [json()] });
 
@@ -21,13 +21,13 @@ it('a definition is shown as a user would have written it', () => {
     tasks: [],
     version: '2026-01-01T00:00:00.000Z',
   };
-  expect(JSON.parse(writtenDefinition(answer))).toEqual({
+  expect(JSON.parse(formatDefinition(answer))).toEqual({
     id: '/web',
     cmd: 'run',
     mem: 128,
     killSelection: 'OLDEST_FIRST',
   });
-  expect(writtenDefinition(answer)).toMatch(/^{\n {2}"id": .*\n {2}"cmd"/);
+  expect(formatDefinition(answer)).toMatch(/^{\n {2}"id": .*\n {2}"cmd"/);
 });
 
 describe('what the server refuses is shown', () => {
@@ -39,7 +39,7 @@ describe('what the server refuses is shown', () => {
     ['/cmd', '{'],
     ['/', '{'],
   ])('of %s at %s', (path, shown) => {
-    const { from, to } = placeOfField(stateOf(text), path);
+    const { from, to } = findFieldRange(stateOf(text), path);
     expect(text.slice(from, to)).toBe(shown);
   });
 });
@@ -49,7 +49,7 @@ it.each([
   ['{"id": "/a", "id": "/b"}', 'error', '"', "duplicate key 'id'"],
   ['{"id": "/a",}', 'error', ',', "there is a comma before '}'"],
 ])('the editor marks what is wrong in %s', (text, severity, marked, message) => {
-  const [{ from, to, ...found }, ...others] = findMistakes(stateOf(text)) as [Diagnostic, ...Diagnostic[]];
+  const [{ from, to, ...found }, ...others] = lintDefinition(stateOf(text)) as [Diagnostic, ...Diagnostic[]];
   expect([found, text.slice(from, to), others]).toEqual([{ severity, message }, marked, []]);
 });
 

@@ -4,8 +4,8 @@ import {
   allLines,
   appendText,
   findLines,
+  mergeOverlappingLog,
   noLines,
-  rejoin,
   splitMatches,
 } from '../../../src/console/model/log-lines.ts';
 
@@ -56,13 +56,13 @@ describe('output on the page', () => {
         ends.forEach((end, i) => {
           const piece = text.slice(ends[i - 1] ?? from, end);
           again = appendText(again, piece);
-          joined = joined === log ? rejoin(log, again) : appendText(joined, piece);
+          joined = joined === log ? mergeOverlappingLog(log, again) : appendText(joined, piece);
         });
         expect(joined).toEqual(appendText(noLines, text));
       }),
     );
     const later = appendText(noLines, 'x\ny\n');
-    expect(rejoin(appendText(noLines, text), later), 'what was between is gone').toBe(later);
+    expect(mergeOverlappingLog(appendText(noLines, text), later), 'what was between is gone').toBe(later);
   });
 
   it('is searched ignoring case, with highlighted matches', () => {

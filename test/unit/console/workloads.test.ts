@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import type { MarathonAnswers } from '../../../src/apps/troubles/cause.ts';
-import { findTroubles } from '../../../src/apps/troubles/trouble.ts';
+import type { MarathonResponses } from '../../../src/apps/diagnosis/cause.ts';
+import { diagnoseApps } from '../../../src/apps/diagnosis/diagnose.ts';
 import { secondsLeft, workloadOfApp } from '../../../src/console/model/workloads.ts';
 
 /** Answers of a Marathon whose apps fail in all possible ways. */
 const recorded = JSON.parse(
   readFileSync(new URL('../../fixtures/marathon/troubles.json', import.meta.url), 'utf8'),
-) as MarathonAnswers;
-const troubles = await findTroubles(recorded, { lines: async () => [], nodes: async () => [] });
+) as MarathonResponses;
+const troubles = await diagnoseApps(recorded, { lines: async () => [], nodes: async () => [] });
 const troubleOf = (id: string) => troubles.find(({ app }) => app === id);
 
 it('an app that does not run is shown as failing, waiting or starting, by the reason', () => {

@@ -7,8 +7,8 @@ import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { type PortForwarder, startForwarder } from '../../../src/embedded/forwarder/forwarder.ts';
 import { connectForwarder, type ForwarderLink } from '../../../src/embedded/node-host/forwarder-link.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 
 /** The node is at 127.0.0.2, and the laptop's ends of its ports at 127.0.0.1. */
 const [laptop, nodeAddress] = ['127.0.0.1', '127.0.0.2'];
@@ -60,7 +60,7 @@ async function start(): Promise<void> {
     owner,
     nodes,
   };
-  forwarder = await startForwarder(spec, systemClock, silentLogger, (status) => {
+  forwarder = await startForwarder(spec, systemClock, noLogger, (status) => {
     problems = status.tasks;
     reports++;
   });
@@ -71,7 +71,7 @@ function link(node = 'node-1'): ForwarderLink {
     socketPath: socketPath(),
     node,
     clock: systemClock,
-    log: silentLogger,
+    log: noLogger,
   });
   links.push(made);
   return made;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { selectBalancerAddresses } from '../../../src/protocols/marathon-lb/addresses.ts';
 import { balancerUrlOf } from '../../../src/protocols/marathon-lb/browser.ts';
 import { listUnsupportedLabels } from '../../../src/protocols/marathon-lb/labels.ts';
-import { type BalancedApp, listServices } from '../../../src/protocols/marathon-lb/services.ts';
+import { type BalancedApp, listBalancerServices } from '../../../src/protocols/marathon-lb/services.ts';
 
 const app = (labels: Record<string, string>, more: object = {}): BalancedApp => ({
   id: '/shop',
@@ -21,12 +21,12 @@ describe('the services of an app', () => {
     [{ ...group, HAPROXY_0_ENABLED: '1', HAPROXY_1_ENABLED: 'Yes' }, [10001]],
     [{ ...group, HAPROXY_0_PORT: '5432', HAPROXY_1_PORT: '70000' }, [5432, 10001]],
   ])('with the labels %j have the ports %j', (labels, ports) => {
-    expect(listServices(app(labels)).map(({ port }) => port)).toEqual(ports);
+    expect(listBalancerServices(app(labels)).map(({ port }) => port)).toEqual(ports);
   });
 
   it('take the service ports of mappings', () => {
     const container = { portMappings: [{ containerPort: 80, servicePort: 10019 }] };
-    expect(listServices(app(group, { container })).map(({ port }) => port)).toEqual([10019]);
+    expect(listBalancerServices(app(group, { container })).map(({ port }) => port)).toEqual([10019]);
   });
 
   it.each([
@@ -37,11 +37,11 @@ describe('the services of an app', () => {
     [{}, [{ protocol: 'HTTP', port: 80 }], ['http', 'http']],
     [{}, [{ protocol: 'MESOS_HTTP', portIndex: 0 }], ['tcp', 'tcp']],
   ])('with the labels %j and the checks %j have the modes %j', (labels, healthChecks, modes) => {
-    expect(listServices(app({ ...group, ...labels }, { healthChecks })).map(({ mode }) => mode)).toEqual(modes);
+    expect(listBalancerServices(app({ ...group, ...labels }, { healthChecks })).map(({ mode }) => mode)).toEqual(modes);
   });
 
   it('get no virtual host if their path rule is not understood', () => {
-    const [service] = listServices(app({ ...group, HAPROXY_0_VHOST: 'a.test', HAPROXY_0_PATH: '-m reg ^/a' }));
+    const [service] = listBalancerServices(app({ ...group, HAPROXY_0_VHOST: 'a.test', HAPROXY_0_PATH: '-m reg ^/a' }));
     expect(service?.virtualHosts).toEqual([]);
   });
 });

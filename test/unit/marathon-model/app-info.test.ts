@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import {
   type AppState,
-  appEmbeds,
   appInfo,
-  groupEmbeds,
   groupInfo,
+  parseAppEmbeds,
+  parseGroupEmbeds,
   type QueueState,
   queueItem,
   taskCounts,
@@ -215,22 +215,22 @@ describe('an app', () => {
     [['failures'], ['tasks', 'lastTaskFailure', 'deployments']],
     [['unknown', 'constructor', ''], []],
   ])('embeds for %j are %j', (values, expected) => {
-    expect([...appEmbeds(values)].sort()).toEqual([...expected].sort());
+    expect([...parseAppEmbeds(values)].sort()).toEqual([...expected].sort());
   });
 });
 
 describe('a group', () => {
   const root = makeRoot(app, makeApp('/shop/db/main'), makeApp('/top'));
-  const shown = (embeds: string[], instances: Instance[] = []) =>
+  const formatted = (embeds: string[], instances: Instance[] = []) =>
     groupInfo(
       root,
-      groupEmbeds(embeds),
+      parseGroupEmbeds(embeds),
       () => stateOf(instances),
       () => expect.fail(),
     );
 
   it('is shown as a tree without counts', () => {
-    expect(shown([])).toMatchObject({
+    expect(formatted([])).toMatchObject({
       id: '/',
       apps: [{ id: '/top' }],
       pods: [],
@@ -245,13 +245,13 @@ describe('a group', () => {
       dependencies: [],
       version: at(0),
     });
-    const [top] = shown([]).apps ?? [];
+    const [top] = formatted([]).apps ?? [];
     expect(top).not.toHaveProperty('tasksRunning');
-    expect(shown([])).not.toHaveProperty('enforceRole');
+    expect(formatted([])).not.toHaveProperty('enforceRole');
   });
 
   it('includes the requested embeds', () => {
-    const info = shown(['group.apps', 'group.apps.counts'], [launched('Running', 'TASK_RUNNING')]);
+    const info = formatted(['group.apps', 'group.apps.counts'], [launched('Running', 'TASK_RUNNING')]);
     expect(info).toMatchObject({ groups: [], apps: [{ tasksRunning: 1 }] });
   });
 });
@@ -269,7 +269,7 @@ describe('the queue', () => {
     unused: 9,
     lastUnusedAt: at(5),
     lastUsedAt: at(4),
-    refusals: { UnfulfilledRole: 2, InsufficientCpus: 5, InsufficientPorts: 2 },
+    declineCounts: { UnfulfilledRole: 2, InsufficientCpus: 5, InsufficientPorts: 2 },
     lastOffers: [
       unused('S1', 'InsufficientCpus', 'InsufficientMemory'),
       unused('S2', 'InsufficientPorts'),

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  delayAfter,
+  computeNextDelay,
   delayDeadline,
   delayKey,
-  isDelayOver,
+  isDelayExpired,
   type LaunchDelay,
 } from '../../../src/embedded/marathon/model/backoff.ts';
 import type { Condition } from '../../../src/embedded/marathon/model/instance.ts';
@@ -17,7 +17,7 @@ describe('the launch delay', () => {
     let delay: LaunchDelay | undefined;
     const delays: number[] = [];
     for (let i = 0; i < 4; i++) {
-      delay = delayAfter(delay, app, 'Failed', 1000 * i) as LaunchDelay;
+      delay = computeNextDelay(delay, app, 'Failed', 1000 * i) as LaunchDelay;
       delays.push(delay.delay);
       expect(delayDeadline(delay)).toBe(1000 * i + delay.delay);
     }
@@ -35,19 +35,19 @@ describe('the launch delay', () => {
     ['Unknown', false],
     ['Running', false],
   ])('%s raises it: %s', (condition, raises) => {
-    expect(delayAfter(undefined, app, condition, 0) !== undefined).toBe(raises);
+    expect(computeNextDelay(undefined, app, condition, 0) !== undefined).toBe(raises);
   });
 
   it.each<Condition>(['Provisioned', 'Staging', 'Starting', 'Running'])('%s resets it', (condition) => {
-    const delay = delayAfter(undefined, app, 'Failed', 0);
-    expect(delayAfter(delay, app, condition, 5000)).toEqual({ ...delay, since: 5000 });
-    expect(delayAfter(undefined, app, condition, 5000)).toBeUndefined();
+    const delay = computeNextDelay(undefined, app, 'Failed', 0);
+    expect(computeNextDelay(delay, app, condition, 5000)).toEqual({ ...delay, since: 5000 });
+    expect(computeNextDelay(undefined, app, condition, 5000)).toBeUndefined();
   });
 
   it('expires after the maximum delay', () => {
-    const delay = delayAfter(undefined, app, 'Failed', 0) as LaunchDelay;
-    expect(isDelayOver(delay, 10_000)).toBe(false);
-    expect(isDelayOver(delay, 10_001)).toBe(true);
+    const delay = computeNextDelay(undefined, app, 'Failed', 0) as LaunchDelay;
+    expect(isDelayExpired(delay, 10_000)).toBe(false);
+    expect(isDelayExpired(delay, 10_001)).toBe(true);
   });
 
   it('is kept by app and configuration, so that scaling does not lift it', () => {
@@ -69,7 +69,7 @@ describe('the launch delay', () => {
           let delay: LaunchDelay | undefined;
           let last = 0;
           for (let i = 0; i <= failures; i++) {
-            delay = delayAfter(delay, one, 'Failed', i);
+            delay = computeNextDelay(delay, one, 'Failed', i);
             expect(delay?.delay).toBeLessThanOrEqual(maxLaunchDelaySeconds * 1000);
             expect(delay?.delay).toBeGreaterThanOrEqual(last);
             last = delay?.delay ?? 0;

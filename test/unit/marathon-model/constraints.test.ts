@@ -7,7 +7,7 @@ import {
   selectToKeepEven,
 } from '../../../src/embedded/marathon/model/constraints.ts';
 import type { Instance, Placement } from '../../../src/embedded/marathon/model/instance.ts';
-import { compareVictims, selectVictims } from '../../../src/embedded/marathon/model/kill-selection.ts';
+import { compareByKillOrder, selectInstancesToKill } from '../../../src/embedded/marathon/model/kill-selection.ts';
 import { formatScalar } from '../../../src/protocols/marathon/constraint-values.ts';
 import type { Constraint } from '../../../src/protocols/marathon/types.ts';
 import type { Attribute } from '../../../src/protocols/mesos/types.ts';
@@ -120,8 +120,8 @@ describe('a constraint', () => {
     ['GROUP_BY without a number spreads over what it sees', ['rack', 'GROUP_BY'], [a, b], a, true, 4],
     ['GROUP_BY without a number refuses the fuller', ['rack', 'GROUP_BY'], [a, a, b], a, false, 4],
     ['GROUP_BY without a number takes a new group', ['rack', 'GROUP_BY'], [a, b], c, true, 4],
-  ])('%s', (_, constraint, placed, offer, expected, instances = 1) => {
-    expect(meetsConstraint(constraint, placed, offer, instances)).toBe(expected);
+  ])('%s', (_, constraint, placements, offer, expected, instances = 1) => {
+    expect(meetsConstraint(constraint, placements, offer, instances)).toBe(expected);
   });
 
   it.each(['UNIQUE', 'CLUSTER', 'GROUP_BY', 'LIKE', 'MAX_PER', 'IS'])(
@@ -144,15 +144,16 @@ describe('a constraint', () => {
   it('GROUP_BY spreads as evenly as the groups allow', () => {
     fc.assert(
       fc.property(placing, ({ instances, groups, offers }) => {
-        const placed: Placement[] = [];
+        const placements: Placement[] = [];
         for (const offer of offers) {
-          if (placed.length === instances) break;
-          const place = rack(`r${offer}`);
-          if (meetsConstraint(['rack', 'GROUP_BY', String(groups)], placed, place, instances)) placed.push(place);
+          if (placements.length === instances) break;
+          const placement = rack(`r${offer}`);
+          if (meetsConstraint(['rack', 'GROUP_BY', String(groups)], placements, placement, instances))
+            placements.push(placement);
         }
         const counts = new Map<string, number>();
-        for (const place of placed)
-          counts.set(fieldValue(place, 'rack') ?? '', (counts.get(fieldValue(place, 'rack') ?? '') ?? 0) + 1);
+        for (const placement of placements)
+          counts.set(fieldValue(placement, 'rack') ?? '', (counts.get(fieldValue(placement, 'rack') ?? '') ?? 0) + 1);
         const sizes = [...counts.values()];
         expect(sizes.length).toBeLessThanOrEqual(groups);
         expect(Math.max(0, ...sizes)).toBeLessThanOrEqual(Math.max(1, Math.ceil(instances / groups)));
@@ -167,13 +168,13 @@ describe('a constraint', () => {
           [['rack', 'UNIQUE'], 1],
           [['rack', 'MAX_PER', String(most)], most],
         ] as [Constraint, number][]) {
-          const placed: Placement[] = [];
+          const placements: Placement[] = [];
           for (const offer of offers) {
-            const place = rack(`r${offer}`);
-            if (meetsConstraint(constraint, placed, place, 30)) placed.push(place);
+            const placement = rack(`r${offer}`);
+            if (meetsConstraint(constraint, placements, placement, 30)) placements.push(placement);
           }
           for (const value of new Set(offers))
-            expect(placed.filter((place) => fieldValue(place, 'rack') === `r${value}`)).toHaveLength(
+            expect(placements.filter((placement) => fieldValue(placement, 'rack') === `r${value}`)).toHaveLength(
               Math.min(limit, offers.filter((offer) => offer === value).length),
             );
         }
@@ -190,11 +191,11 @@ describe('instances to kill', () => {
   it('are chosen by age, as the app says', () => {
     const [old, mid, young] = [age(1), age(2), age(3)] as [Instance, Instance, Instance];
     expect(
-      idsOf(selectVictims([mid, old, young], 1, [], { killSelection: 'YOUNGEST_FIRST', constraints: [] })),
+      idsOf(selectInstancesToKill([mid, old, young], 1, [], { killSelection: 'YOUNGEST_FIRST', constraints: [] })),
     ).toEqual(idsOf([young, mid]));
-    expect(idsOf(selectVictims([mid, old, young], 1, [], { killSelection: 'OLDEST_FIRST', constraints: [] }))).toEqual(
-      idsOf([old, mid]),
-    );
+    expect(
+      idsOf(selectInstancesToKill([mid, old, young], 1, [], { killSelection: 'OLDEST_FIRST', constraints: [] })),
+    ).toEqual(idsOf([old, mid]));
   });
 
   it('are chosen by condition before age', () => {
@@ -203,7 +204,7 @@ describe('instances to kill', () => {
     const stage = makeInstance({ condition: 'Staging' });
     const lost = makeInstance({ condition: 'Unreachable', activeSince: at(1) });
     const waiting = makeInstance({ condition: 'Scheduled' });
-    const sorted = [run, waiting, start, lost, stage].sort(compareVictims('YOUNGEST_FIRST'));
+    const sorted = [run, waiting, start, lost, stage].sort(compareByKillOrder('YOUNGEST_FIRST'));
     expect(idsOf(sorted)).toEqual(idsOf([waiting, lost, stage, start, run]));
   });
 
@@ -228,16 +229,16 @@ describe('instances to kill', () => {
     ] as const)('are those that never ran, not the database that %s', (_, fields) => {
       const database = makeInstance({ ...fields, reservation });
       expect(
-        idsOf(selectVictims([database, ...unused], 1, [], { killSelection: 'OLDEST_FIRST', constraints: [] })),
+        idsOf(selectInstancesToKill([database, ...unused], 1, [], { killSelection: 'OLDEST_FIRST', constraints: [] })),
       ).toEqual(idsOf(unused));
     });
 
     it('are those with new volumes before a database that restarts', () => {
       const database = makeInstance({ condition: 'Scheduled', reservation, task: task(2) });
       const fresh = age(5, { reservation });
-      expect(selectVictims([database, fresh], 1, [], { killSelection: 'YOUNGEST_FIRST', constraints: [] })).toEqual([
-        fresh,
-      ]);
+      expect(
+        selectInstancesToKill([database, fresh], 1, [], { killSelection: 'YOUNGEST_FIRST', constraints: [] }),
+      ).toEqual([fresh]);
     });
   });
 
@@ -245,7 +246,7 @@ describe('instances to kill', () => {
     const waiting = makeInstance({ condition: 'Scheduled' });
     const running = [1, 2, 3].map((seconds) => age(seconds, { placement: rack('a') }));
     expect(
-      selectVictims([...running, waiting], 3, [], {
+      selectInstancesToKill([...running, waiting], 3, [], {
         killSelection: 'YOUNGEST_FIRST',
         constraints: [['rack', 'GROUP_BY', '2']],
       }),
@@ -254,23 +255,24 @@ describe('instances to kill', () => {
 
   it('begin with the named ones, even if fewer than the target remain', () => {
     const [a, b, c] = [age(1), age(2), age(3)] as [Instance, Instance, Instance];
-    expect(idsOf(selectVictims([a, b, c], 2, [a.id], { killSelection: 'YOUNGEST_FIRST', constraints: [] }))).toEqual([
-      a.id,
-    ]);
-    expect(idsOf(selectVictims([a, b, c], 1, [a.id], { killSelection: 'YOUNGEST_FIRST', constraints: [] }))).toEqual([
-      a.id,
-      c.id,
-    ]);
     expect(
-      idsOf(selectVictims([a, b, c], 3, [a.id, b.id], { killSelection: 'YOUNGEST_FIRST', constraints: [] })),
+      idsOf(selectInstancesToKill([a, b, c], 2, [a.id], { killSelection: 'YOUNGEST_FIRST', constraints: [] })),
+    ).toEqual([a.id]);
+    expect(
+      idsOf(selectInstancesToKill([a, b, c], 1, [a.id], { killSelection: 'YOUNGEST_FIRST', constraints: [] })),
+    ).toEqual([a.id, c.id]);
+    expect(
+      idsOf(selectInstancesToKill([a, b, c], 3, [a.id, b.id], { killSelection: 'YOUNGEST_FIRST', constraints: [] })),
     ).toEqual([a.id, b.id]);
-    expect(selectVictims([a, b, c], 3, ['unknown'], { killSelection: 'YOUNGEST_FIRST', constraints: [] })).toEqual([]);
+    expect(
+      selectInstancesToKill([a, b, c], 3, ['unknown'], { killSelection: 'YOUNGEST_FIRST', constraints: [] }),
+    ).toEqual([]);
   });
 
   it('keep groups even', () => {
     const inRack = (value: string, seconds: number) => age(seconds, { placement: rack(value) });
     const instances = [inRack('a', 1), inRack('a', 2), inRack('a', 3), inRack('b', 9)];
-    const victims = selectVictims(instances, 2, [], {
+    const victims = selectInstancesToKill(instances, 2, [], {
       killSelection: 'YOUNGEST_FIRST',
       constraints: [['rack', 'GROUP_BY', '2']],
     });
@@ -282,7 +284,7 @@ describe('instances to kill', () => {
       fc.property(fc.array(fc.nat(3), { minLength: 1, maxLength: 15 }), fc.nat(15), (racks, keep) => {
         const instances = racks.map((value, index) => age(index, { placement: rack(`r${value}`) }));
         const constraints: Constraint[] = [['rack', 'GROUP_BY', '4']];
-        const victims = selectVictims(instances, keep, [], { killSelection: 'YOUNGEST_FIRST', constraints });
+        const victims = selectInstancesToKill(instances, keep, [], { killSelection: 'YOUNGEST_FIRST', constraints });
         expect(victims).toHaveLength(Math.max(0, instances.length - keep));
         expect(new Set(idsOf(victims)).size).toBe(victims.length);
         const spread = (left: readonly Instance[]) => {

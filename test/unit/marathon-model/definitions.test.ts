@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readApp } from '../../../src/embedded/marathon/model/update.ts';
 import type { ModelConfig } from '../../../src/protocols/marathon/definition/config.ts';
-import { serialiseApp } from '../../../src/protocols/marathon/definition/normalize.ts';
+import { serializeApp } from '../../../src/protocols/marathon/definition/normalize.ts';
 import { accepted, config, makeRoot, problemOf, t0 } from './make.ts';
 
 interface Fixture {
@@ -34,14 +34,16 @@ const contextOf = ({ config: changed }: Fixture) => ({
 describe('valid app definitions', () => {
   it.each(fixtures('valid'))('%s', (_, fixture) => {
     const app = accepted(readApp(fixture.app, contextOf(fixture)));
-    const json: Record<string, unknown> = { ...serialiseApp(app) };
-    const shown = Object.fromEntries(Object.keys(fixture.normalised ?? {}).map((name) => [name, json[name] ?? null]));
-    expect(shown, fixture.about).toEqual(fixture.normalised);
+    const json: Record<string, unknown> = { ...serializeApp(app) };
+    const serialised = Object.fromEntries(
+      Object.keys(fixture.normalised ?? {}).map((name) => [name, json[name] ?? null]),
+    );
+    expect(serialised, fixture.about).toEqual(fixture.normalised);
   });
 
   it.each(fixtures('valid'))('%s is the same when it is read again from what the API writes', (_, fixture) => {
     const app = accepted(readApp(fixture.app, contextOf(fixture)));
-    const written: unknown = JSON.parse(JSON.stringify(serialiseApp(app)));
+    const written: unknown = JSON.parse(JSON.stringify(serializeApp(app)));
     expect(accepted(readApp(written, contextOf(fixture)))).toEqual(app);
   });
 });

@@ -6,10 +6,10 @@ import {
   type DeploymentPlan,
   deploymentInfo,
   planDeployment,
-  planErrors,
   planJson,
-  revertedTree,
+  revertPlan,
   stepsJson,
+  validatePlan,
 } from '../../../src/embedded/marathon/model/deployment-plan.ts';
 import {
   emptyGroup,
@@ -24,10 +24,10 @@ import {
   transitiveApps,
   transitiveGroups,
 } from '../../../src/embedded/marathon/model/group.ts';
-import { assignServicePorts, servicePorts } from '../../../src/embedded/marathon/model/ports.ts';
-import { isUpgrade, restarted, stampVersions } from '../../../src/embedded/marathon/model/versions.ts';
+import { assignServicePorts, servicePorts } from '../../../src/embedded/marathon/model/service-ports.ts';
+import { isUpgrade, markRestarted, stampVersions } from '../../../src/embedded/marathon/model/versions.ts';
 import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
-import { atOnce } from '../../../src/support/turns.ts';
+import { runToCompletion } from '../../../src/support/async/time-slices.ts';
 import { lead } from '../marathon/leading.ts';
 import { accepted, at, config, makeApp, makeRoot, problemOf } from './make.ts';
 
@@ -68,7 +68,7 @@ describe('versions', () => {
   });
 
   it('keep the scaling at a restart', () => {
-    expect(stamp(restarted(before, at(10)))).toMatchObject({
+    expect(stamp(markRestarted(before, at(10)))).toMatchObject({
       version: at(10),
       versionInfo: { lastScalingAt: at(0), lastConfigChangeAt: at(10) },
     });
@@ -110,7 +110,8 @@ describe('service ports', () => {
   const ports = (...numbers: number[]) => ({
     portDefinitions: numbers.map((port) => ({ port, protocol: 'tcp' as const })),
   });
-  const assign = (from: Group, to: Group, range = config) => accepted(atOnce(assignServicePorts(from, to, range)));
+  const assign = (from: Group, to: Group, range = config) =>
+    accepted(runToCompletion(assignServicePorts(from, to, range)));
   const portsOf = (root: Group, id: string) => servicePorts(getApp(root, id) as AppDefinition);
 
   it('are the lowest that no app has', () => {
@@ -144,7 +145,9 @@ describe('service ports', () => {
 
   it('may run out', () => {
     const few = { ...config, localPortMin: 10000, localPortMax: 10001 };
-    expect(problemOf(atOnce(assignServicePorts(makeRoot(), makeRoot(makeApp('/a', ports(0, 0))), few)))).toEqual({
+    expect(
+      problemOf(runToCompletion(assignServicePorts(makeRoot(), makeRoot(makeApp('/a', ports(0, 0))), few))),
+    ).toEqual({
       status: 500,
       body: { message: 'All ports in the range [10000-10001) are already in use' },
     });
@@ -190,7 +193,7 @@ describe('a plan', () => {
   });
 
   it('restarts an app that is to be restarted though it is the same', () => {
-    expect(stepsOf(shop, putApp(shop, restarted(db, at(10)), at(10)))).toEqual([['RestartApplication /shop/db']]);
+    expect(stepsOf(shop, putApp(shop, markRestarted(db, at(10)), at(10)))).toEqual([['RestartApplication /shop/db']]);
   });
 
   it('has no steps when nothing changes', () => {
@@ -258,11 +261,11 @@ describe('a plan', () => {
       upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 },
     });
     const root = makeRoot(resident);
-    expect(planErrors(plan(root, putApp(root, { ...resident, cmd: 'v2' }, at(1))))).toEqual([]);
-    const errors = planErrors(plan(root, putApp(root, { ...resident, cpus: 2 }, at(1))));
+    expect(validatePlan(plan(root, putApp(root, { ...resident, cmd: 'v2' }, at(1))))).toEqual([]);
+    const errors = validatePlan(plan(root, putApp(root, { ...resident, cpus: 2 }, at(1))));
     expect(errors).toMatchObject([{ path: '/app(0)/cpus' }]);
     const { container: _, ...bare } = resident;
-    expect(planErrors(plan(root, putApp(root, bare, at(1))))).toMatchObject([
+    expect(validatePlan(plan(root, putApp(root, bare, at(1))))).toMatchObject([
       { path: '/app(0)', errors: ['Persistent volumes can not be changed!'] },
     ]);
   });
@@ -286,7 +289,7 @@ describe('a reverted deployment', () => {
     const original = makeRoot(a, b);
     const made = plan(original, putApp(original, { ...a, cmd: 'v2' }, at(1)));
     const current = putApp(made.target, { ...b, cmd: 'v2' }, at(11));
-    const reverted = revertedTree(made, current, at(12));
+    const reverted = revertPlan(made, current, at(12));
     expect(getApp(reverted, '/g/a')?.cmd).toBe(a.cmd);
     expect(getApp(reverted, '/g/b')?.cmd).toBe('v2');
   });
@@ -294,8 +297,8 @@ describe('a reverted deployment', () => {
   it('keeps a group that it added and others have filled', () => {
     const made = plan(makeRoot(), makeRoot(a));
     const filled = putApp(made.target, b, at(11));
-    expect(transitiveApps(revertedTree(made, filled, at(12))).map(({ id }) => id)).toEqual(['/g/b']);
-    expect(getGroup(revertedTree(made, made.target, at(12)), '/g')).toBeUndefined();
+    expect(transitiveApps(revertPlan(made, filled, at(12))).map(({ id }) => id)).toEqual(['/g/b']);
+    expect(getGroup(revertPlan(made, made.target, at(12)), '/g')).toBeUndefined();
   });
 
   it('undoes what it did to dependencies of groups, and only that', () => {
@@ -303,7 +306,7 @@ describe('a reverted deployment', () => {
     const target = putGroup(original, { ...emptyGroup('/g', at(1)), dependencies: ['/y', '/z'] }, at(1));
     const made = plan(original, target);
     const current = putGroup(target, { ...emptyGroup('/g', at(2)), dependencies: ['/y', '/z', '/new'] }, at(2));
-    expect(getGroup(revertedTree(made, current, at(3)), '/g')?.dependencies).toEqual(['/y', '/new', '/x']);
+    expect(getGroup(revertPlan(made, current, at(3)), '/g')?.dependencies).toEqual(['/y', '/new', '/x']);
   });
 });
 
@@ -349,8 +352,8 @@ const withStampedVersions = (original: Group, target: Group) => stampVersions(or
 describe('any plan', () => {
   it('has each action once, with dependencies before their dependents', () => {
     fc.assert(
-      fc.property(trees, trees, (original, wanted) => {
-        const target = withStampedVersions(original, wanted);
+      fc.property(trees, trees, (original, desired) => {
+        const target = withStampedVersions(original, desired);
         const { steps } = planDeployment(original, target, { id: 'd', version: at(10) });
         const stepOf = new Map<string, number>();
         steps.forEach(({ actions }, index) => {
@@ -384,22 +387,22 @@ describe('any plan', () => {
 
   it('can be reverted to what was there before', () => {
     fc.assert(
-      fc.property(trees, trees, (original, wanted) => {
-        const target = withStampedVersions(original, wanted);
+      fc.property(trees, trees, (original, desired) => {
+        const target = withStampedVersions(original, desired);
         const made = planDeployment(original, target, { id: 'd', version: at(10) });
-        expect(withoutVersions(revertedTree(made, target, at(20)))).toEqual(withoutVersions(original));
+        expect(withoutVersions(revertPlan(made, target, at(20)))).toEqual(withoutVersions(original));
       }),
     );
   });
 
   it('loses nothing that another plan did to other apps', () => {
     fc.assert(
-      fc.property(trees, trees, fc.constantFrom('v3', 'v4'), (original, wanted, cmd) => {
-        const target = withStampedVersions(original, wanted);
+      fc.property(trees, trees, fc.constantFrom('v3', 'v4'), (original, desired, cmd) => {
+        const target = withStampedVersions(original, desired);
         const made = planDeployment(original, target, { id: 'd', version: at(10) });
         const touched = new Set(affectedApps(made));
         const current = mapSpecs(target, (app) => (touched.has(app.id) ? app : { ...app, cmd }));
-        const reverted = revertedTree(made, current, at(20));
+        const reverted = revertPlan(made, current, at(20));
         for (const app of transitiveApps(reverted))
           expect(app.cmd).toBe(touched.has(app.id) ? getApp(original, app.id)?.cmd : cmd);
       }),

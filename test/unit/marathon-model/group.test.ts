@@ -17,7 +17,7 @@ import {
 import { groupUpdatePath, readGroupUpdate, updateGroup } from '../../../src/embedded/marathon/model/group-update.ts';
 import type { ReadContext } from '../../../src/embedded/marathon/model/update.ts';
 import type { ModelConfig } from '../../../src/protocols/marathon/definition/config.ts';
-import { atOnce } from '../../../src/support/turns.ts';
+import { runToCompletion } from '../../../src/support/async/time-slices.ts';
 import { accepted, at, config, makeApp, makeRoot, problemOf } from './make.ts';
 
 const idsOf = (group: Group) => transitiveApps(group).map(({ id }) => id);
@@ -121,8 +121,10 @@ function change(
   versions: (version: string) => Group | undefined = () => undefined,
 ) {
   const context = contextOf(root);
-  const update = atOnce(readGroupUpdate(body, id, context));
-  return update.ok ? atOnce(updateGroup(groupUpdatePath(update.value, id), update.value, context, versions)) : update;
+  const update = runToCompletion(readGroupUpdate(body, id, context));
+  return update.ok
+    ? runToCompletion(updateGroup(groupUpdatePath(update.value, id), update.value, context, versions))
+    : update;
 }
 
 describe('an update of a group', () => {

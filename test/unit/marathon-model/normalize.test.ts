@@ -2,10 +2,10 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseJson } from '../../../src/embedded/marathon/model/parse-json.ts';
 import { type ReadContext, readApp, readAppUpdate, updateApp } from '../../../src/embedded/marathon/model/update.ts';
-import { serialiseApp } from '../../../src/protocols/marathon/definition/normalize.ts';
+import { serializeApp } from '../../../src/protocols/marathon/definition/normalize.ts';
 import { checkApp, checkAppUpdate, checkGroupUpdate } from '../../../src/protocols/marathon/definition/schema.ts';
-import { sameJson } from '../../../src/support/same-json.ts';
-import { atOnce } from '../../../src/support/turns.ts';
+import { runToCompletion } from '../../../src/support/async/time-slices.ts';
+import { sameJson } from '../../../src/support/values/same-json.ts';
 import { accepted, config, makeRoot, t0 } from './make.ts';
 
 const context: ReadContext = {
@@ -130,10 +130,10 @@ describe('any definition', () => {
     fc.assert(
       fc.property(bodies, (body) => {
         const app = accepted(readApp(body, context));
-        const written = JSON.stringify(serialiseApp(app));
+        const written = JSON.stringify(serializeApp(app));
         const again = accepted(readApp(JSON.parse(written), context));
         expect(sameJson(again, app)).toBe(true);
-        expect(JSON.parse(JSON.stringify(serialiseApp(again)))).toEqual(JSON.parse(written));
+        expect(JSON.parse(JSON.stringify(serializeApp(again)))).toEqual(JSON.parse(written));
       }),
     );
   });
@@ -145,7 +145,7 @@ describe('any definition', () => {
         const there: ReadContext = { ...context, root: makeRoot(app) };
         const mode = { partial: true, create: true };
         expect(accepted(updateApp('/g/app', {}, mode, there))).toEqual(app);
-        const { version: _v, versionInfo: _i, ...all } = serialiseApp(app);
+        const { version: _v, versionInfo: _i, ...all } = serializeApp(app);
         const update = accepted(readAppUpdate(JSON.parse(JSON.stringify(all)), '/g/app', there));
         expect(accepted(updateApp('/g/app', update, mode, there))).toEqual(app);
         expect(accepted(updateApp('/g/app', update, { ...mode, partial: false }, there))).toEqual(app);
@@ -181,7 +181,7 @@ describe('any body', () => {
           readAppUpdate(body, '/g/app', context),
           checkApp(body),
           checkAppUpdate(body),
-          atOnce(checkGroupUpdate(body)),
+          runToCompletion(checkGroupUpdate(body)),
         ])
           if (!result.ok) expect([400, 422, 500]).toContain(result.problem.status);
       }),
@@ -191,7 +191,7 @@ describe('any body', () => {
   it('is parsed as JSON or rejected', () => {
     fc.assert(
       fc.property(fc.string(), (text) => {
-        const result = atOnce(parseJson(text));
+        const result = runToCompletion(parseJson(text));
         if (!result.ok) expect(result.problem.status).toBe(400);
       }),
     );

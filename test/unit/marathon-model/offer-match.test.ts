@@ -37,7 +37,7 @@ const offerOf = (resources: Resource[], fields: Partial<Offer> = {}): Offer => (
 const usual = () => offerOf([scalar('cpus', 4), scalar('mem', 4096), scalar('disk', 1000), ports([31000, 31009])]);
 const context = (changes: Partial<MatchContext> = {}): MatchContext => ({
   config,
-  placed: [],
+  placements: [],
   random: seeded(1),
   now: Date.parse(at(0)),
   ...changes,
@@ -252,8 +252,8 @@ it('takes a port only once if the offer lists it for two roles', () => {
 });
 
 describe('ports of an instance that keeps data', () => {
-  const again = (wanted: number[], earlier: number[]) =>
-    takePorts(wanted, [ports([31000, 31003])], seeded(1), { earlier })?.map((offered) => offered?.port);
+  const again = (requested: number[], earlier: number[]) =>
+    takePorts(requested, [ports([31000, 31003])], seeded(1), { earlier })?.map((offered) => offered?.port);
 
   it('are those that it had, in the same order', () => {
     expect(again([0, 0, 0, 0], [31002, 31000, 31003, 31001])).toEqual([31002, 31000, 31003, 31001]);
@@ -317,7 +317,7 @@ describe('what is left of an offer', () => {
           wanted: fc.integer({ min: 1, max: 500 }),
           ports: fc.integer({ min: 0, max: 4 }),
         }),
-        ({ seed, cpus, wanted, ports: count }) => {
+        ({ seed, cpus, wanted: requested, ports: count }) => {
           let offer = offerOf([
             ...cpus.map((value) => scalar('cpus', value / 1000)),
             scalar('mem', 10000),
@@ -326,7 +326,7 @@ describe('what is left of an offer', () => {
           const before = offer;
           const random = seeded(seed);
           const app = makeApp('/app', {
-            cpus: wanted / 1000,
+            cpus: requested / 1000,
             portDefinitions: Array.from({ length: count }, () => ({ port: 0, protocol: 'tcp' as const })),
           });
           const taken: number[] = [];
@@ -341,9 +341,9 @@ describe('what is left of an offer', () => {
           }
           expect(new Set(taken).size).toBe(taken.length);
           expect([...taken, ...portsIn(offer.resources)].sort()).toEqual(portsIn(before.resources).sort());
-          expect(total(offer, 'cpus')).toBeCloseTo(total(before, 'cpus') - (launched * wanted) / 1000, 6);
+          expect(total(offer, 'cpus')).toBeCloseTo(total(before, 'cpus') - (launched * requested) / 1000, 6);
           expect(total(offer, 'mem')).toBe(10000 - launched * 128);
-          const byCpus = Math.floor((total(before, 'cpus') * 1000 + 0.5) / wanted);
+          const byCpus = Math.floor((total(before, 'cpus') * 1000 + 0.5) / requested);
           const byPorts = count === 0 ? Number.POSITIVE_INFINITY : Math.floor(11 / count);
           expect(launched).toBe(Math.min(byCpus, byPorts, Math.floor(10000 / 128)));
         },

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import {
-  canonical,
   fromSafePath,
   hostnameOf,
   isChildOf,
   parentOf,
   parentsOf,
-  pathErrors,
-  safePath,
+  toAbsoluteId,
   topLevelOf,
+  toSafePath,
+  validatePathId,
 } from '../../../src/protocols/marathon/definition/path-id.ts';
 
 describe('paths of apps and groups', () => {
@@ -23,7 +23,7 @@ describe('paths of apps and groups', () => {
     ['//a//b/', '/', '/a/b'],
     ['', '/a', '/a'],
   ])('%j inside %j is %j', (id, base, expected) => {
-    expect(canonical(id, base)).toBe(expected);
+    expect(toAbsoluteId(id, base)).toBe(expected);
   });
 
   it('knows parents, tops and children', () => {
@@ -40,7 +40,7 @@ describe('paths of apps and groups', () => {
   });
 
   it('is written into ids and host names', () => {
-    expect(safePath('/shop/web')).toBe('shop_web');
+    expect(toSafePath('/shop/web')).toBe('shop_web');
     expect(fromSafePath('shop_web')).toBe('/shop/web');
     expect(hostnameOf('/shop/web')).toBe('web.shop');
   });
@@ -57,10 +57,10 @@ describe('paths of apps and groups', () => {
     ['/a/tasks', ['must not end with any of the following reserved keywords: restart, tasks, versions, ., ..']],
     ['/tasks/a', []],
   ])('%j has the errors %j', (id, errors) => {
-    expect(pathErrors(id)).toEqual(errors);
+    expect(validatePathId(id)).toEqual(errors);
   });
 
   it('looks at hostile names in linear time', () => {
-    expect(pathErrors(`/${'a-'.repeat(100_000)}`)).toEqual([pattern]);
+    expect(validatePathId(`/${'a-'.repeat(100_000)}`)).toEqual([pattern]);
   });
 });

@@ -6,7 +6,7 @@ import { readPod } from '../../../src/embedded/marathon/model/pod/read.ts';
 import { buildTaskGroup } from '../../../src/embedded/marathon/model/pod/task-group.ts';
 import { isPod, resourcesOf } from '../../../src/embedded/marathon/model/run-spec.ts';
 import { stampVersions } from '../../../src/embedded/marathon/model/versions.ts';
-import { serialisePod } from '../../../src/protocols/marathon/definition/normalize-pod.ts';
+import { serializePod } from '../../../src/protocols/marathon/definition/normalize-pod.ts';
 import type { PodDefinition } from '../../../src/protocols/marathon/pods.ts';
 import type { Offer, Resource } from '../../../src/protocols/mesos/types.ts';
 import { accepted, at, config, makeApp, makeRoot, seeded, t0 } from './make.ts';
@@ -44,7 +44,8 @@ const offer = (...resources: Resource[]): Offer => ({
   allocation_info: { role: '*' },
 });
 
-const match = (pod: PodDefinition, of: Offer) => matchOffer(of, pod, { config, placed: [], random: seeded(1), now: 0 });
+const match = (pod: PodDefinition, of: Offer) =>
+  matchOffer(of, pod, { config, placements: [], random: seeded(1), now: 0 });
 
 describe('pods', () => {
   test('have their own action names in deployments', () => {
@@ -91,7 +92,7 @@ describe('pods', () => {
         },
       ],
     });
-    expect(accepted(readPod(serialisePod(pod), { config, root: makeRoot(), now: t0 }))).toEqual(pod);
+    expect(accepted(readPod(serializePod(pod), { config, root: makeRoot(), now: t0 }))).toEqual(pod);
   });
 
   test("need the sum of their executor's and their containers' resources", () => {

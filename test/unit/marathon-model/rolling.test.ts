@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Condition, Instance } from '../../../src/embedded/marathon/model/instance.ts';
 import {
   beginRestart,
-  type Decision,
+  type DeploymentDecision,
   decideRestart,
   decideScale,
   decideStop,
@@ -64,9 +64,9 @@ describe('an instance is ready', () => {
       true,
       false,
     ],
-  ])('%s', (_, fields, instance, saidReady, expected) => {
+  ])('%s', (_, fields, instance, passedReadiness, expected) => {
     const one = makeInstance({ appVersion: v2, ...instance });
-    expect(isReady(appOf(1, fields), one, new Set(saidReady ? [one.id] : []))).toBe(expected);
+    expect(isReady(appOf(1, fields), one, new Set(passedReadiness ? [one.id] : []))).toBe(expected);
   });
 });
 
@@ -153,8 +153,8 @@ describe('a rolling replacement begins', () => {
     ['with what is too much ended', 2, 5, strategy(1, 1), { kill: 3, start: 0 }],
     ['with what is missing started', 4, 2, strategy(1, 0), { kill: 0, start: 2 }],
     ['with shares that are no exact binary numbers', 10, 10, strategy(0.7, 0.1), { kill: 3, start: 1 }],
-  ])('%s', (_, wanted, present, upgradeStrategy, expected) => {
-    const app = appOf(wanted, { upgradeStrategy });
+  ])('%s', (_, desired, present, upgradeStrategy, expected) => {
+    const app = appOf(desired, { upgradeStrategy });
     const instances = running(present, v1);
     const decision = decideRestart(input(app, instances), beginRestart(input(app, instances)));
     expect({ kill: decision.kill.length, start: decision.start }).toEqual(expected);
@@ -214,7 +214,7 @@ const change = ({ world }: Simulation, id: string, fields: Partial<Instance>) =>
   if (instance) world.instances.set(id, { ...instance, ...fields });
 };
 
-function apply(simulation: Simulation, decision: Decision): void {
+function apply(simulation: Simulation, decision: DeploymentDecision): void {
   const { world, app } = simulation;
   for (const id of decision.kill) {
     const instance = world.instances.get(id);
@@ -240,8 +240,8 @@ function happen(simulation: Simulation, calm: boolean): void {
     world.ready.delete(id);
     return;
   }
-  const trouble = !calm && random() < 0.3;
-  if (trouble && instance.condition !== 'Scheduled') {
+  const fails = !calm && random() < 0.3;
+  if (fails && instance.condition !== 'Scheduled') {
     const kinds: Partial<Instance>[] = [
       { condition: 'Failed' },
       { healthy: false },
@@ -325,7 +325,7 @@ describe('a rolling replacement under any failures', () => {
         const maxCapacity = Math.floor(Number((instances * (1 + maximumOverCapacity)).toPrecision(12)));
 
         let baseline: RestartBaseline = beginRestart(view());
-        const trouble = 60;
+        const faultySteps = 60;
         const steps = 3000;
         let done = false;
         for (let step = 0; step < steps && !done; step++) {
@@ -347,8 +347,9 @@ describe('a rolling replacement under any failures', () => {
             expect(decision).toEqual({ kill: [], start: 0, done: true });
             continue;
           }
-          if (step > 0 && step < trouble && scenario.failovers > 0 && step % 17 === 0) baseline = beginRestart(view());
-          happen(simulation, step >= trouble);
+          if (step > 0 && step < faultySteps && scenario.failovers > 0 && step % 17 === 0)
+            baseline = beginRestart(view());
+          happen(simulation, step >= faultySteps);
         }
         expect(done).toBe(true);
         const end = view().instances;

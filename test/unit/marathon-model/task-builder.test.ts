@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { OfferMatch } from '../../../src/embedded/marathon/model/offer-match.ts';
 import { buildTask } from '../../../src/embedded/marathon/model/task-builder.ts';
-import { javaDouble, type TaskContext, taskEnvironment } from '../../../src/protocols/marathon/task-environment.ts';
+import {
+  buildTaskEnvironment,
+  formatJavaDouble,
+  type TaskContext,
+} from '../../../src/protocols/marathon/task-environment.ts';
 import type { AppDefinition, AppHealthCheck, PortMapping } from '../../../src/protocols/marathon/types.ts';
 import type { Offer } from '../../../src/protocols/mesos/types.ts';
 import { config, makeApp, seeded, t0 } from './make.ts';
@@ -24,7 +28,7 @@ const build = (app: AppDefinition, ...hostPorts: (number | undefined)[]) =>
   buildTask(app, offer, matchOf(...hostPorts), context);
 
 function environmentOf(app: AppDefinition, hostPorts: (number | undefined)[] = [], changes: Partial<TaskContext> = {}) {
-  const variables = taskEnvironment(app, 'node-1', hostPorts, { ...context, ...changes });
+  const variables = buildTaskEnvironment(app, 'node-1', hostPorts, { ...context, ...changes });
   expect(new Set(variables.map(({ name }) => name)).size).toBe(variables.length);
   return Object.fromEntries(variables.map(({ name, value, secret }) => [name, value ?? secret]));
 }
@@ -80,7 +84,7 @@ describe('the environment of a task', () => {
     [0.00015, '1.5E-4'],
     [12345678, '1.2345678E7'],
   ])('writes the number %d as %s', (value, expected) => {
-    expect(javaDouble(value)).toBe(expected);
+    expect(formatJavaDouble(value)).toBe(expected);
   });
 
   it('has the labels, under names that are valid for variables', () => {

@@ -9,9 +9,9 @@ import {
   updateApp,
   versionToRestore,
 } from '../../../src/embedded/marathon/model/update.ts';
-import { serialiseApp } from '../../../src/protocols/marathon/definition/normalize.ts';
+import { serializeApp } from '../../../src/protocols/marathon/definition/normalize.ts';
 import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
-import { atOnce } from '../../../src/support/turns.ts';
+import { runToCompletion } from '../../../src/support/async/time-slices.ts';
 import { accepted, at, config, makeApp, makeRoot, problemOf } from './make.ts';
 
 const contextWith = (...apps: AppDefinition[]): ReadContext => ({ config, root: makeRoot(...apps), now: at(10) });
@@ -131,14 +131,14 @@ describe('a version in an update', () => {
   it('restores the app of that version', () => {
     const read = accepted(readAppUpdate({ version: at(0) }, '/app', context));
     expect(versionToRestore(read)).toBe(at(0));
-    const asked: string[] = [];
+    const lookups: string[] = [];
     const findVersion = (id: string, version: string) => {
-      asked.push(`${id} ${version}`);
+      lookups.push(`${id} ${version}`);
       return old;
     };
     const app = updateApp('/app', read, { partial: true, create: true, findVersion }, context);
     expect(accepted(app)).toBe(old);
-    expect(asked).toEqual([`/app ${at(0)}`]);
+    expect(lookups).toEqual([`/app ${at(0)}`]);
   });
 
   it('is accepted in any time zone and precision', () => {
@@ -231,18 +231,20 @@ describe('a body', () => {
     ['[[[', 400, 'Invalid JSON'],
     ['['.repeat(100_000), 400, 'Invalid JSON'],
   ])('%.10j is refused', (text, status, message) => {
-    const problem = problemOf(atOnce(parseJson(text)));
+    const problem = problemOf(runToCompletion(parseJson(text)));
     expect(problem).toMatchObject({ status, body: { message, details: expect.any(String) } });
   });
 
   it('may hold any names', () => {
-    const body = accepted(atOnce(parseJson('{"id":"/x","cmd":"ls","env":{"__proto__":"a","constructor":"b"}}')));
+    const body = accepted(
+      runToCompletion(parseJson('{"id":"/x","cmd":"ls","env":{"__proto__":"a","constructor":"b"}}')),
+    );
     const app = accepted(readApp(body, contextWith()));
     expect(Object.entries(app.env)).toEqual([
       ['__proto__', 'a'],
       ['constructor', 'b'],
     ]);
-    expect(JSON.parse(JSON.stringify(serialiseApp(app)))).toMatchObject({ env: JSON.parse('{"__proto__":"a"}') });
+    expect(JSON.parse(JSON.stringify(serializeApp(app)))).toMatchObject({ env: JSON.parse('{"__proto__":"a"}') });
   });
 });
 

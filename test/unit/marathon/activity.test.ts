@@ -1,23 +1,29 @@
 import { describe, expect, it } from 'vitest';
 import { partialActivity } from '../../../src/apps/activity/partial.ts';
 import { recordStatus } from '../../../src/embedded/marathon/activity/apps.ts';
-import { activityLimits, add, addRepeat, createLog, entriesOf } from '../../../src/embedded/marathon/activity/log.ts';
-import { type KnownNodes, nextLookMs, recordAgents } from '../../../src/embedded/marathon/activity/nodes.ts';
-import { createRecorder } from '../../../src/embedded/marathon/activity/recorder.ts';
-import type { Marathon } from '../../../src/embedded/marathon/core/state.ts';
-import { activityLine } from '../../../src/operations/activity.ts';
+import {
+  activityLimits,
+  addEntry,
+  addOrCountEntry,
+  createActivityLog,
+  entriesOf,
+} from '../../../src/embedded/marathon/activity/log.ts';
+import { computeAgentPollDelay, type KnownNodes, recordAgents } from '../../../src/embedded/marathon/activity/nodes.ts';
+import { createActivityRecorder } from '../../../src/embedded/marathon/activity/recorder.ts';
+import type { MarathonState } from '../../../src/embedded/marathon/core/state.ts';
+import { formatActivityEntry } from '../../../src/operations/activity.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 
 const version = '2026-01-01T00:00:00.000Z';
 
 function newLog() {
   const time = { now: Date.parse(version) };
-  const log = createLog([], { now: () => time.now, onChange: () => {} });
+  const log = createActivityLog([], { now: () => time.now, onChange: () => {} });
   const crash = (app: string, message: string) =>
-    addRepeat(log, { type: 'crash', app, version, message, taskId: 't', upMs: 5 });
-  const change = (app: string, type: 'deployment' | 'removal' = 'deployment') => add(log, { type, app, version });
+    addOrCountEntry(log, { type: 'crash', app, version, message, taskId: 't', upMs: 5 });
+  const change = (app: string, type: 'deployment' | 'removal' = 'deployment') => addEntry(log, { type, app, version });
   return { log, time, crash, change };
 }
 
@@ -60,7 +66,7 @@ describe('the history', () => {
       instances: { get: () => ({ id: 'i', appId: '/web', appVersion: version, goal: 'Running' }) },
       kills: new Map(),
       health: new Map(),
-    } as unknown as Marathon;
+    } as unknown as MarathonState;
     change('/web', 'removal');
     recordStatus(log, marathon, { taskStatus: 'TASK_FAILED', taskId: 't' } as Parameters<typeof recordStatus>[2]);
     expect(entriesOf(log, '/web')).toMatchObject([{ type: 'removal' }]);
@@ -71,12 +77,12 @@ describe('the history', () => {
     const put = () => {
       throw new Error('too large');
     };
-    const recorder = createRecorder({
+    const recorder = createActivityRecorder({
       stored: { entries: [newLog().change('/web')], nodes: new Map(), paths: [] },
       writer: { put, remove: (path: string) => removed.push(path) },
       clock: systemClock,
-      log: silentLogger,
-    } as unknown as Parameters<typeof createRecorder>[0]);
+      log: noLogger,
+    } as unknown as Parameters<typeof createActivityRecorder>[0]);
     recorder.clear('/web');
     const atOnce = [...removed];
     recorder.close();
@@ -90,12 +96,12 @@ describe('the history', () => {
     recordAgents(log, nodes, { slaves: [agent] }, true);
     recordAgents(log, nodes, { slaves: [] }, false);
     recordAgents(log, nodes, { slaves: [], recovered_slaves: [agent] }, true);
-    expect(nextLookMs(nodes, log.now())).toBeUndefined();
+    expect(computeAgentPollDelay(nodes, log.now())).toBeUndefined();
     recordAgents(log, nodes, { slaves: [] }, true);
-    expect(nextLookMs(nodes, log.now())).toBeDefined();
+    expect(computeAgentPollDelay(nodes, log.now())).toBeDefined();
     recordAgents(log, nodes, { slaves: [{ ...agent, id: 'S2' }] }, true);
-    expect(nextLookMs(nodes, log.now())).toBeUndefined();
-    expect(entriesOf(log, '/').map((entry) => activityLine(entry, undefined))).toMatchObject([
+    expect(computeAgentPollDelay(nodes, log.now())).toBeUndefined();
+    expect(entriesOf(log, '/').map((entry) => formatActivityEntry(entry, undefined))).toMatchObject([
       { subject: 'node-1', text: 'became unreachable' },
       { subject: 'node-1', text: 'is back' },
     ]);
@@ -112,7 +118,7 @@ describe('the history', () => {
     } as unknown as AppInfo;
     const { entries, partial } = partialActivity([app], {});
     expect(partial).toBe(true);
-    expect(entries.map((entry) => activityLine(entry, undefined).text)).toEqual([
+    expect(entries.map((entry) => formatActivityEntry(entry, undefined).text)).toEqual([
       'deployment of commit c0ffee1',
       'scaling to 2 instances',
       'exited with 3',

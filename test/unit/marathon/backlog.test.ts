@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { makeChange } from '../../../src/embedded/marathon/core/changes.ts';
+import { submitChange } from '../../../src/embedded/marathon/core/changes.ts';
 import { cancelDeployments } from '../../../src/embedded/marathon/core/deployments.ts';
-import { stored, takeEvent } from '../../../src/embedded/marathon/core/inputs.ts';
+import { handleMesosEvent, handleWritesStored } from '../../../src/embedded/marathon/core/inputs.ts';
 import { instancesOf } from '../../../src/embedded/marathon/core/instances.ts';
 import { readGroupUpdate, updateGroup } from '../../../src/embedded/marathon/model/group-update.ts';
-import { atOnce } from '../../../src/support/turns.ts';
+import { runToCompletion } from '../../../src/support/async/time-slices.ts';
 import { accepted, config, t0 } from '../marathon-model/make.ts';
 import { lead } from './leading.ts';
 
@@ -13,15 +13,17 @@ const scalar = (name: string, value: number) => ({ name, type: 'SCALAR' as const
 
 function cluster() {
   const { marathon, act, pass } = lead({}, { max_instances_per_offer: 1000, launch_tokens: 1000 });
-  const store = () => act(() => stored(marathon, marathon.afterStore.length));
+  const store = () => act(() => handleWritesStored(marathon, marathon.afterStore.length));
   return {
     marathon,
     cancel: () => act(() => cancelDeployments(marathon, [...marathon.deployments.values()], 'cancelled')),
     deploy(id: string, app: object) {
       pass(1);
-      const update = accepted(atOnce(readGroupUpdate({ apps: [app] }, id, { config, root: marathon.root, now: t0 })));
-      atOnce(
-        makeChange(marathon, {
+      const update = accepted(
+        runToCompletion(readGroupUpdate({ apps: [app] }, id, { config, root: marathon.root, now: t0 })),
+      );
+      runToCompletion(
+        submitChange(marathon, {
           id,
           apply: (root, now) => updateGroup(id, update, { config, root, now }, () => undefined),
         }),
@@ -37,7 +39,7 @@ function cluster() {
         hostname: 'h',
         resources,
       };
-      act(() => takeEvent(marathon, { type: 'OFFERS', offers: { offers: [offer] } }));
+      act(() => handleMesosEvent(marathon, { type: 'OFFERS', offers: { offers: [offer] } }));
       store();
     },
     /** The numbers of instances with a task, of stored ones without, and of those that are only counted. */

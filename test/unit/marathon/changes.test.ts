@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { makeChange } from '../../../src/embedded/marathon/core/changes.ts';
-import { stored } from '../../../src/embedded/marathon/core/inputs.ts';
-import { settle } from '../../../src/embedded/marathon/core/turn.ts';
+import { submitChange } from '../../../src/embedded/marathon/core/changes.ts';
+import { handleWritesStored } from '../../../src/embedded/marathon/core/inputs.ts';
+import { processPendingWork } from '../../../src/embedded/marathon/core/pending-work.ts';
 import { readGroupUpdate, updateGroup } from '../../../src/embedded/marathon/model/group-update.ts';
-import { atOnce } from '../../../src/support/turns.ts';
+import { runToCompletion } from '../../../src/support/async/time-slices.ts';
 import { accepted, config, t0 } from '../marathon-model/make.ts';
 import { lead } from './leading.ts';
 
@@ -13,8 +13,8 @@ const body = { apps: Array.from({ length: count }, (_, i) => ({ id: `app-${i}`, 
 test('a large change yields after each app, and modifies the state only at its end', () => {
   const { marathon } = lead();
   const before = marathon.root;
-  const update = accepted(atOnce(readGroupUpdate(body, '/large', { config, root: before, now: t0 })));
-  const work = makeChange(marathon, {
+  const update = accepted(runToCompletion(readGroupUpdate(body, '/large', { config, root: before, now: t0 })));
+  const work = submitChange(marathon, {
     id: '/large',
     apply: (root, now) => updateGroup('/large', update, { config, root, now }, () => undefined),
   });
@@ -27,11 +27,11 @@ test('a large change yields after each app, and modifies the state only at its e
   expect(marathon.specs.size).toBe(count);
 
   // Its deployment takes several turns too, when time passes with every step.
-  stored(marathon, marathon.afterStore.length);
+  handleWritesStored(marathon, marathon.afterStore.length);
   let time = 0;
   marathon.sources.monotonic = () => time++;
   let turns = 1;
-  while (settle(marathon)) turns++;
+  while (processPendingWork(marathon)) turns++;
   expect(turns).toBeGreaterThan(10);
   expect(marathon.queue.size).toBe(count);
 });

@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { expect, test } from 'vitest';
-import { createEventBus } from '../../../src/embedded/marathon/events.ts';
+import { createMarathonEventBus } from '../../../src/embedded/marathon/events.ts';
 import { createEventStreams } from '../../../src/embedded/marathon/http/event-stream.ts';
-import type { HttpRequest } from '../../../src/support/http-server.ts';
+import type { HttpRequest } from '../../../src/support/http/server.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
 /** A subscriber's connection that takes bytes only while `reads`. */
@@ -29,7 +29,7 @@ function connection() {
 
 function subscribe(maxOutstanding = 3, query = '') {
   const clock = createManualClock();
-  const bus = createEventBus(clock);
+  const bus = createMarathonEventBus(clock);
   const streams = createEventStreams(bus, clock, maxOutstanding);
   const response = connection();
   const request = {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { replaceTasks } from '../../../src/embedded/marathon/core/kills.ts';
 import { putApp, removeApp } from '../../../src/embedded/marathon/model/group.ts';
-import { good } from '../../../src/protocols/marathon/definition/problem.ts';
+import { okResult } from '../../../src/protocols/marathon/definition/problem.ts';
 import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
 import { makeApp } from '../marathon-model/make.ts';
 import { createRun } from './failovers.ts';
@@ -32,7 +32,7 @@ const quietSteps = 10;
 async function play(actions: readonly Action[], ends: readonly number[], seed = 1): Promise<Run> {
   const run = await createRun(seed);
   const left = [...ends];
-  let wanted: AppDefinition | undefined;
+  let desired: AppDefinition | undefined;
   const step = async () => {
     if (run.steps > 20_000) throw new Error('there is no end to it');
     if (left[0] === undefined || run.steps < left[0]) run.step();
@@ -46,7 +46,7 @@ async function play(actions: readonly Action[], ends: readonly number[], seed = 
   };
   const isQuiet = () => {
     const instances = [...run.marathon.instances.values()];
-    const count = wanted?.instances ?? 0;
+    const count = desired?.instances ?? 0;
     return (
       run.isIdle() &&
       run.marathon.deployments.size === 0 &&
@@ -57,14 +57,14 @@ async function play(actions: readonly Action[], ends: readonly number[], seed = 
   };
   for (const action of actions) {
     if (action.do === 'put' || action.do === 'remove') {
-      wanted = action.do === 'put' ? action.app : undefined;
-      const ask = () =>
+      desired = action.do === 'put' ? action.app : undefined;
+      const sendRequest = () =>
         run.change({
           id: '/web',
           force: true,
-          apply: (root, now) => good(wanted ? putApp(root, wanted, now) : removeApp(root, '/web', now)),
+          apply: (root, now) => okResult(desired ? putApp(root, desired, now) : removeApp(root, '/web', now)),
         });
-      for (let answered = ask(); !answered(); ) if (await step()) answered = ask();
+      for (let hasResponse = sendRequest(); !hasResponse(); ) if (await step()) hasResponse = sendRequest();
     } else if (action.do === 'kill') {
       const victims = [...run.marathon.instances.values()].slice(0, 1);
       run.act((marathon) => replaceTasks(marathon, victims, action.wipe));
@@ -77,7 +77,7 @@ async function play(actions: readonly Action[], ends: readonly number[], seed = 
   while (!isQuiet()) await step();
   // What time brings must not change anything any more.
   for (let i = 0; i < quietSteps; i++) await step();
-  expectOrder(run, wanted);
+  expectOrder(run, desired);
   return run;
 }
 
@@ -88,9 +88,9 @@ function expectNoTwins(run: Run): void {
 }
 
 /** As many tasks run as are wanted, all of the last definition, each known to the leader, and nothing is left to do. */
-function expectOrder({ running, marathon, documents }: Run, wanted: AppDefinition | undefined): void {
+function expectOrder({ running, marathon, documents }: Run, desired: AppDefinition | undefined): void {
   const tasks = running();
-  expect(tasks.map(({ info }) => info.command?.value)).toEqual(Array(wanted?.instances ?? 0).fill(wanted?.cmd));
+  expect(tasks.map(({ info }) => info.command?.value)).toEqual(Array(desired?.instances ?? 0).fill(desired?.cmd));
   expect([...marathon.instances.values()].map(({ task }) => task?.id).sort()).toEqual(
     tasks.map(({ info }) => info.task_id.value).sort(),
   );

@@ -1,15 +1,15 @@
-import { type Change, makeChange } from '../../../src/embedded/marathon/core/changes.ts';
+import { type GroupChange, submitChange } from '../../../src/embedded/marathon/core/changes.ts';
 import { describeFramework } from '../../../src/embedded/marathon/core/framework.ts';
-import { stored, takeEvent, wake } from '../../../src/embedded/marathon/core/inputs.ts';
-import { offerUsed } from '../../../src/embedded/marathon/core/launches.ts';
-import type { Marathon } from '../../../src/embedded/marathon/core/state.ts';
+import { handleMesosEvent, handleWritesStored, runDueTimers } from '../../../src/embedded/marathon/core/inputs.ts';
+import { handleAcceptOutcome } from '../../../src/embedded/marathon/core/launches.ts';
+import type { MarathonState } from '../../../src/embedded/marathon/core/state.ts';
 import { loadState } from '../../../src/embedded/marathon/store/state.ts';
-import { nextWakes } from '../../../src/embedded/mesos-master/core/deadlines.ts';
+import { findNextDeadlines } from '../../../src/embedded/mesos-master/core/deadlines.ts';
 import { disconnectFramework } from '../../../src/embedded/mesos-master/core/frameworks.ts';
 import type { Agent, Framework } from '../../../src/embedded/mesos-master/core/model.ts';
 import type { MasterMessage } from '../../../src/protocols/mesos/agent-link.ts';
 import { isTerminal, type SchedulerEvent, type TaskInfo, type TaskStatus } from '../../../src/protocols/mesos/types.ts';
-import { atOnce } from '../../../src/support/turns.ts';
+import { runToCompletion } from '../../../src/support/async/time-slices.ts';
 import { seeded, t0 } from '../marathon-model/make.ts';
 import { createWorld as createMesos } from '../mesos-master/cluster.ts';
 import { createDocuments, elect } from './leading.ts';
@@ -88,19 +88,19 @@ export async function createRun(seed: number) {
         calls.shift();
         mesos.call(framework, call);
         const offer = call.accept?.offer_ids[0];
-        if (offer) act((current) => offerUsed(current, offer.value, 'taken'));
+        if (offer) act((current) => handleAcceptOutcome(current, offer.value, 'taken'));
       });
     inbox.push(...mesos.events(framework));
-    if (inbox.length > 0) next.push(() => act((current) => takeEvent(current, inbox.shift()!)));
+    if (inbox.length > 0) next.push(() => act((current) => handleMesosEvent(current, inbox.shift()!)));
     if (store.pending.size > 0) next.push(() => void store.storeNext());
     else if (marathon.afterStore.length > 0)
-      next.push(() => act((current) => stored(current, current.afterStore.length)));
+      next.push(() => act((current) => handleWritesStored(current, current.afterStore.length)));
     for (const agent of agents) for (const message of mesos.messages(agent)) perform(agent, message);
     return next;
   };
 
   const run = {
-    get marathon(): Marathon {
+    get marathon(): MarathonState {
       return leader.marathon;
     },
     tasks,
@@ -115,18 +115,18 @@ export async function createRun(seed: number) {
       run.steps++;
       const next = possible();
       if (next.length > 0) return next[Math.floor(random() * next.length)]!();
-      const { agenda } = leader.marathon;
+      const { timers } = leader.marathon;
       const at = Math.min(
-        agenda[0]!.at,
-        ...Object.values(nextWakes(mesos.cluster)).map((each) => each ?? Number.POSITIVE_INFINITY),
+        timers[0]!.at,
+        ...Object.values(findNextDeadlines(mesos.cluster)).map((each) => each ?? Number.POSITIVE_INFINITY),
         repeatAt,
       );
       mesos.pass(at - mesos.now());
-      if (agenda[0]!.at <= at) leader.act(wake);
+      if (timers[0]!.at <= at) leader.act(runDueTimers);
       if (at < repeatAt) return;
       repeatAt += repeatMs;
       for (const { agent, framework: of, status } of unacknowledged.values())
-        mesos.says(agent, { type: 'UPDATE', framework_id: { value: of.id }, status });
+        mesos.sendFromAgent(agent, { type: 'UPDATE', framework_id: { value: of.id }, status });
     },
     /** The leader ends, and another takes over the stored state. */
     async failOver() {
@@ -137,16 +137,16 @@ export async function createRun(seed: number) {
       await begin();
     },
     /** A request to the current leader. @returns whether it was answered so far */
-    change(change: Change): () => boolean {
+    change(change: GroupChange): () => boolean {
       const { marathon, act } = leader;
-      const result = atOnce(makeChange(marathon, change));
+      const result = runToCompletion(submitChange(marathon, change));
       if (!result.ok) throw new Error(JSON.stringify(result.problem));
       act(() => {});
       const { id } = result.value;
       return () => !marathon.afterStore.some((next) => next.do === 'begin deployment' && next.id === id);
     },
     report,
-    act: (input: (marathon: Marathon) => void) => leader.act(input),
+    act: (input: (marathon: MarathonState) => void) => leader.act(input),
   };
   await begin();
   return run;

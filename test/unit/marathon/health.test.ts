@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { healthOf } from '../../../src/embedded/marathon/core/health.ts';
-import { forgetInstance, putInstance } from '../../../src/embedded/marathon/core/instances.ts';
-import { createProber, type ProbeAnswer } from '../../../src/embedded/marathon/probe.ts';
+import { expungeInstance, putInstance } from '../../../src/embedded/marathon/core/instances.ts';
+import { createProber, type ProbeResult } from '../../../src/embedded/marathon/probe.ts';
 import type { AppHealthCheck } from '../../../src/protocols/marathon/types.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
 import { atFileLimit, noFileLimit } from '../../support/file-limit.ts';
 import { makeApp, makeInstance, makeRoot, t0 } from '../marathon-model/make.ts';
 import { lead } from './leading.ts';
@@ -35,32 +35,32 @@ function watch(fields: Partial<AppHealthCheck> = {}) {
   const unreachableStrategy = { inactiveAfterSeconds: 0, expungeAfterSeconds: 600 };
   const root = makeRoot(makeApp('/app', { healthChecks: [{ ...check, ...fields }], unreachableStrategy }));
   const leader = lead({ root, instances: [instance] });
-  const { marathon, act, probes, pass, answer, killed, events } = leader;
-  const asked: string[] = [];
+  const { marathon, act, probes, pass, respond: response, killed, events } = leader;
+  const probedUrls: string[] = [];
   const ended: string[] = [];
-  let next: ProbeAnswer = { answered: true, status: 200, contentType: '', body: '' };
+  let next: ProbeResult = { responded: true, status: 200, contentType: '', body: '' };
   return {
     ...leader,
-    asked,
+    asked: probedUrls,
     ended,
     eventTypes: () => events.map(({ eventType }) => eventType),
-    answers(answer: number | string) {
+    answers(response: number | string) {
       next =
-        typeof answer === 'number'
-          ? { answered: true, status: answer, contentType: '', body: '' }
-          : { answered: false, cause: answer };
+        typeof response === 'number'
+          ? { responded: true, status: response, contentType: '', body: '' }
+          : { responded: false, cause: response };
     },
     /** Moves on to the next probe, and lets its answer be dealt with. */
     next(ms = 10_000) {
       pass(ms);
-      asked.push(...probes.map(({ url }) => url));
-      answer(next);
+      probedUrls.push(...probes.map(({ url }) => url));
+      response(next);
       ended.push(...killed());
     },
     health: () => healthOf(marathon, instance.id)[0],
     becomes: (condition: 'Unreachable') =>
       act((current) => putInstance(current, { ...current.instances.get(instance.id)!, condition })),
-    goes: () => act((current) => forgetInstance(current, instance.id)),
+    goes: () => act((current) => expungeInstance(current, instance.id)),
   };
 }
 
@@ -72,13 +72,13 @@ describe('the result of a health check', () => {
       onTestFinished(() => void server.close());
       await once(server, 'listening');
       const url = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
-      const unsent = await atFileLimit(() => createProber(createNetwork()).ask(url, 30_000, 0));
-      const { next, pass, answer, probes, health, killed } = watch();
+      const unsent = await atFileLimit(() => createProber(createNetwork()).probe(url, 30_000, 0));
+      const { next, pass, respond: response, probes, health, killed } = watch();
       next();
       for (let i = 0; i < 5; i++) {
         pass(10_000);
         expect(probes).toHaveLength(1);
-        answer(unsent);
+        response(unsent);
       }
       expect(health()).toMatchObject({ alive: true, consecutiveFailures: 0 });
       expect(killed()).toEqual([]);
@@ -96,10 +96,10 @@ describe('the result of a health check', () => {
     [101, false],
   ] as const)
     test(`${status}: ${alive ? 'healthy' : 'unhealthy'}`, () => {
-      const { answers, next, health, asked } = watch();
+      const { answers, next, health, asked: probedUrls } = watch();
       answers(status);
       next();
-      expect(asked[0]).toBe('http://agent:31000/health');
+      expect(probedUrls[0]).toBe('http://agent:31000/health');
       expect(health()?.alive).toBe(alive);
       if (!alive) expect(health()?.lastFailureCause).toBe(`HTTP status ${status}`);
     });
@@ -175,24 +175,24 @@ test('a success in between resets the count', () => {
 });
 
 test('no instance on an unreachable agent is killed; results are kept', () => {
-  const { answers, next, ended, health, becomes, asked } = watch({ maxConsecutiveFailures: 1 });
+  const { answers, next, ended, health, becomes, asked: probedUrls } = watch({ maxConsecutiveFailures: 1 });
   next();
   const before = health();
   becomes('Unreachable');
   answers('Timeout');
-  const probes = asked.length;
+  const probes = probedUrls.length;
   for (let i = 0; i < 5; i++) next();
-  expect(asked.length).toBe(probes);
+  expect(probedUrls.length).toBe(probes);
   expect(ended).toEqual([]);
   expect(health()).toEqual(before);
 });
 
 test('checks end with their instance', () => {
-  const { goes, health, asked, next } = watch();
+  const { goes, health, asked: probedUrls, next } = watch();
   next();
   goes();
   expect(health()).toBeUndefined();
-  const probes = asked.length;
+  const probes = probedUrls.length;
   next(60_000);
-  expect(asked.length).toBe(probes);
+  expect(probedUrls.length).toBe(probes);
 });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { describeFramework } from '../../../src/embedded/marathon/core/framework.ts';
-import { stored, takeEvent } from '../../../src/embedded/marathon/core/inputs.ts';
-import { forgetInstance, putInstance } from '../../../src/embedded/marathon/core/instances.ts';
+import { handleMesosEvent, handleWritesStored } from '../../../src/embedded/marathon/core/inputs.ts';
+import { expungeInstance, putInstance } from '../../../src/embedded/marathon/core/instances.ts';
 import { killInstance } from '../../../src/embedded/marathon/core/kills.ts';
-import { giveTokenBack, takeToken } from '../../../src/embedded/marathon/core/tokens.ts';
+import { returnLaunchToken, takeLaunchToken } from '../../../src/embedded/marathon/core/launch-tokens.ts';
 import type { Condition, Instance } from '../../../src/embedded/marathon/model/instance.ts';
 import type { SchedulerEventFailure } from '../../../src/protocols/mesos/messages.ts';
 import { makeApp, makeInstance, makeRoot, t0 } from '../marathon-model/make.ts';
@@ -31,9 +31,13 @@ const makeOffer = (id: string) => ({
 test('launch tokens return over time and when tasks run, but never exceed their limit', () => {
   const { marathon, pass, act } = lead({}, { launch_tokens: 2, launch_token_refresh_interval: 1000 });
   const { tokens } = marathon;
-  act(giveTokenBack);
-  expect([takeToken(marathon), takeToken(marathon), takeToken(marathon)]).toEqual([true, true, false]);
-  act(giveTokenBack);
+  act(returnLaunchToken);
+  expect([takeLaunchToken(marathon), takeLaunchToken(marathon), takeLaunchToken(marathon)]).toEqual([
+    true,
+    true,
+    false,
+  ]);
+  act(returnLaunchToken);
   expect(tokens.left).toBe(1);
   pass(1000);
   expect(tokens.left).toBe(2);
@@ -45,43 +49,43 @@ describe('the demand for offers', () => {
   const demandOf = (minReviveMs: number, state: Parameters<typeof lead>[0] = {}) => {
     const root = makeRoot(makeApp('/a', { role: 'a', instances: 0 }), makeApp('/b', { role: 'b', instances: 0 }));
     const leader = lead({ root, ...state }, { min_revive_offers_interval: minReviveMs });
-    const told = () =>
+    const sentCalls = () =>
       leader.calls.flatMap(({ revive, suppress }) =>
         revive ? [`revive ${revive.roles}`] : suppress ? [`suppress ${suppress.roles}`] : [],
       );
     const put = (one: Instance) => leader.act((marathon) => putInstance(marathon, one));
-    return { ...leader, told, put };
+    return { ...leader, told: sentCalls, put };
   };
 
   test('requests offers at once, then with a minimum interval', () => {
-    const { put, told, pass } = demandOf(5000);
+    const { put, told: sentCalls, pass } = demandOf(5000);
     put(waiting('1', '/a', 'a'));
     put(waiting('2', '/a', 'a'));
-    expect(told()).toEqual(['revive a']);
+    expect(sentCalls()).toEqual(['revive a']);
     pass(4999);
-    expect(told()).toHaveLength(1);
+    expect(sentCalls()).toHaveLength(1);
     pass(1);
-    expect(told()).toEqual(['revive a', 'revive a']);
+    expect(sentCalls()).toEqual(['revive a', 'revive a']);
   });
 
   test('suppresses offers for roles that need none', () => {
-    const { put, told, act } = demandOf(0);
+    const { put, told: sentCalls, act } = demandOf(0);
     put(waiting('1', '/a', 'a'));
     put(waiting('2', '/b', 'b'));
-    act((marathon) => forgetInstance(marathon, '1'));
-    act((marathon) => forgetInstance(marathon, '2'));
+    act((marathon) => expungeInstance(marathon, '1'));
+    act((marathon) => expungeInstance(marathon, '2'));
     put(waiting('3', '/b', 'b'));
-    expect(told()).toEqual(['revive a', 'revive a,b', 'suppress a', 'suppress b', 'revive b']);
+    expect(sentCalls()).toEqual(['revive a', 'revive a,b', 'suppress a', 'suppress b', 'revive b']);
   });
 
   test('revives offers after subscribing, for the roles that came to need them meanwhile', () => {
-    const { put, told, act, marathon } = demandOf(5000);
+    const { put, told: sentCalls, act, marathon } = demandOf(5000);
     marathon.framework.subscribedAt = undefined;
     expect(describeFramework(marathon).suppressed_roles).toEqual(['*', 'a', 'b']);
     put(waiting('1', '/a', 'a'));
-    expect(told()).toEqual([]);
-    act((current) => takeEvent(current, { type: 'SUBSCRIBED', subscribed: { framework_id: { value: 'F' } } }));
-    expect(told()).toEqual(['revive a']);
+    expect(sentCalls()).toEqual([]);
+    act((current) => handleMesosEvent(current, { type: 'SUBSCRIBED', subscribed: { framework_id: { value: 'F' } } }));
+    expect(sentCalls()).toEqual(['revive a']);
   });
 });
 
@@ -109,7 +113,7 @@ describe('kills', () => {
     kill('a');
     kill('b');
     expect(killed()).toEqual(['a._app.1']);
-    act((marathon) => forgetInstance(marathon, 'a'));
+    act((marathon) => expungeInstance(marathon, 'a'));
     expect(killed()).toEqual(['b._app.1']);
   });
 
@@ -130,8 +134,8 @@ test('an instance is launched once, however many offers come, and only when its 
   const instances = [makeInstance({ id: 'app.instance-1', condition: 'Scheduled' })];
   const { act, calls, killed } = lead({ root: makeRoot(makeApp('/app', { portDefinitions: [] })), instances });
   const take = (...ids: string[]) =>
-    act((marathon) => takeEvent(marathon, { type: 'OFFERS', offers: { offers: ids.map(makeOffer) } }));
-  const store = () => act((marathon) => stored(marathon, marathon.afterStore.length));
+    act((marathon) => handleMesosEvent(marathon, { type: 'OFFERS', offers: { offers: ids.map(makeOffer) } }));
+  const store = () => act((marathon) => handleWritesStored(marathon, marathon.afterStore.length));
   const launched = () =>
     calls.flatMap(({ accept }) =>
       (accept?.operations ?? []).flatMap(({ launch }) => launch?.task_infos.map(({ task_id }) => task_id.value) ?? []),
@@ -153,9 +157,9 @@ test('an offer whose launches were cancelled is declined without a filter', () =
   const instances = [makeInstance({ id: 'app.instance-1', condition: 'Scheduled' })];
   const { act, calls } = lead({ root: makeRoot(makeApp('/app', { portDefinitions: [] })), instances });
   const offer = makeOffer('O');
-  act((marathon) => takeEvent(marathon, { type: 'OFFERS', offers: { offers: [offer] } }));
+  act((marathon) => handleMesosEvent(marathon, { type: 'OFFERS', offers: { offers: [offer] } }));
   act((marathon) => killInstance(marathon, 'app.instance-1'));
-  act((marathon) => stored(marathon, marathon.afterStore.length));
+  act((marathon) => handleWritesStored(marathon, marathon.afterStore.length));
   expect(calls.flatMap(({ decline }) => decline ?? [])).toEqual([
     { offer_ids: [offer.id], filters: { refuse_seconds: 0 } },
   ]);
@@ -185,15 +189,15 @@ test('tasks of a lost agent are reconciled at once, unless the master has report
     instance('3', 'Scheduled', onAgent('S3')),
   ];
   const { act, calls, pass } = lead({ root: makeRoot(makeApp('/app', { instances: 3 })), instances });
-  const askedAfter = (failure: SchedulerEventFailure) => {
+  const reconciledAfter = (failure: SchedulerEventFailure) => {
     calls.length = 0;
-    act((marathon) => takeEvent(marathon, { type: 'FAILURE', failure }));
+    act((marathon) => handleMesosEvent(marathon, { type: 'FAILURE', failure }));
     pass(0);
     return calls.flatMap(({ reconcile }) => reconcile?.tasks ?? []);
   };
-  for (const agent of ['S2', 'S3']) expect(askedAfter({ agent_id: { value: agent } })).toEqual([]);
-  expect(askedAfter({ agent_id: { value: 'S1' }, executor_id: { value: 'e' }, status: 1 })).toEqual([]);
-  expect(askedAfter({ agent_id: { value: 'S1' } })).toContainEqual({
+  for (const agent of ['S2', 'S3']) expect(reconciledAfter({ agent_id: { value: agent } })).toEqual([]);
+  expect(reconciledAfter({ agent_id: { value: 'S1' }, executor_id: { value: 'e' }, status: 1 })).toEqual([]);
+  expect(reconciledAfter({ agent_id: { value: 'S1' } })).toContainEqual({
     task_id: { value: '1._app.1' },
     agent_id: { value: 'S1' },
   });

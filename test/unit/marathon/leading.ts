@@ -1,16 +1,16 @@
-import { answered, stored, wake } from '../../../src/embedded/marathon/core/inputs.ts';
-import type { Marathon, Probe } from '../../../src/embedded/marathon/core/state.ts';
-import { takeOver } from '../../../src/embedded/marathon/core/takeover.ts';
-import { settle } from '../../../src/embedded/marathon/core/turn.ts';
+import { handleProbeResult, handleWritesStored, runDueTimers } from '../../../src/embedded/marathon/core/inputs.ts';
+import { processPendingWork } from '../../../src/embedded/marathon/core/pending-work.ts';
+import type { MarathonState, TaskProbe } from '../../../src/embedded/marathon/core/state.ts';
+import { recoverLeaderState } from '../../../src/embedded/marathon/core/takeover.ts';
 import type { EventContent } from '../../../src/embedded/marathon/events.ts';
 import { parseOptions } from '../../../src/embedded/marathon/options.ts';
-import type { ProbeAnswer } from '../../../src/embedded/marathon/probe.ts';
+import type { ProbeResult } from '../../../src/embedded/marathon/probe.ts';
 import { emptyState, type LoadedState } from '../../../src/embedded/marathon/store/state.ts';
 import { createStateStore } from '../../../src/embedded/marathon/store/store.ts';
 import type { SchedulerCall } from '../../../src/protocols/mesos/types.ts';
 import type { StateReader } from '../../../src/protocols/zookeeper/state/access.ts';
 import type { StateWriter } from '../../../src/protocols/zookeeper/state/writer.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
 import { seeded, t0 } from '../marathon-model/make.ts';
 
 /** Documents in ZooKeeper. The test decides when the next one is stored. */
@@ -61,7 +61,7 @@ export function createDocuments() {
   return { kept, reader, open };
 }
 
-interface Surroundings {
+interface LeaderDependencies {
   loaded: LoadedState;
   writer: StateWriter;
   reader: StateReader;
@@ -72,12 +72,12 @@ interface Surroundings {
 }
 
 /** The core of a newly elected Marathon, with a record of its side effects. */
-export function elect({ loaded, writer, reader, time, random, flags = {} }: Surroundings) {
+export function elect({ loaded, writer, reader, time, random, flags = {} }: LeaderDependencies) {
   const calls: SchedulerCall[] = [];
   const events: EventContent[] = [];
-  const probes: Probe[] = [];
+  const probes: TaskProbe[] = [];
   const options = { master: 'm:5050', zk: 'zk://z:2181/marathon', hostname: 'leader', ...flags };
-  const marathon = takeOver(
+  const marathon = recoverLeaderState(
     {
       options: parseOptions(
         Object.entries(options).map(([name, value]) => `--${name}=${value}`),
@@ -88,15 +88,15 @@ export function elect({ loaded, writer, reader, time, random, flags = {} }: Surr
         store: createStateStore({ writer, reader, loaded, maxVersions: 25 }),
         publish: (event) => void events.push(event),
         probe: (probe) => void probes.push(probe),
-        log: silentLogger,
+        log: noLogger,
       },
       sources: { now: () => Date.parse(t0) + time(), monotonic: time, random },
     },
     loaded,
   );
-  const act = (input: (marathon: Marathon) => void) => {
+  const act = (input: (marathon: MarathonState) => void) => {
     input(marathon);
-    while (settle(marathon));
+    while (processPendingWork(marathon));
   };
   act(() => {});
   return { marathon, calls, events, probes, act };
@@ -119,16 +119,16 @@ export function lead(state: Partial<LoadedState> = {}, flags: Record<string, str
     /** Advances the clock; what is due runs at its own time, and everything is stored at once. */
     pass(ms: number) {
       for (const end = time + ms; ; ) {
-        const at = marathon.agenda[0]?.at ?? Number.POSITIVE_INFINITY;
+        const at = marathon.timers[0]?.at ?? Number.POSITIVE_INFINITY;
         time = Math.max(time, Math.min(at, end));
         if (at > end) return;
-        act(wake);
-        act((current) => stored(current, current.afterStore.length));
+        act(runDueTimers);
+        act((current) => handleWritesStored(current, current.afterStore.length));
       }
     },
     /** Answers for all tasks that were probed. */
-    answer(answer: ProbeAnswer) {
-      for (const probe of probes.splice(0)) act((current) => answered(current, probe, answer));
+    respond(result: ProbeResult) {
+      for (const probe of probes.splice(0)) act((current) => handleProbeResult(current, probe, result));
     },
     /** Takes the ids of tasks that were to be killed since the last time. */
     killed(): string[] {

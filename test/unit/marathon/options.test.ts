@@ -38,7 +38,7 @@ describe("Marathon's options", () => {
     expect([...options.features]).toEqual(['secrets', 'gpu_resources']);
   });
 
-  const refused: [string, string[], Record<string, string>, RegExp][] = [
+  const invalid: [string, string[], Record<string, string>, RegExp][] = [
     ['no master', [], {}, /Required option 'master' not found/],
     ['an unknown option', [master, '--nope=1'], {}, /unknown flag 'nope'/],
     ['an option in both places', [master], { MARATHON_MASTER: 'x' }, /'master' is given as a flag and by the env/],
@@ -50,7 +50,7 @@ describe("Marathon's options", () => {
     ['an empty port range', [master, '--local_port_min=5', '--local_port_max=5'], {}, /must be lower than/],
     ['credentials without a password', [master, '--http_credentials=me'], {}, /username:password/],
   ];
-  for (const [what, argv, env, message] of refused)
+  for (const [what, argv, env, message] of invalid)
     test(`refuse ${what}`, () => {
       expect(() => parseOptions(argv, env)).toThrow(message);
     });

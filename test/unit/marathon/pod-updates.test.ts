@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { takeIn } from '../../../src/embedded/marathon/core/instances.ts';
-import { takeStatus } from '../../../src/embedded/marathon/core/statuses.ts';
+import { indexInstance } from '../../../src/embedded/marathon/core/instances.ts';
+import { handleStatusUpdate } from '../../../src/embedded/marathon/core/statuses.ts';
 import { putApp } from '../../../src/embedded/marathon/model/group.ts';
 import type { ContainerTask, Instance } from '../../../src/embedded/marathon/model/instance.ts';
 import { readPod } from '../../../src/embedded/marathon/model/pod/read.ts';
@@ -62,9 +62,9 @@ function world(goal: Instance['goal'] = 'Running', reservation?: Instance['reser
     containers: [task('a'), task('b')],
     ...(reservation && { reservation }),
   });
-  act((current) => takeIn(current, instance));
+  act((current) => indexInstance(current, instance));
   const update = (name: string, state: TaskState, more: Partial<TaskStatus> = {}) =>
-    act((current) => takeStatus(current, { task_id: { value: taskId(name) }, state, ...more }));
+    act((current) => handleStatusUpdate(current, { task_id: { value: taskId(name) }, state, ...more }));
   return {
     update,
     killed,

@@ -3,14 +3,14 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createLeaderProxy, type LeaderView } from '../../../src/embedded/marathon/http/proxy.ts';
-import { createHttpServer, type HttpServer } from '../../../src/support/http-server.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { createHttpServer, type HttpServer } from '../../../src/support/http/server.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
 import { atFileLimit, noFileLimit } from '../../support/file-limit.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
 /** The leader's requests. */
-let asked: {
+let received: {
   method?: string | undefined;
   url?: string | undefined;
   headers: IncomingMessage['headers'];
@@ -28,14 +28,14 @@ const network = createNetwork();
 const portOf = (server: Server) => (server.address() as AddressInfo).port;
 
 beforeEach(async () => {
-  asked = [];
+  received = [];
   mute = false;
   const clock = createManualClock();
   onWait = () => clock.advance(1000);
   leader = createServer(async (request, response) => {
     let body = '';
     for await (const chunk of request) body += chunk;
-    asked.push({ method: request.method, url: request.url, headers: request.headers, body });
+    received.push({ method: request.method, url: request.url, headers: request.headers, body });
     if (mute) return;
     response.writeHead(418, { 'X-Marathon-Leader': 'http://leader', 'Content-Type': 'application/json' });
     response.end('{"from":"leader"}');
@@ -52,7 +52,7 @@ beforeEach(async () => {
     },
     clock,
   });
-  standby = createHttpServer({ routes: [], log: silentLogger, before: proxy });
+  standby = createHttpServer({ routes: [], log: noLogger, before: proxy });
   url = `http://127.0.0.1:${await standby.listen(0, '127.0.0.1', network)}`;
 });
 afterEach(async () => {
@@ -71,7 +71,7 @@ describe('an instance that does not lead', () => {
     expect(response.status).toBe(418);
     expect(response.headers.get('x-marathon-leader')).toBe('http://leader');
     expect(await response.json()).toEqual({ from: 'leader' });
-    expect(asked).toMatchObject([
+    expect(received).toMatchObject([
       {
         method: 'PUT',
         url: '/v2/apps/a%2Fb?force=true&embed=x',
@@ -90,7 +90,7 @@ describe('an instance that does not lead', () => {
     const headers = { 'X-Marathon-Via': '1.1 other:8080', 'X-Forwarded-For': '10.0.0.1' };
     const response = await fetch(`${url}/ping`, { headers });
     expect(response.headers.get('x-marathon-via')).toBe('1.1 standby:8080');
-    expect(asked[0]?.headers).toMatchObject({
+    expect(received[0]?.headers).toMatchObject({
       'x-marathon-via': '1.1 other:8080, 1.1 standby:8080',
       'x-forwarded-for': '10.0.0.1, 127.0.0.1',
     });
@@ -101,14 +101,14 @@ describe('an instance that does not lead', () => {
     const response = await fetch(`${url}/v2/events?event_type=x`, { redirect: 'manual' });
     expect(response.status).toBe(302);
     expect(response.headers.get('location')).toBe(`http://${target}/v2/events?event_type=x`);
-    expect(asked).toEqual([]);
+    expect(received).toEqual([]);
   });
 
   test('rejects a request that is in a proxying loop', async () => {
     const response = await fetch(`${url}/ping`, { headers: { 'X-Marathon-Via': '1.1 standby:8080' } });
     expect(response.status).toBe(502);
     expect(await response.json()).toEqual({ message: 'Detected proxying loop.' });
-    expect(asked).toEqual([]);
+    expect(received).toEqual([]);
   });
 
   test('responds with 502 when the leader is unreachable', async () => {
@@ -122,12 +122,12 @@ describe('an instance that does not lead', () => {
   test.skipIf(noFileLimit)("answers 502 when it can't open a socket", async () => {
     const client = connect(Number(new URL(url).port), '127.0.0.1');
     await once(standby.server, 'connection');
-    const [answer] = await atFileLimit(() => {
+    const [response] = await atFileLimit(() => {
       client.write('GET /v2/apps HTTP/1.1\r\nHost: localhost\r\n\r\n');
       return once(client, 'data');
     });
     client.destroy();
-    expect(String(answer)).toMatch(/^HTTP\/1.1 502 /);
+    expect(String(response)).toMatch(/^HTTP\/1.1 502 /);
   });
 
   test('holds a request that comes between two leaders until the next one leads', async () => {
@@ -142,7 +142,7 @@ describe('an instance that does not lead', () => {
     };
     const response = await fetch(`${url}/v2/apps/a`, { method: 'PUT', body: '{}' });
     expect(response.status).toBe(418);
-    expect(asked).toMatchObject([{ method: 'PUT', body: '{}' }]);
+    expect(received).toMatchObject([{ method: 'PUT', body: '{}' }]);
   });
 
   test('responds with 502 when the leader times out', async () => {

@@ -1,10 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { putInstance } from '../../../src/embedded/marathon/core/instances.ts';
-import { decommission, retire } from '../../../src/embedded/marathon/core/kills.ts';
-import { offerUsed } from '../../../src/embedded/marathon/core/launches.ts';
+import { decommissionInstances, stopOrDecommissionInstances } from '../../../src/embedded/marathon/core/kills.ts';
+import { handleAcceptOutcome } from '../../../src/embedded/marathon/core/launches.ts';
 import type { Instance } from '../../../src/embedded/marathon/model/instance.ts';
 import { matchOffer } from '../../../src/embedded/marathon/model/offer-match.ts';
-import { hasVolumesOf, releasableIn, release, reserve } from '../../../src/embedded/marathon/model/reservation.ts';
+import {
+  buildReleaseOperations,
+  buildReserveOperations,
+  findReleasableResources,
+  hasVolumesOf,
+} from '../../../src/embedded/marathon/model/reservation.ts';
 import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
 import type { Offer, Resource } from '../../../src/protocols/mesos/types.ts';
 import { config, makeApp, makeInstance, makeRoot, seeded, t0 } from '../marathon-model/make.ts';
@@ -44,7 +49,7 @@ const usual = [scalar('cpus', 4), scalar('mem', 1024), scalar('disk', 100)];
 function reservable(app: AppDefinition, resources: Resource[]) {
   return matchOffer(offer(resources), app, {
     config,
-    placed: [],
+    placements: [],
     random: seeded(1),
     now: 0,
     pool: { kind: 'reservable' },
@@ -59,7 +64,7 @@ describe('reservations', () => {
     const app = keeper();
     const match = reservable(app, usual);
     if (match.kind !== 'match') throw new Error('no match');
-    const { operations, volumes } = reserve(app, match, {
+    const { operations, volumes } = buildReserveOperations(app, match, {
       instance: waiting(),
       offer: offer(usual),
       principal: 'marathon',
@@ -131,19 +136,35 @@ describe('reservations', () => {
     const app = keeper();
     const match = reservable(app, usual);
     if (match.kind !== 'match') throw new Error('no match');
-    const made = reserve(app, match, { instance: waiting(), offer: offer(usual), now: 0, random: seeded(1) });
+    const made = buildReserveOperations(app, match, {
+      instance: waiting(),
+      offer: offer(usual),
+      now: 0,
+      random: seeded(1),
+    });
     const [, create] = made.operations;
     const reserved = (made.operations[0]?.reserve?.resources ?? []).filter(({ name }) => name !== 'disk');
-    const shown = offer([...reserved, ...(create?.create?.volumes ?? [])]);
+    const reservedOffer = offer([...reserved, ...(create?.create?.volumes ?? [])]);
     const owner = waiting({ reservation: { volumes: made.volumes } });
     const other = waiting({ id: 'keeper.instance-2', reservation: { volumes: made.volumes } });
     const launched = (instance: Instance) =>
-      matchOffer(shown, app, { config, placed: [], random: seeded(1), now: 0, pool: { kind: 'reserved', instance } });
-    expect(hasVolumesOf(shown, owner)).toBe(true);
+      matchOffer(reservedOffer, app, {
+        config,
+        placements: [],
+        random: seeded(1),
+        now: 0,
+        pool: { kind: 'reserved', instance },
+      });
+    expect(hasVolumesOf(reservedOffer, owner)).toBe(true);
     expect(launched(owner)).toMatchObject({ kind: 'match' });
     expect(launched(other)).toMatchObject({ kind: 'mismatch' });
     expect(
-      matchOffer(shown, makeApp('/other', { role: 'dev' }), { config, placed: [], random: seeded(1), now: 0 }),
+      matchOffer(reservedOffer, makeApp('/other', { role: 'dev' }), {
+        config,
+        placements: [],
+        random: seeded(1),
+        now: 0,
+      }),
     ).toMatchObject({ kind: 'mismatch', reasons: expect.arrayContaining(['UnfulfilledRole']) });
   });
 
@@ -164,10 +185,10 @@ describe('reservations', () => {
       role: 'dev',
       reservation: { labels: { labels: [{ key: 'marathon_framework_id', value: 'F2' }] } },
     });
-    const found = releasableIn(offer([mine, volume, foreign, ...usual]), (id) => id === 'gone');
+    const found = findReleasableResources(offer([mine, volume, foreign, ...usual]), (id) => id === 'gone');
     expect([...found]).toEqual([['gone', [mine, volume]]]);
     const { disk: _, ...raw } = volume;
-    expect(release([mine, volume])).toEqual([
+    expect(buildReleaseOperations([mine, volume])).toEqual([
       { type: 'DESTROY', destroy: { volumes: [volume] } },
       { type: 'UNRESERVE', unreserve: { resources: [mine, raw] } },
     ]);
@@ -176,10 +197,12 @@ describe('reservations', () => {
   test('keep a decommissioned instance until its volumes are destroyed, even if those are offered last', () => {
     const instance = waiting({ condition: 'Killed', goal: 'Stopped', reservation: { volumes: [] } });
     const { marathon, act } = lead({ root: makeRoot(keeper()), instances: [instance] });
-    act((current) => decommission(current, [instance.id]));
+    act((current) => decommissionInstances(current, [instance.id]));
     const isKnownAfter = (resource: Resource) => {
-      marathon.underWay.set('O1', [{ for: 'release', instanceId: instance.id, operations: release([resource]) }]);
-      act((current) => offerUsed(current, 'O1', 'taken'));
+      marathon.acceptsInFlight.set('O1', [
+        { for: 'release', instanceId: instance.id, operations: buildReleaseOperations([resource]) },
+      ]);
+      act((current) => handleAcceptOutcome(current, 'O1', 'taken'));
       return marathon.instances.has(instance.id);
     };
     expect(isKnownAfter(scalar('cpus', 1))).toBe(true);
@@ -215,15 +238,15 @@ describe('reservations', () => {
   });
 
   test('keep their instance while its agent is unreachable, and its next task waits for that agent', () => {
-    const away = waiting({
+    const unreachable = waiting({
       condition: 'Unreachable',
       task: { id: 'task-1', hostPorts: [], stagedAt: t0, ipAddresses: [] },
       reservation: { volumes: [] },
     });
     const app = keeper({ size: 10 }, { unreachableStrategy: 'disabled' });
-    const { marathon, act, pass, killed } = lead({ root: makeRoot(app), instances: [away] });
+    const { marathon, act, pass, killed } = lead({ root: makeRoot(app), instances: [unreachable] });
     const now = () => [...marathon.instances.values()].map(({ goal, condition }) => [goal, condition]);
-    act((current) => retire(current, [away.id]));
+    act((current) => stopOrDecommissionInstances(current, [unreachable.id]));
     expect([now(), killed()]).toEqual([[['Stopped', 'Unreachable']], []]);
 
     // The number of instances is corrected without a new one, which would be empty.
@@ -231,14 +254,14 @@ describe('reservations', () => {
     expect(now()).toEqual([['Running', 'Unreachable']]);
 
     // Back in spite of having been stopped, its task is ended.
-    act((current) => retire(current, [away.id]));
-    act((current) => putInstance(current, { ...current.instances.get(away.id)!, condition: 'Running' }));
+    act((current) => stopOrDecommissionInstances(current, [unreachable.id]));
+    act((current) => putInstance(current, { ...current.instances.get(unreachable.id)!, condition: 'Running' }));
     expect(killed()).toEqual(['task-1']);
 
     // Only removing the app gives the data up, as soon as the agent offers it.
-    act((current) => putInstance(current, { ...current.instances.get(away.id)!, condition: 'Unreachable' }));
-    act((current) => decommission(current, [away.id]));
+    act((current) => putInstance(current, { ...current.instances.get(unreachable.id)!, condition: 'Unreachable' }));
+    act((current) => decommissionInstances(current, [unreachable.id]));
     expect(now()).toEqual([['Decommissioned', 'Killed']]);
-    expect([...marathon.demand.wanted]).toEqual(['dev']);
+    expect([...marathon.demand.neededRoles]).toEqual(['dev']);
   });
 });

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { makeChange } from '../../../src/embedded/marathon/core/changes.ts';
-import { stored } from '../../../src/embedded/marathon/core/inputs.ts';
-import { takeOffers } from '../../../src/embedded/marathon/core/offers.ts';
+import { submitChange } from '../../../src/embedded/marathon/core/changes.ts';
+import { handleWritesStored } from '../../../src/embedded/marathon/core/inputs.ts';
+import { receiveOffers } from '../../../src/embedded/marathon/core/offers.ts';
 import { putApp } from '../../../src/embedded/marathon/model/group.ts';
 import { emptyState, loadState } from '../../../src/embedded/marathon/store/state.ts';
 import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
 import { parseResources } from '../../../src/protocols/mesos/resources.ts';
-import { atOnce } from '../../../src/support/turns.ts';
+import { runToCompletion } from '../../../src/support/async/time-slices.ts';
 import { accepted, at, makeApp, seeded, t0 } from '../marathon-model/make.ts';
 import { createDocuments, elect } from './leading.ts';
 
@@ -20,14 +20,14 @@ function startLeader() {
   const leader = elect({ loaded: emptyState(t0), writer, reader, time: () => 1000, random: seeded(1) });
   const deploy = (app: AppDefinition, instancesToKill: Record<string, string[]> = {}) =>
     leader.act((marathon) => {
-      const change = makeChange(marathon, {
+      const change = submitChange(marathon, {
         id: app.id,
         force: true,
         sentenced: instancesToKill,
         apply: (root, now) => ({ ok: true, value: putApp(root, app, now) }),
       });
-      accepted(atOnce(change));
-      stored(marathon, marathon.afterStore.length);
+      accepted(runToCompletion(change));
+      handleWritesStored(marathon, marathon.afterStore.length);
     });
   const readFolder = (folder: string) => {
     while (storeNext());
@@ -58,7 +58,7 @@ describe("Marathon's documents in ZooKeeper", () => {
     deploy(makeApp('/db', { instances: 1, portDefinitions: [], container: { type: 'MESOS', volumes } as never }));
     const ids = { id: { value: 'O1' }, framework_id: { value: 'F1' }, agent_id: { value: 'S1' } };
     const resources = parseResources('cpus:4;mem:1024;disk:100');
-    act((marathon) => takeOffers(marathon, [{ ...ids, hostname: 'agent', resources }]));
+    act((marathon) => receiveOffers(marathon, [{ ...ids, hostname: 'agent', resources }]));
     expect(readFolder('instances')).toEqual([expect.stringContaining(`],"askedAt":"${at(1)}"}`)]);
   });
 });

@@ -3,14 +3,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createMessageParser } from '../../../src/embedded/mesos-agent/docker/log-messages.ts';
-import { formatPosition, parsePosition, skipTo } from '../../../src/embedded/mesos-agent/docker/log-position.ts';
-import { beginReading } from '../../../src/embedded/mesos-agent/docker/log-reading.ts';
+import {
+  createNewOutputFilter,
+  formatPosition,
+  parsePosition,
+} from '../../../src/embedded/mesos-agent/docker/log-position.ts';
+import { createLogReader } from '../../../src/embedded/mesos-agent/docker/log-reading.ts';
 import { createSandboxGc } from '../../../src/embedded/mesos-agent/sandbox/gc.ts';
-import { graceMs, surplusOf } from '../../../src/embedded/mesos-agent/sandbox/retention.ts';
-import { startOf, trimOutput } from '../../../src/embedded/mesos-agent/sandbox/trim.ts';
+import { sandboxGraceMs, selectSandboxesToRemove } from '../../../src/embedded/mesos-agent/sandbox/retention.ts';
+import { getFirstKeptOffset, trimOutput } from '../../../src/embedded/mesos-agent/sandbox/trim.ts';
 import { defaultBudgets } from '../../../src/protocols/budgets.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 
 let folder: string;
 
@@ -30,7 +34,7 @@ describe('trimming', () => {
     const path = join(folder, 'stdout');
     await writeFile(path, content);
     const start = await trimOutput(path, budget, punch);
-    expect(startOf(path, content.length)).toBe(start);
+    expect(getFirstKeptOffset(path, content.length)).toBe(start);
     expect(content.length - start).toBeGreaterThan(budget / 2 - 20);
     expect(content[start - 1]).toBe(0x0a);
     expect((await readFile(path)).subarray(start).equals(content.subarray(start))).toBe(true);
@@ -48,9 +52,9 @@ describe('trimming', () => {
     await writeFile(path, content);
     await trimOutput(path, budget);
     await writeFile(path, 'anew\n');
-    expect(startOf(path, 5)).toBe(0);
+    expect(getFirstKeptOffset(path, 5)).toBe(0);
     await trimOutput(path, budget);
-    expect(startOf(path, content.length)).toBe(0);
+    expect(getFirstKeptOffset(path, content.length)).toBe(0);
   });
 
   it('does not change the targets of links', async () => {
@@ -70,23 +74,23 @@ describe('ended sandboxes', () => {
     Array.from({ length: count }, (_, n) => ({ directory: String(n), endedAt: n, bytes }));
 
   it('are removed to fit their budget, except the newest and those that have just ended', () => {
-    expect(surplusOf(some(10, 10), limits, 1e6)).toEqual([]);
-    expect(surplusOf(some(11, 10), limits, 1e6)).toEqual(some(2, 10));
-    expect(surplusOf(some(3, 500), limits, 1e6)).toEqual(some(2, 500));
-    expect(surplusOf(some(3, 500), limits, graceMs)).toEqual(some(1, 500));
-    expect(surplusOf(some(3), limits, 2e9)).toEqual(some(3));
+    expect(selectSandboxesToRemove(some(10, 10), limits, 1e6)).toEqual([]);
+    expect(selectSandboxesToRemove(some(11, 10), limits, 1e6)).toEqual(some(2, 10));
+    expect(selectSandboxesToRemove(some(3, 500), limits, 1e6)).toEqual(some(2, 500));
+    expect(selectSandboxesToRemove(some(3, 500), limits, sandboxGraceMs)).toEqual(some(1, 500));
+    expect(selectSandboxesToRemove(some(3), limits, 2e9)).toEqual(some(3));
   });
 
   it('can be selected for removal when there are 200,000 of them', () => {
     const gc = createSandboxGc({
       ...{ workDir: folder, delayMs: 1e9, headroom: 0, diskWatchIntervalMs: 1e9, budgets: defaultBudgets },
-      ...{ clock: systemClock, log: silentLogger, inUse: () => new Set<string>(), onRemoved() {} },
+      ...{ clock: systemClock, log: noLogger, inUse: () => new Set<string>(), onRemoved() {} },
     });
     const many = some(200_000);
     gc.recover(many);
     gc.close();
     expect(gc.counts.pending).toBe(200_000);
-    expect(surplusOf(many, limits, 1e6).length).toBe(199_100);
+    expect(selectSandboxesToRemove(many, limits, 1e6).length).toBe(199_100);
   });
 });
 
@@ -118,14 +122,14 @@ describe("a container's logs", () => {
     ['after what the engine repeats', none, '1a 2b 2b 3c 2b 2b 3c 4d\n 4d\n 5d\n', 9, 'abbcd\nd\n'],
     ['when the clock is set back', none, '5a 6b 2c 3d', 3, 'abcd'],
   ])('continue %s', (_how, copied, sent, now, expected) => {
-    const parts = messages(sent).map(skipTo(copied, () => second(now)));
+    const parts = messages(sent).map(createNewOutputFilter(copied, () => second(now)));
     expect(parts.map(({ fresh }) => String(fresh)).join('')).toBe(expected);
   });
 
   it('are requested again where the engine may have skipped a file, and in full if the last ones are too few', () => {
     let now = second(0);
     const options = { copied: { stdout: none, stderr: none }, isWhole: true, fileMs: 1500, now: () => now };
-    const [late, prompt] = [beginReading(options), beginReading(options)];
+    const [late, prompt] = [createLogReader(options), createLogReader(options)];
     now = second(2);
     prompt(messages('1a 2b'));
     now = second(6);
@@ -133,7 +137,7 @@ describe("a container's logs", () => {
     expect(late(messages('1a 2b 6c'))).toMatchObject({ fresh: { length: 2 }, again: 'last' });
 
     const copied = { stdout: { time: time(2), bytes: 1 }, stderr: none };
-    const next = (isWhole: boolean, sent: string) => beginReading({ ...options, copied, isWhole })(messages(sent));
+    const next = (isWhole: boolean, sent: string) => createLogReader({ ...options, copied, isWhole })(messages(sent));
     expect(next(false, '1a 2b 6c')).toEqual({ fresh: [expect.anything()], hasGap: false });
     expect(next(false, '6c')).toEqual({ fresh: [], hasGap: false, again: 'all' });
     expect(next(true, '6c')).toEqual({ fresh: [expect.anything()], hasGap: true });

@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { startHealthCheck } from '../../../src/embedded/mesos-agent/tasks/checks.ts';
-import type { ProbeResult } from '../../../src/embedded/mesos-agent/tasks/probe.ts';
-import { withResolvers } from '../../../src/support/settle.ts';
+import type { TaskProbeResult } from '../../../src/embedded/mesos-agent/tasks/probe.ts';
+import { withResolvers } from '../../../src/support/async/promises.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
 const seconds = { delay_seconds: 0, interval_seconds: 1, timeout_seconds: 2, grace_period_seconds: 60 };
@@ -11,7 +11,7 @@ const seconds = { delay_seconds: 0, interval_seconds: 1, timeout_seconds: 2, gra
 function watch(start: Parameters<typeof startHealthCheck>[2]) {
   const clock = createManualClock();
   const reports: string[] = [];
-  let answer = withResolvers<ProbeResult>();
+  let answer = withResolvers<TaskProbeResult>();
   const running = startHealthCheck(
     { type: 'TCP', tcp: { port: 1 }, consecutive_failures: 2, ...seconds },
     { clock, prober: { probe: () => answer.promise }, environment: {}, directory: '/sandbox' },
@@ -56,7 +56,7 @@ describe('during the delay of a health check', () => {
     const clock = createManualClock();
     const reports: string[] = [];
     let ms = start.runningForMs;
-    const prober = { probe: async (): Promise<ProbeResult> => ({ kind: 'tcp', connected: answers(ms) }) };
+    const prober = { probe: async (): Promise<TaskProbeResult> => ({ kind: 'tcp', connected: answers(ms) }) };
     const timing = { delay_seconds: delay, interval_seconds: 10, grace_period_seconds: 0 };
     const running = startHealthCheck(
       { type: 'TCP', tcp: { port: 1 }, ...timing },

@@ -1,14 +1,17 @@
 import { expect, test } from 'vitest';
 import type { Agent } from '../../../src/embedded/mesos-agent/agent.ts';
-import { launchOnCustom, subscribe } from '../../../src/embedded/mesos-agent/executors/custom-executors.ts';
+import {
+  launchOnCustomExecutor,
+  subscribeExecutor,
+} from '../../../src/embedded/mesos-agent/executors/custom-executors.ts';
 import type { AgentExecutor, AgentTask } from '../../../src/embedded/mesos-agent/records.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
 test('a libprocess driver gets its first task only after a pause, when its executor is registered', () => {
   const clock = createManualClock();
   const agent = {
-    context: { clock, log: silentLogger },
+    context: { clock, log: noLogger },
     // No notes can be made there.
     flags: { workDir: '/dev/null' },
     journal: { records: { frameworks: new Map([['F', { info: {} }]]) } },
@@ -19,9 +22,9 @@ test('a libprocess driver gets its first task only after a pause, when its execu
   const told: unknown[] = [];
   const open = () => ({ send: (event: object) => told.push(event), end: () => {}, abort: () => {}, closed: false });
 
-  launchOnCustom(agent, executor, task('first'));
-  subscribe(agent, executor, {}, { open, driver: 'executor(1)@127.0.0.1:1' });
-  launchOnCustom(agent, executor, task('second'));
+  launchOnCustomExecutor(agent, executor, task('first'));
+  subscribeExecutor(agent, executor, {}, { open, driver: 'executor(1)@127.0.0.1:1' });
+  launchOnCustomExecutor(agent, executor, task('second'));
   expect(told).toMatchObject([{ type: 'SUBSCRIBED' }]);
   clock.advance(1000);
   expect(told.slice(1)).toMatchObject([

@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { describeEnd } from '../../../src/embedded/mesos-agent/tasks/end-text.ts';
-import { causeWhileAway, endingOf, graceOf } from '../../../src/embedded/mesos-agent/tasks/lifecycle.ts';
+import { describeCommandEnd } from '../../../src/embedded/mesos-agent/tasks/end-text.ts';
+import {
+  inferKillCause,
+  selectGracePeriodMs,
+  toFinalStatus,
+} from '../../../src/embedded/mesos-agent/tasks/lifecycle.ts';
 
 describe('the end of a command', () => {
   test.each([
@@ -13,7 +17,7 @@ describe('the end of a command', () => {
     [{ status: 0 }, 'completion-time', 'TASK_FAILED', 'REASON_MAX_COMPLETION_TIME_REACHED'],
     [{ status: 143 }, 'node-stopped', 'TASK_KILLED', 'REASON_AGENT_DRAINING'],
   ] as const)('%j, killed: %s is %s', (end, killed, state, reason) => {
-    expect(endingOf({ how: end }, killed)).toMatchObject({ state, ...(reason ? { reason } : {}) });
+    expect(toFinalStatus({ how: end }, killed)).toMatchObject({ state, ...(reason ? { reason } : {}) });
   });
 
   test.each([
@@ -23,7 +27,7 @@ describe('the end of a command', () => {
     [{ status: 1 }, undefined],
     [{ status: 0 }, undefined],
   ])('%j while its agent was down: %s', (end, cause) => {
-    expect(causeWhileAway(end)).toBe(cause);
+    expect(inferKillCause(end)).toBe(cause);
   });
 
   test.each([
@@ -33,16 +37,16 @@ describe('the end of a command', () => {
     [{ signal: 'SIGSEGV', coreDumped: true }, 'terminated with signal Segmentation fault (core dumped)'],
     [{ signal: 'SIGABRT', coreDumped: false }, 'terminated with signal Aborted'],
   ])('%j is described as: %s', (end, text) => {
-    expect(describeEnd(end)).toBe(text);
+    expect(describeCommandEnd(end)).toBe(text);
   });
 });
 
 test('the grace period is that of the first policy that has one, else the usual one', () => {
   const policy = (seconds: number) => ({ grace_period: { nanoseconds: seconds * 1e9 } });
-  expect(graceOf([])).toBe(3000);
-  expect(graceOf([{}], 5000)).toBe(5000);
-  expect(graceOf([undefined, policy(1), policy(2)])).toBe(1000);
-  expect(graceOf([{}, policy(0.5)])).toBe(500);
-  expect(graceOf([policy(0)], 5000)).toBe(0);
-  expect(graceOf([policy(-1)])).toBe(0);
+  expect(selectGracePeriodMs([])).toBe(3000);
+  expect(selectGracePeriodMs([{}], 5000)).toBe(5000);
+  expect(selectGracePeriodMs([undefined, policy(1), policy(2)])).toBe(1000);
+  expect(selectGracePeriodMs([{}, policy(0.5)])).toBe(500);
+  expect(selectGracePeriodMs([policy(0)], 5000)).toBe(0);
+  expect(selectGracePeriodMs([policy(-1)])).toBe(0);
 });

@@ -1,11 +1,11 @@
 import { dirname } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
-  commandEnvironment,
-  executorEnvironment,
-  mergeVariables,
+  addCommandVariables,
+  buildCommandEnvironment,
+  buildExecutorEnvironment,
+  buildTaskPath,
   readVariables,
-  taskPath,
 } from '../../../src/embedded/mesos-agent/tasks/environment.ts';
 
 const agent = {
@@ -23,7 +23,7 @@ const executor = { frameworkId: 'F', executorId: 'E', directory: '/sandbox', che
 
 describe('the environment of an executor', () => {
   test('has the variables that the upstream agent sets', () => {
-    expect(executorEnvironment(agent, executor)).toEqual({
+    expect(buildExecutorEnvironment(agent, executor)).toEqual({
       PATH: '/bin',
       LIBPROCESS_IP: '127.1.2.3',
       LIBPROCESS_PORT: '0',
@@ -43,39 +43,39 @@ describe('the environment of an executor', () => {
   });
 
   test('has no recovery settings without checkpoints', () => {
-    const environment = executorEnvironment(agent, { ...executor, checkpoint: false });
+    const environment = buildExecutorEnvironment(agent, { ...executor, checkpoint: false });
     expect(environment).toMatchObject({ MESOS_CHECKPOINT: '0' });
     expect(environment).not.toHaveProperty('MESOS_RECOVERY_TIMEOUT');
   });
 
   test('includes variables of the flag, which may replace PATH', () => {
     const extra = { PATH: '/opt/bin', MESOS_DNS_SERVER: '127.1.2.3:53' };
-    expect(executorEnvironment({ ...agent, extra }, executor)).toMatchObject(extra);
+    expect(buildExecutorEnvironment({ ...agent, extra }, executor)).toMatchObject(extra);
   });
 
   test("names the user's libmesos, unless the flag names another", () => {
     const own = { ...agent, libmesos: '/usr/lib/libmesos.so' };
-    expect(executorEnvironment(own, executor)).toMatchObject({
+    expect(buildExecutorEnvironment(own, executor)).toMatchObject({
       MESOS_NATIVE_JAVA_LIBRARY: '/usr/lib/libmesos.so',
       MESOS_NATIVE_LIBRARY: '/usr/lib/libmesos.so',
     });
     const extra = { MESOS_NATIVE_JAVA_LIBRARY: '/opt/libmesos.so' };
-    expect(executorEnvironment({ ...own, extra }, executor)).toMatchObject(extra);
+    expect(buildExecutorEnvironment({ ...own, extra }, executor)).toMatchObject(extra);
   });
 });
 
 test('a task’s own variables have precedence, except over the sandbox variable that identifies its processes', () => {
-  const base = executorEnvironment(agent, executor);
+  const base = buildExecutorEnvironment(agent, executor);
   const variables = { PATH: '/mine', MESOS_SANDBOX: '/elsewhere', A: 'b' };
-  expect(mergeVariables(base, variables)).toMatchObject({ PATH: '/mine', MESOS_SANDBOX: '/sandbox', A: 'b' });
+  expect(addCommandVariables(base, variables)).toMatchObject({ PATH: '/mine', MESOS_SANDBOX: '/sandbox', A: 'b' });
   const resources = [{ name: 'cpus', type: 'SCALAR' as const, allocation_info: { role: 'web' } }];
-  expect(commandEnvironment(base, { resources, variables: {} }).MESOS_ALLOCATION_ROLE).toBe('web');
+  expect(buildCommandEnvironment(base, { resources, variables: {} }).MESOS_ALLOCATION_ROLE).toBe('web');
 });
 
 test('tasks find common tools and this Node.js whatever PATH the cluster was started with', () => {
-  expect(taskPath('/mine:/usr/bin').split(':').slice(0, 2)).toEqual(['/mine', '/usr/bin']);
+  expect(buildTaskPath('/mine:/usr/bin').split(':').slice(0, 2)).toEqual(['/mine', '/usr/bin']);
   for (const given of [undefined, '', '/mine', 'relative:.:/mine']) {
-    const folders = taskPath(given).split(':');
+    const folders = buildTaskPath(given).split(':');
     expect(folders).toEqual(expect.arrayContaining(['/usr/local/bin', '/usr/bin', '/bin', dirname(process.execPath)]));
     expect(folders.every((folder) => folder.startsWith('/'))).toBe(true);
     expect(new Set(folders).size).toBe(folders.length);

@@ -2,9 +2,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { createFiles, pageText } from '../../../src/embedded/mesos-agent/http/files.ts';
+import { createSandboxFiles, decodePage } from '../../../src/embedded/mesos-agent/http/files.ts';
 import { emptyRecords } from '../../../src/embedded/mesos-agent/records.ts';
-import { createLimiter } from '../../../src/support/limiter.ts';
+import { createLimiter } from '../../../src/support/async/limiter.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
 it('rejects reads while other reads hang, and serves them again afterwards', async () => {
@@ -14,7 +14,7 @@ it('rejects reads while other reads hang, and serves them again afterwards', asy
   await writeFile(log, 'a line\n');
   const clock = createManualClock();
   const limiter = createLimiter(1);
-  const files = createFiles(emptyRecords(), log, clock, limiter);
+  const files = createSandboxFiles(emptyRecords(), log, clock, limiter);
   const opened = await files.open('/slave/log');
   let answer = () => {};
   const hanging = limiter(() => new Promise<void>((resolve) => (answer = resolve)));
@@ -37,6 +37,6 @@ it('rejects reads while other reads hang, and serves them again afterwards', asy
 
 it.each(['ä', '€', '😀'])('a page of text ends with %s if it has all of its bytes, and else before it', (last) => {
   const bytes = Buffer.from(`a${last}`);
-  expect(pageText(bytes, true)).toBe(`a${last}`);
-  for (let length = 1; length < bytes.length; length++) expect(pageText(bytes.subarray(0, length), true)).toBe('a');
+  expect(decodePage(bytes, true)).toBe(`a${last}`);
+  for (let length = 1; length < bytes.length; length++) expect(decodePage(bytes.subarray(0, length), true)).toBe('a');
 });

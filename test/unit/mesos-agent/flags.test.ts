@@ -1,12 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { parseAgentFlags } from '../../../src/embedded/mesos-agent/flags.ts';
-import { agentResources } from '../../../src/embedded/mesos-agent/machine.ts';
-import { refuseChange, totalWith } from '../../../src/embedded/mesos-agent/master/compatibility.ts';
-import { refuseId } from '../../../src/embedded/mesos-agent/sandbox/folders.ts';
-import { maxAge } from '../../../src/embedded/mesos-agent/sandbox/gc.ts';
+import {
+  findIncompatibleChange,
+  mergeCheckpointedResources,
+} from '../../../src/embedded/mesos-agent/master/compatibility.ts';
+import { detectAgentResources } from '../../../src/embedded/mesos-agent/resources.ts';
+import { validateMesosId } from '../../../src/embedded/mesos-agent/sandbox/folders.ts';
+import { computeMaxSandboxAge } from '../../../src/embedded/mesos-agent/sandbox/gc.ts';
 import { commandExecutorName } from '../../../src/embedded/mesos-agent/tasks/infos.ts';
 import { parseResources } from '../../../src/protocols/mesos/resources.ts';
-import { FlagError } from '../../../src/support/flags.ts';
+import { FlagError } from '../../../src/support/processes/server-flags.ts';
 
 const least = ['--master=h:5050', '--work_dir=/w'];
 
@@ -37,9 +40,9 @@ describe('flags', () => {
   });
 
   test('are shown as text, except for secrets', () => {
-    const { shown } = parseAgentFlags([...least, '--secrets_dir=/s', '--credential=/c', '--attributes=a:b'], {});
-    expect(shown).toMatchObject({ attributes: 'a:b', port: '5051', strict: 'true', work_dir: '/w' });
-    expect(JSON.stringify(shown)).not.toMatch(/"\/s"|"\/c"/);
+    const { formatted } = parseAgentFlags([...least, '--secrets_dir=/s', '--credential=/c', '--attributes=a:b'], {});
+    expect(formatted).toMatchObject({ attributes: 'a:b', port: '5051', strict: 'true', work_dir: '/w' });
+    expect(JSON.stringify(formatted)).not.toMatch(/"\/s"|"\/c"/);
   });
 
   test.each([
@@ -52,7 +55,7 @@ describe('flags', () => {
       { scalar: { value: 7 } },
     ],
   ])('measure the resources that %s does not name', async (text, names, one) => {
-    const resources = await agentResources(parseAgentFlags(least, { MESOS_RESOURCES: text }));
+    const resources = await detectAgentResources(parseAgentFlags(least, { MESOS_RESOURCES: text }));
     expect(resources.map(({ name }) => name).sort()).toEqual(names);
     expect(resources).toContainEqual(expect.objectContaining(one));
   });
@@ -92,8 +95,8 @@ describe('an agent that comes back', () => {
     ['another name', agent('cpus:2;ports:[1-9]', { a: 'b' }, 'g'), false, false],
     ['an address for its name', agent('cpus:2;ports:[1-9]', { a: 'b' }, '10.1.0.2'), false, false],
   ])('with %s', (_what, now, equal, additive) => {
-    expect(refuseChange(was, now, 'equal') === undefined).toBe(equal);
-    expect(refuseChange(was, now, 'additive') === undefined).toBe(additive);
+    expect(findIncompatibleChange(was, now, 'equal') === undefined).toBe(equal);
+    expect(findIncompatibleChange(was, now, 'additive') === undefined).toBe(additive);
   });
 });
 
@@ -107,25 +110,25 @@ test('an agent that gets more resources keeps what is reserved', () => {
   ];
   const before = [...parseResources('cpus:3;disk:90;ports:[1-9]'), ...reserved];
   const after = [...parseResources('cpus:4;disk:190;ports:[1-9]'), ...reserved];
-  expect(totalWith(before, parseResources('cpus:4;disk:100;ports:[1-9]'))).toEqual(before);
-  expect(totalWith(before, parseResources('cpus:5;disk:200;ports:[1-9]'))).toEqual(after);
+  expect(mergeCheckpointedResources(before, parseResources('cpus:4;disk:100;ports:[1-9]'))).toEqual(before);
+  expect(mergeCheckpointedResources(before, parseResources('cpus:5;disk:200;ports:[1-9]'))).toEqual(after);
 });
 
 test('an agent whose host name is its address can come back with another address', () => {
   const at = (hostname: string) => ({ hostname, resources: parseResources('cpus:2') });
-  expect(refuseChange(at('10.1.0.2'), at('10.2.0.2'), 'equal')).toBeUndefined();
+  expect(findIncompatibleChange(at('10.1.0.2'), at('10.2.0.2'), 'equal')).toBeUndefined();
 });
 
 test('sandboxes are removed earlier on a fuller disk', () => {
-  expect(maxAge(1000, 0.1, 0)).toBe(900);
-  expect(maxAge(1000, 0.1, 0.5)).toBeCloseTo(400);
-  expect(maxAge(1000, 0.1, 0.95)).toBe(0);
+  expect(computeMaxSandboxAge(1000, 0.1, 0)).toBe(900);
+  expect(computeMaxSandboxAge(1000, 0.1, 0.5)).toBeCloseTo(400);
+  expect(computeMaxSandboxAge(1000, 0.1, 0.95)).toBe(0);
 });
 
 test.each(['', '.', '..', 'a/b', 'a\\b', 'a\0b', 'a\nb', 'x'.repeat(256), 7, undefined])(
   '%j is not a valid id',
   (id) => {
-    expect(refuseId(id)).toBeDefined();
+    expect(validateMesosId(id)).toBeDefined();
   },
 );
 
@@ -167,7 +170,7 @@ test('the flags for Docker are parsed', () => {
     graceMs: 9000,
     dns: [{ mode: 'USER', name: 'n', nameservers: ['10.0.0.1'], search: [], options: [] }],
   });
-  expect(flags('--docker_mesos_image=mesos').remarks).toHaveLength(1);
+  expect(flags('--docker_mesos_image=mesos').warnings).toHaveLength(1);
   expect(() => flags('--containerizers=docker,rkt')).toThrow("Unknown or unsupported containerizer: 'rkt'");
   expect(() => flags('--containerizers=docker', '--docker_socket=tcp://h')).toThrow('docker_socket');
   expect(() =>

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { createSandboxGc } from '../../../src/embedded/mesos-agent/sandbox/gc.ts';
 import { defaultBudgets } from '../../../src/protocols/budgets.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 import { noSmallDisk, openSmallDisk } from '../../support/small-disk.ts';
 
@@ -13,7 +13,7 @@ it.skipIf(noSmallDisk)('ended sandboxes are kept again after a full disk has rem
   const clock = createManualClock();
   const gc = createSandboxGc({
     ...{ workDir: disk.outside, delayMs: 1e9, headroom: 0, diskWatchIntervalMs: 60_000, budgets: defaultBudgets },
-    ...{ clock, log: silentLogger, inUse: () => new Set<string>(), onRemoved() {} },
+    ...{ clock, log: noLogger, inUse: () => new Set<string>(), onRemoved() {} },
   });
   onTestFinished(gc.close);
   const sandbox = join(disk.outside, 'slaves/a/frameworks/f/executors/e/runs/r');

@@ -1,12 +1,16 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type Health, healthSettings, judge } from '../../../src/embedded/mesos-agent/tasks/health.ts';
+import {
+  evaluateProbeResult,
+  type HealthCheckState,
+  readHealthSettings,
+} from '../../../src/embedded/mesos-agent/tasks/health.ts';
 
 /** The reports for a series of probes, one per second, with a grace period of 10. */
 function tell(series: string, maxFailures = 3): string[] {
-  let health: Health = { graceUntil: 10_000, initializing: true, failures: 0 };
+  let health: HealthCheckState = { graceUntil: 10_000, initializing: true, failures: 0 };
   return [...series].map((probe, second) => {
-    const verdict = judge(health, probe === '+', second * 1000, maxFailures);
+    const verdict = evaluateProbeResult(health, probe === '+', second * 1000, maxFailures);
     health = verdict.health;
     return `${verdict.healthy ?? ''}${verdict.kill ? ' kill' : ''}`;
   });
@@ -45,7 +49,7 @@ describe('health', () => {
   });
 
   test('has the defaults of Mesos', () => {
-    expect(healthSettings({})).toEqual({
+    expect(readHealthSettings({})).toEqual({
       delayMs: 15_000,
       intervalMs: 10_000,
       timeoutMs: 20_000,

@@ -4,14 +4,14 @@ import { beforeEach, expect, test } from 'vitest';
 import type { Agent } from '../../../src/embedded/mesos-agent/agent.ts';
 import type { Journal } from '../../../src/embedded/mesos-agent/journal.ts';
 import type { RunningCommand } from '../../../src/embedded/mesos-agent/processes/commands.ts';
-import { apply, emptyRecords, findTask } from '../../../src/embedded/mesos-agent/records.ts';
-import { followTask, type TaskUpdate } from '../../../src/embedded/mesos-agent/tasks/lifecycle.ts';
+import { applyEntry, emptyRecords, findAgentTask } from '../../../src/embedded/mesos-agent/records.ts';
+import { superviseTask, type TaskUpdate } from '../../../src/embedded/mesos-agent/tasks/lifecycle.ts';
 import type { TaskSpec } from '../../../src/embedded/mesos-agent/tasks/task-spec.ts';
 import { startTask } from '../../../src/embedded/mesos-agent/tasks/tasks.ts';
 import { defaultBudgets } from '../../../src/protocols/budgets.ts';
 import type { CommandEnd } from '../../../src/protocols/mesos/task-record.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { withResolvers } from '../../../src/support/settle.ts';
+import { withResolvers } from '../../../src/support/async/promises.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
@@ -25,7 +25,7 @@ beforeEach(async () => {
 /** A task whose process starts and ends when the test says so. */
 function launch(flags = { httpCommandExecutor: true }) {
   const records = emptyRecords();
-  const journal = { records, record: (entry) => apply(records, entry) } as Journal;
+  const journal = { records, record: (entry) => applyEntry(records, entry) } as Journal;
   const info = { name: 'task', task_id: { value: 'task' }, agent_id: { value: 'agent' }, command: { value: 'run' } };
   const fid = 'framework';
   journal.record({
@@ -50,7 +50,7 @@ function launch(flags = { httpCommandExecutor: true }) {
   };
   const clock = createManualClock();
   const agent = {
-    context: { appClock: clock, log: silentLogger, env: {} },
+    context: { appClock: clock, log: noLogger, env: {} },
     flags: { workDir, advertiseIp: '127.0.0.1', runsProcesses: true, budgets: defaultBudgets, ...flags },
     journal,
     tools: {
@@ -69,10 +69,10 @@ function launch(flags = { httpCommandExecutor: true }) {
     gc: { add: () => did.push('ended') },
     runs: new Map(),
     endListeners: new Map(),
-    silenced: new Set(),
+    terminatingFrameworks: new Set(),
     counters: {},
   } as unknown as Agent;
-  const task = findTask(records, fid, 'task')!;
+  const task = findAgentTask(records, fid, 'task')!;
   startTask(agent, task, records.frameworks.get(fid)!.executors.get('task')!);
   return {
     task,
@@ -145,10 +145,10 @@ test("a task that an earlier agent started keeps its check's last result, also a
   const running = { task_id: info.task_id, state: 'TASK_RUNNING' as const, check_status };
   const updates: TaskUpdate[] = [];
   const over = withResolvers();
-  followTask({
+  superviseTask({
     task: { info, frameworkId: 'f', executorId: 'e', containerId: 'c', statuses: [running], pending: [] },
     spec: { task: info, containerStatus: {}, secretsFolder: `${workDir}/secrets` } as unknown as TaskSpec,
-    body: {
+    runner: {
       start: () => Promise.reject(new Error('it runs already')),
       resume: async () => ({}),
       ended: Promise.resolve({ how: { status: 0 } }),
@@ -159,7 +159,7 @@ test("a task that an earlier agent started keeps its check's last result, also a
     sendUpdate: (update) => void updates.push(update),
     noteKill() {},
     onOver: over.resolve,
-    resumed: { absence: { rebooted: false, stopped: false }, gone: { state: 'TASK_LOST', source: 'SOURCE_AGENT' } },
+    resumed: { downtime: { rebooted: false, stopped: false }, gone: { state: 'TASK_LOST', source: 'SOURCE_AGENT' } },
   });
   await over.promise;
   expect(updates).toMatchObject([{ state: 'TASK_FINISHED', check_status }]);

@@ -6,19 +6,19 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openJournal } from '../../../src/embedded/mesos-agent/journal.ts';
 import {
   type AgentRecords,
-  apply,
-  type Entry,
+  applyEntry,
+  buildRegistrationReport,
   emptyRecords,
-  entriesOf,
-  findTask,
-  reportOf,
+  findAgentTask,
+  type JournalEntry,
+  toJournalEntries,
 } from '../../../src/embedded/mesos-agent/records.ts';
 import type { FrameworkInfo, TaskState, TaskStatus } from '../../../src/protocols/mesos/types.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
 
 const info = (id: string): FrameworkInfo => ({ id: { value: id }, user: 'u', name: id, checkpoint: true });
-const framework = (id: string): Entry => ({ k: 'framework', id, info: info(id) });
-const executor = (fid: string, eid: string): Entry => ({
+const framework = (id: string): JournalEntry => ({ k: 'framework', id, info: info(id) });
+const executor = (fid: string, eid: string): JournalEntry => ({
   k: 'executor',
   kind: 'command',
   info: { executor_id: { value: eid } },
@@ -26,23 +26,23 @@ const executor = (fid: string, eid: string): Entry => ({
   container: `c-${eid}`,
   directory: `/run/${eid}`,
 });
-const task = (fid: string, tid: string): Entry => ({
+const task = (fid: string, tid: string): JournalEntry => ({
   k: 'task',
   info: { name: tid, task_id: { value: tid }, agent_id: { value: 'S0' } },
   fid,
   eid: tid,
   container: `c-${tid}`,
 });
-const status = (fid: string, tid: string, state: TaskState, uuid?: string): Entry => ({
+const status = (fid: string, tid: string, state: TaskState, uuid?: string): JournalEntry => ({
   k: 'status',
   fid,
   status: { task_id: { value: tid }, state, ...(uuid ? { uuid } : {}), data: 'eA==' } as TaskStatus,
 });
-const ack = (fid: string, tid: string, uuid: string): Entry => ({ k: 'ack', fid, tid, uuid });
+const ack = (fid: string, tid: string, uuid: string): JournalEntry => ({ k: 'ack', fid, tid, uuid });
 
-function booksOf(...entries: Entry[]): AgentRecords {
+function booksOf(...entries: JournalEntry[]): AgentRecords {
   const records = emptyRecords();
-  for (const entry of entries) apply(records, entry);
+  for (const entry of entries) applyEntry(records, entry);
   return records;
 }
 
@@ -51,7 +51,7 @@ const running = [framework('f'), executor('f', 't'), task('f', 't'), status('f',
 describe("the agent's records", () => {
   test("keep one status for each change of state, and each one that isn't acknowledged", () => {
     const records = booksOf(...running, status('f', 't', 'TASK_RUNNING', 'u2'), status('f', 't', 'TASK_KILLING', 'u3'));
-    const known = findTask(records, 'f', 't')!;
+    const known = findAgentTask(records, 'f', 't')!;
     expect(known.statuses.map(({ state }) => state)).toEqual(['TASK_RUNNING', 'TASK_KILLING']);
     expect(known.statuses.every((each) => each.uuid === undefined && each.data === undefined)).toBe(true);
     expect(known.pending.map(({ uuid }) => uuid)).toEqual(['u1', 'u2', 'u3']);
@@ -64,11 +64,11 @@ describe("the agent's records", () => {
       ack('f', 't', 'u2'),
       ack('f', 't', 'u1'),
     );
-    expect(findTask(records, 'f', 't')!.pending.map(({ uuid }) => uuid)).toEqual(['u2']);
+    expect(findAgentTask(records, 'f', 't')!.pending.map(({ uuid }) => uuid)).toEqual(['u2']);
   });
 
   test('complete an executor when it has ended and everything is acknowledged, whichever comes first', () => {
-    const ended: Entry = { k: 'executor-end', fid: 'f', eid: 't', at: 5 };
+    const ended: JournalEntry = { k: 'executor-end', fid: 'f', eid: 't', at: 5 };
     const finished = [...running, ack('f', 't', 'u1'), status('f', 't', 'TASK_FINISHED', 'u2')];
     for (const rest of [
       [ended, ack('f', 't', 'u2')],
@@ -79,7 +79,7 @@ describe("the agent's records", () => {
       expect(known.executors.size).toBe(0);
       expect(known.completedExecutors).toMatchObject([{ containerId: 'c-t', endedAt: 5 }]);
       expect(known.completedExecutors[0]!.completedTasks).toHaveLength(1);
-      expect(reportOf(records).tasks).toEqual([]);
+      expect(buildRegistrationReport(records).tasks).toEqual([]);
     }
   });
 
@@ -90,38 +90,39 @@ describe("the agent's records", () => {
   });
 
   test('know why a task is killed and how much time it has, which the first releases did not store', () => {
-    const kill: Entry = { k: 'kill', fid: 'f', tid: 't' };
-    const killed = (...entries: Entry[]) => findTask(booksOf(...running.slice(0, 2), ...entries), 'f', 't')?.killed;
+    const kill: JournalEntry = { k: 'kill', fid: 'f', tid: 't' };
+    const killed = (...entries: JournalEntry[]) =>
+      findAgentTask(booksOf(...running.slice(0, 2), ...entries), 'f', 't')?.killed;
     expect(killed(task('f', 't'), { ...kill, cause: 'unhealthy', graceMs: 5 })).toEqual({
       cause: 'unhealthy',
       graceMs: 5,
     });
     expect(killed(task('f', 't'), kill)).toEqual({ cause: 'asked' });
-    expect(killed({ ...task('f', 't'), killed: true } as Entry)).toEqual({ cause: 'asked' });
+    expect(killed({ ...task('f', 't'), killed: true } as JournalEntry)).toEqual({ cause: 'asked' });
   });
 
   const id = fc.constantFrom('a', 'b');
   const state = fc.constantFrom<TaskState>('TASK_STARTING', 'TASK_RUNNING', 'TASK_FINISHED', 'TASK_KILLED');
   const uuid = fc.constantFrom('u1', 'u2', 'u3');
-  const entry: fc.Arbitrary<Entry> = fc.oneof(
+  const entry: fc.Arbitrary<JournalEntry> = fc.oneof(
     id.map(framework),
     fc.tuple(id, id).map(([f, e]) => executor(f, e)),
     fc.tuple(id, id).map(([f, t]) => task(f, t)),
     fc.tuple(id, id, state, uuid).map(([f, t, s, u]) => status(f, t, s, u)),
     fc.tuple(id, id, uuid).map(([f, t, u]) => ack(f, t, u)),
-    fc.tuple(id, id).map(([fid, tid]): Entry => ({ k: 'kill', fid, tid })),
-    fc.tuple(id, id).map(([fid, eid]): Entry => ({ k: 'executor-end', fid, eid, at: 1 })),
-    id.map((framework): Entry => ({ k: 'framework-end', id: framework })),
-    fc.constant<Entry>({ k: 'resources', resources: [] }),
+    fc.tuple(id, id).map(([fid, tid]): JournalEntry => ({ k: 'kill', fid, tid })),
+    fc.tuple(id, id).map(([fid, eid]): JournalEntry => ({ k: 'executor-end', fid, eid, at: 1 })),
+    id.map((framework): JournalEntry => ({ k: 'framework-end', id: framework })),
+    fc.constant<JournalEntry>({ k: 'resources', resources: [] }),
   );
 
   test('are the same after rewriting the journal', () => {
     fc.assert(
       fc.property(fc.array(entry, { maxLength: 40 }), (entries) => {
         const records = booksOf(...entries);
-        const again = booksOf(...(JSON.parse(JSON.stringify(entriesOf(records))) as Entry[]));
-        expect(reportOf(again)).toEqual(reportOf(records));
-        expect(entriesOf(again)).toEqual(entriesOf(records));
+        const again = booksOf(...(JSON.parse(JSON.stringify(toJournalEntries(records))) as JournalEntry[]));
+        expect(buildRegistrationReport(again)).toEqual(buildRegistrationReport(records));
+        expect(toJournalEntries(again)).toEqual(toJournalEntries(records));
       }),
     );
   });
@@ -133,7 +134,7 @@ describe('the journal', () => {
     folder = mkdtempSync(join(tmpdir(), 'devcluster-journal-'));
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
-  const open = () => openJournal(join(folder, 'meta', 'journal'), silentLogger, 150);
+  const open = () => openJournal(join(folder, 'meta', 'journal'), noLogger, 150);
 
   // The lines are text, so that renaming a property or a value in the code can't change them.
   test.each(['asked', 'unhealthy', 'completion-time', 'node-stopped'])(
@@ -152,7 +153,7 @@ describe('the journal', () => {
       writeFileSync(path, `${lines.join('\n')}\n`);
       const journal = open();
       journal.close();
-      expect(findTask(journal.records, 'f', 't')?.killed).toEqual({ cause, graceMs: 5 });
+      expect(findAgentTask(journal.records, 'f', 't')?.killed).toEqual({ cause, graceMs: 5 });
       const [header, ...rewritten] = readFileSync(path, 'utf8').trimEnd().split('\n');
       expect(header).toMatch(/^{"writtenBy":/);
       expect(rewritten).toEqual(lines);
@@ -170,9 +171,9 @@ describe('the journal', () => {
       // A last line that only lacks its newline counts.
       const entries = lines
         .filter((line) => line.endsWith('}') && isJson(line))
-        .map((line) => JSON.parse(line) as Entry);
+        .map((line) => JSON.parse(line) as JournalEntry);
       const again = open();
-      expect(reportOf(again.records)).toEqual(reportOf(booksOf(...entries)));
+      expect(buildRegistrationReport(again.records)).toEqual(buildRegistrationReport(booksOf(...entries)));
       again.close();
     }
   });
@@ -183,7 +184,7 @@ describe('the journal', () => {
     journal.close();
     appendFileSync(join(folder, 'meta', 'journal'), 'no json\n\n{"k":"unknown"}\nnull\n');
     const again = open();
-    expect(findTask(again.records, 'f', 't')).toBeDefined();
+    expect(findAgentTask(again.records, 'f', 't')).toBeDefined();
     expect(readFileSync(join(folder, 'meta', 'journal.unreadable'), 'utf8')).toContain('no json');
     again.close();
   });
@@ -200,13 +201,13 @@ describe('the journal', () => {
     journal.record({ k: 'status', fid: 'f', status: large });
     expect(journal.failure).toContain(join(meta, 'journal'));
     journal.record(running[3]!);
-    expect(findTask(journal.records, 'f', 't')!.pending).toHaveLength(1);
+    expect(findAgentTask(journal.records, 'f', 't')!.pending).toHaveLength(1);
     rmdirSync(join(meta, 'journal'));
     journal.record({ k: 'kill', fid: 'f', tid: 't' });
     expect(journal.failure).toBeUndefined();
     journal.close();
     const again = open();
-    expect(reportOf(again.records)).toEqual(reportOf(journal.records));
+    expect(buildRegistrationReport(again.records)).toEqual(buildRegistrationReport(journal.records));
     again.close();
   });
 
@@ -226,7 +227,7 @@ describe('the journal', () => {
     journal.close();
     expect(readFileSync(join(folder, 'meta', 'journal')).length).toBeLessThan(5 << 20);
     const again = open();
-    expect(findTask(again.records, 'f', 't')!.pending.map(({ uuid }) => uuid)).toEqual(['r99']);
+    expect(findAgentTask(again.records, 'f', 't')!.pending.map(({ uuid }) => uuid)).toEqual(['r99']);
     again.close();
   });
 });

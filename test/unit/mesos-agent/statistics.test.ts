@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { statisticsOf } from '../../../src/embedded/mesos-agent/http/statistics.ts';
+import { measureExecutorUsage } from '../../../src/embedded/mesos-agent/http/statistics.ts';
 import type { AgentExecutor } from '../../../src/embedded/mesos-agent/records.ts';
 
 test("an executor's memory is right on systems with large memory pages", async () => {
@@ -22,7 +22,7 @@ test("an executor's memory is right on systems with large memory pages", async (
     completedTasks: [],
   };
   const shell = { pid: 7, parent: 1, group: 7, session: 7, startTime: '99', state: 'S', tag: '/sandbox' };
-  expect(statisticsOf(executor, [shell], 0, proc)).toMatchObject({
+  expect(measureExecutorUsage(executor, [shell], 0, proc)).toMatchObject({
     mem_rss_bytes: 7936 * 1024,
     cpus_user_time_secs: 2.5,
     cpus_system_time_secs: 0.5,

@@ -6,24 +6,24 @@ import { Readable } from 'node:stream';
 import { beforeEach, expect, test } from 'vitest';
 import type { Agent } from '../../../src/embedded/mesos-agent/agent.ts';
 import { openJournal } from '../../../src/embedded/mesos-agent/journal.ts';
-import { handleMessage } from '../../../src/embedded/mesos-agent/messages.ts';
-import { surplusOf } from '../../../src/embedded/mesos-agent/trash/eviction.ts';
+import { handleMasterMessage } from '../../../src/embedded/mesos-agent/messages.ts';
+import { selectEntriesToEvict } from '../../../src/embedded/mesos-agent/trash/eviction.ts';
 import { receiveData } from '../../../src/embedded/mesos-agent/trash/routes.ts';
 import {
   closeTrash,
-  discard,
-  evict,
+  evictFromTrash,
   listEntries,
   openTrash,
-  setPaused,
-  swap,
+  setEvictionPaused,
+  swapVolumeData,
   type Trash,
+  trashVolume,
 } from '../../../src/embedded/mesos-agent/trash/trash.ts';
 import { dataFolder, readEntries, trashFolder, writeEntry } from '../../../src/protocols/mesos/trash-folder.ts';
 import type { Resource } from '../../../src/protocols/mesos/types.ts';
 import type { TrashEntry } from '../../../src/protocols/trash.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 
 const dayMs = 86_400_000;
 let now: number;
@@ -33,7 +33,7 @@ beforeEach(() => {
   now = 0;
   const workDir = mkdtempSync(join(tmpdir(), 'agent-trash-'));
   const clock = { ...systemClock, now: () => now, after: () => () => {} };
-  trash = openTrash({ workDir, budgets: { trash: 1, trashDays: 7 }, clock, log: silentLogger });
+  trash = openTrash({ workDir, budgets: { trash: 1, trashDays: 7 }, clock, log: noLogger });
   return () => {
     closeTrash(trash);
     rmSync(workDir, { recursive: true, force: true });
@@ -53,7 +53,7 @@ function volume(id: string): Resource {
 }
 
 function marked(id: string) {
-  discard(trash, volume(id), note);
+  trashVolume(trash, volume(id), note);
   const entry = { ...readEntries(trash.workDir)[0]!, restore };
   writeEntry(trash.workDir, entry);
   return entry;
@@ -74,7 +74,8 @@ test('the size limit evicts whole removals, the oldest first, but never the newe
     entry('empty', 40, { bytes: 0 }),
     entry('replaced', 50, { reason: 'replaced' }),
   ];
-  const evicted = (maxBytes: number) => surplusOf(entries, { maxAgeMs: dayMs, maxBytes }, 0).map(({ id }) => id);
+  const evicted = (maxBytes: number) =>
+    selectEntriesToEvict(entries, { maxAgeMs: dayMs, maxBytes }, 0).map(({ id }) => id);
   expect(evicted(70)).toEqual([]);
   expect(evicted(69)).toEqual(['oldest', 'its other volume']);
   expect(evicted(1)).toEqual(['oldest', 'its other volume', 'older']);
@@ -84,7 +85,7 @@ test('an entry that is kept for the user survives both limits until that time', 
   const entry = { volume: 'v', instance: 'i', reason: 'removed', bytes: 10 } as const;
   const kept = { ...entry, id: 'kept', removedAt: 0, trashedAt: 0, keptUntil: 2 * dayMs };
   const entries = [kept, { ...entry, id: 'newer', removedAt: 1.5 * dayMs, trashedAt: 1.5 * dayMs }];
-  const evictedAt = (time: number) => surplusOf(entries, { maxAgeMs: dayMs, maxBytes: 1 }, time);
+  const evictedAt = (time: number) => selectEntriesToEvict(entries, { maxAgeMs: dayMs, maxBytes: 1 }, time);
   expect([evictedAt(1.5 * dayMs), evictedAt(2 * dayMs)]).toEqual([[], [kept]]);
 });
 
@@ -94,17 +95,17 @@ test('the size limit spares the last removal, even if an earlier one was made wh
     { ...entry, id: 'earlier', removedAt: dayMs, trashedAt: 0 },
     { ...entry, id: 'last', removedAt: 600_000, trashedAt: 600_000 },
   ];
-  expect(surplusOf(entries, { maxAgeMs: dayMs, maxBytes: 1 }, 0)).not.toContain(entries[1]);
+  expect(selectEntriesToEvict(entries, { maxAgeMs: dayMs, maxBytes: 1 }, 0)).not.toContain(entries[1]);
 });
 
 test("a volume that can't be moved reaches the trash with its note after the agent has restarted", async () => {
   const { workDir } = trash;
-  const open = () => openJournal(join(workDir, 'journal'), silentLogger, 1);
+  const open = () => openJournal(join(workDir, 'journal'), noLogger, 1);
   const journal = open();
   journal.record({ k: 'resources', resources: [volume('old')] });
   writeFileSync(trashFolder(workDir), '');
-  const agent = { journal, trash, flags: { workDir }, context: { log: silentLogger } } as Agent;
-  handleMessage(agent, { type: 'CHECKPOINT_RESOURCES', resources: [], removal: JSON.stringify(note) });
+  const agent = { journal, trash, flags: { workDir }, context: { log: noLogger } } as Agent;
+  handleMasterMessage(agent, { type: 'CHECKPOINT_RESOURCES', resources: [], removal: JSON.stringify(note) });
   journal.close();
   rmSync(trashFolder(workDir));
   for (const _restart of [1, 2]) {
@@ -116,21 +117,21 @@ test("a volume that can't be moved reaches the trash with its note after the age
 });
 
 test('a volume is kept for its days, and beyond them while a restore runs', async () => {
-  discard(trash, volume('old'), note);
+  trashVolume(trash, volume('old'), note);
   now = 7 * dayMs - 1;
-  await evict(trash);
-  setPaused(trash, true);
+  await evictFromTrash(trash);
+  setEvictionPaused(trash, true);
   now++;
-  await evict(trash);
+  await evictFromTrash(trash);
   expect(trashedRows()).toEqual(['old']);
   now += 3_600_000;
-  await evict(trash);
+  await evictFromTrash(trash);
   expect(readdirSync(trashFolder(trash.workDir))).toEqual([]);
 });
 
 test("a volume that can't be moved stays, and is moved later", async () => {
   writeFileSync(trashFolder(trash.workDir), '');
-  discard(trash, volume('old'), note);
+  trashVolume(trash, volume('old'), note);
   expect(rowsIn(folderOf('old'))).toBe('old');
   rmSync(trashFolder(trash.workDir));
   await listEntries(trash);
@@ -139,19 +140,19 @@ test("a volume that can't be moved stays, and is moved later", async () => {
 
 test('a swap that was killed before its last rename loses nothing, and can be repeated', () => {
   const [entry, target] = [marked('old'), volume('new')];
-  swap(trash, entry, target, note);
+  swapVolumeData(trash, entry, target, note);
   renameSync(folderOf('new'), dataFolder(trash.workDir, entry.id));
   expect(trashedRows().sort()).toEqual(['new', 'old']);
   expect(readEntries(trash.workDir).map((each) => each.restore?.into)).toEqual([undefined, undefined]);
-  swap(trash, entry, target, note);
+  swapVolumeData(trash, entry, target, note);
   expect(rowsIn(folderOf('new'))).toBe('old');
   expect(readEntries(trash.workDir)).toHaveLength(2);
 });
 
 test('if the app is removed during a restore, its data returns to the entry that it came from', () => {
   const [entry, target] = [marked('old'), volume('new')];
-  swap(trash, entry, target, note);
-  discard(trash, target, { ...note, removedAt: 2 });
+  swapVolumeData(trash, entry, target, note);
+  trashVolume(trash, target, { ...note, removedAt: 2 });
   expect(rowsIn(dataFolder(trash.workDir, entry.id))).toBe('old');
   expect(readEntries(trash.workDir)).toHaveLength(2);
 });
@@ -160,7 +161,7 @@ test('eviction removes an interrupted copy, but not data whose entry is damaged'
   const entry = marked('old');
   writeEntry(trash.workDir, { ...entry, id: 'copy' });
   writeFileSync(join(trashFolder(trash.workDir), entry.id, 'entry.json'), '{');
-  await evict(trash);
+  await evictFromTrash(trash);
   expect(readdirSync(trashFolder(trash.workDir))).toEqual([entry.id]);
 });
 

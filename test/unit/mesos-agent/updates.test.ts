@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createStatusUpdates } from '../../../src/embedded/mesos-agent/master/updates.ts';
+import { createStatusUpdateManager } from '../../../src/embedded/mesos-agent/master/updates.ts';
 import type { AgentTask } from '../../../src/embedded/mesos-agent/records.ts';
 import type { TaskStatus } from '../../../src/protocols/mesos/types.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
@@ -8,7 +8,7 @@ function setUp() {
   const clock = createManualClock();
   const sent: string[] = [];
   const started = clock.monotonic();
-  const updates = createStatusUpdates(clock, (_task, status) =>
+  const updates = createStatusUpdateManager(clock, (_task, status) =>
     sent.push(`${status.uuid}@${Math.round((clock.monotonic() - started) / 1000)}`),
   );
   const task = { info: { task_id: { value: 't' } }, pending: [] as TaskStatus[] } as unknown as AgentTask;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { prepareMounts } from '../../../src/embedded/mesos-agent/docker/mounts.ts';
 import type { DockerTask } from '../../../src/embedded/mesos-agent/docker/tools.ts';
-import { deleteVolume, destroyedVolumes } from '../../../src/embedded/mesos-agent/tasks/volumes.ts';
+import { deleteVolume, listDestroyedVolumes } from '../../../src/embedded/mesos-agent/tasks/volumes.ts';
 import type { Resource } from '../../../src/protocols/mesos/types.ts';
 
 let workDir: string;
@@ -29,7 +29,7 @@ test('a destroyed volume loses its folder, a mounted disk only its content, and 
   const mounted = volume('mounted', 'RW', { source: { type: 'MOUNT', mount: { root } } });
   for (const folder of [root, folderOf('destroyed'), folderOf('kept')])
     await mkdir(join(folder, 'data'), { recursive: true });
-  for (const each of destroyedVolumes(workDir, [mounted, volume('destroyed'), volume('kept')], [volume('kept')]))
+  for (const each of listDestroyedVolumes(workDir, [mounted, volume('destroyed'), volume('kept')], [volume('kept')]))
     await deleteVolume(workDir, each);
   expect(await readdir(root)).toEqual([]);
   expect(existsSync(folderOf('destroyed'))).toBe(false);

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { parseArguments } from '../../../src/embedded/mesos-dns/arguments.ts';
-import { parseConfig, parseResolver } from '../../../src/embedded/mesos-dns/config.ts';
+import { parseDnsArguments } from '../../../src/embedded/mesos-dns/arguments.ts';
+import { parseDnsConfig, parseResolver } from '../../../src/embedded/mesos-dns/config.ts';
 import { hashTaskId } from '../../../src/embedded/mesos-dns/labels.ts';
-import { mangleDomain, rfc952, rfc1123 } from '../../../src/protocols/dns-labels.ts';
+import { mangleDomain, mangleRfc952, mangleRfc1123 } from '../../../src/protocols/dns-labels.ts';
 
-const parse = (settings: object) => parseConfig(JSON.stringify(settings), '/config.json');
+const parse = (settings: object) => parseDnsConfig(JSON.stringify(settings), '/config.json');
 const masters = ['10.0.0.1:5050'];
 
 describe('config.json', () => {
@@ -68,8 +68,8 @@ describe('config.json', () => {
   });
 
   it('is rejected if it is not a JSON object', () => {
-    expect(() => parseConfig('{', '/c.json')).toThrow('/c.json is not JSON');
-    expect(() => parseConfig('[]', '/c.json')).toThrow('JSON object');
+    expect(() => parseDnsConfig('{', '/c.json')).toThrow('/c.json is not JSON');
+    expect(() => parseDnsConfig('[]', '/c.json')).toThrow('JSON object');
   });
 });
 
@@ -94,12 +94,12 @@ describe('arguments', () => {
     [['-v', '-config=/a.json'], '/a.json'],
     [[], 'config.json'],
   ])('%j', (argv, config) => {
-    expect(parseArguments(argv).config).toBe(config);
+    expect(parseDnsArguments(argv).config).toBe(config);
   });
 
   it('are rejected if they are unknown', () => {
-    expect(() => parseArguments(['-nonsense'])).toThrow('flag provided but not defined: -nonsense');
-    expect(() => parseArguments(['-config'])).toThrow('needs an argument');
+    expect(() => parseDnsArguments(['-nonsense'])).toThrow('flag provided but not defined: -nonsense');
+    expect(() => parseDnsArguments(['-config'])).toThrow('needs an argument');
   });
 });
 
@@ -111,18 +111,18 @@ describe('labels', () => {
     ['x'.repeat(70), 'x'.repeat(63)],
     [`${'x'.repeat(62)}-y`, `${'x'.repeat(62)}y`],
   ])('%s becomes %s', (text, label) => {
-    expect(rfc1123(text)).toBe(label);
+    expect(mangleRfc1123(text)).toBe(label);
   });
 
   it('under RFC 952 are shorter and begin with a letter', () => {
-    expect(rfc952('1-2a')).toBe('a');
+    expect(mangleRfc952('1-2a')).toBe('a');
     // What the real one makes of names that are cut at a hyphen.
-    expect(rfc952('of-sixty-three-until-it-is-longer')).toBe('of-sixty-three-until-iti');
-    expect(rfc952('a'.repeat(30))).toHaveLength(24);
+    expect(mangleRfc952('of-sixty-three-until-it-is-longer')).toBe('of-sixty-three-until-iti');
+    expect(mangleRfc952('a'.repeat(30))).toHaveLength(24);
   });
 
   it('of a domain are converted one by one', () => {
-    expect(mangleDomain('A_b..$.c', rfc1123)).toBe('a-b.c');
+    expect(mangleDomain('A_b..$.c', mangleRfc1123)).toBe('a-b.c');
   });
 
   it.each([

@@ -1,14 +1,14 @@
 import dnsPacket from 'dns-packet';
 import { describe, expect, it } from 'vitest';
 import { defaults } from '../../../src/embedded/mesos-dns/config.ts';
-import { respond } from '../../../src/embedded/mesos-dns/dns-server.ts';
+import { respondToQuery } from '../../../src/embedded/mesos-dns/dns-server.ts';
 import { addExtraRecords, findBalancerAddresses } from '../../../src/embedded/mesos-dns/extra-records.ts';
 import { generateRecords } from '../../../src/embedded/mesos-dns/generator.ts';
-import { hostsText } from '../../../src/embedded/mesos-dns/hosts-file.ts';
+import { formatHostsFile } from '../../../src/embedded/mesos-dns/hosts-file.ts';
 import { listRunningTasks } from '../../../src/embedded/mesos-dns/running-tasks.ts';
-import { parseState } from '../../../src/embedded/mesos-dns/state.ts';
+import { parseMasterState } from '../../../src/embedded/mesos-dns/state.ts';
 import type { ExtraNames } from '../../../src/protocols/extra-names.ts';
-import { hostnameOf, safePath } from '../../../src/protocols/marathon/definition/path-id.ts';
+import { hostnameOf, toSafePath } from '../../../src/protocols/marathon/definition/path-id.ts';
 
 const agent = '10.0.0.2';
 const balancer = '10.0.0.9';
@@ -32,7 +32,7 @@ function taskOf(id: string, ip: string, { kind = 'docker', vip, healthy }: TaskO
   const port = { number: kind === 'named' ? 5432 : 31000, protocol: 'tcp', labels: { labels } };
   const network = { ip_addresses: [{ ip_address: ip }], ...(kind === 'pod' && mapped) };
   return {
-    id: `${safePath(id)}.instance-${ip}`,
+    id: `${toSafePath(id)}.instance-${ip}`,
     name: kind === 'pod' ? 'container' : hostnameOf(id),
     slave_id: 'x-S0',
     state: 'TASK_RUNNING',
@@ -48,7 +48,7 @@ function taskOf(id: string, ip: string, { kind = 'docker', vip, healthy }: TaskO
 function serve(tasks: object[], given: Partial<ExtraNames>) {
   const names = { hasBalancer: false, aliases: {}, ...given };
   const slaves = [{ id: 'x-S0', pid: `slave(1)@${agent}:5051` }];
-  const state = parseState(
+  const state = parseMasterState(
     JSON.stringify({ leader: 'master@10.0.0.1:5050', slaves, frameworks: [{ name: 'marathon', tasks }] }),
   )!;
   const records = generateRecords(state, defaults, { masters: [], resolve: () => [], interfaces: () => [] });
@@ -57,7 +57,7 @@ function serve(tasks: object[], given: Partial<ExtraNames>) {
   const zone = () => ({ config: defaults, records, serial: 1, extraNames: names });
   const query = async (name: string, type: 'A' | 'AAAA' | 'SRV' = 'A') => {
     const message = dnsPacket.encode({ type: 'query', questions: [{ name, type }] });
-    const reply = await respond(message, 'udp', { zone, forward: async () => undefined, random: () => 0 });
+    const reply = await respondToQuery(message, 'udp', { zone, forward: async () => undefined, random: () => 0 });
     return dnsPacket.decode(reply!) as dnsPacket.DecodedPacket & { rcode: string };
   };
   /** The addresses, or else the response code, which is SERVFAIL for a forwarded name. */
@@ -124,7 +124,7 @@ describe('an alias', () => {
     expect(await resolve('DB')).toEqual(['10.0.0.21']);
     expect(await resolve('store.service.consul')).toEqual(['10.0.0.22']);
     expect(await query('db', 'AAAA')).toMatchObject({ rcode: 'NOERROR', answers: [] });
-    expect(hostsText('', records)).toContain('\n10.0.0.21 db\n');
+    expect(formatHostsFile('', records)).toContain('\n10.0.0.21 db\n');
   });
 
   it('prefers a catalog entry to an app with its name', async () => {

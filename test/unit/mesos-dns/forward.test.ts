@@ -2,21 +2,21 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import dnsPacket from 'dns-packet';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { createForwarder, type Forwarder, type Resolver } from '../../../src/embedded/mesos-dns/forward.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { createDnsForwarder, type DnsForwarder, type Resolver } from '../../../src/embedded/mesos-dns/forward.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createManualClock, type ManualClock } from '../../support/manual-clock.ts';
 
 let clock: ManualClock;
-let forward: Forwarder;
+let forward: DnsForwarder;
 let stopping: AbortController;
 
 beforeEach(() => {
   clock = createManualClock();
   stopping = new AbortController();
   const { signal } = stopping;
-  forward = createForwarder({ network: createNetwork(), clock, log: silentLogger, timeoutMs: 5000, signal });
+  forward = createDnsForwarder({ network: createNetwork(), clock, log: noLogger, timeoutMs: 5000, signal });
 });
 afterEach(() => stopping.abort());
 

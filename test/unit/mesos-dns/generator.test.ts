@@ -1,15 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defaults } from '../../../src/embedded/mesos-dns/config.ts';
-import { generateRecords, type Surroundings } from '../../../src/embedded/mesos-dns/generator.ts';
+import { type GeneratorDependencies, generateRecords } from '../../../src/embedded/mesos-dns/generator.ts';
 import { hashTaskId } from '../../../src/embedded/mesos-dns/labels.ts';
-import { type MesosState, parseState } from '../../../src/embedded/mesos-dns/state.ts';
+import { type MesosState, parseMasterState } from '../../../src/embedded/mesos-dns/state.ts';
 
-const nowhere: Surroundings = { masters: [], resolve: () => [], interfaces: () => [] };
+const nowhere: GeneratorDependencies = { masters: [], resolve: () => [], interfaces: () => [] };
 const config = { ...defaults, Listener: '10.0.0.1' };
 
 function stateOf(tasks: object[], framework: object = {}): MesosState {
-  return parseState(
+  return parseMasterState(
     JSON.stringify({
       leader: 'master@10.0.0.1:5050',
       slaves: [
@@ -36,7 +36,7 @@ function stateOf(tasks: object[], framework: object = {}): MesosState {
 function recordsOf(
   state: MesosState,
   overrides: Partial<typeof config> = {},
-  surroundings: Partial<Surroundings> = {},
+  surroundings: Partial<GeneratorDependencies> = {},
 ) {
   const records = generateRecords(state, { ...config, ...overrides }, { ...nowhere, ...surroundings });
   const values = (type: 'A' | 'AAAA' | 'SRV') => (name: string) => [...(records[type].get(name) ?? [])];
@@ -240,7 +240,7 @@ describe('invalid states', () => {
     });
     fc.assert(
       fc.property(fc.oneof(state, odd), (json) => {
-        const parsed = parseState(JSON.stringify(json));
+        const parsed = parseMasterState(JSON.stringify(json));
         if (parsed) generateRecords(parsed, config, nowhere);
       }),
       { numRuns: 500 },

@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Zone } from '../../../src/embedded/mesos-dns/answer.ts';
 import { defaults } from '../../../src/embedded/mesos-dns/config.ts';
-import { resolversFor, respond } from '../../../src/embedded/mesos-dns/dns-server.ts';
-import type { Forwarder } from '../../../src/embedded/mesos-dns/forward.ts';
+import { respondToQuery, selectResolvers } from '../../../src/embedded/mesos-dns/dns-server.ts';
+import type { DnsForwarder } from '../../../src/embedded/mesos-dns/forward.ts';
 import type { Records } from '../../../src/embedded/mesos-dns/generator.ts';
 import { createStreamSplitter, frameMessage } from '../../../src/embedded/mesos-dns/stream.ts';
 
@@ -15,7 +15,7 @@ function zoneOf(records: Partial<Record<'A' | 'AAAA' | 'SRV', Record<string, str
   return { config: { ...defaults, ...config }, records: all, serial: 7 };
 }
 
-const nobody: Forwarder = async () => undefined;
+const nobody: DnsForwarder = async () => undefined;
 
 async function ask(
   zone: Zone,
@@ -36,7 +36,7 @@ async function ask(
         }
       : {}),
   });
-  const reply = await respond(query, transport, { zone: () => zone, forward, random: () => 0 });
+  const reply = await respondToQuery(query, transport, { zone: () => zone, forward, random: () => 0 });
   return { bytes: reply!, packet: dnsPacket.decode(reply!) as dnsPacket.DecodedPacket & { rcode: string } };
 }
 
@@ -123,9 +123,9 @@ describe('names outside the domain', () => {
 
   it('go to the resolvers of their zone', () => {
     const zone = zoneOf({}, { ZoneResolvers: { 'corp.example': ['10.9.9.9:5353'], example: ['10.8.8.8'] } });
-    expect(resolversFor('a.CORP.example.', zone)).toEqual([{ host: '10.9.9.9', port: 5353 }]);
-    expect(resolversFor('x.example.', zone)).toEqual([{ host: '10.8.8.8', port: 53 }]);
-    expect(resolversFor('notexample.', zone)).toEqual([{ host: '8.8.8.8', port: 53 }]);
+    expect(selectResolvers('a.CORP.example.', zone)).toEqual([{ host: '10.9.9.9', port: 5353 }]);
+    expect(selectResolvers('x.example.', zone)).toEqual([{ host: '10.8.8.8', port: 53 }]);
+    expect(selectResolvers('notexample.', zone)).toEqual([{ host: '8.8.8.8', port: 53 }]);
   });
 });
 
@@ -141,7 +141,7 @@ describe('malformed messages', () => {
   it('do no harm', async () => {
     await fc.assert(
       fc.asyncProperty(fc.uint8Array({ maxLength: 80 }), async (bytes) => {
-        await respond(Buffer.from(bytes), 'udp', options);
+        await respondToQuery(Buffer.from(bytes), 'udp', options);
       }),
       { numRuns: 2000 },
     );
@@ -153,7 +153,7 @@ describe('malformed messages', () => {
       fc.asyncProperty(changes, fc.nat(query.length), async (edits, cut) => {
         const bytes = Buffer.from(query);
         for (const [at, value] of edits) bytes[at] = value;
-        const reply = await respond(bytes.subarray(0, cut), 'udp', options);
+        const reply = await respondToQuery(bytes.subarray(0, cut), 'udp', options);
         if (reply) expect(reply.length).toBeLessThanOrEqual(65_000);
       }),
       { numRuns: 2000 },
@@ -163,8 +163,8 @@ describe('malformed messages', () => {
   it('that are answers are ignored', async () => {
     const answer = Buffer.from(query);
     answer[2] = 0x80;
-    expect(await respond(answer, 'udp', options)).toBeUndefined();
-    expect(await respond(Buffer.alloc(5), 'udp', options)).toBeUndefined();
+    expect(await respondToQuery(answer, 'udp', options)).toBeUndefined();
+    expect(await respondToQuery(Buffer.alloc(5), 'udp', options)).toBeUndefined();
   });
 
   it.each([
@@ -173,7 +173,7 @@ describe('malformed messages', () => {
     ['another opcode, which is answered as if it were a query', patch(2, 0x2800), 'NOERROR'],
     ['a pointer in the question', patch(12, 0xc00c), 'FORMERR'],
   ])('%s', async (_what, change, rcode) => {
-    const reply = await respond(change(Buffer.from(query)), 'udp', options);
+    const reply = await respondToQuery(change(Buffer.from(query)), 'udp', options);
     expect(dnsPacket.decode(reply!)).toMatchObject({ id: 1, rcode, type: 'response' });
   });
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { defaults, type MesosDnsConfig } from '../../../src/embedded/mesos-dns/config.ts';
-import { systemResolvers } from '../../../src/embedded/mesos-dns/system-resolvers.ts';
+import { parseSystemResolvers } from '../../../src/embedded/mesos-dns/system-resolvers.ts';
 
 const interfaces = { lo: [{ address: '127.0.0.1' }], wlan0: [{ address: 'fe80::9', scopeid: 3 }] };
 
@@ -11,7 +11,7 @@ function resolversOf(lines: string[], config: Partial<MesosDnsConfig> = {}): str
     records: { A, AAAA: new Map(), SRV: new Map(), frameworks: [] },
     serial: 1,
   };
-  return systemResolvers(lines.join('\n'), zone, () => interfaces);
+  return parseSystemResolvers(lines.join('\n'), zone, () => interfaces);
 }
 
 const naming = (...addresses: string[]) => addresses.map((address) => `nameserver ${address}`);

@@ -247,7 +247,7 @@ describe('custom executors', () => {
       launch(withExecutor('a', agent, executor('e')), withExecutor('b', agent, executor('e'))),
     );
     expect(resourcesToState(agent.used)).toMatchObject({ cpus: 2.5 });
-    world.says(agent, {
+    world.sendFromAgent(agent, {
       type: 'EXECUTOR_EXITED',
       framework_id: { value: framework.id },
       executor_id: { value: 'e' },
@@ -340,8 +340,8 @@ describe('reservations', () => {
       reserve: { resources: [{ ...half, scalar: { value: cpus } }] },
     });
     world.accept(framework, [offer], [reserve('good', 1), reserve('bad', 9)]);
-    const answers = world.events(framework).filter(({ type }) => type === 'UPDATE_OPERATION_STATUS');
-    expect(answers).toMatchObject([
+    const statuses = world.events(framework).filter(({ type }) => type === 'UPDATE_OPERATION_STATUS');
+    expect(statuses).toMatchObject([
       { update_operation_status: { status: { operation_id: { value: 'good' }, state: 'OPERATION_FINISHED' } } },
       { update_operation_status: { status: { operation_id: { value: 'bad' }, state: 'OPERATION_ERROR' } } },
     ]);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { disconnectAgent, markGone } from '../../../src/embedded/mesos-master/core/agent-departures.ts';
+import { disconnectAgent, markGone } from '../../../src/embedded/mesos-master/core/agent-removal.ts';
 import type { Agent, Framework } from '../../../src/embedded/mesos-master/core/model.ts';
 import { createWorld, task, type World } from './cluster.ts';
 
@@ -99,7 +99,7 @@ describe('a broken link', () => {
 
   it("isn't taken for a failure by a master that has no connection to ZooKeeper itself", () => {
     const { world, agent } = begin();
-    world.silentAgents.add(agent.id);
+    world.unresponsiveAgents.add(agent.id);
     world.pass(3_600_000, false);
     expect(world.cluster.agents.get(agent.id)).toBe(agent);
     world.pass(90_000);
@@ -130,7 +130,11 @@ describe('a broken link', () => {
       framework_id: { value: framework.id },
       task_ids: [{ value: 'a' }],
     });
-    world.says(agent, { type: 'UNKNOWN_TASKS', framework_id: { value: framework.id }, task_ids: [{ value: 'a' }] });
+    world.sendFromAgent(agent, {
+      type: 'UNKNOWN_TASKS',
+      framework_id: { value: framework.id },
+      task_ids: [{ value: 'a' }],
+    });
     expect(world.updates(framework)).toMatchObject([{ state: 'TASK_DROPPED', reason: 'REASON_RECONCILIATION' }]);
     expect(framework.tasks.size).toBe(0);
   });
@@ -139,7 +143,7 @@ describe('a broken link', () => {
 describe('an agent that stops responding', () => {
   it('becomes unreachable, with its tasks, after too many missed pings', () => {
     const { world, agent, framework } = begin();
-    world.silentAgents.add(agent.id);
+    world.unresponsiveAgents.add(agent.id);
     // Five pings, and the time until the first.
     world.pass(75_000);
     expect(world.cluster.agents.has(agent.id)).toBe(true);
@@ -171,14 +175,14 @@ describe('an agent that stops responding', () => {
 
   it('loses the tasks of frameworks that are not partition-aware', () => {
     const { world, agent, framework } = begin({ capabilities: [], roles: [] });
-    world.silentAgents.add(agent.id);
+    world.unresponsiveAgents.add(agent.id);
     world.pass(90_000);
     expect(world.updates(framework)).toMatchObject([{ state: 'TASK_LOST', reason: 'REASON_AGENT_REMOVED' }]);
   });
 
   it('brings its tasks back when it returns', () => {
     const { world, agent, framework } = begin();
-    world.silentAgents.add(agent.id);
+    world.unresponsiveAgents.add(agent.id);
     world.pass(90_000);
     world.events(framework);
     const back = comeBack(world, agent, framework);

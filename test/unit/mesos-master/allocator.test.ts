@@ -80,7 +80,7 @@ describe('offers', () => {
       attributes: [{ name: 'rack', type: 'TEXT' as const, text: { value } }],
     });
     world.subscribeAgent({ agent: rack('a') });
-    const wanted = world.subscribeAgent({ agent: rack('b') });
+    const requested = world.subscribeAgent({ agent: rack('b') });
     const framework = world.subscribe(
       {},
       {
@@ -99,7 +99,7 @@ describe('offers', () => {
         },
       },
     );
-    expect(world.offers(framework).map((offer) => offer.agent_id.value)).toEqual([wanted.id]);
+    expect(world.offers(framework).map((offer) => offer.agent_id.value)).toEqual([requested.id]);
   });
 
   it('are rescinded after the offer timeout', () => {

@@ -1,16 +1,16 @@
-import { agentMessage } from '../../../src/embedded/mesos-master/core/agent-messages.ts';
+import { handleAgentMessage } from '../../../src/embedded/mesos-master/core/agent-messages.ts';
 import { type AgentSubscription, subscribeAgent } from '../../../src/embedded/mesos-master/core/agents.ts';
-import { allocate } from '../../../src/embedded/mesos-master/core/allocator.ts';
-import { frameworkCall } from '../../../src/embedded/mesos-master/core/calls.ts';
-import { nextWakes, wake } from '../../../src/embedded/mesos-master/core/deadlines.ts';
-import { type Subscription, subscribe } from '../../../src/embedded/mesos-master/core/frameworks.ts';
+import { allocateOffers } from '../../../src/embedded/mesos-master/core/allocator.ts';
+import { handleFrameworkCall } from '../../../src/embedded/mesos-master/core/calls.ts';
+import { findNextDeadlines, handleDueDeadlines } from '../../../src/embedded/mesos-master/core/deadlines.ts';
+import { type FrameworkSubscription, registerFramework } from '../../../src/embedded/mesos-master/core/frameworks.ts';
 import {
   type Agent,
-  type Cluster,
   type ClusterEvent,
-  type ClusterSettings,
-  createCluster,
+  createMesosCluster,
   type Framework,
+  type MasterSettings,
+  type MesosCluster,
 } from '../../../src/embedded/mesos-master/core/model.ts';
 import type { AgentMessage, MasterMessage } from '../../../src/protocols/mesos/agent-link.ts';
 import { toMasterInfo } from '../../../src/protocols/mesos/leader.ts';
@@ -26,7 +26,7 @@ import type {
   TaskStatus,
 } from '../../../src/protocols/mesos/types.ts';
 
-export const settings: ClusterSettings = {
+export const settings: MasterSettings = {
   allocationIntervalMs: 1000,
   offerTimeoutMs: undefined,
   agentPingTimeoutMs: 15_000,
@@ -43,12 +43,12 @@ export const settings: ClusterSettings = {
 };
 
 /** The core of a master with a clock that the test controls. */
-export function createWorld(overrides: Partial<ClusterSettings> = {}) {
+export function createWorld(overrides: Partial<MasterSettings> = {}) {
   let time = 1_000_000;
   let seed = 1;
   const frameworkEvents = new Map<string, SchedulerEvent[]>();
   const agentMessages = new Map<string, MasterMessage[]>();
-  const silentAgents = new Set<string>();
+  const unresponsiveAgents = new Set<string>();
   const closedFrameworks: string[] = [];
   const operatorEvents: ClusterEvent[] = [];
   const logs: string[] = [];
@@ -57,7 +57,7 @@ export function createWorld(overrides: Partial<ClusterSettings> = {}) {
     if (list) list.push(value);
     else map.set(key, [value]);
   };
-  const cluster: Cluster = createCluster(
+  const cluster: MesosCluster = createMesosCluster(
     { ...settings, ...overrides },
     toMasterInfo({ id: 'M', ip: '10.0.0.1', port: 5050, hostname: 'node-1', version: '1.11.0' }),
     {
@@ -66,7 +66,7 @@ export function createWorld(overrides: Partial<ClusterSettings> = {}) {
       toAgent(id, message) {
         const agent = cluster.agents.get(id);
         if (message.type !== 'PING') push(agentMessages, id, structuredClone(message));
-        else if (agent && !silentAgents.has(id)) agentMessage(cluster, agent, { type: 'PONG' });
+        else if (agent && !unresponsiveAgents.has(id)) handleAgentMessage(cluster, agent, { type: 'PONG' });
       },
       closeAgent() {},
       toOperators: (event) => void operatorEvents.push(event),
@@ -86,8 +86,8 @@ export function createWorld(overrides: Partial<ClusterSettings> = {}) {
 
   /** What the master's loop does at the end of each turn. */
   const settle = () => {
-    for (let turns = 0; cluster.allocation === 'now' && turns < 20; turns++) allocate(cluster);
-    cluster.expected = nextWakes(cluster);
+    for (let turns = 0; cluster.allocation === 'now' && turns < 20; turns++) allocateOffers(cluster);
+    cluster.expected = findNextDeadlines(cluster);
   };
 
   const world = {
@@ -95,7 +95,7 @@ export function createWorld(overrides: Partial<ClusterSettings> = {}) {
     operatorEvents,
     closedFrameworks,
     /** Those that don't answer pings. */
-    silentAgents,
+    unresponsiveAgents,
     logs,
     settle,
     now: () => time,
@@ -104,21 +104,21 @@ export function createWorld(overrides: Partial<ClusterSettings> = {}) {
     pass(ms: number, inTouch = true) {
       const end = time + ms;
       for (;;) {
-        const { at = Infinity, appAt = Infinity } = nextWakes(cluster);
+        const { at = Infinity, appAt = Infinity } = findNextDeadlines(cluster);
         const next = Math.min(at, appAt);
         if (next > end) break;
         time = Math.max(time, next);
-        wake(cluster, inTouch);
+        handleDueDeadlines(cluster, inTouch);
         settle();
       }
       time = end;
-      cluster.expected = nextWakes(cluster);
+      cluster.expected = findNextDeadlines(cluster);
     },
 
     /** Simulates a suspended process: time passes, but timers only run at the end. */
     stall(ms: number) {
       time += ms;
-      wake(cluster);
+      handleDueDeadlines(cluster);
       settle();
     },
 
@@ -141,13 +141,16 @@ export function createWorld(overrides: Partial<ClusterSettings> = {}) {
         },
         () => {},
       );
-      if ('refused' in agent) throw new Error(agent.refused);
+      if ('shutdownReason' in agent) throw new Error(agent.shutdownReason);
       settle();
       return agent;
     },
 
-    trySubscribe(info: Partial<FrameworkInfo> = {}, more: Partial<Subscription> = {}): Framework | { error: string } {
-      const result = subscribe(
+    trySubscribe(
+      info: Partial<FrameworkInfo> = {},
+      more: Partial<FrameworkSubscription> = {},
+    ): Framework | { error: string } {
+      const result = registerFramework(
         cluster,
         {
           info: {
@@ -168,19 +171,19 @@ export function createWorld(overrides: Partial<ClusterSettings> = {}) {
       return result;
     },
 
-    subscribe(info: Partial<FrameworkInfo> = {}, more: Partial<Subscription> = {}): Framework {
+    subscribe(info: Partial<FrameworkInfo> = {}, more: Partial<FrameworkSubscription> = {}): Framework {
       const result = world.trySubscribe(info, more);
       if ('error' in result) throw new Error(result.error);
       return result;
     },
 
     call(framework: Framework, call: SchedulerCall) {
-      frameworkCall(cluster, framework, call);
+      handleFrameworkCall(cluster, framework, call);
       settle();
     },
 
-    says(agent: Agent, message: Exclude<AgentMessage, { type: 'SUBSCRIBE' }>) {
-      agentMessage(cluster, agent, message);
+    sendFromAgent(agent: Agent, message: Exclude<AgentMessage, { type: 'SUBSCRIBE' }>) {
+      handleAgentMessage(cluster, agent, message);
       settle();
     },
 
@@ -243,7 +246,7 @@ export function createWorld(overrides: Partial<ClusterSettings> = {}) {
         uuid: Buffer.from(`${taskId}${state}`.padEnd(16).slice(0, 16)).toString('base64'),
         ...more,
       };
-      world.says(agent, { type: 'UPDATE', framework_id: { value: framework.id }, status });
+      world.sendFromAgent(agent, { type: 'UPDATE', framework_id: { value: framework.id }, status });
       return status;
     },
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { disconnectAgent } from '../../../src/embedded/mesos-master/core/agent-departures.ts';
+import { disconnectAgent } from '../../../src/embedded/mesos-master/core/agent-removal.ts';
 import { disconnectFramework } from '../../../src/embedded/mesos-master/core/frameworks.ts';
-import type { Agent, Cluster } from '../../../src/embedded/mesos-master/core/model.ts';
+import type { Agent, MesosCluster } from '../../../src/embedded/mesos-master/core/model.ts';
 import {
   addResources,
   containsResources,
@@ -74,11 +74,16 @@ function perform(world: World, action: Step, count: number): void {
       if (!offer) return;
       const agent = cluster.agents.get(offer.agentId)!;
       const ports = rangesOf(offer.resources, 'ports')[0];
-      const wanted = ports && action.ports > 0 ? `;ports:[${ports.begin}-${ports.begin + action.ports - 1}]` : '';
+      const requested = ports && action.ports > 0 ? `;ports:[${ports.begin}-${ports.begin + action.ports - 1}]` : '';
       world.accept(
         cluster.frameworks.get(offer.frameworkId)!,
         [offer.id],
-        [{ type: 'LAUNCH', launch: { task_infos: [task(`t${count}`, agent, `cpus:${action.cpus};mem:32${wanted}`)] } }],
+        [
+          {
+            type: 'LAUNCH',
+            launch: { task_infos: [task(`t${count}`, agent, `cpus:${action.cpus};mem:32${requested}`)] },
+          },
+        ],
         action.refuse,
       );
       return;
@@ -164,7 +169,7 @@ function accounted({ available, used, offers }: Agent): Resource[] {
   return addResources(available, unallocate(used), ...[...offers.values()].map((offer) => unallocate(offer.resources)));
 }
 
-function checkBooks(cluster: Cluster): void {
+function checkBooks(cluster: MesosCluster): void {
   for (const agent of cluster.agents.values()) {
     expect(resourcesToState(accounted(agent))).toEqual(resourcesToState(agent.total));
     expect(containsResources(agent.total, accounted(agent))).toBe(true);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { parseMasterFlags } from '../../../src/embedded/mesos-master/flags.ts';
-import { toVariables } from '../../../src/protocols/server-settings.ts';
-import { FlagError } from '../../../src/support/flags.ts';
+import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
+import { FlagError } from '../../../src/support/processes/server-flags.ts';
 
 const parse = (argv: string[] = [], env: Record<string, string> = {}) =>
   parseMasterFlags(['--registry=in_memory', ...argv], env);
@@ -34,21 +34,21 @@ describe('the master’s flags', () => {
   it("give a new leader less time to wait for agents by devcluster's own variable, unless the flag is given", () => {
     const waits = (argv: string[], env = {}) => parse(argv, env).agentReturnMs;
     expect(waits([])).toBe(600_000);
-    expect(waits([], toVariables({ agentReturnMs: 6000 }))).toBe(6000);
-    expect(waits(['--agent_reregister_timeout=15mins'], toVariables({ agentReturnMs: 6000 }))).toBe(900_000);
+    expect(waits([], encodeServerSettings({ agentReturnMs: 6000 }))).toBe(6000);
+    expect(waits(['--agent_reregister_timeout=15mins'], encodeServerSettings({ agentReturnMs: 6000 }))).toBe(900_000);
   });
 
   it('name servers, path and credentials of ZooKeeper, and never show the password', () => {
     const flags = parseMasterFlags(['--zk=zk://me:secret@a:1,b:2/mesos', '--quorum=2', '--work_dir=/w'], {});
     expect(flags.zk).toMatchObject({ servers: 'a:1,b:2', path: '/mesos' });
-    expect(flags.shown.zk).toBe('zk://a:1,b:2/mesos');
+    expect(flags.formatted.zk).toBe('zk://a:1,b:2/mesos');
   });
 
   it('are shown as text, all that have a value', () => {
-    const { shown } = parse(['--roles=web,db', '--no-root_submissions']);
-    expect(shown).toMatchObject({ roles: 'web,db', root_submissions: 'false', allocation_interval: '1secs' });
-    expect(shown).not.toHaveProperty('offer_timeout');
-    expect(Object.values(shown).every((value) => typeof value === 'string')).toBe(true);
+    const { formatted } = parse(['--roles=web,db', '--no-root_submissions']);
+    expect(formatted).toMatchObject({ roles: 'web,db', root_submissions: 'false', allocation_interval: '1secs' });
+    expect(formatted).not.toHaveProperty('offer_timeout');
+    expect(Object.values(formatted).every((value) => typeof value === 'string')).toBe(true);
   });
 
   it('give roles and weights', () => {

@@ -1,9 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  disconnectAgent,
-  markGone,
-  markUnreachable,
-} from '../../../src/embedded/mesos-master/core/agent-departures.ts';
+import { disconnectAgent, markGone, markUnreachable } from '../../../src/embedded/mesos-master/core/agent-removal.ts';
 import type { FrameworkInfoCapabilityType, TaskStatus } from '../../../src/protocols/mesos/types.ts';
 import { createWorld, task } from './cluster.ts';
 
@@ -11,7 +7,7 @@ function begin(capabilities: FrameworkInfoCapabilityType[] = ['MULTI_ROLE', 'PAR
   const world = createWorld();
   const agent = world.subscribeAgent();
   const framework = world.subscribe({ capabilities: capabilities.map((type) => ({ type })) });
-  const ask = (...tasks: [string, string?][]): Partial<TaskStatus>[] => {
+  const requestStatuses = (...tasks: [string, string?][]): Partial<TaskStatus>[] => {
     world.events(framework);
     world.call(framework, {
       type: 'RECONCILE',
@@ -24,18 +20,18 @@ function begin(capabilities: FrameworkInfoCapabilityType[] = ['MULTI_ROLE', 'PAR
     });
     return world.updates(framework);
   };
-  return { world, agent, framework, ask };
+  return { world, agent, framework, requestStatuses };
 }
 
 describe('reconciliation of named tasks', () => {
   it('reports a known task with its latest state, health and container', () => {
-    const { world, agent, framework, ask } = begin();
+    const { world, agent, framework, requestStatuses } = begin();
     world.launch(framework, [task('a', agent)]);
     world.report(agent, framework, 'a', 'TASK_RUNNING', {
       healthy: true,
       container_status: { container_id: { value: 'c' } },
     });
-    expect(ask(['a'])).toEqual([
+    expect(requestStatuses(['a'])).toEqual([
       {
         task_id: { value: 'a' },
         state: 'TASK_RUNNING',
@@ -51,24 +47,24 @@ describe('reconciliation of named tasks', () => {
   });
 
   it('reports TASK_UNKNOWN when neither the task nor its agent is known', () => {
-    const { ask } = begin();
-    expect(ask(['x'], ['y', 'M-S9'])).toMatchObject([
+    const { requestStatuses } = begin();
+    expect(requestStatuses(['x'], ['y', 'M-S9'])).toMatchObject([
       { state: 'TASK_UNKNOWN', message: 'Reconciliation: Task is unknown' },
       { state: 'TASK_UNKNOWN', agent_id: { value: 'M-S9' } },
     ]);
   });
 
   it("reports TASK_GONE when the task's agent doesn't have it", () => {
-    const { agent, ask } = begin();
-    expect(ask(['x', agent.id])).toMatchObject([
+    const { agent, requestStatuses } = begin();
+    expect(requestStatuses(['x', agent.id])).toMatchObject([
       { state: 'TASK_GONE', message: 'Reconciliation: Task is unknown to the agent' },
     ]);
   });
 
   it('reports TASK_UNREACHABLE with the time for an unreachable agent', () => {
-    const { world, agent, ask } = begin();
+    const { world, agent, requestStatuses } = begin();
     markUnreachable(world.cluster, agent, 'test');
-    expect(ask(['x', agent.id])).toMatchObject([
+    expect(requestStatuses(['x', agent.id])).toMatchObject([
       {
         state: 'TASK_UNREACHABLE',
         message: 'Reconciliation: Task is unreachable',
@@ -78,26 +74,26 @@ describe('reconciliation of named tasks', () => {
   });
 
   it('reports TASK_GONE_BY_OPERATOR for an agent marked gone', () => {
-    const { world, agent, ask } = begin();
+    const { world, agent, requestStatuses } = begin();
     markGone(world.cluster, agent.id);
-    expect(ask(['x', agent.id])).toMatchObject([
+    expect(requestStatuses(['x', agent.id])).toMatchObject([
       { state: 'TASK_GONE_BY_OPERATOR', message: 'Reconciliation: Task is gone' },
     ]);
   });
 
   it('reports TASK_LOST instead to frameworks that are not partition-aware', () => {
-    const { world, agent, ask } = begin(['MULTI_ROLE']);
+    const { world, agent, requestStatuses } = begin(['MULTI_ROLE']);
     const gone = world.subscribeAgent();
     const unreachable = world.subscribeAgent();
     markGone(world.cluster, gone.id);
     markUnreachable(world.cluster, unreachable, 'test');
-    const states = ask(['x'], ['x', agent.id], ['x', gone.id], ['x', unreachable.id], ['x', 'nobody']);
+    const states = requestStatuses(['x'], ['x', agent.id], ['x', gone.id], ['x', unreachable.id], ['x', 'nobody']);
     expect(states.map(({ state }) => state)).toEqual(Array(5).fill('TASK_LOST'));
   });
 
   it("reports nothing while the task's agent may still reregister after an election", () => {
-    const { world, agent, ask } = begin();
-    world.cluster.awaitedAgents.set('M-S7', {
+    const { world, agent, requestStatuses } = begin();
+    world.cluster.recoveredAgents.set('M-S7', {
       id: 'M-S7',
       info: { hostname: 'h' },
       pid: 'slave(1)@10.0.0.7:5051',
@@ -105,17 +101,17 @@ describe('reconciliation of named tasks', () => {
       capabilities: [],
       registeredTime: 0,
     });
-    expect(ask(['x', 'M-S7'], ['y'])).toEqual([]);
-    expect(ask(['x', agent.id])).toMatchObject([{ state: 'TASK_GONE' }]);
+    expect(requestStatuses(['x', 'M-S7'], ['y'])).toEqual([]);
+    expect(requestStatuses(['x', agent.id])).toMatchObject([{ state: 'TASK_GONE' }]);
   });
 });
 
 describe('reconciliation of everything', () => {
   it('reports every known task', () => {
-    const { world, agent, framework, ask } = begin();
+    const { world, agent, framework, requestStatuses } = begin();
     world.launch(framework, [task('a', agent), task('b', agent)]);
     world.report(agent, framework, 'b', 'TASK_FAILED');
-    expect(ask().map(({ task_id, state }) => [task_id!.value, state])).toEqual([
+    expect(requestStatuses().map(({ task_id, state }) => [task_id!.value, state])).toEqual([
       ['a', 'TASK_STAGING'],
       ['b', 'TASK_FAILED'],
     ]);

@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
-import { createCluster } from '../../../src/embedded/mesos-master/core/model.ts';
-import { isAgentRecord, recordOf, restore } from '../../../src/embedded/mesos-master/registry/records.ts';
+import { createMesosCluster } from '../../../src/embedded/mesos-master/core/model.ts';
+import {
+  buildAgentRecord,
+  isAgentRecord,
+  restoreAgentRecords,
+} from '../../../src/embedded/mesos-master/registry/records.ts';
 import { settings } from './cluster.ts';
 
 // Released versions have stored these records in ZooKeeper. They are given as text, so that renaming a property in
@@ -13,7 +17,7 @@ test.each([
   const record = JSON.parse(text);
   expect(isAgentRecord(record)).toBe(true);
   // Restoring the registry needs no master info, effects or clocks.
-  const cluster = createCluster(settings, undefined as never, undefined as never, undefined as never);
-  restore(cluster, new Map([['M-S0', record]]));
-  expect(JSON.stringify(recordOf(cluster, 'M-S0'))).toBe(text);
+  const cluster = createMesosCluster(settings, undefined as never, undefined as never, undefined as never);
+  restoreAgentRecords(cluster, new Map([['M-S0', record]]));
+  expect(JSON.stringify(buildAgentRecord(cluster, 'M-S0'))).toBe(text);
 });

@@ -3,18 +3,23 @@ import { Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { operatorRoute } from '../../../src/embedded/mesos-master/http/operator-api.ts';
 import type { MasterServer } from '../../../src/embedded/mesos-master/http/server.ts';
-import { closeLeader, connectAgent, createLeader, type Leader } from '../../../src/embedded/mesos-master/leader.ts';
+import {
+  closeLeader,
+  connectAgent,
+  createLeader,
+  type LeadingMaster,
+} from '../../../src/embedded/mesos-master/leader.ts';
 import type { AgentRecord } from '../../../src/embedded/mesos-master/registry/records.ts';
 import { toMasterInfo } from '../../../src/protocols/mesos/leader.ts';
 import { parseResources } from '../../../src/protocols/mesos/resources.ts';
-import type { HttpRequest } from '../../../src/support/http-server.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { withResolvers } from '../../../src/support/settle.ts';
+import { withResolvers } from '../../../src/support/async/promises.ts';
+import type { HttpRequest } from '../../../src/support/http/server.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 import { settings } from './cluster.ts';
 
 const agentId = 'M-S0';
-let leader: Leader;
+let leader: LeadingMaster;
 /** What was saved, and the end of storing it. */
 let saved: Map<string, AgentRecord | undefined>;
 let storing: ReturnType<typeof withResolvers<void>>;
@@ -37,8 +42,8 @@ beforeEach(() => {
     clock,
     appClock: clock,
     random: () => 0.5,
-    log: silentLogger,
-    inTouch: () => true,
+    log: noLogger,
+    isConnected: () => true,
     onHostname() {},
   });
 });
@@ -88,14 +93,14 @@ test('an operator call gets its response only when the registry has stored the c
     body: async () => Buffer.from(JSON.stringify(call)),
   } as unknown as HttpRequest;
   const { handler } = operatorRoute({ leader: () => leader } as MasterServer);
-  let answer: unknown;
-  const answered = Promise.resolve(handler(request, undefined as never)).then((given) => {
-    answer = given;
+  let response: unknown;
+  const responded = Promise.resolve(handler(request, undefined as never)).then((given) => {
+    response = given;
   });
   await turn();
   expect(saved.get(agentId)).toMatchObject({ deactivated: true });
-  expect(answer).toBeUndefined();
+  expect(response).toBeUndefined();
   storing.resolve();
-  await answered;
-  expect(answer).toEqual({ status: 200 });
+  await responded;
+  expect(response).toEqual({ status: 200 });
 });

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { ClusterRecord } from '../../../src/cluster/record.ts';
+import type { ClusterRecord } from '../../../src/cluster/state/record.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
-import { presentIn } from '../../../src/config/present.ts';
+import { listEnabledComponents } from '../../../src/config/enabled-components.ts';
 import { migrateClusterRecord } from '../../../src/migrations/cluster-record.ts';
 import { releases } from '../../support/released.ts';
 
@@ -25,7 +25,13 @@ describe('the record of a released version', () => {
 
   it('57d14b0 is one of a cluster without a console', () => {
     const { config, plan } = migrateClusterRecord(stored('57d14b0'));
-    expect(presentIn(config)).toEqual(['zookeeper', 'mesos-master', 'mesos-agent', 'marathon', 'mesos-dns']);
+    expect(listEnabledComponents(config)).toEqual([
+      'zookeeper',
+      'mesos-master',
+      'mesos-agent',
+      'marathon',
+      'mesos-dns',
+    ]);
     expect(plan?.endpoints).toEqual({ ...stored('57d14b0').plan?.endpoints, console: [] });
   });
 

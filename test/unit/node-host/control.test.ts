@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { LoadComponent } from '../../../src/embedded/node-host/components.ts';
+import type { ComponentLoaders } from '../../../src/embedded/node-host/components.ts';
 import { type Host, runHost } from '../../../src/embedded/node-host/host.ts';
 import type { ServiceContext, ServiceExit } from '../../../src/embedded/service.ts';
 import { type Component, components } from '../../../src/protocols/components.ts';
@@ -12,8 +12,8 @@ import {
   createControlClient,
   type HostSpec,
 } from '../../../src/protocols/control.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { httpCall } from '../../../src/support/http-client.ts';
+import { httpCall } from '../../../src/support/http/client.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 
 let folder: string;
 let host: Host;
@@ -37,7 +37,7 @@ beforeEach(async () => {
         return { exited, ready: Promise.resolve(), stop: async () => {} };
       },
     ]),
-  ) as unknown as LoadComponent;
+  ) as unknown as ComponentLoaders;
   host = await runHost(spec(), load, systemClock);
   await host.started;
   client = createControlClient(socket);
@@ -166,7 +166,7 @@ describe('the control socket of a host', () => {
       pidFile: join(folder, 'other'),
       services: [],
     };
-    const second = await runHost({ ...other, keepFresh: [kept, join(folder, 'gone')] }, {} as LoadComponent, clock);
+    const second = await runHost({ ...other, keepFresh: [kept, join(folder, 'gone')] }, {} as ComponentLoaders, clock);
     for (const fn of [...daily]) fn();
     expect((await stat(kept)).mtimeMs).toBeGreaterThan(1_000_000);
     await second.stop();

@@ -6,21 +6,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { journalPath, openJournal } from '../../../src/embedded/mesos-agent/journal.ts';
-import { createCommands } from '../../../src/embedded/mesos-agent/processes/commands.ts';
+import { createCommandLauncher } from '../../../src/embedded/mesos-agent/processes/commands.ts';
 import { createProcessScans } from '../../../src/embedded/mesos-agent/processes/scans.ts';
-import { createProber, type ProbeTarget } from '../../../src/embedded/mesos-agent/tasks/probe.ts';
+import { createTaskProber, type TaskProbeTarget } from '../../../src/embedded/mesos-agent/tasks/probe.ts';
 import { createLogFile } from '../../../src/embedded/node-host/log-file.ts';
-import { createReporter } from '../../../src/embedded/node-host/status-file.ts';
+import { createStatusReporter } from '../../../src/embedded/node-host/status-file.ts';
 import type { LogStream } from '../../../src/embedded/node-host/stream-log.ts';
 import { parseZooConfig } from '../../../src/embedded/zookeeper/config.ts';
 import { claimDataFolder } from '../../../src/embedded/zookeeper/identity.ts';
 import { sandboxVariable } from '../../../src/protocols/mesos/task-record.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { openFileView } from '../../../src/support/file-view.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
-import { createPeerKeys } from '../../../src/support/peer-keys.ts';
-import { identify, isAlive } from '../../../src/support/process.ts';
+import { openFileView } from '../../../src/support/files/file-view.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { createPeerKeys } from '../../../src/support/net/peer-keys.ts';
+import { identifyProcess, isAlive } from '../../../src/support/processes/process.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { atFileLimit, noFileLimit } from '../../support/file-limit.ts';
 
 let folder: string;
@@ -53,17 +53,17 @@ describe.skipIf(noFileLimit)('at the limit on open files', () => {
   });
 
   it("a running process doesn't count as ended, nor an unknown one as running", async () => {
-    const known = identify(process.pid)!;
+    const known = identifyProcess(process.pid)!;
     expect(isAlive(known)).toBe(true);
     const earlier = { pid: process.pid, startTime: '1' };
     expect(await atFileLimit(() => [isAlive(known), isAlive(earlier)])).toEqual([true, false]);
   });
 
   it('an agent can kill a task', async () => {
-    const commands = createCommands({ clock: systemClock, scans: createProcessScans(systemClock), folder });
+    const commands = createCommandLauncher({ clock: systemClock, scans: createProcessScans(systemClock), folder });
     const environment = { PATH: process.env.PATH ?? '', [sandboxVariable]: folder };
     const task = await commands.launch({ directory: folder, command: ['sleep', '1000'], environment });
-    onTestFinished(() => commands.sweep(folder));
+    onTestFinished(() => commands.killSandboxProcesses(folder));
     const end = await atFileLimit(() => {
       task.kill(0);
       return task.exited;
@@ -98,7 +98,7 @@ describe.skipIf(noFileLimit)('at the limit on open files', () => {
   it('a node reports its events, and updates its status file later', async () => {
     const path = join(folder, 'status.json');
     const lines: string[] = [];
-    const reporter = createReporter(path, { write: (line) => void lines.push(line) } as LogStream, () => []);
+    const reporter = createStatusReporter(path, { write: (line) => void lines.push(line) } as LogStream, () => []);
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     await atFileLimit(() => reporter.report({ type: 'service-ready', component: 'marathon' }));
     vi.runOnlyPendingTimers();
@@ -115,12 +115,12 @@ describe.skipIf(noFileLimit)('at the limit on open files', () => {
     onTestFinished(() => void server.close());
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const { port } = server.address() as AddressInfo;
-    const targets: Record<typeof kind, ProbeTarget> = {
+    const targets: Record<typeof kind, TaskProbeTarget> = {
       tcp: { kind: 'tcp', port },
       http: { kind: 'http', scheme: 'http', port, path: '/' },
       command: { kind: 'command', command: { value: ':' }, environment: {}, directory: folder },
     };
-    const prober = createProber({ hosts: ['127.0.0.1'], network: createNetwork(), clock: systemClock });
+    const prober = createTaskProber({ hosts: ['127.0.0.1'], network: createNetwork(), clock: systemClock });
     const [result] = await atFileLimit(() => [prober.probe(targets[kind], 30_000, new AbortController().signal)]);
     const expected = { tcp: { connected: true }, http: { statusCode: 200 }, command: { exitCode: 0 } };
     expect(await result).toMatchObject(expected[kind]);
@@ -130,7 +130,7 @@ describe.skipIf(noFileLimit)('at the limit on open files', () => {
 describe("an agent's checkpoint that couldn't be written", () => {
   it.each(['a while', 'closing'])('is complete after %s, without a further entry', (trigger) => {
     const path = journalPath(folder);
-    const journal = openJournal(path, silentLogger, 150);
+    const journal = openJournal(path, noLogger, 150);
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     // An entry of this size makes it replace the file, which fails without the folder.
     rmSync(join(folder, 'meta'), { recursive: true });
@@ -143,7 +143,7 @@ describe("an agent's checkpoint that couldn't be written", () => {
       onTestFinished(() => journal.close());
       vi.runOnlyPendingTimers();
     }
-    const next = openJournal(path, silentLogger, 150);
+    const next = openJournal(path, noLogger, 150);
     next.close();
     expect([...next.records.frameworks.keys()]).toEqual(['f']);
   });

@@ -1,11 +1,11 @@
 import { createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { complaintIn, programStart } from '../../../src/embedded/node-host/program.ts';
+import { findExitReasonLine, wrapProgramAsService } from '../../../src/embedded/node-host/program.ts';
 import type { RunningService } from '../../../src/embedded/service.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork, type Network } from '../../../src/support/network.ts';
-import { identify, isAlive, type ProcessIdentity } from '../../../src/support/process.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork, type Network } from '../../../src/support/net/network.ts';
+import { identifyProcess, isAlive, type ProcessIdentity } from '../../../src/support/processes/process.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { eventually } from '../../support/eventually.ts';
 
 /** The answer to `srvr` of the server that stands in for the program's. */
@@ -34,11 +34,11 @@ afterEach(async () => {
 /** Runs JavaScript as the program. */
 async function run(script: string, argv: string[] = [], env: Record<string, string> = {}): Promise<RunningService> {
   const { port } = server.address() as { port: number };
-  const start = programStart(
+  const start = wrapProgramAsService(
     { command: [process.execPath, '-e', script, '--'], srvr: { host: '127.0.0.1', port } },
     (line) => lines.push(line),
   );
-  running = await start({ argv, env, log: silentLogger, clock: systemClock, random: Math.random, network });
+  running = await start({ argv, env, log: noLogger, clock: systemClock, random: Math.random, network });
   return running;
 }
 
@@ -47,7 +47,7 @@ const tellsPid = `process.stdout.write(process.pid + '\\n');`;
 
 async function pidSaid(): Promise<ProcessIdentity> {
   await eventually(() => expect(lines).toHaveLength(1));
-  return identify(Number(lines[0]!.split(' ')[1]))!;
+  return identifyProcess(Number(lines[0]!.split(' ')[1]))!;
 }
 
 describe('an upstream program as a service', () => {
@@ -100,8 +100,8 @@ describe('an upstream program as a service', () => {
   });
 
   it("can't be started when it isn't installed", async () => {
-    const start = programStart({ command: ['/nowhere/java'], srvr: { host: '127.0.0.1', port: 1 } }, () => {});
-    const context = { argv: [], env: {}, log: silentLogger, clock: systemClock, random: Math.random, network };
+    const start = wrapProgramAsService({ command: ['/nowhere/java'], srvr: { host: '127.0.0.1', port: 1 } }, () => {});
+    const context = { argv: [], env: {}, log: noLogger, clock: systemClock, random: Math.random, network };
     await expect(start(context)).rejects.toThrow(/ENOENT/);
   });
 
@@ -127,10 +127,10 @@ describe('an upstream program as a service', () => {
 
 describe('why a program ended', () => {
   it('is its last exception, else its last error, else unknown', () => {
-    expect(complaintIn(['a ERROR one', 'b ERROR two', 'c INFO three'])).toBe('b ERROR two');
-    expect(complaintIn(['java.io.IOException: full', '\tat a.B(C.java:1)', 'ERROR exiting'])).toBe(
+    expect(findExitReasonLine(['a ERROR one', 'b ERROR two', 'c INFO three'])).toBe('b ERROR two');
+    expect(findExitReasonLine(['java.io.IOException: full', '\tat a.B(C.java:1)', 'ERROR exiting'])).toBe(
       'java.io.IOException: full',
     );
-    expect(complaintIn(['INFO all is well'])).toBeUndefined();
+    expect(findExitReasonLine(['INFO all is well'])).toBeUndefined();
   });
 });

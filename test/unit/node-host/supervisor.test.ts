@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { supervise } from '../../../src/embedded/node-host/supervisor.ts';
+import { createSupervisor } from '../../../src/embedded/node-host/supervisor.ts';
 import type { RunningService, ServiceContext, ServiceExit, StartService } from '../../../src/embedded/service.ts';
 import type { ControlEvent } from '../../../src/protocols/control.ts';
-import type { Clock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork, type Network } from '../../../src/support/network.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork, type Network } from '../../../src/support/net/network.ts';
+import type { Clock } from '../../../src/support/time/clock.ts';
 
 /** A clock that only advances when the test says so. */
 function manualClock(): Clock & { advance(ms: number): void; pending(): number[] } {
@@ -21,7 +21,7 @@ function manualClock(): Clock & { advance(ms: number): void; pending(): number[]
       };
     },
     every: () => () => {},
-    patience: () => 0,
+    lagAllowanceMs: () => 0,
     advance(ms) {
       now += ms;
       const due = timers.filter((timer) => timer.due <= now);
@@ -67,10 +67,10 @@ function setUp(start?: StartService) {
     runs.push(run);
     return run;
   };
-  const supervisor = supervise({
+  const supervisor = createSupervisor({
     service: { component: 'marathon', argv: ['--a'], env: { B: 'c' } },
     load: async () => start ?? fake,
-    log: silentLogger,
+    log: noLogger,
     clock,
     appClock: clock,
     random: () => 0.5,

@@ -9,7 +9,7 @@ import type { OperationContext } from '../../../src/operations/context.ts';
 import { loadDefinitions } from '../../../src/operations/definitions/load.ts';
 import { deployDefinitions } from '../../../src/operations/deploy/deploy-definitions.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../support/skipped.ts';
 
 it('a failure names what was not deployed after it', async () => {
@@ -22,7 +22,10 @@ it('a failure names what was not deployed after it', async () => {
     if (id === '/b') throw new Error('refused');
     return { deploymentId: id, version: '' };
   };
-  const destination = { marathon: { putApp }, own: { begin: () => {}, leave: () => {} } } as unknown as Destination;
+  const destination = {
+    marathon: { putApp },
+    ownDeployments: { begin: () => {}, leave: () => {} },
+  } as unknown as Destination;
   const files = ['a', 'b', 'c', 'd'].map((id) => toDefinitions(`${id}.json`, { id, cmd: 'sleep 9' }));
   await expect(
     deployDefinitions(context, destination, files, { timeoutSeconds: 1, wait: false, force: true }),
@@ -48,7 +51,7 @@ it.skipIf(noGit)('two images never get the same name by --image', async () => {
     git('init', '-q');
     git('add', '.');
     git('commit', '-qm', 'two');
-    const context = { cwd, env: {}, progress: silentProgress, signal: new AbortController().signal };
+    const context = { cwd, env: {}, progress: noProgress, signal: new AbortController().signal };
     const use = { paths: ['api', 'web'].map((name) => join(cwd, name, 'app.json')), cluster: {}, containers: true };
     const reading = loadDefinitions(context, { ...use, image: { build: 'never', repository: 'ours' } });
     await expect(reading).rejects.toThrow(`The images of ${cwd}/api and ${cwd}/web would both be ours:`);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { lastOutput } from '../../../src/operations/reports/last-output.ts';
+import { formatLastOutput } from '../../../src/operations/reports/last-output.ts';
 import type { TaskOutput } from '../../../src/operations/reports/task-output.ts';
 
 const startedAt = 1_000;
@@ -18,7 +18,7 @@ describe("the output in a failed test's summary", () => {
       output('w1_web', 'stdout', 'listening'),
       ...[1, 2].map(() => output('w1_web', 'stderr', 'Error\n\n at x')),
     ];
-    expect(lastOutput(all, startedAt)).toEqual([
+    expect(formatLastOutput(all, startedAt)).toEqual([
       'stderr of /w1/web:',
       '  Error',
       '   at x',
@@ -32,7 +32,7 @@ describe("the output in a failed test's summary", () => {
       output('web', 'stdout', numbered(500)),
       output('web', 'stderr', `${numbered(99)}\n${'x'.repeat(999)}`),
     ];
-    const lines = lastOutput(all, startedAt);
+    const lines = formatLastOutput(all, startedAt);
     expect(lines).toHaveLength(26);
     expect(lines[0]).toBe('stderr of /web, last 18 lines:');
     expect(lines[18]).toBe(`  ${'x'.repeat(200)}…`);
@@ -41,7 +41,7 @@ describe("the output in a failed test's summary", () => {
 
   it('has the error that lies above the last lines', () => {
     const error = 'error: relation "note" does not exist';
-    const lines = lastOutput([output('web', 'stderr', `${error}\n${numbered(30)}`)], startedAt);
+    const lines = formatLastOutput([output('web', 'stderr', `${error}\n${numbered(30)}`)], startedAt);
     expect(lines.slice(0, 4)).toEqual([
       'stderr of /web, an error and the last 24 lines:',
       `  ${error}`,
@@ -53,13 +53,13 @@ describe("the output in a failed test's summary", () => {
   it('prefers what was written during the test, and leaves out tasks that ended before it', () => {
     const old = [...'abcdefg'].map((app) => output(app, 'stderr', 'started', { writtenAt: 500 }));
     const ended = output('earlier', 'stderr', 'of another test', { endedAt: 900 });
-    const lines = lastOutput([...old, ended, output('web', 'stdout', 'the cause')], startedAt);
+    const lines = formatLastOutput([...old, ended, output('web', 'stdout', 'the cause')], startedAt);
     expect(lines.slice(-3)).toEqual(['stdout of /web:', '  the cause', '2 more not shown']);
     expect(lines).not.toContain('  of another test');
   });
 
   it("doesn't let the instances of one app displace another app", () => {
     const many = [...'abcdefg'].map((text) => output('noisy', 'stderr', text, { writtenAt: 3_000 }));
-    expect(lastOutput([...many, output('web', 'stderr', 'the cause')], startedAt)).toContain('  the cause');
+    expect(formatLastOutput([...many, output('web', 'stderr', 'the cause')], startedAt)).toContain('  the cause');
   });
 });

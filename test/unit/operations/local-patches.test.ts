@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readConfiguredPatches } from '../../../src/cli/deploying/configured-patches.ts';
-import type { ClusterRecord } from '../../../src/cluster/record.ts';
+import type { ClusterRecord } from '../../../src/cluster/state/record.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { Patch } from '../../../src/config/types.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { loadDefinitions } from '../../../src/operations/definitions/load.ts';
 import { loadProject } from '../../../src/operations/project.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 
 let context: OperationContext;
 let warnings: string[];
@@ -19,7 +19,7 @@ beforeEach(async () => {
   context = {
     cwd: await mkdtemp(join(tmpdir(), 'patches-')),
     env: { STAGE: 'dev' },
-    progress: { ...silentProgress, warn: (text) => void warnings.push(text) },
+    progress: { ...noProgress, warn: (text) => void warnings.push(text) },
     signal: new AbortController().signal,
   };
 });

@@ -7,16 +7,16 @@ import type { OperationContext } from '../../../src/operations/context.ts';
 import { checkDefinitions } from '../../../src/operations/definitions/check.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
 import { loadProject } from '../../../src/operations/project.ts';
-import { secretStore } from '../../../src/operations/secrets.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { openSecretStore } from '../../../src/operations/secrets.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 
 let context: OperationContext;
 
 beforeEach(async () => {
   const cwd = await mkdtemp(join(tmpdir(), 'project-'));
   const env = { XDG_STATE_HOME: cwd, STAGE: 'dev' };
-  context = { cwd, env, progress: silentProgress, signal: new AbortController().signal };
-  await secretStore(context, 'test').set('dev/pw', 'value');
+  context = { cwd, env, progress: noProgress, signal: new AbortController().signal };
+  await openSecretStore(context, 'test').set('dev/pw', 'value');
 });
 afterEach(() => rm(context.cwd, { recursive: true }));
 

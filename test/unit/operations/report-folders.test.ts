@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { createReportFolder, listReport, removeReports } from '../../../src/operations/reports/folders.ts';
+import { createReportFolder, indexReport, removeReports } from '../../../src/operations/reports/folders.ts';
 
 let folder: string;
 beforeEach(async () => {
@@ -15,7 +15,7 @@ const create = async (file: string, name: string) => relative(folder, await crea
 async function write(file: string, name: string): Promise<void> {
   const path = join(await createReportFolder(folder, file, name), 'status.json');
   await writeFile(path, '{}');
-  await listReport(folder, file, [path]);
+  await indexReport(folder, file, [path]);
 }
 
 it('tests have folders of their own, whatever their names and files, and however often they are repeated', async () => {

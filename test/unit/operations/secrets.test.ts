@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
-import { refuseBinaryVariables } from '../../../src/operations/secrets.ts';
+import { assertVariablesAreText } from '../../../src/operations/secrets.ts';
 
 it.each([
   ['an app', { id: '/a', env: { KEY: { secret: 'k' }, OTHER: 'x' } }],
@@ -11,7 +11,7 @@ it.each([
   Object.assign(member!, { secrets });
   const check = (value: Buffer) => {
     const store = { read: async (name: string) => (name === 'db/key' ? value : Buffer.of(255)) };
-    return refuseBinaryVariables(store, [toDefinitions('a.json', document)]);
+    return assertVariablesAreText(store, [toDefinitions('a.json', document)]);
   };
   await check(Buffer.from('grün'));
   for (const bytes of [Buffer.from('grün', 'latin1'), Buffer.of(65, 0)])
@@ -25,5 +25,5 @@ it.each([
 it('a secret for files may have any bytes', async () => {
   const container = { volumes: [{ containerPath: 'key', secret: 'k' }] };
   const definitions = toDefinitions('a.json', { id: '/a', container, secrets: { k: { source: 'k' } } });
-  await refuseBinaryVariables({ read: async () => Buffer.of(255) }, [definitions]);
+  await assertVariablesAreText({ read: async () => Buffer.of(255) }, [definitions]);
 });

@@ -5,15 +5,15 @@ import type { MesosClient } from '../../../src/clients/mesos.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { runDeployment } from '../../../src/operations/deploy/deploy.ts';
 import { type Destination, withTimeout } from '../../../src/operations/destination.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
-import { sleep } from '../../../src/support/retry.ts';
+import { sleep } from '../../../src/support/async/retry.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
 
 const never = () => new Promise<never>(() => {});
 const { signal } = new AbortController();
-const context = { progress: silentProgress, signal } as OperationContext;
+const context = { progress: noProgress, signal } as OperationContext;
 
 /** The error with which the work has ended after that many seconds of the fake clock. */
 async function errorAfter(seconds: number, work: Promise<unknown>): Promise<unknown> {
@@ -37,8 +37,8 @@ function destinationWith(faults: Partial<MarathonClient>): Destination {
     },
     ...faults,
   };
-  const own = { begin() {}, end() {}, leave() {} };
-  return { marathon, own, mesos: async () => undefined } as unknown as Destination;
+  const ownDeployments = { begin() {}, end() {}, leave() {} };
+  return { marathon, ownDeployments, mesos: async () => undefined } as unknown as Destination;
 }
 
 function deploy(destination: Destination, wait = true) {
@@ -92,7 +92,7 @@ it('a job times out when Mesos hangs, before or while it waits for a node', asyn
     runJob(
       { state, subscribe: () => ({ send: never, close() {} }) } as unknown as MesosClient,
       { command: ['true'], cpus: 0, mem: 0, env: [] },
-      { placeWithinMs: 5000, signal, onOutput() {}, onWaiting() {} },
+      { placementTimeoutMs: 5000, signal, onOutput() {}, onWaiting() {} },
     );
   expect(await errorAfter(7.1, run(never))).toMatchObject({
     message: 'Mesos does not answer within the timeout of 5 s',

@@ -5,7 +5,7 @@ import type { Engine, RawConfig } from '../../../src/config/types.ts';
 import { assertAgentsSupport } from '../../../src/operations/definitions/upstream-agents.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
 import { messageOf } from '../../../src/support/errors.ts';
-import { makeSite } from '../cluster/fakes.ts';
+import { makeAllocation } from '../cluster/fakes.ts';
 
 const docker = { image: 'nginx' };
 const persistent = { containerPath: 'data', persistent: { size: 1 } };
@@ -21,7 +21,7 @@ const definitions = toDefinitions('apps.json', [
 
 function listRejected(engine: Engine, raw: RawConfig = {}): string[] {
   const config = applyDefaults(raw, 'test');
-  const plan = makePlan({ config, site: makeSite(config), runtime: 'docker', engine });
+  const plan = makePlan({ config, allocation: makeAllocation(config), runtime: 'docker', engine });
   try {
     assertAgentsSupport(plan, [definitions]);
     return [];

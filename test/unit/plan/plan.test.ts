@@ -6,12 +6,12 @@ import { servicesOf } from '../../../src/plan/services.ts';
 import { nodeOfTask } from '../../../src/plan/task-address.ts';
 import type { ClusterPlan, ServicePlan } from '../../../src/plan/types.ts';
 import type { Component } from '../../../src/protocols/components.ts';
-import { readSettings } from '../../../src/protocols/server-settings.ts';
-import { makeSite } from '../cluster/fakes.ts';
+import { readServerSettings } from '../../../src/protocols/server-settings.ts';
+import { makeAllocation } from '../cluster/fakes.ts';
 
 function planOf(raw: RawConfig = {}, engine: Engine = 'embedded'): ClusterPlan {
   const config = applyDefaults(raw, 'test');
-  return makePlan({ config, site: makeSite(config), runtime: 'process', engine });
+  return makePlan({ config, allocation: makeAllocation(config), runtime: 'process', engine });
 }
 
 function service(plan: ClusterPlan, node: string, component: Component): ServicePlan {
@@ -145,13 +145,13 @@ describe('timing', () => {
 
   it('for development lets a new leading master wait for agents for seconds only, unless it is the upstream one', () => {
     const waits = (raw: RawConfig, engine?: Engine) =>
-      readSettings(service(planOf(raw, engine), 'node-1', 'mesos-master').env).agentReturnMs;
+      readServerSettings(service(planOf(raw, engine), 'node-1', 'mesos-master').env).agentReturnMs;
     expect([waits({}), waits({ timing: 'production' }), waits({}, 'mesos')]).toEqual([6000, undefined, undefined]);
   });
 
   it('for development lets embedded agents probe new tasks early', () => {
     const early = (raw: RawConfig, engine?: Engine) =>
-      readSettings(service(planOf(raw, engine), 'node-1', 'mesos-agent').env).earlyHealthChecks;
+      readServerSettings(service(planOf(raw, engine), 'node-1', 'mesos-agent').env).earlyHealthChecks;
     expect([early({}), early({ timing: 'production' }), early({}, 'mesos')]).toEqual([true, undefined, undefined]);
   });
 
@@ -205,8 +205,8 @@ describe('the upstream ZooKeeper as a local process', () => {
   const raw: RawConfig = { components: { zookeeper: { engine: 'mesos', version: '3' } } };
   const config = applyDefaults(raw, 'test');
   const command = ['/usr/bin/java', 'Main'] as const;
-  const site = { ...makeSite(config), programs: { zookeeper: { command, version: '3.8.0' } } };
-  const plan = makePlan({ config, site, runtime: 'process', engine: 'embedded' });
+  const site = { ...makeAllocation(config), programs: { zookeeper: { command, version: '3.8.0' } } };
+  const plan = makePlan({ config, allocation: site, runtime: 'process', engine: 'embedded' });
 
   it('is one of the services of its node, in the same unit and in the same order', () => {
     expect(plan.engine).toBe('mixed');
@@ -230,7 +230,7 @@ describe('the upstream ZooKeeper as a local process', () => {
   });
 
   it('is a unit of its own in containers', () => {
-    const inContainers = makePlan({ config, site, runtime: 'docker', engine: 'embedded' });
+    const inContainers = makePlan({ config, allocation: site, runtime: 'docker', engine: 'embedded' });
     expect(inContainers.nodes[0]?.units.map(({ id }) => id)).toEqual(['node-1', 'node-1/zookeeper']);
     expect(service(inContainers, 'node-1', 'zookeeper').command).toBeUndefined();
   });
@@ -242,20 +242,20 @@ describe('fixed ports', () => {
     flag(service(plan, node, 'mesos-agent'), 'resources')?.split('ports:')[1];
 
   it("are offered besides each node's own, without overlaps", () => {
-    const plan = makePlan({ config, site: makeSite(config), runtime: 'process', engine: 'embedded' });
+    const plan = makePlan({ config, allocation: makeAllocation(config), runtime: 'process', engine: 'embedded' });
     expect(portsOf(plan, 'node-1')).toBe('[20000-20019, 31310-31311]');
     expect(portsOf(plan, 'node-2')).toBe('[20005-20005, 20100-20119, 31310-31311]');
   });
 
   it('are known to Marathon, which keeps them for apps that name them', () => {
     const { env } = service(planOf({ network: { fixedPorts: [80, 31310] } }), 'node-1', 'marathon');
-    expect(readSettings(env).fixedPorts).toEqual([80, 31310]);
+    expect(readServerSettings(env).fixedPorts).toEqual([80, 31310]);
   });
 
   it('belong to the first of the nodes that share an address', () => {
-    const site = makeSite(config);
+    const site = makeAllocation(config);
     const nodes = site.nodes.map((node) => ({ ...node, address: '127.0.0.1' }));
-    const plan = makePlan({ config, site: { ...site, nodes }, runtime: 'process', engine: 'embedded' });
+    const plan = makePlan({ config, allocation: { ...site, nodes }, runtime: 'process', engine: 'embedded' });
     expect(portsOf(plan, 'node-2')).toBe('[20100-20119]');
     expect(nodeOfTask(plan, '127.0.0.1', [31310])?.name).toBe('node-1');
   });

@@ -1,16 +1,23 @@
 import { describe, expect, it } from 'vitest';
-import { imageOf, imageSets, imagesOf, suitableSet, tagOf, unsuitable } from '../../../src/components/image-sets.ts';
+import {
+  chooseImage,
+  chooseSuitableImageSet,
+  findImageSetProblems,
+  imageSets,
+  listNeededImages,
+  tagOf,
+} from '../../../src/components/image-sets.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../src/config/types.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
 import type { ImageSetName, ServicePlan } from '../../../src/plan/types.ts';
 import { type Component, components } from '../../../src/protocols/components.ts';
-import { makeSite } from '../cluster/fakes.ts';
+import { makeAllocation } from '../cluster/fakes.ts';
 
 function servicesOf(raw: RawConfig = {}, imageSet: ImageSetName = 'clusterd') {
   const config = applyDefaults(raw, 'test');
-  const site = { ...makeSite(config), imageSet };
-  const plan = makePlan({ config, site, runtime: 'docker', engine: 'mesos' });
+  const site = { ...makeAllocation(config), imageSet };
+  const plan = makePlan({ config, allocation: site, runtime: 'docker', engine: 'mesos' });
   const node = plan.nodes[0]!;
   const service = (component: Component): ServicePlan =>
     node.units.flatMap(({ services }) => services).find((each) => each.component === component)!;
@@ -26,7 +33,9 @@ describe('the plan of upstream programs in Docker', () => {
     const others = components.filter((component) => component !== 'console' && component !== 'load-balancer');
     expect(real.map(({ id }) => id)).toEqual(others.map((component) => `node-1/${component}`));
     for (const { services } of real)
-      expect(services[0]?.image).toBe(imageOf(applyDefaults({}, 'x'), services[0]!.component, 'clusterd').reference);
+      expect(services[0]?.image).toBe(
+        chooseImage(applyDefaults({}, 'x'), services[0]!.component, 'clusterd').reference,
+      );
   });
 
   it("configures ZooKeeper's image by variables alone", () => {
@@ -177,7 +186,7 @@ describe('sets of images', () => {
         marathon: { image: 'mine/marathon@sha256:00' },
       },
     };
-    const images = imagesOf(config(raw), 'mesos', 'clusterd');
+    const images = listNeededImages(config(raw), 'mesos', 'clusterd');
     // Pull-through mirrors have official images there.
     expect(images.map(({ mirrored }) => mirrored).filter(Boolean)).toEqual([
       'mirror.example.com:5000/cache/library/zookeeper:3.9',
@@ -193,7 +202,7 @@ describe('sets of images', () => {
 
   it('bring a docker command where their Mesos has none, and wherever it is asked for', () => {
     const cli = (raw: RawConfig, engine: 'mesos' | 'embedded' = 'mesos') =>
-      imagesOf(config(raw), engine, 'clusterd').find(({ component }) => component === 'docker-cli')?.reference;
+      listNeededImages(config(raw), engine, 'clusterd').find(({ component }) => component === 'docker-cli')?.reference;
     const agent = { components: { 'mesos-agent': { image: 'mine/mesos' } } };
     expect(cli({})).toBeUndefined();
     expect(cli({ images: { set: 'apache' } })).toBe('docker:28-cli');
@@ -206,23 +215,23 @@ describe('sets of images', () => {
   });
 
   it('suit engines by cgroups and architecture', () => {
-    expect(suitableSet({ arch: 'amd64', cgroups: 'v2' })).toBe('clusterd');
-    expect(suitableSet({ arch: 'arm64', cgroups: 'v2' })).toBe('native-arm64');
-    expect(suitableSet({ arch: 'amd64', cgroups: 'v1' })).toBe('apache');
-    expect(unsuitable('clusterd', { arch: 'arm64', cgroups: 'v1' })).toEqual([
+    expect(chooseSuitableImageSet({ arch: 'amd64', cgroups: 'v2' })).toBe('clusterd');
+    expect(chooseSuitableImageSet({ arch: 'arm64', cgroups: 'v2' })).toBe('native-arm64');
+    expect(chooseSuitableImageSet({ arch: 'amd64', cgroups: 'v1' })).toBe('apache');
+    expect(findImageSetProblems('clusterd', { arch: 'arm64', cgroups: 'v1' })).toEqual([
       expect.stringContaining('cgroup v2'),
       expect.stringContaining('marathon would be emulated'),
     ]);
-    expect(unsuitable('native-arm64', { arch: 'arm64', cgroups: 'v2' })).toEqual([]);
+    expect(findImageSetProblems('native-arm64', { arch: 'arm64', cgroups: 'v2' })).toEqual([]);
   });
 
   it('that are untested are not chosen where another one suits', () => {
     for (const arch of ['amd64', 'arm64'])
       for (const cgroups of ['v1', 'v2'] as const) {
         const names = Object.keys(imageSets) as ImageSetName[];
-        const suiting = names.filter((name) => unsuitable(name, { arch, cgroups }).length === 0);
+        const suiting = names.filter((name) => findImageSetProblems(name, { arch, cgroups }).length === 0);
         const tried = suiting.filter((name) => imageSets[name].tried !== undefined);
-        if (tried.length > 0) expect(tried).toContain(suitableSet({ arch, cgroups }));
+        if (tried.length > 0) expect(tried).toContain(chooseSuitableImageSet({ arch, cgroups }));
       }
   });
 

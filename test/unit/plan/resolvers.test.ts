@@ -2,11 +2,16 @@ import { expect, it } from 'vitest';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../src/config/types.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
-import { makeSite } from '../cluster/fakes.ts';
+import { makeAllocation } from '../cluster/fakes.ts';
 
 function planOf(raw: RawConfig, resolvers: string[]) {
   const config = applyDefaults(raw, 'test');
-  return makePlan({ config, site: { ...makeSite(config), resolvers }, runtime: 'docker', engine: 'embedded' });
+  return makePlan({
+    config,
+    allocation: { ...makeAllocation(config), resolvers },
+    runtime: 'docker',
+    engine: 'embedded',
+  });
 }
 
 it.each<RawConfig>([

@@ -9,7 +9,7 @@ import {
   parseZkUrl,
   toMasterInfo,
 } from '../../../src/protocols/mesos/leader.ts';
-import { bySequence } from '../../../src/protocols/zookeeper/children.ts';
+import { sortBySequence } from '../../../src/protocols/zookeeper/children.ts';
 import { creatorAcl, openAcl, readableAcl } from '../../../src/protocols/zookeeper/client.ts';
 
 describe('zk:// URLs', () => {
@@ -93,8 +93,8 @@ describe('a MasterInfo', () => {
 describe('sequential nodes', () => {
   it('are ordered by number, whatever they are called; names without number are left out', () => {
     const names = ['info_0000000012', 'json.info_0000000003', 'log_replicas', '0000000001', 'x_', 'y_9z'];
-    expect(bySequence(names, '_')).toEqual(['0000000001', 'json.info_0000000003', 'info_0000000012']);
-    expect(bySequence(['_c_b-latch-0000000010', '_c_a-latch-0000000009'], '-')).toEqual([
+    expect(sortBySequence(names, '_')).toEqual(['0000000001', 'json.info_0000000003', 'info_0000000012']);
+    expect(sortBySequence(['_c_b-latch-0000000010', '_c_a-latch-0000000009'], '-')).toEqual([
       '_c_a-latch-0000000009',
       '_c_b-latch-0000000010',
     ]);

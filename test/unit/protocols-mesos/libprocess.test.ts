@@ -2,16 +2,16 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { senderOf } from '../../../src/protocols/mesos/libprocess.ts';
-import type { HttpRequest } from '../../../src/support/http-server.ts';
+import { acceptSender } from '../../../src/protocols/mesos/libprocess.ts';
+import type { HttpRequest } from '../../../src/support/http/server.ts';
 
 it('the connection of a process is not closed for being idle', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  request({ port, headers: { Connection: 'keep-alive' } }, (answer) => answer.resume()).end();
+  request({ port, headers: { Connection: 'keep-alive' } }, (response) => response.resume()).end();
   const [raw, response] = (await once(server, 'request')) as [IncomingMessage, ServerResponse];
-  senderOf({ headers: raw.headers, raw } as HttpRequest, response);
+  acceptSender({ headers: raw.headers, raw } as HttpRequest, response);
   response.end();
   await once(response, 'finish');
   expect(raw.socket.timeout).toBe(0);

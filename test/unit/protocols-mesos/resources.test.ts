@@ -17,14 +17,14 @@ import {
   parseResources,
   ResourceError,
   rangesOf,
-  refine,
-  refineAll,
+  refineResource,
+  refineResources,
   reservedToState,
   resourcesToState,
   scalarOf,
   subtractResources,
   toEndpointForm,
-  toOldForm,
+  toPreRefinementForm,
   unallocate,
 } from '../../../src/protocols/mesos/resources.ts';
 import type { Resource } from '../../../src/protocols/mesos/types.ts';
@@ -95,21 +95,29 @@ describe('the forms of a reservation', () => {
 
   it('reads the form before refinement', () => {
     expect(
-      refine({ name: 'cpus', type: 'SCALAR', scalar: { value: 1 }, role: 'web', reservation: { principal: 'me' } }),
+      refineResource({
+        name: 'cpus',
+        type: 'SCALAR',
+        scalar: { value: 1 },
+        role: 'web',
+        reservation: { principal: 'me' },
+      }),
     ).toEqual(dynamic);
-    expect(refine({ name: 'cpus', type: 'SCALAR', scalar: { value: 1 }, role: '*' })).not.toHaveProperty('role');
+    expect(refineResource({ name: 'cpus', type: 'SCALAR', scalar: { value: 1 }, role: '*' })).not.toHaveProperty(
+      'role',
+    );
   });
 
   it('writes the form before refinement, where there is one', () => {
-    expect(toOldForm(dynamic)).toEqual({
+    expect(toPreRefinementForm(dynamic)).toEqual({
       name: 'cpus',
       type: 'SCALAR',
       scalar: { value: 1 },
       role: 'web',
       reservation: { principal: 'me' },
     });
-    expect(toOldForm({ name: 'cpus', type: 'SCALAR', scalar: { value: 1 } })).toHaveProperty('role', '*');
-    expect(toOldForm({ ...dynamic, reservations: [{ role: 'a' }, { role: 'a/b' }] })).toBeUndefined();
+    expect(toPreRefinementForm({ name: 'cpus', type: 'SCALAR', scalar: { value: 1 } })).toHaveProperty('role', '*');
+    expect(toPreRefinementForm({ ...dynamic, reservations: [{ role: 'a' }, { role: 'a/b' }] })).toBeUndefined();
   });
 
   it('shows both forms to operators', () => {
@@ -126,7 +134,7 @@ describe('the forms of a reservation', () => {
   });
 
   it('offers reserved resources to their role and the roles below it', () => {
-    const mixed = refineAll([dynamic, { name: 'cpus', type: 'SCALAR', scalar: { value: 3 } }]);
+    const mixed = refineResources([dynamic, { name: 'cpus', type: 'SCALAR', scalar: { value: 3 } }]);
     expect(scalarOf(offerableTo('web', mixed), 'cpus')).toBe(4);
     expect(scalarOf(offerableTo('web/eu', mixed), 'cpus')).toBe(4);
     expect(scalarOf(offerableTo('webs', mixed), 'cpus')).toBe(3);
@@ -238,8 +246,10 @@ const resource: fc.Arbitrary<Resource> = fc.oneof(
   }),
   ranges.map((range) => ({ name: 'ports', type: 'RANGES' as const, ranges: { range } })),
 );
-const bundle = fc.array(resource, { maxLength: 6 }).map(refineAll);
-const scalars = fc.array(resource, { maxLength: 6 }).map((list) => refineAll(list.filter((r) => r.type === 'SCALAR')));
+const bundle = fc.array(resource, { maxLength: 6 }).map(refineResources);
+const scalars = fc
+  .array(resource, { maxLength: 6 })
+  .map((list) => refineResources(list.filter((r) => r.type === 'SCALAR')));
 const sorted = (list: Resource[]) => list.map((r) => JSON.stringify(r, Object.keys(r).sort())).sort();
 
 describe('resources, for any input', () => {
@@ -274,8 +284,8 @@ describe('resources, for any input', () => {
   it('every form leads back to the refined one', () => {
     fc.assert(
       fc.property(bundle, (a) => {
-        expect(refineAll(toEndpointForm(a))).toEqual(a);
-        expect(refineAll(a.map((r) => toOldForm(r)!))).toEqual(a);
+        expect(refineResources(toEndpointForm(a))).toEqual(a);
+        expect(refineResources(a.map((r) => toPreRefinementForm(r)!))).toEqual(a);
       }),
     );
   });

@@ -14,9 +14,9 @@ import {
   type Request,
   type Stat,
 } from '../../../src/protocols/zookeeper/records.ts';
-import { systemClock } from '../../../src/support/clock.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type FakeBehaviour, type FakeZooKeeper, startFakeZooKeeper } from '../../support/fake-zookeeper.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
@@ -40,7 +40,7 @@ function client(servers: string, options: Partial<ZooKeeperClientOptions> = {}) 
     sessionTimeoutMs: 1000,
     network,
     clock: systemClock,
-    log: silentLogger,
+    log: noLogger,
     // Keeps the servers in the order given.
     random: () => 0.999,
     ...options,
@@ -204,7 +204,7 @@ describe('a lost connection', () => {
   it("becomes an expired session by the client's own clock when no server can be reached in time", async () => {
     const clock = createManualClock();
     const server = await fake({ answersPings: () => false });
-    const { zk, states } = client(address(server), { clock, renew: false });
+    const { zk, states } = client(address(server), { clock, replacesExpiredSession: false });
     await zk.connected();
     await server.close();
     await eventually(() => expect(states.at(-1)).toBe('connecting'));

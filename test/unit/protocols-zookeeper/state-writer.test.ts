@@ -6,7 +6,7 @@ import {
   type WriteOp,
   type WriterClient,
 } from '../../../src/protocols/zookeeper/state/writer.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
 
 /** Nodes with versions, and a connection with scripted failures. */
 function fakeZooKeeper() {
@@ -35,11 +35,11 @@ function fakeZooKeeper() {
   const client: WriterClient = {
     async multi(ops) {
       await Promise.resolve();
-      const fate = script.shift() ?? 'ok';
-      if (fate === 'lost before') throw lost();
+      const outcome = script.shift() ?? 'ok';
+      if (outcome === 'lost before') throw lost();
       apply(ops);
       batches.push([...ops]);
-      if (fate === 'lost after') throw lost();
+      if (outcome === 'lost after') throw lost();
     },
     read: async (path) => nodes.get(path),
     isUncertain: (error) => (error as { uncertain?: boolean }).uncertain === true,
@@ -58,7 +58,7 @@ function open(zk = fakeZooKeeper(), limits: { maxNodeSize?: number; compressFrom
     writerVersion: 3,
     maxNodeSize: limits.maxNodeSize ?? 1000,
     compressFrom: limits.compressFrom,
-    log: silentLogger,
+    log: noLogger,
     onLost: (reason) => lost.push(reason),
   });
   return { zk, writer, lost };
@@ -101,10 +101,10 @@ test('removed documents can be written again', async () => {
   expect(json(zk.nodes.get('/s/roots/1')?.data)).toBe(2);
 });
 
-for (const fate of ['lost before', 'lost after'] as const)
-  test(`a batch whose connection was ${fate} it was applied is applied exactly once`, async () => {
+for (const outcome of ['lost before', 'lost after'] as const)
+  test(`a batch whose connection was ${outcome} it was applied is applied exactly once`, async () => {
     const { zk, writer, lost } = open();
-    zk.script.push(fate);
+    zk.script.push(outcome);
     writer.put('roots/1', 1);
     await writer.flushed();
     writer.put('roots/1', 2);

@@ -31,10 +31,10 @@ describe('the registry of watches', () => {
   it('is sent to a new connection in requests of limited size', () => {
     const registry = createWatchRegistry();
     for (let i = 0; i < 100; i++) registry.add('data', `/node-${i}`, () => {});
-    const pieces = registry.toSet(9n, 200);
-    expect(pieces.length).toBeGreaterThan(5);
-    expect(pieces.flatMap((piece) => piece.dataWatches)).toHaveLength(100);
-    expect(pieces.every((piece) => piece.relativeZxid === 9n)).toBe(true);
+    const requests = registry.toSet(9n, 200);
+    expect(requests.length).toBeGreaterThan(5);
+    expect(requests.flatMap((request) => request.dataWatches)).toHaveLength(100);
+    expect(requests.every((request) => request.relativeZxid === 9n)).toBe(true);
   });
 
   it('ignores events about the session or of removed watches', () => {

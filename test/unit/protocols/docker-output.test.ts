@@ -23,8 +23,8 @@ test('frames are found wherever the stream is split', () => {
         got.stderr.push(...stderr);
         at += length;
       }
-      const expected = (wanted: number) =>
-        Buffer.concat(all.filter(([stream]) => stream === wanted).map(([, data]) => Buffer.from(data)));
+      const expected = (streamNumber: number) =>
+        Buffer.concat(all.filter(([stream]) => stream === streamNumber).map(([, data]) => Buffer.from(data)));
       expect(Buffer.concat(got.stdout)).toEqual(expected(1));
       expect(Buffer.concat(got.stderr)).toEqual(expected(2));
     }),

@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { constraintErrors } from '../../../src/protocols/marathon/definition/constraint-errors.ts';
+import { validateConstraint } from '../../../src/protocols/marathon/definition/constraint-errors.ts';
 import { findPatternProblem, matchesPattern } from '../../../src/protocols/marathon/patterns/match.ts';
 import { skippedWithout } from '../../support/skipped.ts';
 
 const r = String.raw;
-const errorsOf = (pattern: string) => constraintErrors(['rack', 'LIKE', pattern]);
+const errorsOf = (pattern: string) => validateConstraint(['rack', 'LIKE', pattern]);
 
 /** A pattern, a value that it matches, and one that it doesn't. */
 const examples = [

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { readPublished } from '../../../src/protocols/published-addresses.ts';
-import { toVariables } from '../../../src/protocols/server-settings.ts';
+import { createAddressTranslator } from '../../../src/protocols/published-addresses.ts';
+import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
 
-const tell = readPublished(
-  toVariables({ published: { '10.1.2.11:5050': '127.1.2.1:5050', '10.1.2.12:5050': '127.0.0.1:11350' } }),
+const tell = createAddressTranslator(
+  encodeServerSettings({ published: { '10.1.2.11:5050': '127.1.2.1:5050', '10.1.2.12:5050': '127.0.0.1:11350' } }),
 );
 
 test.each([
@@ -18,5 +18,5 @@ test.each([
 
 test("an address that isn't published stays unchanged", () => {
   expect(tell('10.9.9.9:1', '127.1.2.1:5050')).toBe('10.9.9.9:1');
-  expect(readPublished({})('10.1.2.12:5050', '127.1.2.1:5050')).toBe('10.1.2.12:5050');
+  expect(createAddressTranslator({})('10.1.2.12:5050', '127.1.2.1:5050')).toBe('10.1.2.12:5050');
 });

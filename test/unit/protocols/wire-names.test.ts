@@ -11,14 +11,14 @@ import {
   type HostSpec,
   type HostStatus,
   type NumberedEvent,
-  parseEvent,
+  parseControlEvent,
 } from '../../../src/protocols/control.ts';
 import type { Activity } from '../../../src/protocols/marathon/activity.ts';
 import type { TaskStats } from '../../../src/protocols/marathon/types.ts';
 import type { BalancerSettings } from '../../../src/protocols/marathon-lb/settings.ts';
-import type { ForwardedNode, ForwarderAnswer, ForwarderQuestion } from '../../../src/protocols/port-forwarder.ts';
-import type { Swap, TrashContent } from '../../../src/protocols/trash.ts';
-import { serverTroubles } from '../../../src/protocols/zookeeper/four-letter-word.ts';
+import type { ForwardedNode, ForwarderRequest, ForwarderResponse } from '../../../src/protocols/port-forwarder.ts';
+import type { SwapRequest, TrashContent } from '../../../src/protocols/trash.ts';
+import { parseDataProblems } from '../../../src/protocols/zookeeper/four-letter-word.ts';
 
 function expectJson<T>(value: T, json: string): void {
   expect(value).toEqual(JSON.parse(json));
@@ -49,7 +49,7 @@ test("a node host's status keeps its field names", () => {
 test("a node host's events keep their field names", () => {
   const exited = { type: 'service-exited', component: 'marathon', code: 1, reason: 'r' } as const;
   const line = '{"type": "service-exited", "component": "marathon", "code": 1, "reason": "r", "number": 5, "host": 4}';
-  expect(parseEvent(line)).toEqual(exited);
+  expect(parseControlEvent(line)).toEqual(exited);
   expectJson<NumberedEvent>({ ...exited, number: 5, host: 4 }, line);
 });
 
@@ -91,7 +91,7 @@ test("a node host's unit file and pid file keep their field names", () => {
 
 test("the port forwarder's messages keep their field names", () => {
   const endpoint = { address: 'a', port: 1 };
-  expectJson<ForwarderQuestion[]>(
+  expectJson<ForwarderRequest[]>(
     [
       { id: 1, node: 'n', taskPorts: [1], servicePorts: [2] },
       { id: 2, node: 'n', from: endpoint, to: endpoint },
@@ -99,7 +99,7 @@ test("the port forwarder's messages keep their field names", () => {
     `[{"id": 1, "node": "n", "taskPorts": [1], "servicePorts": [2]},
       {"id": 2, "node": "n", "from": {"address": "a", "port": 1}, "to": {"address": "a", "port": 1}}]`,
   );
-  expectJson<ForwarderAnswer>({ id: 1, problems: [], admitted: true }, '{"id": 1, "problems": [], "admitted": true}');
+  expectJson<ForwarderResponse>({ id: 1, problems: [], admitted: true }, '{"id": 1, "problems": [], "admitted": true}');
   expectJson<ForwardedNode>(
     { name: 'n', address: 'a', services: [{ protocol: 'tcp', at: endpoint, port: 2 }], tasksAt: 't', lasting: true },
     `{"name": "n", "address": "a", "services": [{"protocol": "tcp", "at": {"address": "a", "port": 1}, "port": 2}],
@@ -119,7 +119,7 @@ test("an agent's trash and disk budgets keep their field names", () => {
     `{"entries": [{"id": "e", "volume": "v", "instance": "i", "reason": "removed", "removedAt": 1, "trashedAt": 2,
       "keptUntil": 3, "restore": {"startedAt": 1, "instances": 1, "into": "v"}}], "volumes": []}`,
   );
-  expectJson<Swap>(
+  expectJson<SwapRequest>(
     { volume: 'v', replaced: { removedAt: 1, volumes: 1, definition: {} } },
     '{"volume": "v", "replaced": {"removedAt": 1, "volumes": 1, "definition": {}}}',
   );
@@ -175,5 +175,5 @@ test("the load balancer's settings keep their field names", () => {
 });
 
 test('reads the data problems that a released ZooKeeper server reports in `srvr`', () => {
-  expect(serverTroubles('Mode: leader\nTrouble: log.00000001 is damaged\n')).toEqual(['log.00000001 is damaged']);
+  expect(parseDataProblems('Mode: leader\nTrouble: log.00000001 is damaged\n')).toEqual(['log.00000001 is damaged']);
 });

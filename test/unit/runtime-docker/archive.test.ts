@@ -1,19 +1,21 @@
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
-import { firstFile, packToBuffer } from '../../../src/runtime/docker/engine/archive.ts';
+import { packToBuffer, readFirstFile } from '../../../src/runtime/docker/engine/archive.ts';
 
 describe('the first file of an archive', () => {
   it('is the packed one', async () => {
     const archive = await packToBuffer([{ path: '/run/status.json', content: Buffer.from('{}') }]);
-    expect((await firstFile(Readable.from([archive])))?.toString()).toBe('{}');
+    expect((await readFirstFile(Readable.from([archive])))?.toString()).toBe('{}');
   });
 
   it('is refused if the archive is incomplete', async () => {
     const archive = await packToBuffer([{ path: '/status.json', content: Buffer.alloc(3000, 'x') }]);
-    await expect(firstFile(Readable.from([archive.subarray(0, 1500)]))).rejects.toThrow(/end of data|Premature close/);
+    await expect(readFirstFile(Readable.from([archive.subarray(0, 1500)]))).rejects.toThrow(
+      /end of data|Premature close/,
+    );
   });
 
   it('is undefined if the archive is empty', async () => {
-    expect(await firstFile(Readable.from([await packToBuffer([])]))).toBeUndefined();
+    expect(await readFirstFile(Readable.from([await packToBuffer([])]))).toBeUndefined();
   });
 });

@@ -10,13 +10,13 @@ import { join } from 'node:path';
 import url from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClusterPlan, NodePlan } from '../../../src/plan/types.ts';
-import { askEngine, createContainer, loadClient } from '../../../src/runtime/docker/engine/client.ts';
+import { createContainer, fetchEngineInfo, loadClient } from '../../../src/runtime/docker/engine/client.ts';
+import { detectDocker } from '../../../src/runtime/docker/engine/detect.ts';
 import type { EngineEndpoint } from '../../../src/runtime/docker/engine/endpoint.ts';
 import { openEngine } from '../../../src/runtime/docker/engine/engine.ts';
-import { surveyEngine } from '../../../src/runtime/docker/engine/survey.ts';
 import { createDockerRuntime } from '../../../src/runtime/docker/index.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
-import { withResolvers } from '../../../src/support/settle.ts';
+import { withResolvers } from '../../../src/support/async/promises.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skipped } from '../../support/skipped.ts';
 
 let folder: string;
@@ -65,7 +65,7 @@ async function onSocket(handler: RequestListener): Promise<EngineEndpoint> {
 describe('a Docker engine', () => {
   it('reports its version and platform, on a socket and over TCP', async () => {
     const facts = { version: '27.1.0', apiVersion: '1.46', os: 'linux', arch: 'arm64' };
-    expect(await askEngine(await onSocket(engine(current)), 5000)).toEqual(facts);
+    expect(await fetchEngineInfo(await onSocket(engine(current)), 5000)).toEqual(facts);
     const hosts: (string | undefined)[] = [];
     const server = createServer((request, response) => {
       hosts.push(request.headers.host);
@@ -76,7 +76,7 @@ describe('a Docker engine', () => {
     // Node.js 24 prints a warning about each program that calls it.
     const parse = vi.spyOn(url, 'parse');
     onTestFinished(() => parse.mockRestore());
-    expect(await askEngine({ from: 'DOCKER_HOST', kind: 'tcp', host: 'localhost', port }, 5000)).toEqual(facts);
+    expect(await fetchEngineInfo({ from: 'DOCKER_HOST', kind: 'tcp', host: 'localhost', port }, 5000)).toEqual(facts);
     expect(hosts).toEqual([`localhost:${port}`]);
     expect(parse).not.toHaveBeenCalled();
   });
@@ -89,7 +89,7 @@ describe('a Docker engine', () => {
   ])('is described by its answer: %s', async (name, facts) => {
     const file = new URL(`../../fixtures/docker/engine-${name}.json`, import.meta.url);
     const endpoint = await onSocket(engine(JSON.parse(readFileSync(file, 'utf8')).version));
-    expect(await askEngine(endpoint, 5000)).toEqual({ os: 'linux', arch: 'amd64', ...facts });
+    expect(await fetchEngineInfo(endpoint, 5000)).toEqual({ os: 'linux', arch: 'amd64', ...facts });
   });
 
   it('gets the options of a container in the body alone, and its name and platform in the query', async () => {
@@ -112,20 +112,20 @@ describe('a Docker engine', () => {
   it('is used whatever DOCKER_HOST looks like', async () => {
     vi.stubEnv('DOCKER_HOST', ':2375');
     const endpoint = await onSocket(engine(current));
-    expect(await askEngine(endpoint, 5000)).toMatchObject({ version: '27.1.0' });
+    expect(await fetchEngineInfo(endpoint, 5000)).toMatchObject({ version: '27.1.0' });
     expect(process.env.DOCKER_HOST).toBe(':2375');
     vi.unstubAllEnvs();
   });
 
   it('is detected with the images it has', async () => {
     await onSocket(engine(current));
-    expect(await surveyEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` })).toEqual({
+    expect(await detectDocker({ DOCKER_HOST: `unix://${folder}/docker.sock` })).toEqual({
       available: true,
       version: '27.1.0',
       traits: { arch: 'arm64', cgroups: 'v2' },
       images: new Set(['zookeeper:3.9']),
     });
-    expect(await surveyEngine({ DOCKER_HOST: `unix://${folder}/none` })).toMatchObject({
+    expect(await detectDocker({ DOCKER_HOST: `unix://${folder}/none` })).toMatchObject({
       available: false,
       reason: expect.stringContaining('No Docker engine answers'),
     });
@@ -137,16 +137,16 @@ describe('a Docker engine', () => {
   ] as const)('is waited for when it is slow, with a note (runtime: %s)', async (runtime, seconds) => {
     const noted = withResolvers<string>();
     await onSocket((request, response) => void noted.promise.then(() => engine(current)(request, response)));
-    const progress = { ...silentProgress, note: noted.resolve };
-    const survey = await surveyEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { runtime, progress });
+    const progress = { ...noProgress, note: noted.resolve };
+    const survey = await detectDocker({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { runtime, progress });
     expect(survey).toMatchObject({ available: true });
     expect(await noted.promise).toBe(`Docker is slow to answer; waiting up to ${seconds} s`);
   });
 
   it('is given up with a warning when it never answers', async () => {
     await onSocket(() => {});
-    const progress = { ...silentProgress, warn: vi.fn() };
-    const survey = await surveyEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { progress, timeoutMs: 100 });
+    const progress = { ...noProgress, warn: vi.fn() };
+    const survey = await detectDocker({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { progress, timeoutMs: 100 });
     expect(survey).toMatchObject({ available: false, reason: expect.stringContaining('does not answer within 0.1 s') });
     expect(progress.warn).toHaveBeenCalledOnce();
   });
@@ -164,7 +164,7 @@ describe('a Docker engine', () => {
     const interrupt = new AbortController();
     await onSocket(() => interrupt.abort(new Error('interrupted')));
     const options = { signal: interrupt.signal, timeoutMs: 3_600_000 };
-    await expect(surveyEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` }, options)).rejects.toThrow('interrupted');
+    await expect(detectDocker({ DOCKER_HOST: `unix://${folder}/docker.sock` }, options)).rejects.toThrow('interrupted');
   });
 
   it.each([
@@ -172,7 +172,7 @@ describe('a Docker engine', () => {
     ['for Windows containers', { Version: '27', ApiVersion: '1.46', Os: 'windows' }, 'DOCKER_NOT_LINUX'],
     ['something else', {}, 'NO_DOCKER'],
   ])('is refused when it is %s', async (_, version, code) => {
-    await expect(askEngine(await onSocket(engine(version)), 5000)).rejects.toMatchObject({
+    await expect(fetchEngineInfo(await onSocket(engine(version)), 5000)).rejects.toMatchObject({
       kind: 'missing',
       code,
       hint: expect.stringContaining('--runtime process'),
@@ -181,7 +181,7 @@ describe('a Docker engine', () => {
 
   it("that doesn't answer causes a timeout", async () => {
     const silent = await onSocket(() => {});
-    await expect(askEngine(silent, 50)).rejects.toMatchObject({ code: 'NO_DOCKER' });
+    await expect(fetchEngineInfo(silent, 50)).rejects.toMatchObject({ code: 'NO_DOCKER' });
   });
 
   it('that is configured but unreachable gets a hint about the setting, not about installing Docker', async () => {
@@ -228,10 +228,10 @@ describe('a Docker engine', () => {
     const { port } = server.address() as AddressInfo;
     const at = (tls: object) =>
       ({ from: 'DOCKER_HOST', kind: 'tcp', host: '127.0.0.1', port, tls: { verify: true, ...tls } }) as EngineEndpoint;
-    expect(await askEngine(at({ ...own, ca: own.cert }), 5000)).toMatchObject({ version: '27.1.0' });
+    expect(await fetchEngineInfo(at({ ...own, ca: own.cert }), 5000)).toMatchObject({ version: '27.1.0' });
     expect(await (await loadClient(at({ ...own, ca: own.cert }))).version()).toMatchObject({ Version: '27.1.0' });
     expect(await (await loadClient(at({ ...own, verify: false }))).version()).toMatchObject({ Version: '27.1.0' });
-    await expect(askEngine(at({}), 5000)).rejects.toMatchObject({ code: 'DOCKER_TLS' });
+    await expect(fetchEngineInfo(at({}), 5000)).rejects.toMatchObject({ code: 'DOCKER_TLS' });
   });
 
   const notRoot = skipped(process.getuid?.() === 0, 'a socket without permission', 'it needs root');
@@ -239,7 +239,7 @@ describe('a Docker engine', () => {
     const endpoint = await onSocket(engine(current));
     process.seteuid!(65534);
     try {
-      await expect(askEngine(endpoint, 5000)).rejects.toMatchObject({
+      await expect(fetchEngineInfo(endpoint, 5000)).rejects.toMatchObject({
         code: 'DOCKER_NO_PERMISSION',
         hint: expect.stringContaining('usermod -aG docker'),
       });

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type ImageOptions, imageFrom, officialSource } from '../../../src/runtime/docker/images/embedded-image.ts';
 import { provideImage } from '../../../src/runtime/docker/images/provide.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 
 const facts = { version: '28.5.2', apiVersion: '1.51', os: 'linux', arch: 'amd64' };
 const image = imageFrom(officialSource, { own: [], files: 'abc' });
@@ -47,7 +47,7 @@ const docker = {
 } as unknown as Docker;
 
 function provide(options: Partial<ImageOptions> = {}) {
-  const progress = { ...silentProgress, note: (text: string) => notes.push(text) };
+  const progress = { ...noProgress, note: (text: string) => notes.push(text) };
   return provideImage(docker, facts, image, { paths: statePaths({ XDG_STATE_HOME: folder }), progress, ...options });
 }
 

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { describeEndpoint, engineEndpoint, isLocal } from '../../../src/runtime/docker/engine/endpoint.ts';
+import { describeEndpoint, findEngineEndpoint, isLocal } from '../../../src/runtime/docker/engine/endpoint.ts';
 
 let home: string;
 
@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(home, { recursive: true, force: true }));
 
-const found = (env: Record<string, string> = {}) => engineEndpoint({ HOME: home, ...env });
+const found = (env: Record<string, string> = {}) => findEngineEndpoint({ HOME: home, ...env });
 
 async function addContext(name: string, docker: object, tls: Record<string, string> = {}): Promise<void> {
   const id = createHash('sha256').update(name).digest('hex');

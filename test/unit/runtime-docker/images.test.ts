@@ -5,12 +5,12 @@ import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ensureImages } from '../../../src/runtime/docker/images/ensure.ts';
-import { explainPull, isTransient } from '../../../src/runtime/docker/images/explain.ts';
-import { countLayers, describe as describeLayers } from '../../../src/runtime/docker/images/layers.ts';
-import { oldTags, pruneImages } from '../../../src/runtime/docker/images/prune.ts';
+import { countLayers, describePullState as describeLayers } from '../../../src/runtime/docker/images/layers.ts';
+import { findOldTags, pruneImages } from '../../../src/runtime/docker/images/prune.ts';
 import { pullImage } from '../../../src/runtime/docker/images/pull.ts';
+import { createPullError, isTransient } from '../../../src/runtime/docker/images/pull-errors.ts';
 import { nameOf, parseReference } from '../../../src/runtime/docker/images/reference.ts';
-import { silentProgress } from '../../../src/support/progress.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 import { pullErrors } from './pull-errors.ts';
 
 describe('references of images', () => {
@@ -62,14 +62,14 @@ describe('a failed pull', () => {
   const request = { reference: 'mesosphere/mesos:9', fallbacks: ['other/mesos:1'], loggedIn: false };
 
   it.each(pullErrors)('$code, as engine $engine says it: $text', ({ text, code }) => {
-    const error = explainPull(text, request);
+    const error = createPullError(text, request);
     expect(error).toMatchObject({ code, kind: code === 'BAD_IMAGE_REFERENCE' ? 'usage' : 'missing' });
     expect(error.hint).toBeTruthy();
     if (error.kind === 'missing') expect(error.message).toContain(text);
   });
 
   it('names the lock file when the pinned content is gone', () => {
-    const pinned = explainPull('manifest unknown', { ...request, digest: `sha256:${'ab'.repeat(32)}` });
+    const pinned = createPullError('manifest unknown', { ...request, digest: `sha256:${'ab'.repeat(32)}` });
     expect(pinned).toMatchObject({ code: 'NO_SUCH_IMAGE', message: expect.stringContaining('devcluster.lock') });
     expect(pinned.hint).toContain('images pull --update');
   });
@@ -164,7 +164,7 @@ describe('a failed pull', () => {
       policy: 'always',
       pinsFile: '/nowhere/devcluster.lock',
       update: false,
-      progress: { ...silentProgress, steps: (titles) => titles.map(() => step) },
+      progress: { ...noProgress, steps: (titles) => titles.map(() => step) },
       signal: new AbortController().signal,
       env: {},
     });
@@ -223,7 +223,7 @@ describe('an image that differs from the pinned one', () => {
       policy: 'missing',
       pinsFile,
       update: false,
-      progress: silentProgress,
+      progress: noProgress,
       signal: new AbortController().signal,
       env: { HOME: folder },
     });
@@ -261,16 +261,16 @@ describe('old images that devcluster built', () => {
       tag('app:a', 'app', 1),
       tag('app:b', 'app', 2),
     ];
-    expect(oldTags(tags, new Set(), 1).map(({ reference }) => reference)).toEqual(['node:c', 'node:a', 'app:a']);
-    expect(oldTags(tags, new Set(['node:a']), 1).map(({ reference }) => reference)).toEqual(['node:c', 'app:a']);
-    expect(oldTags(tags, new Set(), 5)).toEqual([]);
-    expect(oldTags(tags, new Set(), 0)).toHaveLength(5);
+    expect(findOldTags(tags, new Set(), 1).map(({ reference }) => reference)).toEqual(['node:c', 'node:a', 'app:a']);
+    expect(findOldTags(tags, new Set(['node:a']), 1).map(({ reference }) => reference)).toEqual(['node:c', 'app:a']);
+    expect(findOldTags(tags, new Set(), 5)).toEqual([]);
+    expect(findOldTags(tags, new Set(), 0)).toHaveLength(5);
   });
 
   it('include images without a name, however new, unless they are in use', () => {
     const tags = [tag('node:a', 'node', 1), { ...tag('sha256:1', 'node', 2), nameless: true as const }];
-    expect(oldTags(tags, new Set(), 1).map(({ reference }) => reference)).toEqual(['sha256:1']);
-    expect(oldTags(tags, new Set(['sha256:1']), 1)).toEqual([]);
+    expect(findOldTags(tags, new Set(), 1).map(({ reference }) => reference)).toEqual(['sha256:1']);
+    expect(findOldTags(tags, new Set(['sha256:1']), 1)).toEqual([]);
   });
 
   it('are removed, except those of containers, even stopped ones', async () => {

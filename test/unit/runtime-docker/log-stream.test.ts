@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createLineReader } from '../../../src/runtime/docker/engine/log-stream.ts';
-import { parseNumbered } from '../../../src/runtime/docker/status-file.ts';
+import { parseNumberedEvent } from '../../../src/runtime/docker/status-file.ts';
 import { frame } from './frame.ts';
 
 describe('the log stream of a container', () => {
@@ -34,7 +34,7 @@ describe('the log stream of a container', () => {
 
 describe('what a node host writes to stderr', () => {
   it('is an event with its number, or is ignored', () => {
-    expect(parseNumbered('{"number":7,"host":5,"type":"service-ready","component":"marathon"}')).toEqual({
+    expect(parseNumberedEvent('{"number":7,"host":5,"type":"service-ready","component":"marathon"}')).toEqual({
       number: 7,
       host: 5,
       type: 'service-ready',
@@ -47,6 +47,6 @@ describe('what a node host writes to stderr', () => {
       '{"number":7,"type":"service-ready","component":"marathon"}',
       '{"number":',
     ])
-      expect(parseNumbered(line)).toBeUndefined();
+      expect(parseNumberedEvent(line)).toBeUndefined();
   });
 });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, normalize } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { packToBuffer, type TarEntry } from '../../../src/runtime/docker/engine/archive.ts';
-import { machineFiles } from '../../../src/runtime/docker/images/machine-files.ts';
+import { collectMachineFiles } from '../../../src/runtime/docker/images/machine-files.ts';
 import { findProgram } from '../../support/find-program.mjs';
 import { skipped } from '../../support/skipped.ts';
 
@@ -14,7 +14,7 @@ const elsewhere = skipped(process.platform === 'linux', 'what an image takes fro
 describe.skipIf(elsewhere)('what an image takes from this machine', () => {
   let entries: TarEntry[];
   beforeAll(async () => {
-    entries = await machineFiles({ node: '/usr/local/bin/node', perl: '/opt/perl' });
+    entries = await collectMachineFiles({ node: '/usr/local/bin/node', perl: '/opt/perl' });
   });
 
   it('has Node.js and a shell', () => {
@@ -59,7 +59,7 @@ describe.skipIf(noCompiler)('the image of a machine with other builds', () => {
     await copyFile('/bin/sh', here('tools/sh'));
     await copyFile('/bin/sh', here('tools/cat'));
     for (const name of ['ls', 'sleep']) await link(here('tools/cat'), here(`tools/${name}`));
-    entries = await machineFiles(
+    entries = await collectMachineFiles(
       { node: '/usr/local/bin/node', perl: '/opt/perl' },
       {
         node: here('env/bin/node'),

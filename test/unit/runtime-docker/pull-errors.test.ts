@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { explainPull } from '../../../src/runtime/docker/images/explain.ts';
+import { createPullError } from '../../../src/runtime/docker/images/pull-errors.ts';
 
 /**
  * Messages of engines about registries with these errors, by the engine's version; status 200 is an error in the
@@ -36,7 +36,7 @@ describe('what engines say of a pull that failed', () => {
       Object.entries(answers).map(([version, { message }]) => [kind, version, message] as const),
     ),
   )('%s, by engine %s, is understood', (kind, _, message) => {
-    const error = explainPull(message, { reference: 'registry:5000/t/x:1', fallbacks: [], loggedIn: false });
+    const error = createPullError(message, { reference: 'registry:5000/t/x:1', fallbacks: [], loggedIn: false });
     expect(error.code).toBe(codes[kind]);
     expect(error.hint).toBeTruthy();
   });

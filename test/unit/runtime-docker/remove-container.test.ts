@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
 import { describe, expect, it } from 'vitest';
-import { forAll, removeContainer } from '../../../src/runtime/docker/containers-of.ts';
+import { forEachContainer, removeContainer } from '../../../src/runtime/docker/cluster-containers.ts';
 
 /** In the client's format; the first message is that of engine 28.5 for a container that was being restarted. */
 const refusals = {
@@ -22,13 +22,13 @@ function engine(message: string, times: number) {
 describe('removing a container', () => {
   it('is retried while the engine restarts it', async () => {
     const { docker, asked } = engine(refusals.restarting, 2);
-    await forAll(docker, [{ id: 'ce3a' }], removeContainer);
+    await forEachContainer(docker, [{ id: 'ce3a' }], removeContainer);
     expect(asked()).toBe(3);
   });
 
   it('fails at once for any other reason', async () => {
     const { docker, asked } = engine(refusals.busy, 1);
-    await expect(forAll(docker, [{ id: 'ce3a' }], removeContainer)).rejects.toThrow('resource busy');
+    await expect(forEachContainer(docker, [{ id: 'ce3a' }], removeContainer)).rejects.toThrow('resource busy');
     expect(asked()).toBe(1);
   });
 });

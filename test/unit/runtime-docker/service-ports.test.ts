@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { standardPorts } from '../../../src/protocols/components.ts';
 import { chooseServicePorts } from '../../../src/runtime/docker/network/service-ports.ts';
-import type { SiteRequest } from '../../../src/runtime/types.ts';
+import type { AllocationRequest } from '../../../src/runtime/types.ts';
 
-const choose = (ports: SiteRequest['ports'], fixedPorts: number[]) =>
+const choose = (ports: AllocationRequest['ports'], fixedPorts: number[]) =>
   chooseServicePorts({ cluster: 'test', nodes: [], addresses: 'auto', ports, fixedPorts });
 
 it('keeps the standard ports inside the nodes when only the published ones move', () => {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClusterPlan } from '../../../src/plan/types.ts';
 import type { NumberedEvent, NumberedStatus } from '../../../src/protocols/control.ts';
 import { type ContainerProcesses, hasLostNetwork } from '../../../src/protocols/docker-network.ts';
-import type { ContainerSpec } from '../../../src/runtime/docker/containers.ts';
+import type { ContainerSpec } from '../../../src/runtime/docker/container-specs.ts';
 import { packToBuffer } from '../../../src/runtime/docker/engine/archive.ts';
 import { readLogs } from '../../../src/runtime/docker/logs.ts';
 import { openPorts } from '../../../src/runtime/docker/network/port-forwarder.ts';

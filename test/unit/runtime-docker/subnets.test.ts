@@ -3,14 +3,14 @@ import { describe, expect, it } from 'vitest';
 import {
   addressOf,
   candidateSubnets,
+  findEnclosingRoute,
   formatSubnet,
   gatewayOf,
-  leastColliding,
   overlap,
   parseRoutes,
   parseSubnet,
   poolOf,
-  routeAround,
+  rankSubnets,
 } from '../../../src/runtime/docker/network/subnets.ts';
 
 const subnet = (text: string) => parseSubnet(text)!;
@@ -25,7 +25,7 @@ describe('the subnet of a cluster', () => {
 
   describe('hides as few addresses as possible', () => {
     const firstBeside = (routes: string[], needed: string[] = []) =>
-      leastColliding(candidateSubnets('demo'), { routes: routes.map(subnet), needed })[0];
+      rankSubnets(candidateSubnets('demo'), { routes: routes.map(subnet), needed })[0];
     const usual = firstBeside([])!;
 
     it("is in 10.210 to 10.249, which Docker and most private networks don't use", () => {
@@ -41,7 +41,7 @@ describe('the subnet of a cluster', () => {
     it('is a part of the widest route when a VPN covers all private addresses', () => {
       const all = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'];
       expect(firstBeside(all)).toEqual(usual);
-      expect(formatSubnet(routeAround(usual, all.map(subnet))!)).toBe('10.0.0.0/8');
+      expect(formatSubnet(findEnclosingRoute(usual, all.map(subnet))!)).toBe('10.0.0.0/8');
     });
 
     it('has none of the addresses that the machine needs, nor a network that it is in', () => {
@@ -52,7 +52,7 @@ describe('the subnet of a cluster', () => {
 
     it('recognises a default route in two halves, as VPNs set it', () => {
       expect(firstBeside(['128.0.0.0/1'])).toEqual(usual);
-      expect(routeAround(subnet('172.20.1.0/24'), [subnet('128.0.0.0/1')])).toBeUndefined();
+      expect(findEnclosingRoute(subnet('172.20.1.0/24'), [subnet('128.0.0.0/1')])).toBeUndefined();
     });
   });
 

@@ -13,14 +13,14 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Site } from '../../../src/plan/types.ts';
+import type { Allocation } from '../../../src/plan/types.ts';
+import { overlaps } from '../../../src/runtime/allocation/candidates.ts';
+import { type Claim, readClaims, writeClaims } from '../../../src/runtime/allocation/claims.ts';
+import { reserveAllocation } from '../../../src/runtime/allocation/reserve.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
-import { type Claim, readClaims, writeClaims } from '../../../src/runtime/places/claims.ts';
-import { overlaps } from '../../../src/runtime/places/places.ts';
-import { reserveSite } from '../../../src/runtime/places/reserve.ts';
-import type { SiteRequest } from '../../../src/runtime/types.ts';
+import type { AllocationRequest } from '../../../src/runtime/types.ts';
 import { skipped } from '../../support/skipped.ts';
-import { siteRequest } from './sites.ts';
+import { allocationRequest } from './allocations.ts';
 
 const somebody = 65_533;
 let folder: string;
@@ -37,8 +37,13 @@ const clusterFolder = (name: string) => {
   return path;
 };
 
-function reserve(name: string, request: Partial<SiteRequest> = {}, known?: Site, home = ''): Promise<Site> {
-  return reserveSite(siteRequest(name, request), known, {
+function reserve(
+  name: string,
+  request: Partial<AllocationRequest> = {},
+  known?: Allocation,
+  home = '',
+): Promise<Allocation> {
+  return reserveAllocation(allocationRequest(name, request), known, {
     paths: statePaths({ XDG_STATE_HOME: join(folder, home) }).cluster(name),
     nodeBinary: process.execPath,
     samplesDir: '/samples',
@@ -53,8 +58,8 @@ describe('claims of clusters', () => {
     await writeClaims(claims, one, ['127.1.2', { begin: 20_000, end: 20_059 }]);
     await writeClaims(claims, two, ['127.3.4']);
     const own: Claim[] = [
-      { place: '127.1.2', cluster: one },
-      { place: { begin: 20_000, end: 20_059 }, cluster: one },
+      { resource: '127.1.2', cluster: one },
+      { resource: { begin: 20_000, end: 20_059 }, cluster: one },
     ];
     expect(readClaims(claims, two)).toEqual(expect.arrayContaining(own));
     expect(readClaims(claims, one)).toEqual([{ place: '127.3.4', cluster: two }]);
@@ -117,16 +122,16 @@ describe('claims of clusters', () => {
     writeFileSync(join(folder, 'mine'), 'precious');
     linkSync(join(folder, 'mine'), names[4]!);
     writeFileSync(join(claims, '99999-1.00000000'), '');
-    expect((await reserve('one')).remarks.join()).not.toContain(claims);
+    expect((await reserve('one')).warnings.join()).not.toContain(claims);
     expect(readFileSync(join(folder, 'mine'), 'utf8')).toBe('precious');
   });
 
   it('work without a valid folder', async () => {
     symlinkSync('/etc', claims);
-    expect((await reserve('linked')).remarks[0]).toContain("can't be written");
+    expect((await reserve('linked')).warnings[0]).toContain("can't be written");
     await rm(claims);
     writeFileSync(claims, '');
-    expect((await reserve('file')).remarks[0]).toContain("can't be written");
+    expect((await reserve('file')).warnings[0]).toContain("can't be written");
   });
 
   it.each([

@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { blocks, describeOwner, listListeners, parseListeners } from '../../../src/runtime/places/listeners.ts';
+import { blocksPort, describeOwner, listListeners, parseListeners } from '../../../src/runtime/allocation/listeners.ts';
 import { skipped } from '../../support/skipped.ts';
 
 let server: Server | undefined;
@@ -36,10 +36,10 @@ describe('a listener', () => {
   const at = (address: string) => ({ address, port: 80, uid: 0, inode: '1' });
 
   it('blocks its port at its address, or at all of them', () => {
-    expect(blocks(at('0.0.0.0'), '127.1.2.3', 80)).toBe(true);
-    expect(blocks(at('127.1.2.3'), '127.1.2.3', 80)).toBe(true);
-    expect(blocks(at('127.1.2.4'), '127.1.2.3', 80)).toBe(false);
-    expect(blocks(at('0.0.0.0'), '127.1.2.3', 81)).toBe(false);
+    expect(blocksPort(at('0.0.0.0'), '127.1.2.3', 80)).toBe(true);
+    expect(blocksPort(at('127.1.2.3'), '127.1.2.3', 80)).toBe(true);
+    expect(blocksPort(at('127.1.2.4'), '127.1.2.3', 80)).toBe(false);
+    expect(blocksPort(at('0.0.0.0'), '127.1.2.3', 81)).toBe(false);
   });
 
   it.skipIf(skipped(process.platform === 'linux', 'who listens on a port', 'only Linux has /proc'))(

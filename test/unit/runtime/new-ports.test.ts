@@ -1,26 +1,26 @@
 import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { PlannedRecord } from '../../../src/cluster/record.ts';
-import { fromStoredNames } from '../../../src/cluster/stored-names.ts';
-import type { PortName, Site } from '../../../src/plan/types.ts';
-import { findNewPorts } from '../../../src/runtime/places/new-ports.ts';
+import type { PlannedRecord } from '../../../src/cluster/state/record.ts';
+import { fromStoredNames } from '../../../src/cluster/state/stored-names.ts';
+import type { Allocation, PortName } from '../../../src/plan/types.ts';
+import { findNewPorts } from '../../../src/runtime/allocation/new-ports.ts';
 import { skipped } from '../../support/skipped.ts';
-import { freePorts, siteRequest } from './sites.ts';
+import { allocationRequest, freePorts } from './allocations.ts';
 
 const notLinux = skipped(process.platform === 'linux', 'ports of newer components', 'only Linux has all of 127/8');
 
 /** The site of a released version, with a second node beside its own. */
-function siteOf(release: string): Site {
+function allocationOf(release: string): Allocation {
   const file = new URL(`../../fixtures/released/${release}/cluster.json`, import.meta.url);
-  const { site } = fromStoredNames(JSON.parse(readFileSync(file, 'utf8'))) as PlannedRecord;
-  const first = site.nodes[0]!;
-  return { ...site, nodes: [first, { ...first, name: 'node-2', address: first.address.replace(/1$/, '2') }] };
+  const { allocation } = fromStoredNames(JSON.parse(readFileSync(file, 'utf8'))) as PlannedRecord;
+  const first = allocation.nodes[0]!;
+  return { ...allocation, nodes: [first, { ...first, name: 'node-2', address: first.address.replace(/1$/, '2') }] };
 }
 
 describe.skipIf(notLinux)('ports of components that are newer than a cluster', () => {
-  const known = siteOf('57d14b0');
-  const request = siteRequest('demo', { nodes: known.nodes.map(({ name }) => ({ name, control: true })) });
+  const known = allocationOf('57d14b0');
+  const request = allocationRequest('demo', { nodes: known.nodes.map(({ name }) => ({ name, control: true })) });
   const taken = { claims: [], listeners: [] };
   let standard: Record<PortName, number>;
   let server: Server | undefined;
@@ -46,17 +46,17 @@ describe.skipIf(notLinux)('ports of components that are newer than a cluster', (
   });
 
   it('leave out the components that it has', async () => {
-    const found = await findNewPorts(siteOf('b77af15'), request, { standard, taken });
+    const found = await findNewPorts(allocationOf('b77af15'), request, { standard, taken });
     const ports = { 'load-balancer': standard['load-balancer'] };
     expect([...found.ports.values()]).toEqual([ports, ports]);
   });
 
   it('move on every node if the port is taken on one of them', async () => {
     await occupy(standard.console, known.nodes[1]!.address);
-    const { ports, remarks } = await findNewPorts(known, request, { standard, taken });
+    const { ports, warnings } = await findNewPorts(known, request, { standard, taken });
     const [first, second] = ports.values();
     expect(first).toEqual(second);
-    expect(remarks).toEqual([expect.stringContaining(`so it is ${first!.console} on every node`)]);
+    expect(warnings).toEqual([expect.stringContaining(`so it is ${first!.console} on every node`)]);
     expect(first!.console).toBeGreaterThanOrEqual(10_000);
   });
 

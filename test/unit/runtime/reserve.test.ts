@@ -4,16 +4,16 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { PortName, PortRange, Site } from '../../../src/plan/types.ts';
+import type { Allocation, PortName, PortRange } from '../../../src/plan/types.ts';
 import { components } from '../../../src/protocols/components.ts';
+import { overlaps } from '../../../src/runtime/allocation/candidates.ts';
+import { writeClaims } from '../../../src/runtime/allocation/claims.ts';
+import { type ReserveOptions, releaseAllocation, reserveAllocation } from '../../../src/runtime/allocation/reserve.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
-import { writeClaims } from '../../../src/runtime/places/claims.ts';
-import { overlaps } from '../../../src/runtime/places/places.ts';
-import { type ReserveOptions, releaseSite, reserveSite } from '../../../src/runtime/places/reserve.ts';
 import { removeCluster } from '../../../src/runtime/process/remove.ts';
-import type { SiteRequest } from '../../../src/runtime/types.ts';
+import type { AllocationRequest } from '../../../src/runtime/types.ts';
 import { skipped } from '../../support/skipped.ts';
-import { freePorts, siteRequest } from './sites.ts';
+import { allocationRequest, freePorts } from './allocations.ts';
 
 /** Own addresses for each node exist on Linux only. */
 const notLinux = skipped(process.platform === 'linux', 'places of clusters', 'only Linux has all of 127/8 and /proc');
@@ -34,8 +34,12 @@ afterEach(async () => {
 const pathsOf = (cluster: string, home = 'state') =>
   statePaths({ XDG_STATE_HOME: join(folder, home) }).cluster(cluster);
 
-function reserve(request: SiteRequest, known?: Site, options: Partial<ReserveOptions> & { home?: string } = {}) {
-  return reserveSite(request, known, {
+function reserve(
+  request: AllocationRequest,
+  known?: Allocation,
+  options: Partial<ReserveOptions> & { home?: string } = {},
+) {
+  return reserveAllocation(request, known, {
     paths: pathsOf(request.cluster, options.home),
     nodeBinary: process.execPath,
     samplesDir: '/samples',
@@ -56,7 +60,7 @@ async function listen(port: number, host: string): Promise<number> {
   return (server.address() as { port: number }).port;
 }
 
-const taskPorts = (...sites: Site[]) => sites.flatMap(({ nodes }) => nodes.map((node) => node.taskPorts));
+const taskPorts = (...sites: Allocation[]) => sites.flatMap(({ nodes }) => nodes.map((node) => node.taskPorts));
 function expectDisjoint(ranges: readonly PortRange[]) {
   for (const [i, range] of ranges.entries())
     for (const other of ranges.slice(i + 1)) expect(overlaps(range, other), JSON.stringify([range, other])).toBe(false);
@@ -64,8 +68,8 @@ function expectDisjoint(ranges: readonly PortRange[]) {
 
 describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
   it('gain a port for the browsers of each load balancer when it is turned on, and keep all others', async () => {
-    const before = await reserve(siteRequest('balanced'));
-    const site = await reserve({ ...siteRequest('balanced'), components }, before);
+    const before = await reserve(allocationRequest('balanced'));
+    const site = await reserve({ ...allocationRequest('balanced'), components }, before);
     const ports = site.nodes.map((node) => node.ports['load-balancer-apps']);
     expect(site.nodes.map((node) => ({ ...node.ports, 'load-balancer-apps': 0 }))).toEqual(
       before.nodes.map((node) => node.ports),
@@ -75,13 +79,13 @@ describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
     expect(site.nodes.map(({ published }) => published['load-balancer-apps'])).toEqual(
       ports.map((port) => ({ host: '127.0.0.1', port })),
     );
-    expect(await reserve({ ...siteRequest('balanced'), components }, site)).toEqual(site);
+    expect(await reserve({ ...allocationRequest('balanced'), components }, site)).toEqual(site);
   });
 
   it('are an address for each node with the standard ports, without warnings', async () => {
-    const site = await reserve(siteRequest('plain'));
+    const site = await reserve(allocationRequest('plain'));
     const [first] = site.nodes;
-    expect(site.remarks).toEqual([]);
+    expect(site.warnings).toEqual([]);
     expect(site.nodes.map(({ name }) => name)).toEqual(['node-1', 'node-2', 'node-3']);
     expect(new Set(site.nodes.map(({ address }) => address)).size).toBe(3);
     for (const node of site.nodes) {
@@ -98,64 +102,64 @@ describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
   });
 
   it('are the same again for the same name, and for an existing cluster', async () => {
-    const site = await reserve(siteRequest('again'));
-    expect(await reserve(siteRequest('again'), site)).toEqual(site);
-    releaseSite(pathsOf('again'), join(folder, 'claims'));
-    expect((await reserve(siteRequest('again'))).nodes.map(({ address }) => address)).toEqual(
+    const site = await reserve(allocationRequest('again'));
+    expect(await reserve(allocationRequest('again'), site)).toEqual(site);
+    releaseAllocation(pathsOf('again'), join(folder, 'claims'));
+    expect((await reserve(allocationRequest('again'))).nodes.map(({ address }) => address)).toEqual(
       site.nodes.map(({ address }) => address),
     );
   });
 
   it('leave out the fixed ports that apps name', async () => {
-    const [usual] = taskPorts(await reserve(siteRequest('fixed')));
-    releaseSite(pathsOf('fixed'), join(folder, 'claims'));
+    const [usual] = taskPorts(await reserve(allocationRequest('fixed')));
+    releaseAllocation(pathsOf('fixed'), join(folder, 'claims'));
     const port = usual!.begin + 1;
-    const site = await reserve({ ...siteRequest('fixed'), fixedPorts: [port] });
+    const site = await reserve({ ...allocationRequest('fixed'), fixedPorts: [port] });
     expectDisjoint([...taskPorts(site), { begin: port, end: port }]);
   });
 
   it("aren't shared with another cluster", async () => {
-    const sites = await Promise.all(['one', 'two', 'three'].map((name) => reserve(siteRequest(name))));
+    const sites = await Promise.all(['one', 'two', 'three'].map((name) => reserve(allocationRequest(name))));
     const addresses = sites.flatMap(({ nodes }) => nodes.map(({ address }) => address));
     expect(new Set(addresses).size).toBe(9);
     expectDisjoint(taskPorts(...sites));
   });
 
   it('differ for two clusters with the same name in different state folders', async () => {
-    const one = await reserve(siteRequest('twin'));
-    const two = await reserve(siteRequest('twin'), undefined, { home: 'elsewhere' });
+    const one = await reserve(allocationRequest('twin'));
+    const two = await reserve(allocationRequest('twin'), undefined, { home: 'elsewhere' });
     expect(one.nodes[0]!.address).not.toBe(two.nodes[0]!.address);
     expectDisjoint(taskPorts(one, two));
   });
 
   it('are free again when they were released, or the cluster was removed by hand', async () => {
     // The name leads to the same addresses first, whatever the folder.
-    const one = await reserve(siteRequest('twin'));
-    releaseSite(pathsOf('twin'), join(folder, 'claims'));
-    const two = await reserve(siteRequest('twin'), undefined, { home: 'second' });
+    const one = await reserve(allocationRequest('twin'));
+    releaseAllocation(pathsOf('twin'), join(folder, 'claims'));
+    const two = await reserve(allocationRequest('twin'), undefined, { home: 'second' });
     expect(two.nodes[0]!.address).toBe(one.nodes[0]!.address);
     await rm(pathsOf('twin', 'second').folder, { recursive: true });
-    const three = await reserve(siteRequest('twin'), undefined, { home: 'third' });
+    const three = await reserve(allocationRequest('twin'), undefined, { home: 'third' });
     expect(three.nodes[0]!.address).toBe(one.nodes[0]!.address);
   });
 
   it('stay reserved for a cluster that is removed except for its data', async () => {
-    const kept = await reserve(siteRequest('twin'));
+    const kept = await reserve(allocationRequest('twin'));
     const options = { keepData: true, claimsFolder: join(folder, 'claims') };
     await removeCluster(join(folder, 'state/devcluster'), pathsOf('twin'), options);
-    const other = await reserve(siteRequest('twin'), undefined, { home: 'second' });
+    const other = await reserve(allocationRequest('twin'), undefined, { home: 'second' });
     expect(other.nodes[0]!.address).not.toBe(kept.nodes[0]!.address);
     expectDisjoint(taskPorts(kept, other));
   });
 
   it('leave no trace when they are released', async () => {
-    await reserve(siteRequest('one'));
-    releaseSite(pathsOf('one'), join(folder, 'claims'));
+    await reserve(allocationRequest('one'));
+    releaseAllocation(pathsOf('one'), join(folder, 'claims'));
     expect(existsSync(join(folder, 'claims'))).toBe(false);
   });
 
   it('can be claimed by every user', async () => {
-    await reserve(siteRequest('one'));
+    await reserve(allocationRequest('one'));
     expect(statSync(join(folder, 'claims')).mode & 0o7777).toBe(0o1777);
     expect(statSync(pathsOf('one').folder).mode & 0o777).toBe(0o700);
   });
@@ -164,20 +168,20 @@ describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
 describe.skipIf(notLinux)('a port that is taken', () => {
   it('moves on every node, and a warning names the port, its holder and the remedy', async () => {
     await listen(standard.marathon, '0.0.0.0');
-    const site = await reserve(siteRequest('shifted'));
+    const site = await reserve(allocationRequest('shifted'));
     const { 'console-apps': _, 'load-balancer-apps': __, ...atNodes } = standard;
     for (const node of site.nodes)
       expect(node.ports).toMatchObject({ ...atNodes, marathon: standard.marathon + 10_000 });
-    expect(site.remarks).toHaveLength(1);
-    expect(site.remarks[0]).toContain(`Port ${standard.marathon} (marathon) is in use by`);
-    expect(site.remarks[0]).toContain(`(process ${process.pid})`);
-    expect(site.remarks[0]).toContain(`${standard.marathon + 10_000} on every node`);
+    expect(site.warnings).toHaveLength(1);
+    expect(site.warnings[0]).toContain(`Port ${standard.marathon} (marathon) is in use by`);
+    expect(site.warnings[0]).toContain(`(process ${process.pid})`);
+    expect(site.warnings[0]).toContain(`${standard.marathon + 10_000} on every node`);
   });
 
   it('moves further when the first alternative is taken too', async () => {
     await listen(standard.marathon, '0.0.0.0');
     await listen(standard.marathon + 10_000, '0.0.0.0');
-    const site = await reserve(siteRequest('shifted'));
+    const site = await reserve(allocationRequest('shifted'));
     expect(site.nodes[0]!.ports.marathon).toBe(standard.marathon + 10_100);
   });
 
@@ -185,14 +189,14 @@ describe.skipIf(notLinux)('a port that is taken', () => {
     // As the standard 2888 and 3888, which would both end up at 13888.
     const moved = { ...standard, marathon: standard.zookeeper + 100 };
     for (const port of [moved.zookeeper, moved.marathon, moved.zookeeper + 10_000]) await listen(port, '0.0.0.0');
-    const site = await reserve(siteRequest('shifted'), undefined, { standard: moved });
+    const site = await reserve(allocationRequest('shifted'), undefined, { standard: moved });
     const ports = Object.values(site.nodes[0]!.ports);
     expect(new Set(ports).size).toBe(ports.length);
   });
 
   it('is an error when the user asked for it', async () => {
     const port = await listen(0, '0.0.0.0');
-    await expect(reserve(siteRequest('fixed', { ports: { marathon: port } }))).rejects.toMatchObject({
+    await expect(reserve(allocationRequest('fixed', { ports: { marathon: port } }))).rejects.toMatchObject({
       kind: 'conflict',
       code: 'PORT_IN_USE',
       message: expect.stringMatching(new RegExp(`^Port ${port} of marathon at 127\\S+ is in use by .*${process.pid}`)),
@@ -204,33 +208,35 @@ describe.skipIf(notLinux)('a port that is taken', () => {
 
   it('is used if the user configures it and it is free', async () => {
     const other = await freePorts();
-    const site = await reserve(siteRequest('fixed', { ports: { marathon: other.marathon } }));
+    const site = await reserve(allocationRequest('fixed', { ports: { marathon: other.marathon } }));
     expect(site.nodes.map(({ ports }) => ports.marathon)).toEqual([other.marathon, other.marathon, other.marathon]);
   });
 
   it('on the address of an existing cluster is an error unless its own node has it', async () => {
-    const site = await reserve(siteRequest('known'));
+    const site = await reserve(allocationRequest('known'));
     await listen(standard.marathon, site.nodes[1]!.address);
-    await expect(reserve(siteRequest('known'), site)).rejects.toMatchObject({
+    await expect(reserve(allocationRequest('known'), site)).rejects.toMatchObject({
       kind: 'conflict',
       message: expect.stringContaining('which node-2 had before'),
     });
-    expect(await reserve(siteRequest('known'), site, { isRunning: async (node) => node === 'node-2' })).toEqual(site);
+    expect(await reserve(allocationRequest('known'), site, { isRunning: async (node) => node === 'node-2' })).toEqual(
+      site,
+    );
   });
 
   it('is not given to tasks', async () => {
-    const { nodes } = await reserve(siteRequest('before'));
-    releaseSite(pathsOf('before'), join(folder, 'claims'));
+    const { nodes } = await reserve(allocationRequest('before'));
+    releaseAllocation(pathsOf('before'), join(folder, 'claims'));
     const busy = nodes[1]!.taskPorts.begin + 3;
     await listen(busy, '127.0.0.1');
-    const site = await reserve(siteRequest('after'));
+    const site = await reserve(allocationRequest('after'));
     for (const range of taskPorts(site)) expect(overlaps(range, { begin: busy, end: busy })).toBe(false);
   });
 });
 
 describe('a block of ports', () => {
-  const request = (cluster: string, options: Partial<SiteRequest> = {}) =>
-    siteRequest(cluster, { addresses: 'port-blocks', ...options });
+  const request = (cluster: string, options: Partial<AllocationRequest> = {}) =>
+    allocationRequest(cluster, { addresses: 'port-blocks', ...options });
 
   it('is used for each node if they all share an address', async () => {
     const site = await reserve(request('blocks'));
@@ -249,7 +255,7 @@ describe('a block of ports', () => {
 
   it('is skipped when one of its ports is taken', async () => {
     const before = await reserve(request('busy'));
-    releaseSite(pathsOf('busy'), join(folder, 'claims'));
+    releaseAllocation(pathsOf('busy'), join(folder, 'claims'));
     const { ports } = before.nodes[0]!;
     await listen(ports.marathon, '127.0.0.1');
     const after = await reserve(request('busy'));
@@ -261,24 +267,26 @@ describe('a block of ports', () => {
     const site = await reserve(request('fixed', { ports: { marathon: other.marathon } }));
     expect(site.nodes[0]!.ports.marathon).toBe(other.marathon);
     expect(site.nodes[1]!.ports.marathon).not.toBe(other.marathon);
-    expect(site.remarks[0]).toContain('only node-1 has the fixed ports (marathon)');
+    expect(site.warnings[0]).toContain('only node-1 has the fixed ports (marathon)');
     expect(await reserve(request('fixed', { ports: { marathon: other.marathon } }), site)).toEqual(site);
     const apps = await reserve(request('apps', { ports: { 'console-apps': other['console-apps'] } }));
     expect(apps.nodes[0]!.ports['console-apps']).toBe(other['console-apps']);
-    expect(apps.remarks).toEqual([]);
+    expect(apps.warnings).toEqual([]);
   });
 
   it('is at the address that the user publishes', async () => {
-    const site = await reserve(siteRequest('published', { publish: '127.0.0.1' }));
+    const site = await reserve(allocationRequest('published', { publish: '127.0.0.1' }));
     expect(site.nodes[0]!.published.marathon.host).toBe('127.0.0.1');
-    await expect(reserve(siteRequest('nowhere', { publish: '192.0.2.1' }))).rejects.toMatchObject({ kind: 'missing' });
+    await expect(reserve(allocationRequest('nowhere', { publish: '192.0.2.1' }))).rejects.toMatchObject({
+      kind: 'missing',
+    });
   });
 });
 
 describe.skipIf(notLinux)('an existing cluster', () => {
   it('that grows gets addresses for its new nodes, and keeps the others', async () => {
     for (const addresses of ['per-node', 'port-blocks'] as const) {
-      const grown = siteRequest(`grow-${addresses}`, { addresses });
+      const grown = allocationRequest(`grow-${addresses}`, { addresses });
       const small = { ...grown, nodes: grown.nodes.slice(0, 2) };
       const site = await reserve(small);
       const larger = await reserve(grown, site);
@@ -290,21 +298,21 @@ describe.skipIf(notLinux)('an existing cluster', () => {
   });
 
   it("doesn't get other ports than it was created with", async () => {
-    const site = await reserve(siteRequest('fixed'));
+    const site = await reserve(allocationRequest('fixed'));
     const { marathon } = await freePorts();
-    await expect(reserve(siteRequest('fixed', { ports: { marathon } }), site)).rejects.toMatchObject({
+    await expect(reserve(allocationRequest('fixed', { ports: { marathon } }), site)).rejects.toMatchObject({
       code: 'SITE_CHANGED',
       kind: 'conflict',
     });
   });
 
   it('whose claim was lost gets it back, unless another cluster has its ports now', async () => {
-    const site = await reserve(siteRequest('lost'));
+    const site = await reserve(allocationRequest('lost'));
     await rm(join(folder, 'claims'), { recursive: true });
-    expect(await reserve(siteRequest('lost'), site)).toEqual(site);
+    expect(await reserve(allocationRequest('lost'), site)).toEqual(site);
     await rm(join(folder, 'claims'), { recursive: true });
-    await reserve(siteRequest('lost'), undefined, { home: 'elsewhere' });
-    await expect(reserve(siteRequest('lost'), site)).rejects.toMatchObject({
+    await reserve(allocationRequest('lost'), undefined, { home: 'elsewhere' });
+    await expect(reserve(allocationRequest('lost'), site)).rejects.toMatchObject({
       code: 'ADDRESS_IN_USE',
       message: expect.stringContaining("'lost'"),
     });
@@ -313,7 +321,7 @@ describe.skipIf(notLinux)('an existing cluster', () => {
 
 describe('an existing cluster whose task ports another one has claimed', () => {
   it('keeps them while it is running, and is refused when it has to start', async () => {
-    const request = siteRequest('older');
+    const request = allocationRequest('older');
     const site = await reserve(request);
     const { begin, end } = site.nodes[1]!.taskPorts;
     const rival = join(folder, 'rival');
@@ -330,7 +338,7 @@ describe('an existing cluster whose task ports another one has claimed', () => {
 describe('running out of addresses and ports', () => {
   it('is an error with a hint', async () => {
     const ephemeralPorts = { begin: 20_010, end: 65_535 };
-    const request = siteRequest('tight');
+    const request = allocationRequest('tight');
     await expect(
       reserve({ ...request, nodes: [{ name: 'node-1', control: true, taskPorts: 50_000 }] }, undefined, {
         ephemeralPorts,

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 const scripts = new URL('../../../scripts/', import.meta.url);
-const { readImagesFile }: { readImagesFile: (path: string) => { references?: unknown; mistakes: string[] } } =
+const { readImagesFile }: { readImagesFile: (path: string) => { references?: unknown; errors: string[] } } =
   await import(new URL('images-file.mjs', scripts).href);
 
 /** The output for an invalid file; nothing is started then. */
@@ -37,17 +37,17 @@ describe('npm run test:real -- --images FILE', () => {
   ] as const)('%s is refused with what is wrong', async ([name, text, reasons]) => {
     const path = join(folder, name);
     if (text !== undefined) await writeFile(path, text);
-    const { references, mistakes } = readImagesFile(path);
+    const { references, errors } = readImagesFile(path);
     expect(references).toBeUndefined();
-    expect(mistakes).toHaveLength(reasons.length);
-    for (const [i, reason] of reasons.entries()) expect(mistakes[i]).toContain(reason);
+    expect(errors).toHaveLength(reasons.length);
+    for (const [i, reason] of reasons.entries()) expect(errors[i]).toContain(reason);
   });
 
   it('takes images for some components, and others to upgrade to', async () => {
     const path = join(folder, 'good.yml');
     const images = { zookeeper: 'real/zookeeper:3.9.3', upgrade: { zookeeper: 'zookeeper:3.9' } };
     await writeFile(path, JSON.stringify(images));
-    expect(readImagesFile(path)).toEqual({ references: images, mistakes: [] });
+    expect(readImagesFile(path)).toEqual({ references: images, errors: [] });
   });
 
   it('ends before anything is started, and says what to do', async () => {

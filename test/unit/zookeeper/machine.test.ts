@@ -6,7 +6,7 @@ import {
   isForwardable,
   stampCommand,
 } from '../../../src/embedded/zookeeper/state/commands.ts';
-import { Machine } from '../../../src/embedded/zookeeper/state/machine.ts';
+import { StateMachine } from '../../../src/embedded/zookeeper/state/machine.ts';
 import { createStateEncoder, decodeState, encodeState } from '../../../src/embedded/zookeeper/state/snapshot.ts';
 import { type OpCodeName, requestBody } from './requests.ts';
 
@@ -14,20 +14,25 @@ const options = { extendedTypes: true, skipAcl: false };
 const openAcl = [{ perms: 31, scheme: 'world', id: 'anyone' }];
 
 /** A machine with a leader and a session 1 of server 1. */
-function machine(): Machine {
-  const made = new Machine(options);
+function machine(): StateMachine {
+  const made = new StateMachine(options);
   made.apply(1, Buffer.alloc(0));
   apply(made, { kind: 'openSession', sessionId: 1n, timeoutMs: 4000, password: Buffer.alloc(16, 1) });
   return made;
 }
 
-function apply(to: Machine, command: Command, at = { server: 1, time: 1000 }) {
+function apply(to: StateMachine, command: Command, at = { server: 1, time: 1000 }) {
   const encoded = encodeCommand({ server: at.server, run: 7, sequence: 9 }, command);
   stampCommand(encoded, at.time);
   return to.apply(1, encoded);
 }
 
-function request(to: Machine, op: OpCodeName, fields: object, at?: { server: number; time: number; session?: bigint }) {
+function request(
+  to: StateMachine,
+  op: OpCodeName,
+  fields: object,
+  at?: { server: number; time: number; session?: bigint },
+) {
   return apply(
     to,
     {
@@ -40,11 +45,11 @@ function request(to: Machine, op: OpCodeName, fields: object, at?: { server: num
   );
 }
 
-const create = (to: Machine, path: string, flags = 0) =>
+const create = (to: StateMachine, path: string, flags = 0) =>
   request(to, 'create', { path, data: Buffer.from('x'), acl: openAcl, flags });
 
 /** Everything a client could see. */
-function view(of: Machine) {
+function view(of: StateMachine) {
   const { state } = of;
   return {
     zxid: of.lastZxid,
@@ -58,14 +63,14 @@ function view(of: Machine) {
 }
 
 /** The same without the order of the nodes, which means nothing. */
-function sortedView(of: Machine) {
+function sortedView(of: StateMachine) {
   const seen = view(of);
   return { ...seen, nodes: new Map(seen.nodes as [string, unknown][]) };
 }
 
 describe('the replicated state', () => {
   test('counts transactions from the term on, including failed ones, but not attachments and syncs', () => {
-    const state = new Machine(options);
+    const state = new StateMachine(options);
     expect(state.apply(3, Buffer.alloc(0)).zxid).toBe(3 * 2 ** 32);
     const password = Buffer.alloc(16, 1);
     expect(apply(state, { kind: 'openSession', sessionId: 1n, timeoutMs: 1, password }).zxid).toBe(3 * 2 ** 32 + 1);
@@ -163,7 +168,7 @@ describe('the replicated state', () => {
 });
 
 describe('a range of addresses in an access list', () => {
-  const createFor = (to: Machine, id: string) =>
+  const createFor = (to: StateMachine, id: string) =>
     request(to, 'create', { path: '/a', data: null, acl: [{ perms: 31, scheme: 'ip', id }], flags: 0 }).outcome;
 
   test.each([
@@ -276,7 +281,8 @@ describe('whatever clients request', () => {
         const first = machine();
         let second = machine();
         for (const [i, one] of steps.entries()) {
-          if (i === cut % (steps.length || 1)) second = new Machine(options, decodeState(encodeState(second.state)));
+          if (i === cut % (steps.length || 1))
+            second = new StateMachine(options, decodeState(encodeState(second.state)));
           const a = apply(first, commandOf(one), { server: 1, time: 1000 + i });
           const b = apply(second, commandOf(one), { server: 1, time: 1000 + i });
           expect(b).toEqual(a);
@@ -294,15 +300,15 @@ describe('whatever clients request', () => {
         for (const one of steps) apply(state, commandOf(one));
         const before = sortedView(state);
         const encoder = createStateEncoder(state.state, 60);
-        const pieces: Buffer[] = [];
+        const chunks: Buffer[] = [];
         for (const one of meanwhile) {
-          const piece = encoder.next();
-          if (piece) pieces.push(piece);
+          const chunk = encoder.next();
+          if (chunk) chunks.push(chunk);
           apply(state, commandOf(one));
         }
-        pieces.push(...encoder);
+        chunks.push(...encoder);
         expect(state.state.tree.observers.size).toBe(0);
-        expect(sortedView(new Machine(options, decodeState(Buffer.concat(pieces))))).toEqual(before);
+        expect(sortedView(new StateMachine(options, decodeState(Buffer.concat(chunks))))).toEqual(before);
       }),
       { numRuns: 300 },
     );

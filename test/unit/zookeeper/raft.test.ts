@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { peerConnected, step, takeOutput } from '../../../src/embedded/zookeeper/raft/core.ts';
 import { createRaftLog } from '../../../src/embedded/zookeeper/raft/log.ts';
-import { createProgress } from '../../../src/embedded/zookeeper/raft/progress.ts';
+import { createFollowerProgress } from '../../../src/embedded/zookeeper/raft/progress.ts';
 import { createRaft } from '../../../src/embedded/zookeeper/raft/state.ts';
 import { createWorld } from './simulation.ts';
 
@@ -132,8 +132,8 @@ describe('consensus in a simulated world', () => {
   test.each([
     ['is replaced', 0, 2],
     ['keeps its place where the others know that the machine is busy', 1000, 1],
-  ])('a leader that could not run for a while %s', (_, patience, elections) => {
-    const world = createWorld({ ...calm, seed: 5, servers: 3, patience });
+  ])('a leader that could not run for a while %s', (_, lagAllowanceMs, elections) => {
+    const world = createWorld({ ...calm, seed: 5, servers: 3, lagAllowanceMs });
     world.run(1000);
     world.starve(world.nodes.find((node) => node.raft.role === 'leader')!, 900);
     world.run(3000);
@@ -168,7 +168,7 @@ test('an entry of an earlier term is not committed because a majority has it (fi
       random: Math.random,
     }),
     role: 'leader' as const,
-    followers: new Map([2, 3, 4, 5].map((peer) => [peer, createProgress(3, 0, true)])),
+    followers: new Map([2, 3, 4, 5].map((peer) => [peer, createFollowerProgress(3, 0, true)])),
   };
   for (const peer of [2, 3]) step(leader, peer, { type: 'appendReply', term: 4, ok: true, match: 2 }, 0);
   expect(leader.commit).toBe(1);
@@ -207,7 +207,7 @@ test("a follower that has lost an entry doesn't count for its majority any more"
   const leader = {
     ...serverOfFive(),
     role: 'leader' as const,
-    followers: new Map([2, 3, 4, 5].map((peer) => [peer, createProgress(3, 0, true)])),
+    followers: new Map([2, 3, 4, 5].map((peer) => [peer, createFollowerProgress(3, 0, true)])),
   };
   const acknowledge = (peer: number) => step(leader, peer, { type: 'appendReply', term: 1, ok: true, match: 3 }, 0);
   acknowledge(2);

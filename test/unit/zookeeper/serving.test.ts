@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parseZooConfig } from '../../../src/embedded/zookeeper/config.ts';
 import { claimDataFolder } from '../../../src/embedded/zookeeper/identity.ts';
-import { createLinks } from '../../../src/embedded/zookeeper/peers/links.ts';
+import { createPeerLinks } from '../../../src/embedded/zookeeper/peers/links.ts';
 import type { RaftMessage } from '../../../src/embedded/zookeeper/raft/messages.ts';
 import { createReplica, listen, start, stop } from '../../../src/embedded/zookeeper/replica/replica.ts';
 import { type Command, encodeCommand } from '../../../src/embedded/zookeeper/state/commands.ts';
-import { silentLogger } from '../../../src/support/logger.ts';
-import { createNetwork } from '../../../src/support/network.ts';
-import { withResolvers } from '../../../src/support/settle.ts';
+import { withResolvers } from '../../../src/support/async/promises.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 import { freePorts } from '../../support/real-zookeeper.ts';
 
@@ -21,7 +21,7 @@ async function startFollower() {
   const servers = [1, 2].map((id) => `server.${id}=127.0.0.1:${ports[id - 1]}:${ports[id + 1]}`);
   const lines = ['tickTime=500', 'initLimit=20', 'syncLimit=10', `dataDir=${folder}`, ...servers];
   const config = parseZooConfig(lines.join('\n'), () => '1');
-  const common = { clock: createManualClock(), network: createNetwork(), log: silentLogger };
+  const common = { clock: createManualClock(), network: createNetwork(), log: noLogger };
   const connected = withResolvers();
   const serves = withResolvers<bigint[]>();
   let onAcknowledged = () => {};
@@ -38,7 +38,7 @@ async function startFollower() {
     onLeading() {},
     onTouched() {},
   });
-  const leader = createLinks({
+  const leader = createPeerLinks({
     ...common,
     self: config.peers[1]!,
     others: [config.peers[0]!],

@@ -3,8 +3,8 @@
  * forget what wasn't saved, and servers that crash: all from one seed, so that a failing run can be repeated.
  */
 import {
-  applicable,
-  compact,
+  compactLog,
+  lastApplicableIndex,
   noteSaved,
   peerConnected,
   peerDisconnected,
@@ -12,10 +12,10 @@ import {
   takeOutput,
   tick,
 } from '../../../src/embedded/zookeeper/raft/core.ts';
-import { propose, provideSnapshot } from '../../../src/embedded/zookeeper/raft/leader.ts';
+import { proposeEntry, provideSnapshot } from '../../../src/embedded/zookeeper/raft/leader.ts';
 import { createRaftLog, type RaftLog } from '../../../src/embedded/zookeeper/raft/log.ts';
 import type { Entry, Envelope } from '../../../src/embedded/zookeeper/raft/messages.ts';
-import { createRaft, type Position, type Raft, type Save } from '../../../src/embedded/zookeeper/raft/state.ts';
+import { createRaft, type LogPosition, type Raft, type Save } from '../../../src/embedded/zookeeper/raft/state.ts';
 
 export interface WorldOptions {
   seed: number;
@@ -36,7 +36,7 @@ export interface WorldOptions {
   /** Entries after which a server replaces its log by a snapshot. */
   snapshotEvery: number;
   /** What the servers add to their limits for a busy machine, milliseconds; default 0. */
-  patience?: number;
+  lagAllowanceMs?: number;
 }
 
 interface Disk {
@@ -46,7 +46,7 @@ interface Disk {
   snapshot: Buffer | undefined;
   entries: Entry[];
   /** What its log had before it was damaged. */
-  lost: Position | undefined;
+  lost: LogPosition | undefined;
 }
 
 interface Node {
@@ -148,7 +148,7 @@ export function createWorld(options: WorldOptions): World {
       lost: node.disk.lost,
       commit: node.disk.base.index,
       heartbeatMs,
-      electionMs: electionMs + (options.patience ?? 0),
+      electionMs: electionMs + (options.lagAllowanceMs ?? 0),
       quickElectionMs: [5, 25],
       random,
     });
@@ -258,7 +258,7 @@ export function createWorld(options: WorldOptions): World {
   };
 
   const apply = (node: Node) => {
-    while (node.applied.index < applicable(node.raft) && node.log.firstIndex <= node.applied.index + 1) {
+    while (node.applied.index < lastApplicableIndex(node.raft) && node.log.firstIndex <= node.applied.index + 1) {
       const index = node.applied.index + 1;
       const entry = node.log.entryAt(index);
       const hash = entry.data.reduce((sum, byte) => (Math.imul(sum, 31) + byte) | 0, node.applied.hash + entry.term);
@@ -269,13 +269,14 @@ export function createWorld(options: WorldOptions): World {
         fail(`state machine safety: server ${node.id} applied another entry ${index}`);
     }
     const since = node.applied.index - node.disk.base.index;
-    if (since < options.snapshotEvery || node.unsaved.length > 0 || applicable(node.raft) < node.applied.index) return;
+    if (since < options.snapshotEvery || node.unsaved.length > 0 || lastApplicableIndex(node.raft) < node.applied.index)
+      return;
     const { index } = node.applied;
     const term = node.log.termAt(index)!;
     node.disk.entries = node.disk.entries.slice(index - node.disk.base.index);
     node.disk.base = { index, term };
     node.disk.snapshot = Buffer.from(JSON.stringify(node.applied));
-    compact(node.raft, index - 2);
+    compactLog(node.raft, index - 2);
   };
 
   /** Entries are lost from some place on. */
@@ -348,7 +349,7 @@ export function createWorld(options: WorldOptions): World {
   const proposeAll = (text: string): boolean => {
     let accepted = false;
     for (const node of nodes)
-      if (node.up && time >= node.heldUntil && propose(node.raft, Buffer.from(text)) !== undefined) {
+      if (node.up && time >= node.heldUntil && proposeEntry(node.raft, Buffer.from(text)) !== undefined) {
         accepted = true;
         settle(node);
       }

@@ -16,8 +16,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Save } from '../../../src/embedded/zookeeper/raft/state.ts';
 import { decodeState } from '../../../src/embedded/zookeeper/state/snapshot.ts';
 import { DataError } from '../../../src/embedded/zookeeper/storage/data-error.ts';
-import { encodeFrameOf } from '../../../src/embedded/zookeeper/storage/frames.ts';
-import { type Recovered, recover } from '../../../src/embedded/zookeeper/storage/recover.ts';
+import { encodeLogFrame } from '../../../src/embedded/zookeeper/storage/frames.ts';
+import { type Recovered, recoverFromDisk } from '../../../src/embedded/zookeeper/storage/recover.ts';
 import { openStorage, type Storage } from '../../../src/embedded/zookeeper/storage/storage.ts';
 
 let folder: string;
@@ -81,7 +81,7 @@ describe('the log on disk', () => {
     await first.entries(1, 3);
     await first.entries(4, 2, 5);
     await first.storage.close();
-    const again = recover(folder, folder);
+    const again = recoverFromDisk(folder, folder);
     expect(again).toMatchObject({ term: 5, votedFor: 1, snapshot: undefined, warnings: [] });
     expect(again.log.lastTerm).toBe(5);
     expect(texts(again)).toEqual(['entry 1', 'entry 2', 'entry 3', 'entry 4', 'entry 5']);
@@ -93,7 +93,7 @@ describe('the log on disk', () => {
       await entries(from, 2);
       await storage.close();
     }
-    expect(recover(folder, folder).log.lastIndex).toBe(10);
+    expect(recoverFromDisk(folder, folder).log.lastIndex).toBe(10);
   });
 
   test("replaces entries that a new leader doesn't have", async () => {
@@ -101,7 +101,7 @@ describe('the log on disk', () => {
     await entries(1, 5, 1);
     await entries(3, 1, 2);
     await storage.close();
-    expect(texts(recover(folder, folder))).toEqual(['entry 1', 'entry 2', 'entry 3']);
+    expect(texts(recoverFromDisk(folder, folder))).toEqual(['entry 1', 'entry 2', 'entry 3']);
   });
 
   test('combines many saves into one write', async () => {
@@ -111,7 +111,7 @@ describe('the log on disk', () => {
     await storage.close();
     const added = readFileSync(logFile()).subarray(before);
     expect(added.indexOf('ZKF1', 1)).toBe(-1);
-    expect(recover(folder, folder).log.lastIndex).toBe(50);
+    expect(recoverFromDisk(folder, folder).log.lastIndex).toBe(50);
   });
 
   test('truncated at any byte, has every write that was complete before that', async () => {
@@ -128,7 +128,7 @@ describe('the log on disk', () => {
       rmSync(copy, { recursive: true, force: true });
       mkdirSync(copy);
       writeFileSync(join(copy, 'log.00000001'), whole.subarray(0, length));
-      const recovered = recover(copy, copy);
+      const recovered = recoverFromDisk(copy, copy);
       const finished = sizes.filter((size) => size <= length).length - 1;
       expect(recovered.log.lastIndex, `cut at ${length}`).toBe(Math.max(0, finished) * 2);
       expect(recovered.term, `cut at ${length}`).toBe(Math.max(0, finished));
@@ -136,7 +136,7 @@ describe('the log on disk', () => {
       const next = disk(copy);
       await next.entries(recovered.log.lastIndex + 1, 1, 9);
       await next.storage.close();
-      expect(recover(copy, copy)).toMatchObject({ term: 9 });
+      expect(recoverFromDisk(copy, copy)).toMatchObject({ term: 9 });
     }
   });
 
@@ -146,7 +146,7 @@ describe('the log on disk', () => {
     await storage.close();
     const whole = readFileSync(logFile());
     const lastFrame = whole.lastIndexOf('ZKF1');
-    const expected = texts(recover(folder, folder));
+    const expected = texts(recoverFromDisk(folder, folder));
     const copy = join(folder, 'copy');
     for (let at = 0; at < whole.length; at++) {
       rmSync(copy, { recursive: true, force: true });
@@ -155,10 +155,10 @@ describe('the log on disk', () => {
       damaged[at]! ^= 0x41;
       writeFileSync(join(copy, 'log.00000001'), damaged);
       if (at < lastFrame) {
-        expect(() => recover(copy, copy), `byte ${at}`).toThrow(DataError);
+        expect(() => recoverFromDisk(copy, copy), `byte ${at}`).toThrow(DataError);
         expect(readFileSync(join(copy, 'log.00000001')).equals(damaged), `byte ${at}`).toBe(true);
       } else {
-        const recovered = recover(copy, copy);
+        const recovered = recoverFromDisk(copy, copy);
         expect(texts(recovered), `byte ${at}`).toEqual(expected.slice(0, -2));
         expect(recovered.warnings).toHaveLength(1);
       }
@@ -169,12 +169,12 @@ describe('the log on disk', () => {
     const { storage, entries } = disk();
     await entries(1, 3);
     await storage.close();
-    const frame = encodeFrameOf([{ kind: 'state', term: 2, votedFor: 1 }]);
+    const frame = encodeLogFrame([{ kind: 'state', term: 2, votedFor: 1 }]);
     frame[12] = 99;
     frame.writeUInt32BE(crc32(frame.subarray(12), frame.length - 12), 8);
     appendFileSync(logFile(), frame);
     const before = readFileSync(logFile());
-    expect(() => recover(folder, folder, { hasPeers: true })).toThrow(
+    expect(() => recoverFromDisk(folder, folder, { hasPeers: true })).toThrow(
       /Start the cluster with the devcluster that wrote/,
     );
     expect(readFileSync(logFile())).toEqual(before);
@@ -186,7 +186,7 @@ describe('the log on disk', () => {
     await storage.close();
     const first = readFileSync(join(folder, 'log.00000001'));
     writeFileSync(join(folder, 'log.00000001'), first.subarray(0, first.length - 1));
-    expect(() => recover(folder, folder)).toThrow(/damaged at byte \d+.*Nothing was changed/s);
+    expect(() => recoverFromDisk(folder, folder)).toThrow(/damaged at byte \d+.*Nothing was changed/s);
   });
 
   test('can be repaired by the commands in the error, up to the damage', async () => {
@@ -198,19 +198,19 @@ describe('the log on disk', () => {
     writeFileSync(join(folder, 'log.00000002'), second);
     let message = '';
     try {
-      recover(folder, folder);
+      recoverFromDisk(folder, folder);
     } catch (error) {
       message = (error as Error).message;
     }
     execFileSync('sh', ['-c', /`(.*)`/.exec(message)![1]!]);
-    expect(recover(folder, folder).log.lastIndex).toBeGreaterThan(2);
+    expect(recoverFromDisk(folder, folder).log.lastIndex).toBeGreaterThan(2);
   });
 
   test('of a server with peers loses the entries after the damage, and remembers how far it went', async () => {
     const { storage, entries } = disk(folder, { segmentBytes: 150 });
     for (let i = 0; i < 8; i++) await entries(i * 2 + 1, 2, i + 1);
     await storage.close();
-    const expected = texts(recover(folder, folder));
+    const expected = texts(recoverFromDisk(folder, folder));
     const names = readdirSync(folder);
     const last = readFileSync(join(folder, names.at(-1)!)).lastIndexOf('ZKF1');
     const copy = join(folder, 'copy');
@@ -236,7 +236,7 @@ describe('the log on disk', () => {
         expect(second.recovered.log.lastIndex, what).toBe(log.lastIndex + 1);
         second.forgetLoss();
         await second.close();
-        const third = recover(copy, copy);
+        const third = recoverFromDisk(copy, copy);
         expect(third, what).toMatchObject({ term: 9, loss: undefined });
         expect(readdirSync(copy).filter((each) => !each.startsWith('log.') || each.endsWith('.damaged'))).toEqual([]);
       }
@@ -250,12 +250,12 @@ describe('snapshots', () => {
     for (let i = 0; i < 10; i++) {
       await entries(i * 3 + 1, 3);
       const index = i * 3 + 2;
-      await storage.saveSnapshot({ index, lastTerm: 1, pieces: [Buffer.from('state at '), Buffer.from(`${index}`)] });
+      await storage.saveSnapshot({ index, lastTerm: 1, chunks: [Buffer.from('state at '), Buffer.from(`${index}`)] });
     }
     await storage.close();
     expect(readdirSync(folder).filter((name) => name.startsWith('snapshot'))).toHaveLength(2);
     expect(readdirSync(folder).filter((name) => name.startsWith('log.')).length).toBeLessThan(5);
-    const recovered = recover(folder, folder);
+    const recovered = recoverFromDisk(folder, folder);
     expect(recovered.snapshot?.data.toString()).toBe('state at 29');
     expect(recovered.log.lastIndex).toBe(30);
     expect(recovered.log.termAt(29)).toBe(1);
@@ -264,27 +264,27 @@ describe('snapshots', () => {
   test('that are incomplete when the server stops are ignored', async () => {
     const { storage, entries } = disk();
     await entries(1, 3);
-    let pieces = 0;
+    let chunks = 0;
     function* endless() {
       for (;;) {
-        pieces++;
+        chunks++;
         yield Buffer.alloc(1000);
       }
     }
-    const saved = storage.saveSnapshot({ index: 2, lastTerm: 1, pieces: endless() });
+    const saved = storage.saveSnapshot({ index: 2, lastTerm: 1, chunks: endless() });
     await storage.close();
-    const written = pieces;
+    const written = chunks;
     await expect(saved).rejects.toThrow('stopped');
     expect(readdirSync(folder).filter((name) => name.startsWith('snapshot'))).toEqual([]);
-    expect(recover(folder, folder).log.lastIndex).toBe(3);
-    expect(pieces).toBe(written);
+    expect(recoverFromDisk(folder, folder).log.lastIndex).toBe(3);
+    expect(chunks).toBe(written);
   });
 
   test('that are damaged are replaced by the previous one', async () => {
     const { storage, entries } = disk(folder, { segmentBytes: 100 });
     for (let i = 0; i < 4; i++) {
       await entries(i * 3 + 1, 3);
-      await storage.saveSnapshot({ index: i * 3 + 2, lastTerm: 1, pieces: [Buffer.from(`state at ${i * 3 + 2}`)] });
+      await storage.saveSnapshot({ index: i * 3 + 2, lastTerm: 1, chunks: [Buffer.from(`state at ${i * 3 + 2}`)] });
     }
     await storage.close();
     const newest = readdirSync(folder)
@@ -296,7 +296,7 @@ describe('snapshots', () => {
       const damaged = Buffer.from(bytes);
       damaged[at]! ^= 0x10;
       writeFileSync(join(folder, newest), damaged);
-      const recovered = recover(folder, folder);
+      const recovered = recoverFromDisk(folder, folder);
       expect(recovered.snapshot?.index, `byte ${at}`).toBe(8);
       expect(recovered.log.lastIndex).toBe(12);
       expect(recovered.warnings[0]).toContain('damaged');
@@ -310,7 +310,7 @@ describe('snapshots', () => {
     await install(100, 7);
     await entries(101, 2, 7);
     await storage.close();
-    expect(texts(recover(folder, folder))).toEqual(['entry 101', 'entry 102']);
+    expect(texts(recoverFromDisk(folder, folder))).toEqual(['entry 101', 'entry 102']);
     const whole = readFileSync(logFile());
     for (let length = before.length; length <= whole.length; length++) {
       const copy = join(folder, 'copy');
@@ -324,7 +324,7 @@ describe('snapshots', () => {
       expect([100, 102]).toContain(log.lastIndex);
       await next.entries(log.lastIndex + 1, 1, 8);
       await next.storage.close();
-      expect(recover(copy, copy).log.lastIndex).toBe(log.lastIndex + 1);
+      expect(recoverFromDisk(copy, copy).log.lastIndex).toBe(log.lastIndex + 1);
     }
   });
 
@@ -332,11 +332,11 @@ describe('snapshots', () => {
     const { storage, entries } = disk(folder, { segmentBytes: 100, hasPeers: true });
     for (const index of [1, 2]) {
       await entries(index, 1);
-      await storage.saveSnapshot({ index, lastTerm: 1, pieces: [Buffer.from([0, 0, 0, 99])] });
+      await storage.saveSnapshot({ index, lastTerm: 1, chunks: [Buffer.from([0, 0, 0, 99])] });
     }
     await storage.close();
     const files = readdirSync(folder);
-    const start = () => recover(folder, folder, { useSnapshot: decodeState, hasPeers: true });
+    const start = () => recoverFromDisk(folder, folder, { useSnapshot: decodeState, hasPeers: true });
     expect(start).toThrow(/Start the cluster with the devcluster that wrote it/);
     expect(readdirSync(folder)).toEqual(files);
   });
@@ -345,10 +345,10 @@ describe('snapshots', () => {
     const { storage, entries } = disk(folder, { segmentBytes: 100 });
     for (let i = 0; i < 6; i++) {
       await entries(i * 3 + 1, 3);
-      await storage.saveSnapshot({ index: i * 3 + 2, lastTerm: 1, pieces: [Buffer.alloc(4)] });
+      await storage.saveSnapshot({ index: i * 3 + 2, lastTerm: 1, chunks: [Buffer.alloc(4)] });
     }
     await storage.close();
     for (const name of readdirSync(folder)) if (name.startsWith('snapshot')) rmSync(join(folder, name));
-    expect(() => recover(folder, folder)).toThrow(/are missing/);
+    expect(() => recoverFromDisk(folder, folder)).toThrow(/are missing/);
   });
 });

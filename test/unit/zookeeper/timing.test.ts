@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { createHostClock } from '../../../src/embedded/zookeeper/host-clock.ts';
-import { createSessionTimes } from '../../../src/embedded/zookeeper/server/sessions.ts';
+import { createRunningTimeClock } from '../../../src/embedded/zookeeper/running-time-clock.ts';
+import { createSessionDeadlines } from '../../../src/embedded/zookeeper/server/sessions.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
 describe('the running-time clock', () => {
   const setUp = () => {
     const clock = createManualClock();
     const late: number[] = [];
-    const host = createHostClock(clock, 250, (ms) => late.push(ms));
+    const host = createRunningTimeClock(clock, 250, (ms) => late.push(ms));
     return { clock, host, late };
   };
 
@@ -31,7 +31,7 @@ describe('the running-time clock', () => {
   test('never decreases', () => {
     const clock = createManualClock();
     const seen: number[] = [];
-    const host = createHostClock(clock, 250, () => seen.push(host.now()));
+    const host = createRunningTimeClock(clock, 250, () => seen.push(host.now()));
     for (const ms of [100, 300, 370, 380, 1000, 10, 700]) {
       clock.sleep(ms);
       seen.push(host.now());
@@ -83,7 +83,7 @@ describe('the running-time clock', () => {
 
 describe('the timeout of a session', () => {
   test('expires once, after the negotiated time without activity', () => {
-    const times = createSessionTimes();
+    const times = createSessionDeadlines();
     times.touch(1n, 1000, 0);
     times.touch(2n, 3000, 0);
     times.touch(1n, 1000, 600);
@@ -93,17 +93,17 @@ describe('the timeout of a session', () => {
   });
 
   test('is extended while a connected server may still report its clients', () => {
-    const times = createSessionTimes();
+    const times = createSessionDeadlines();
     times.touch(1n, 1000, 0, 1);
     times.touch(2n, 1000, 0, 2);
-    const patience = (server: number | undefined) => (server === 1 ? 500 : 0);
-    expect(times.takeExpired(1000, patience)).toEqual([2n]);
-    expect(times.takeExpired(1499, patience)).toEqual([]);
-    expect(times.takeExpired(1500, patience)).toEqual([1n]);
+    const gracePeriodFor = (server: number | undefined) => (server === 1 ? 500 : 0);
+    expect(times.takeExpired(1000, gracePeriodFor)).toEqual([2n]);
+    expect(times.takeExpired(1499, gracePeriodFor)).toEqual([]);
+    expect(times.takeExpired(1500, gracePeriodFor)).toEqual([1n]);
   });
 
   test('restarts for all sessions under a new leader', () => {
-    const times = createSessionTimes();
+    const times = createSessionDeadlines();
     times.touch(9n, 10, 0);
     times.startAll([{ id: 1n, timeoutMs: 1000 }], 5000);
     expect(times.takeExpired(5999)).toEqual([]);

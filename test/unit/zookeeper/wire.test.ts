@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../../../src/embedded/zookeeper/peers/wire.ts';
-import { encodeFrameOf, type LogRecord, readSegment } from '../../../src/embedded/zookeeper/storage/frames.ts';
+import { encodeLogFrame, type LogRecord, readSegment } from '../../../src/embedded/zookeeper/storage/frames.ts';
 import { JuteError, JuteReader } from '../../../src/protocols/zookeeper/jute.ts';
 import { entry, index, peerMessage } from '../../fuzz/peer-messages.ts';
 
@@ -104,7 +104,7 @@ describe('frames of the log', () => {
   test('are read as they were written, up to an incomplete one', () => {
     fc.assert(
       fc.property(fc.array(fc.array(record, { minLength: 1 }), { minLength: 1 }), fc.nat(), (frames, cut) => {
-        const bytes = frames.map((records) => encodeFrameOf(records));
+        const bytes = frames.map((records) => encodeLogFrame(records));
         const whole = Buffer.concat(bytes);
         expect(readSegment(whole)).toEqual({
           records: frames.flat(),

@@ -1,15 +1,15 @@
 import type { ActivityEntry, ChangeActivity } from '../../../protocols/marathon/activity.ts';
 import { instancesOf } from '../core/instances.ts';
-import type { Marathon } from '../core/state.ts';
+import type { MarathonState } from '../core/state.ts';
 import type { Instance } from '../model/instance.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
 
 /** A version counts as working once one of its tasks has been up for this long, whatever happens later. */
-export const provenMs = 60_000;
+export const provenUptimeMs = 60_000;
 /** A task counts as up after this time, which is how long `deploy` waits for a task without a health check. */
-const stayUpMs = 1000;
+const minUptimeMs = 1000;
 /** After this many crashes, a running task may be about to crash too, so it has to stay up for longer. */
-const loopCrashes = 2;
+const crashLoopThreshold = 2;
 
 /**
  * Returns why a version of an app has failed, judging by its crashes and its current instances, or undefined if it
@@ -17,8 +17,8 @@ const loopCrashes = 2;
  * @param entries the app's entries in the activity log
  * @param change the version's deployment, given if the version is being replaced; never coming up is a failure then
  */
-export function failureOf(
-  marathon: Marathon,
+export function diagnoseVersionFailure(
+  marathon: MarathonState,
   spec: RunSpec,
   entries: readonly ActivityEntry[],
   change?: ChangeActivity,
@@ -28,39 +28,39 @@ export function failureOf(
   const isUnfinished = change?.state === 'running' || change?.state === 'cancelled';
   if (crashes.length === 0 && !isUnfinished) return undefined;
   const longest = Math.max(0, ...crashes.map(({ upMs }) => upMs));
-  const isLoop = crashes.reduce((sum, { count }) => sum + count, 0) >= loopCrashes;
-  const neededMs = isLoop ? Math.min(provenMs, Math.max(stayUpMs, 2 * longest)) : stayUpMs;
+  const isLoop = crashes.reduce((sum, { count }) => sum + count, 0) >= crashLoopThreshold;
+  const neededMs = isLoop ? Math.min(provenUptimeMs, Math.max(minUptimeMs, 2 * longest)) : minUptimeMs;
   // A rollback gives its own, later version to the instances that it keeps, so they say nothing about this version.
   const instances = instancesOf(marathon, spec.id).filter(
     ({ appVersion }) => appVersion >= version && appVersion <= spec.version,
   );
   const running = instances.filter(({ condition }) => condition === 'Running');
   const isUp = (instance: Instance) => upMsOf(marathon, spec, instance) >= (crashes.length > 0 ? neededMs : 1);
-  if (longest >= provenMs || running.some(isUp)) return undefined;
+  if (longest >= provenUptimeMs || running.some(isUp)) return undefined;
   if (crashes.length > 0) return crashes.at(-1)?.message;
-  if (running.some((instance) => ageOf(marathon, instance) >= stayUpMs)) return 'never became healthy';
-  const isRefused = (marathon.queue.get(spec.id)?.record.unused ?? 0) > 0;
-  const waits = instances.length > 0 && instances.every(({ condition }) => condition === 'Scheduled');
-  return waits && isRefused ? 'no node could run it' : undefined;
+  if (running.some((instance) => ageOf(marathon, instance) >= minUptimeMs)) return 'never became healthy';
+  const hasDeclinedOffers = (marathon.queue.get(spec.id)?.record.unused ?? 0) > 0;
+  const areAllQueued = instances.length > 0 && instances.every(({ condition }) => condition === 'Scheduled');
+  return areAllQueued && hasDeclinedOffers ? 'no node could run it' : undefined;
 }
 
 /**
  * Returns the uptime that this leader has observed. Time without a leader or with an unreachable agent doesn't count,
  * because the task may have ended at any point of it.
  */
-export function observedUpMs(marathon: Marathon, spec: RunSpec, instance: Instance): number {
+export function observedUpMs(marathon: MarathonState, spec: RunSpec, instance: Instance): number {
   const now = marathon.sources.now();
-  const awayMs = instance.unreachableSince === undefined ? 0 : now - Date.parse(instance.unreachableSince);
-  return Math.max(0, Math.min(upMsOf(marathon, spec, instance), now - marathon.electedAt) - awayMs);
+  const unreachableMs = instance.unreachableSince === undefined ? 0 : now - Date.parse(instance.unreachableSince);
+  return Math.max(0, Math.min(upMsOf(marathon, spec, instance), now - marathon.electedAt) - unreachableMs);
 }
 
 /** How long an instance's task has run; 0 if it has a health check and has never passed it. */
-function upMsOf(marathon: Marathon, spec: RunSpec, instance: Instance): number {
+function upMsOf(marathon: MarathonState, spec: RunSpec, instance: Instance): number {
   const isChecked = isPod(spec) ? spec.containers.some(({ healthCheck }) => healthCheck) : spec.healthChecks.length > 0;
   const hasPassed = marathon.health.get(instance.id)?.results.every((result) => result?.firstSuccess !== undefined);
   return isChecked && !instance.healthy && !hasPassed ? 0 : ageOf(marathon, instance);
 }
 
-function ageOf({ sources }: Marathon, { activeSince }: Instance): number {
+function ageOf({ sources }: MarathonState, { activeSince }: Instance): number {
   return activeSince === undefined ? 0 : Math.max(1, Math.round(sources.now() - Date.parse(activeSince)));
 }

@@ -35,7 +35,10 @@ export const activityLimits = {
  */
 const foldWithinMs = 15 * 60_000;
 
-export function createLog(stored: readonly ActivityEntry[], given: Pick<ActivityLog, 'now' | 'onChange'>): ActivityLog {
+export function createActivityLog(
+  stored: readonly ActivityEntry[],
+  given: Pick<ActivityLog, 'now' | 'onChange'>,
+): ActivityLog {
   const log: ActivityLog = { ...given, entries: new Map(), size: stored.length, revision: 0 };
   for (const entry of stored) {
     log.entries.set(appOfEntry(entry), [...entriesOf(log, appOfEntry(entry)), entry]);
@@ -48,20 +51,27 @@ export function entriesOf(log: ActivityLog, app: PathId): readonly ActivityEntry
   return log.entries.get(app) ?? [];
 }
 
-export function add<T extends ActivityContent>(log: ActivityLog, content: T, at = timeOf(log)): T & ActivityEntry {
+export function addEntry<T extends ActivityContent>(
+  log: ActivityLog,
+  content: T,
+  at = currentLogTime(log),
+): T & ActivityEntry {
   const app = appOfEntry(content);
   const revision = nextRevision(log);
   const entry = { id: revision, revision, at, ...content } as T & ActivityEntry;
   const all = [...entriesOf(log, app), entry];
-  const alike = all.filter((each) => 'count' in each === 'count' in entry);
-  put(log, app, alike.length > activityLimits.perApp ? all.filter((each) => each !== alike[0]) : all);
-  if (content.type === 'removal' || log.size > activityLimits.total) evict(log);
+  const sameKind = all.filter((each) => 'count' in each === 'count' in entry);
+  setEntries(log, app, sameKind.length > activityLimits.perApp ? all.filter((each) => each !== sameKind[0]) : all);
+  if (content.type === 'removal' || log.size > activityLimits.total) evictEntries(log);
   return entry;
 }
 
 /** Adds a crash or a failed health check, or increases the count of a recent entry with the same message. */
-export function addRepeat(log: ActivityLog, content: Once<CrashActivity> | Once<HealthActivity>): void {
-  const at = timeOf(log);
+export function addOrCountEntry(
+  log: ActivityLog,
+  content: SingleOccurrence<CrashActivity> | SingleOccurrence<HealthActivity>,
+): void {
+  const at = currentLogTime(log);
   const same = entriesOf(log, content.app)
     .filter((each) => 'count' in each)
     .findLast(
@@ -71,39 +81,39 @@ export function addRepeat(log: ActivityLog, content: Once<CrashActivity> | Once<
         withoutIds(each.message) === withoutIds(content.message) &&
         log.now() - Date.parse(each.at) < foldWithinMs,
     );
-  if (!same) return void add(log, { ...content, count: 1, firstAt: at }, at);
+  if (!same) return void addEntry(log, { ...content, count: 1, firstAt: at }, at);
   const { id, count, firstAt } = same;
   const entry: ActivityEntry = { id, revision: nextRevision(log), at, ...content, count: count + 1, firstAt };
   if (entry.type === 'crash' && same.type === 'crash') entry.upMs = Math.max(entry.upMs, same.upMs);
-  put(log, content.app, [...entriesOf(log, content.app).filter((each) => each !== same), entry]);
+  setEntries(log, content.app, [...entriesOf(log, content.app).filter((each) => each !== same), entry]);
 }
 
-type Once<T> = Omit<T, 'count' | 'firstAt'>;
+type SingleOccurrence<T> = Omit<T, 'count' | 'firstAt'>;
 
 /** Gives a modified entry a new revision, and has it saved. */
-export function touch(log: ActivityLog, entry: ActivityEntry): void {
+export function markEntryChanged(log: ActivityLog, entry: ActivityEntry): void {
   entry.revision = nextRevision(log);
   log.onChange(appOfEntry(entry));
 }
 
-export function clear(log: ActivityLog, group: PathId): void {
-  for (const app of [...log.entries.keys()]) if (isWithin(app, group)) put(log, app, []);
+export function clearEntries(log: ActivityLog, group: PathId): void {
+  for (const app of [...log.entries.keys()]) if (isWithin(app, group)) setEntries(log, app, []);
 }
 
 /** Enforces the limits. Removed apps are evicted first, then the oldest entries of the apps that have the most. */
-function evict(log: ActivityLog): void {
+function evictEntries(log: ActivityLog): void {
   const lastOf = (entries: ActivityEntry[]) => entries.at(-1)!;
   const removed = [...log.entries].filter(([, entries]) => lastOf(entries).type === 'removal');
   removed.sort(([, a], [, b]) => lastOf(b).id - lastOf(a).id);
   while (removed.length > activityLimits.removedApps || (removed.length > 1 && log.size > activityLimits.total))
-    put(log, removed.pop()![0], []);
+    setEntries(log, removed.pop()![0], []);
   while (log.size > activityLimits.total) {
     const [app, entries] = [...log.entries].reduce((a, b) => (b[1].length > a[1].length ? b : a));
-    put(log, app, entries.slice(1));
+    setEntries(log, app, entries.slice(1));
   }
 }
 
-function put(log: ActivityLog, app: PathId, entries: ActivityEntry[]): void {
+function setEntries(log: ActivityLog, app: PathId, entries: ActivityEntry[]): void {
   log.size += entries.length - entriesOf(log, app).length;
   if (entries.length > 0) log.entries.set(app, entries);
   else log.entries.delete(app);
@@ -119,7 +129,7 @@ function nextRevision(log: ActivityLog): number {
   return log.revision;
 }
 
-export function timeOf(log: ActivityLog): string {
+export function currentLogTime(log: ActivityLog): string {
   return new Date(log.now()).toISOString();
 }
 

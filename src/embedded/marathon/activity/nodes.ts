@@ -1,4 +1,4 @@
-import { type ActivityLog, add } from './log.ts';
+import { type ActivityLog, addEntry } from './log.ts';
 
 /**
  * Records in the activity log when nodes are lost and when they return. Mesos tells a framework only the id of a lost
@@ -23,25 +23,25 @@ export interface AgentList {
   recovered_slaves?: { id: string }[];
 }
 
-const mostNodes = 200;
+const maxNodes = 200;
 
 /**
  * Notes that a node is present, and adds an entry if it was lost.
  * @returns whether the known nodes need saving
  */
-export function recordPresent(log: ActivityLog, nodes: KnownNodes, name: string, node: KnownNode): boolean {
+export function recordNodePresent(log: ActivityLog, nodes: KnownNodes, name: string, node: KnownNode): boolean {
   const known = nodes.get(name);
-  if (known?.lostAt !== undefined) add(log, { type: 'node-back', node: name });
+  if (known?.lostAt !== undefined) addEntry(log, { type: 'node-back', node: name });
   else if (known?.agentId === node.agentId && known.address === node.address) return false;
-  if (known || nodes.size < mostNodes) nodes.set(name, node);
+  if (known || nodes.size < maxNodes) nodes.set(name, node);
   return true;
 }
 
-export function recordLost(log: ActivityLog, nodes: KnownNodes, isLost: (agentId: string) => boolean): boolean {
+export function recordNodesLost(log: ActivityLog, nodes: KnownNodes, isLost: (agentId: string) => boolean): boolean {
   const lost = [...nodes].filter(([, { agentId, lostAt }]) => lostAt === undefined && isLost(agentId));
   for (const [name, node] of lost) {
     node.lostAt = log.now();
-    add(log, { type: 'node-lost', node: name });
+    addEntry(log, { type: 'node-lost', node: name });
   }
   return lost.length > 0;
 }
@@ -50,15 +50,18 @@ export function recordLost(log: ActivityLog, nodes: KnownNodes, isLost: (agentId
 export function recordAgents(log: ActivityLog, nodes: KnownNodes, list: AgentList, isComplete: boolean): boolean {
   const { slaves, recovered_slaves: awaited = [] } = list;
   const present = slaves.filter(({ active }) => active);
-  const news = present.map(({ id, pid, hostname, attributes }) =>
-    recordPresent(log, nodes, String(attributes?.node ?? hostname), { agentId: id, address: pid.split('@')[1] ?? '' }),
+  const changes = present.map(({ id, pid, hostname, attributes }) =>
+    recordNodePresent(log, nodes, String(attributes?.node ?? hostname), {
+      agentId: id,
+      address: pid.split('@')[1] ?? '',
+    }),
   );
   const listed = new Set([...slaves, ...awaited].map(({ id }) => id));
-  return (isComplete && recordLost(log, nodes, (id) => !listed.has(id))) || news.includes(true);
+  return (isComplete && recordNodesLost(log, nodes, (id) => !listed.has(id))) || changes.includes(true);
 }
 
 /** Returns the delay until the next poll for lost nodes, which grows with their absence. Undefined if none is lost. */
-export function nextLookMs(nodes: KnownNodes, now: number): number | undefined {
-  const away = [...nodes.values()].flatMap(({ lostAt }) => (lostAt === undefined ? [] : now - lostAt));
-  return away.length > 0 ? Math.min(60_000, Math.max(2000, Math.min(...away) / 10)) : undefined;
+export function computeAgentPollDelay(nodes: KnownNodes, now: number): number | undefined {
+  const lostForMs = [...nodes.values()].flatMap(({ lostAt }) => (lostAt === undefined ? [] : now - lostAt));
+  return lostForMs.length > 0 ? Math.min(60_000, Math.max(2000, Math.min(...lostForMs) / 10)) : undefined;
 }

@@ -1,7 +1,7 @@
 import {
   type ActivityEntry,
   type ActivityQuery,
-  byTime,
+  compareActivityByTime,
   lastLinePath,
   matchesQuery,
 } from '../../../protocols/marathon/activity.ts';
@@ -10,36 +10,43 @@ import type { PathId } from '../../../protocols/marathon/types.ts';
 import { type AgentTasks, listRunningTaskIds } from '../../../protocols/mesos/agent-state.ts';
 import type { SchedulerEvent } from '../../../protocols/mesos/types.ts';
 import type { StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
-import type { Cancel, Clock } from '../../../support/clock.ts';
-import { coalesce } from '../../../support/coalesce.ts';
+import { coalesce } from '../../../support/async/coalesce.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { httpCall } from '../../../support/http-client.ts';
-import type { Logger } from '../../../support/logger.ts';
-import type { Network } from '../../../support/network.ts';
-import type { Change } from '../core/changes.ts';
-import { definitionOf } from '../core/specs.ts';
-import type { Marathon } from '../core/state.ts';
+import { httpCall } from '../../../support/http/client.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Network } from '../../../support/net/network.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
+import type { GroupChange } from '../core/changes.ts';
+import { runSpecOf } from '../core/specs.ts';
+import type { MarathonState } from '../core/state.ts';
 import type { EventContent } from '../events.ts';
 import type { DeploymentPlan } from '../model/deployment-plan.ts';
-import { type Instance, launchOf } from '../model/instance.ts';
+import { type Instance, launchIdOf } from '../model/instance.ts';
 import { isDraining } from '../model/status.ts';
 import {
-  forgetStaleStates,
+  clearStaleDeploymentStates,
+  markVersionWorked,
   nodeNameOf,
   recordChange,
   recordDeploymentEnd,
-  recordFailure,
   recordHealth,
   recordStatus,
-  recordWorked,
+  updateVersionFailure,
 } from './apps.ts';
-import { type ActivityLog, add, clear, createLog, entriesOf, touch } from './log.ts';
-import { type AgentList, type KnownNodes, nextLookMs, recordAgents, recordLost, recordPresent } from './nodes.ts';
+import { type ActivityLog, addEntry, clearEntries, createActivityLog, entriesOf, markEntryChanged } from './log.ts';
+import {
+  type AgentList,
+  computeAgentPollDelay,
+  type KnownNodes,
+  recordAgents,
+  recordNodePresent,
+  recordNodesLost,
+} from './nodes.ts';
 import { type StoredActivity, saveActivity } from './store.ts';
 
 /** Fills and saves the activity log while this Marathon leads. It only observes: scheduling never waits for it. */
-export interface Recorder {
-  onChange(plan: DeploymentPlan, change: Change): void;
+export interface ActivityRecorder {
+  onChange(plan: DeploymentPlan, change: GroupChange): void;
   onEvent(event: EventContent): void;
   onMesosEvent(event: SchedulerEvent): void;
   /** Brings the entries that the query selects up to date, and passes the changes to the writer. */
@@ -54,7 +61,7 @@ export interface Recorder {
 interface RecorderOptions {
   stored: StoredActivity;
   writer: Pick<StateWriter, 'put' | 'remove'>;
-  marathon: () => Marathon;
+  marathon: () => MarathonState;
   /** `host:port` of this Marathon. */
   address: string;
   /** Returns `host:port` of the master that Marathon is subscribed to. */
@@ -65,16 +72,16 @@ interface RecorderOptions {
   log: Logger;
 }
 
-interface State extends RecorderOptions {
+interface RecorderState extends RecorderOptions {
   readonly activity: ActivityLog;
   readonly nodes: KnownNodes;
   readonly unsaved: Set<PathId>;
   /** The apps with a crashed task whose last line of output hasn't been fetched yet. */
   readonly crashed: Set<PathId>;
-  readonly timers: { save?: Cancel | undefined; look?: Cancel | undefined };
+  readonly timers: { save?: Cancel | undefined; poll?: Cancel | undefined };
   readonly closed: AbortController;
   readonly save: () => Promise<void>;
-  readonly look: () => Promise<void>;
+  readonly poll: () => Promise<void>;
   /** Monotonic milliseconds. */
   subscribedAt: number;
   /** The last task that Mesos reported as drained. Marathon's own event, which follows at once, lacks that reason. */
@@ -84,10 +91,10 @@ interface State extends RecorderOptions {
 /** Entries are saved together, so that a crash loop or a large deployment causes few writes. */
 const saveAfterMs = 500;
 /** The time that agents get to register with a master before its list counts as complete. */
-const registerMs = 5000;
+const agentRegistrationMs = 5000;
 const requestTimeoutMs = 1000;
 
-export function createRecorder(options: RecorderOptions): Recorder {
+export function createActivityRecorder(options: RecorderOptions): ActivityRecorder {
   const { stored, clock, log, marathon } = options;
   // A fault here must not affect scheduling.
   const report = (error: unknown) => log.warn('recording activity failed', { error: messageOf(error) });
@@ -100,39 +107,41 @@ export function createRecorder(options: RecorderOptions): Recorder {
         report(error);
       }
     };
-  const state: State = {
+  const state: RecorderState = {
     ...options,
-    activity: createLog(stored.entries.splice(0), { now: clock.now, onChange: (app) => saveSoon(state, app) }),
+    activity: createActivityLog(stored.entries.splice(0), { now: clock.now, onChange: (app) => saveSoon(state, app) }),
     nodes: stored.nodes,
     unsaved: new Set(),
     crashed: new Set(),
     timers: {},
     closed: new AbortController(),
-    save: coalesce(() => addLinesAndSave(state).catch(report)),
-    look: coalesce(() => lookAtAgents(state).catch(report)),
+    save: coalesce(() => fetchLastLinesAndSave(state).catch(report)),
+    poll: coalesce(() => pollAgents(state).catch(report)),
     subscribedAt: Number.POSITIVE_INFINITY,
   };
   const { activity } = state;
   recordLeader(activity, 'marathon', options.address);
   return {
     onChange: guarded((plan, change) => recordChange(activity, marathon(), plan, change)),
-    onEvent: guarded((event) => takeEvent(state, event)),
-    onMesosEvent: guarded((event) => takeMesosEvent(state, event)),
+    onEvent: guarded((event) => recordMarathonEvent(state, event)),
+    onMesosEvent: guarded((event) => recordMesosEvent(state, event)),
     async update({ app = '/', type }) {
       for (const spec of marathon().specs.values())
-        if (isWithin(spec.id, app)) recordFailure(activity, marathon(), spec, false);
-      if (app === '/' && type === undefined) await state.look();
+        if (isWithin(spec.id, app)) updateVersionFailure(activity, marathon(), spec, false);
+      if (app === '/' && type === undefined) await state.poll();
       await state.save();
     },
     read: (query) =>
-      [...activity.entries.values()].flatMap((all) => all.filter((entry) => matchesQuery(entry, query))).sort(byTime),
+      [...activity.entries.values()]
+        .flatMap((all) => all.filter((entry) => matchesQuery(entry, query)))
+        .sort(compareActivityByTime),
     clear(group) {
-      clear(activity, group);
-      write(state);
+      clearEntries(activity, group);
+      writeUnsaved(state);
     },
     close() {
       guarded(recordUptimes)(state);
-      write(state);
+      writeUnsaved(state);
       state.closed.abort();
       for (const cancel of Object.values(state.timers)) cancel?.();
     },
@@ -140,14 +149,14 @@ export function createRecorder(options: RecorderOptions): Recorder {
 }
 
 /** Marks the versions that have run long enough, because the next leader only counts uptime that it has observed. */
-function recordUptimes({ activity, marathon }: State): void {
+function recordUptimes({ activity, marathon }: RecorderState): void {
   for (const instance of marathon().instances.values()) {
-    const spec = definitionOf(marathon(), instance);
-    if (spec) recordWorked(activity, marathon(), spec, instance);
+    const spec = runSpecOf(marathon(), instance);
+    if (spec) markVersionWorked(activity, marathon(), spec, instance);
   }
 }
 
-function takeEvent(state: State, event: EventContent): void {
+function recordMarathonEvent(state: RecorderState, event: EventContent): void {
   const { activity, marathon, crashed, drainedTaskId, log } = state;
   if (event.eventType === 'status_update_event' && recordStatus(activity, marathon(), event, drainedTaskId))
     crashed.add(event.appId);
@@ -160,57 +169,60 @@ function takeEvent(state: State, event: EventContent): void {
 }
 
 /** Queries the instance's agent for whether the task runs. If the agent's address is unknown, it is assumed to run. */
-async function isRunningOnAgent(state: State, instance: Instance): Promise<boolean> {
+async function isRunningOnAgent(state: RecorderState, instance: Instance): Promise<boolean> {
   const agent = [...state.nodes.values()].find(({ agentId }) => agentId === instance.placement?.agentId);
   if (!agent) return true;
   const tasks = await getJson<AgentTasks>(state, `http://${agent.address}/state`);
-  return listRunningTaskIds(tasks ?? {}).includes(launchOf(instance) ?? '');
+  return listRunningTaskIds(tasks ?? {}).includes(launchIdOf(instance) ?? '');
 }
 
-function takeMesosEvent(state: State, event: SchedulerEvent): void {
+function recordMesosEvent(state: RecorderState, event: SchedulerEvent): void {
   const { activity, nodes } = state;
   if (event.type === 'UPDATE' && isDraining(event.update.status))
     state.drainedTaskId = event.update.status.task_id.value;
   if (event.type === 'SUBSCRIBED') {
     const master = state.master();
     if (master !== undefined) recordLeader(activity, 'mesos-master', master);
-    forgetStaleStates(activity, state.marathon());
+    clearStaleDeploymentStates(activity, state.marathon());
     state.subscribedAt = state.clock.monotonic();
-    lookAfter(state, registerMs);
+    scheduleAgentPoll(state, agentRegistrationMs);
   } else if (event.type === 'FAILURE' && !event.failure.executor_id) {
-    recordLost(activity, nodes, (id) => id === event.failure.agent_id?.value);
-    lookAfter(state, nextLookMs(nodes, activity.now()) ?? registerMs);
+    recordNodesLost(activity, nodes, (id) => id === event.failure.agent_id?.value);
+    scheduleAgentPoll(state, computeAgentPollDelay(nodes, activity.now()) ?? agentRegistrationMs);
   } else if (event.type === 'OFFERS')
     for (const { agent_id, attributes = [], hostname, url } of event.offers.offers) {
       const node = { agentId: agent_id.value, address: `${url?.address.ip ?? hostname}:${url?.address.port}` };
-      if (url && recordPresent(activity, nodes, nodeNameOf(attributes, hostname), node)) saveSoon(state, '/');
+      if (url && recordNodePresent(activity, nodes, nodeNameOf(attributes, hostname), node)) saveSoon(state, '/');
     }
 }
 
 function recordLeader(activity: ActivityLog, component: 'marathon' | 'mesos-master', address: string): void {
   const last = entriesOf(activity, '/').findLast((entry) => entry.type === 'leader' && entry.component === component);
-  if (last?.type !== 'leader' || last.address !== address) add(activity, { type: 'leader', component, address });
+  if (last?.type !== 'leader' || last.address !== address) addEntry(activity, { type: 'leader', component, address });
 }
 
-function lookAfter(state: State, ms: number | undefined): void {
-  state.timers.look?.();
-  if (ms !== undefined && !state.closed.signal.aborted) state.timers.look = state.clock.after(ms, state.look);
+function scheduleAgentPoll(state: RecorderState, ms: number | undefined): void {
+  state.timers.poll?.();
+  if (ms !== undefined && !state.closed.signal.aborted) state.timers.poll = state.clock.after(ms, state.poll);
 }
 
-async function lookAtAgents(state: State): Promise<void> {
+async function pollAgents(state: RecorderState): Promise<void> {
   const { activity, nodes, clock, subscribedAt } = state;
   const master = state.master();
   if (master === undefined) return;
-  const earlyMs = subscribedAt + registerMs - clock.monotonic();
+  const earlyMs = subscribedAt + agentRegistrationMs - clock.monotonic();
   const { revision } = activity;
   const list = await getJson<AgentList>(state, `http://${master}/slaves`);
   // A list that was requested before a node was lost would wrongly report the node as back.
   const isStale = entriesOf(activity, '/').some((entry) => entry.revision > revision);
   if (list && !isStale && recordAgents(activity, nodes, list, earlyMs <= 0)) saveSoon(state, '/');
-  lookAfter(state, earlyMs > 0 ? Math.min(earlyMs, registerMs) : nextLookMs(nodes, activity.now()));
+  scheduleAgentPoll(
+    state,
+    earlyMs > 0 ? Math.min(earlyMs, agentRegistrationMs) : computeAgentPollDelay(nodes, activity.now()),
+  );
 }
 
-function saveSoon(state: State, app: PathId): void {
+function saveSoon(state: RecorderState, app: PathId): void {
   state.unsaved.add(app);
   if (!state.closed.signal.aborted) state.timers.save ??= state.clock.after(saveAfterMs, state.save);
 }
@@ -219,7 +231,7 @@ function saveSoon(state: State, app: PathId): void {
  * Fetches the last line of output of each recently crashed task, and saves the log. The agent chooses and redacts the
  * line, because only agents know the values of secrets.
  */
-async function addLinesAndSave(state: State): Promise<void> {
+async function fetchLastLinesAndSave(state: RecorderState): Promise<void> {
   const { activity, nodes, crashed, timers } = state;
   // Block new timers during this run. If each slow run triggered another, saving would never end, and neither would the
   // requests that wait for it.
@@ -232,21 +244,21 @@ async function addLinesAndSave(state: State): Promise<void> {
     recent.map(async (entry) => {
       const agent = [...nodes.values()].find(({ agentId }) => agentId === entry.agentId);
       const query = `task=${encodeURIComponent(entry.taskId)}`;
-      const answer =
+      const response =
         agent && (await getJson<{ line?: string }>(state, `http://${agent.address}${lastLinePath}?${query}`));
       // The entry is replaced if another task has crashed meanwhile.
       const current = entriesOf(activity, entry.app).find(({ id }) => id === entry.id);
-      if (typeof answer?.line !== 'string' || current?.type !== 'crash') return;
-      current.line = answer.line;
-      touch(activity, current);
+      if (typeof response?.line !== 'string' || current?.type !== 'crash') return;
+      current.line = response.line;
+      markEntryChanged(activity, current);
     }),
   );
   timers.save = undefined;
-  write(state);
+  writeUnsaved(state);
   for (const app of crashed) saveSoon(state, app);
 }
 
-function write({ unsaved, writer, activity, nodes, closed, log }: State): void {
+function writeUnsaved({ unsaved, writer, activity, nodes, closed, log }: RecorderState): void {
   if (closed.signal.aborted) return;
   for (const app of unsaved)
     try {
@@ -258,9 +270,9 @@ function write({ unsaved, writer, activity, nodes, closed, log }: State): void {
 }
 
 /** Returns undefined unless status 200 arrives in time. For example, upstream agents have no route for last lines. */
-async function getJson<T>({ network, clock, closed }: State, url: string): Promise<T | undefined> {
+async function getJson<T>({ network, clock, closed }: RecorderState, url: string): Promise<T | undefined> {
   try {
-    const timeoutMs = requestTimeoutMs + clock.patience();
+    const timeoutMs = requestTimeoutMs + clock.lagAllowanceMs();
     const reply = await httpCall(url, { agent: network.httpAgent, timeoutMs, signal: closed.signal });
     return reply.status === 200 ? (JSON.parse(reply.body.toString('utf8')) as T) : undefined;
   } catch {

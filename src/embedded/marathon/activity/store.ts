@@ -1,9 +1,9 @@
 import type { ActivityEntry } from '../../../protocols/marathon/activity.ts';
-import { safePath } from '../../../protocols/marathon/definition/path-id.ts';
+import { toSafePath } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import type { StateReader } from '../../../protocols/zookeeper/state/access.ts';
 import type { StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
-import { isObject } from '../../../support/is-object.ts';
+import { isObject } from '../../../support/values/is-object.ts';
 import { readDocument } from '../store/tree.ts';
 import type { KnownNode, KnownNodes } from './nodes.ts';
 
@@ -13,7 +13,7 @@ import type { KnownNode, KnownNodes } from './nodes.ts';
  */
 const folder = 'activity';
 
-interface Document {
+interface ActivityDocument {
   entries: readonly ActivityEntry[];
   /** Only in the cluster's document. */
   nodes?: [string, KnownNode][];
@@ -49,12 +49,12 @@ export function saveActivity(
   nodes: KnownNodes,
 ): void {
   // No app's name begins with an underscore.
-  if (app === '/') writer.put(`${folder}/_cluster`, { entries, nodes: [...nodes] } satisfies Document);
-  else if (entries.length > 0) writer.put(`${folder}/${safePath(app)}`, { entries } satisfies Document);
-  else writer.remove(`${folder}/${safePath(app)}`);
+  if (app === '/') writer.put(`${folder}/_cluster`, { entries, nodes: [...nodes] } satisfies ActivityDocument);
+  else if (entries.length > 0) writer.put(`${folder}/${toSafePath(app)}`, { entries } satisfies ActivityDocument);
+  else writer.remove(`${folder}/${toSafePath(app)}`);
 }
 
-function isDocument(json: unknown): json is Document {
+function isDocument(json: unknown): json is ActivityDocument {
   if (!isObject(json)) return false;
   const { entries, nodes = [] } = json;
   const isNode = (node: unknown) => Array.isArray(node) && typeof node[0] === 'string' && isObject(node[1]);

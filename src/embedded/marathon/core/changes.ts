@@ -1,29 +1,29 @@
 import { parentOf } from '../../../protocols/marathon/definition/path-id.ts';
-import { good, type Problem, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
+import { okResult, type Problem, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
 import type { PathId, Timestamp } from '../../../protocols/marathon/types.ts';
-import { uuidFrom } from '../../../support/random.ts';
-import type { InParts } from '../../../support/turns.ts';
-import { type DeploymentPlan, planDeployment, planErrors, planJson } from '../model/deployment-plan.ts';
+import type { Interruptible } from '../../../support/async/time-slices.ts';
+import { uuidFrom } from '../../../support/values/random.ts';
+import { type DeploymentPlan, planDeployment, planJson, validatePlan } from '../model/deployment-plan.ts';
 import { type Group, validateRoot } from '../model/group.ts';
-import { assignServicePorts } from '../model/ports.ts';
 import { isApp, type RunSpec } from '../model/run-spec.ts';
+import { assignServicePorts } from '../model/service-ports.ts';
 import { isUpgrade, stampVersions } from '../model/versions.ts';
-import { addDeployment, cancelDeployments, conflictsOf } from './deployments.ts';
+import { addDeployment, cancelDeployments, findConflictingDeployments } from './deployments.ts';
 import { describeFramework } from './framework.ts';
 import { instancesOf, putInstance } from './instances.ts';
-import { definitionOf, replaceRoot, type SpecChanges } from './specs.ts';
-import type { Marathon } from './state.ts';
+import { replaceRoot, runSpecOf, type SpecChanges } from './specs.ts';
+import type { MarathonState } from './state.ts';
 
 /**
  * Turns a requested change of the tree of groups, apps and pods into a deployment: the change is planned, checked
  * against the running deployments, and stored. The deployment begins once ZooKeeper has it.
  */
 
-export interface Change {
+export interface GroupChange {
   /** The app or group that was changed, for the events. */
   readonly id: PathId;
   /** Computes the desired tree. Versions and service ports are assigned afterwards. */
-  readonly apply: (root: Group, now: Timestamp) => Result<Group> | InParts<Result<Group>>;
+  readonly apply: (root: Group, now: Timestamp) => Result<Group> | Interruptible<Result<Group>>;
   /** Cancels running deployments that lock the same apps. */
   readonly force?: boolean;
   /** Whether the change restores earlier definitions. Only the activity log uses this. */
@@ -37,34 +37,34 @@ export interface Change {
 }
 
 /** Returns a version that is later than every version of the tree so far, even if the clock was set back. */
-export function nextVersion({ root, sources }: Marathon): Timestamp {
+export function nextVersion({ root, sources }: MarathonState): Timestamp {
   return new Date(Math.max(sources.now(), Date.parse(root.version) + 1)).toISOString();
 }
 
 /** Plans the deployment for a change, without changing anything yet. */
-export function* planChange(marathon: Marathon, change: Change): InParts<Result<DeploymentPlan>> {
+export function* planChange(marathon: MarathonState, change: GroupChange): Interruptible<Result<DeploymentPlan>> {
   const { root: from, options, sources } = marathon;
   const version = nextVersion(marathon);
-  const made = change.apply(from, version);
-  const wanted = 'next' in made ? yield* made : made;
-  if (!wanted.ok) return wanted;
+  const applied = change.apply(from, version);
+  const desired = 'next' in applied ? yield* applied : applied;
+  if (!desired.ok) return desired;
   yield;
-  const withPorts = yield* assignServicePorts(from, wanted.value, options);
+  const withPorts = yield* assignServicePorts(from, desired.value, options);
   if (!withPorts.ok) return withPorts;
   yield;
   const to = { ...stampVersions(from, withPorts.value, version), version };
   yield;
   const treeErrors = validateRoot(to);
-  if (treeErrors.length > 0) return refused(problems.notValid(treeErrors));
+  if (treeErrors.length > 0) return toRejection(problems.notValid(treeErrors));
   yield;
   const { sentenced } = change;
   const plan = planDeployment(from, to, { id: uuidFrom(sources.random), version, ...(sentenced && { sentenced }) });
   yield;
-  const errors = planErrors(plan);
-  return errors.length > 0 ? refused(problems.notValid(errors)) : good(plan);
+  const errors = validatePlan(plan);
+  return errors.length > 0 ? toRejection(problems.notValid(errors)) : okResult(plan);
 }
 
-function refused(problem: Problem): { readonly ok: false; readonly problem: Problem } {
+function toRejection(problem: Problem): { readonly ok: false; readonly problem: Problem } {
   return { ok: false, problem };
 }
 
@@ -73,10 +73,10 @@ function refused(problem: Problem): { readonly ok: false; readonly problem: Prob
  * and no other change may start before it returns.
  * @throws DocumentTooLarge
  */
-export function* makeChange(marathon: Marathon, change: Change): InParts<Result<DeploymentPlan>> {
+export function* submitChange(marathon: MarathonState, change: GroupChange): Interruptible<Result<DeploymentPlan>> {
   const version = nextVersion(marathon);
-  const result = yield* prepare(marathon, change);
-  if (result.ok) accept(marathon, change, result.value);
+  const result = yield* prepareChange(marathon, change);
+  if (result.ok) commitChange(marathon, change, result.value);
   else
     marathon.effects.publish({
       eventType: 'group_change_failed',
@@ -87,34 +87,40 @@ export function* makeChange(marathon: Marathon, change: Change): InParts<Result<
   return result;
 }
 
-function* prepare(marathon: Marathon, change: Change): InParts<Result<DeploymentPlan>> {
+function* prepareChange(marathon: MarathonState, change: GroupChange): Interruptible<Result<DeploymentPlan>> {
   const { maxRunningDeployments } = marathon.options;
   if (marathon.deployments.size >= maxRunningDeployments) {
     marathon.counters.deploymentsDismissed++;
-    return refused(problems.tooManyDeployments(maxRunningDeployments));
+    return toRejection(problems.tooManyDeployments(maxRunningDeployments));
   }
   const planned = yield* planChange(marathon, change);
   if (!planned.ok) return planned;
-  const conflicts = [...conflictsOf(marathon, planned.value)].map(({ plan }) => plan.id);
+  const conflicts = [...findConflictingDeployments(marathon, planned.value)].map(({ plan }) => plan.id);
   if (conflicts.length > 0 && !change.force) {
     const locked = problems.locked(conflicts);
     const { message: reason } = locked.body;
     const { id } = planned.value;
     marathon.effects.publish({ eventType: 'deployment_failed', id, plan: planJson(planned.value), reason });
-    return refused(locked);
+    return toRejection(locked);
   }
   // Encode the documents now, so that a change that is too large to store fails before the state is modified.
   yield* marathon.effects.store.prepare(planned.value);
   return planned;
 }
 
-function accept(marathon: Marathon, { id, purpose, sentenced = {} }: Change, plan: DeploymentPlan): void {
+function commitChange(
+  marathon: MarathonState,
+  { id, purpose, sentenced = {} }: GroupChange,
+  plan: DeploymentPlan,
+): void {
   const superseded = addDeployment(marathon, plan);
   const difference = replaceRoot(marathon, plan);
-  marathon.effects.store.saveChange(plan, difference, sentenced, (id, version) => isInUse(marathon, id, version));
+  marathon.effects.store.saveChange(plan, difference, sentenced, (id, version) =>
+    isVersionInUse(marathon, id, version),
+  );
   if (purpose === 'rollback') for (const spec of difference.changed) adoptInstances(marathon, spec);
   cancelDeployments(marathon, superseded, `superseded by deployment ${plan.id}`);
-  announceHealthChecks(marathon, difference);
+  publishHealthCheckChanges(marathon, difference);
   const { framework } = marathon;
   const isNewRole = difference.changed.some(({ role }) => !framework.roles.includes(role));
   if (isNewRole && framework.subscribedAt !== undefined)
@@ -126,9 +132,9 @@ function accept(marathon: Marathon, { id, purpose, sentenced = {} }: Change, pla
  * Gives the new version to running instances that already have the same definition, so that a rollback doesn't replace
  * them.
  */
-function adoptInstances(marathon: Marathon, spec: RunSpec): void {
+function adoptInstances(marathon: MarathonState, spec: RunSpec): void {
   for (const instance of instancesOf(marathon, spec.id)) {
-    const launched = definitionOf(marathon, instance);
+    const launched = runSpecOf(marathon, instance);
     // `runSpecOf` returns the current definition if the instance's own is unknown, which proves nothing.
     const isSame = launched !== undefined && launched !== spec && !isUpgrade(launched, spec);
     if (isSame && instance.goal === 'Running' && instance.condition === 'Running')
@@ -137,7 +143,7 @@ function adoptInstances(marathon: Marathon, spec: RunSpec): void {
 }
 
 /** Whether a version of an app, or of the root (`/`), is still needed. */
-function isInUse(marathon: Marathon, id: PathId, version: Timestamp): boolean {
+function isVersionInUse(marathon: MarathonState, id: PathId, version: Timestamp): boolean {
   if (id !== '/')
     return [...(marathon.instancesByApp.get(id)?.values() ?? [])].some(({ appVersion }) => appVersion === version);
   return [...marathon.deployments.values()].some(
@@ -146,7 +152,7 @@ function isInUse(marathon: Marathon, id: PathId, version: Timestamp): boolean {
 }
 
 /** Publishes which health checks were added and removed. */
-function announceHealthChecks({ effects }: Marathon, { changed, removed }: SpecChanges): void {
+function publishHealthCheckChanges({ effects }: MarathonState, { changed, removed }: SpecChanges): void {
   for (const app of changed.filter(isApp))
     if (app.version === app.versionInfo.lastConfigChangeAt)
       for (const healthCheck of app.healthChecks)

@@ -1,13 +1,13 @@
 import type { DeploymentInfo, PathId } from '../../../protocols/marathon/types.ts';
 import { affectedApps, type DeploymentPlan, deploymentInfo, planJson } from '../model/deployment-plan.ts';
-import { beginRestart, type Decision, decideRestart, decideScale, decideStop } from '../model/rolling.ts';
+import { beginRestart, type DeploymentDecision, decideRestart, decideScale, decideStop } from '../model/rolling.ts';
 import type { RunSpec } from '../model/run-spec.ts';
-import { resetDelay } from './delays.ts';
 import { instancesOf, startInstances } from './instances.ts';
-import { decommission, retire } from './kills.ts';
+import { decommissionInstances, stopOrDecommissionInstances } from './kills.ts';
+import { resetLaunchDelay } from './launch-delays.ts';
 import { readinessResults, unwatchReadiness, watchReadiness } from './readiness.ts';
-import { forgetOldSpecs } from './specs.ts';
-import type { Deployment, Marathon, OpenAction } from './state.ts';
+import { pruneOldSpecs } from './specs.ts';
+import type { MarathonState, OpenAction, RunningDeployment } from './state.ts';
 
 /**
  * Runs deployments step by step. A deployment locks the apps that it changes, so several can run in parallel.
@@ -15,26 +15,29 @@ import type { Deployment, Marathon, OpenAction } from './state.ts';
  */
 
 /** One decision kills at most this many instances. The next decision follows at once. */
-const portion = 100;
+const maxKillsPerDecision = 100;
 
 /**
  * Adds a deployment and locks its apps; `beginDeployment` starts it.
  * @returns the conflicting deployments, which the caller cancels
  */
-export function addDeployment(marathon: Marathon, plan: DeploymentPlan): ReadonlySet<Deployment> {
-  const superseded = conflictsOf(marathon, plan);
-  const deployment: Deployment = { plan, json: planJson(plan), apps: affectedApps(plan), progress: undefined };
+export function addDeployment(marathon: MarathonState, plan: DeploymentPlan): ReadonlySet<RunningDeployment> {
+  const superseded = findConflictingDeployments(marathon, plan);
+  const deployment: RunningDeployment = { plan, json: planJson(plan), apps: affectedApps(plan), progress: undefined };
   marathon.deployments.set(plan.id, deployment);
   for (const app of deployment.apps) marathon.locks.set(app, deployment);
   return superseded;
 }
 
 /** The running deployments that change any of the plan's apps. */
-export function conflictsOf(marathon: Marathon, plan: DeploymentPlan): ReadonlySet<Deployment> {
+export function findConflictingDeployments(
+  marathon: MarathonState,
+  plan: DeploymentPlan,
+): ReadonlySet<RunningDeployment> {
   return new Set(affectedApps(plan).flatMap((app) => marathon.locks.get(app) ?? []));
 }
 
-export function beginDeployment(marathon: Marathon, id: string): void {
+export function beginDeployment(marathon: MarathonState, id: string): void {
   const deployment = marathon.deployments.get(id);
   if (!deployment || deployment.progress) return;
   const { plan, apps } = deployment;
@@ -43,7 +46,7 @@ export function beginDeployment(marathon: Marathon, id: string): void {
 }
 
 /** Begins the step `first`, or the next one after it that has actions to wait for. */
-function beginStep(marathon: Marathon, deployment: Deployment, first: number): void {
+function beginStep(marathon: MarathonState, deployment: RunningDeployment, first: number): void {
   const { plan } = deployment;
   for (let step = first; step <= plan.steps.length; step++) {
     const { actions } = plan.steps[step - 1]!;
@@ -55,29 +58,29 @@ function beginStep(marathon: Marathon, deployment: Deployment, first: number): v
     };
     publishStep(marathon, deployment, 'deployment_info');
     for (const { action, app } of open) {
-      if (action === 'RestartApplication') resetDelay(marathon, app);
+      if (action === 'RestartApplication') resetLaunchDelay(marathon, app);
       if (action !== 'StopApplication') watchReadiness(marathon, app);
       marathon.pending.decisions.add(app.id);
     }
     if (open.length > 0) return;
     publishStep(marathon, deployment, 'deployment_step_success');
   }
-  end(marathon, deployment, undefined);
+  endDeployment(marathon, deployment, undefined);
 }
 
 /** Kills and starts instances of an app as its deployment requires, and begins the next step when all apps are done. */
-export function decide(marathon: Marathon, appId: PathId): void {
+export function advanceDeployment(marathon: MarathonState, appId: PathId): void {
   const deployment = marathon.locks.get(appId);
   const open = deployment?.progress?.open.get(appId);
   if (!deployment || !open) return;
-  const { kill, start, done } = decisionOf(marathon, open);
+  const { kill, start, done } = decideNextMove(marathon, open);
   const { action, app } = open.action;
   const stops = action === 'StopApplication';
-  const endInstances = stops ? decommission : retire;
-  if (kill.length > 0) endInstances(marathon, kill.slice(0, portion));
+  const endInstances = stops ? decommissionInstances : stopOrDecommissionInstances;
+  if (kill.length > 0) endInstances(marathon, kill.slice(0, maxKillsPerDecision));
   startInstances(marathon, app, start);
   if (!done) return;
-  if (stops) forgetApp(marathon, app);
+  if (stops) cleanUpStoppedApp(marathon, app);
   else unwatchReadiness(marathon, app.id);
   const { step, open: left } = deployment.progress!;
   left.delete(appId);
@@ -86,7 +89,7 @@ export function decide(marathon: Marathon, appId: PathId): void {
   beginStep(marathon, deployment, step + 1);
 }
 
-function decisionOf(marathon: Marathon, open: OpenAction): Decision {
+function decideNextMove(marathon: MarathonState, open: OpenAction): DeploymentDecision {
   const { action } = open;
   const { app } = action;
   const instances = instancesOf(marathon, app.id);
@@ -104,22 +107,26 @@ function decisionOf(marathon: Marathon, open: OpenAction): Decision {
   }
 }
 
-function forgetApp(marathon: Marathon, spec: RunSpec): void {
-  resetDelay(marathon, spec);
+function cleanUpStoppedApp(marathon: MarathonState, spec: RunSpec): void {
+  resetLaunchDelay(marathon, spec);
   marathon.effects.publish({ eventType: 'app_terminated_event', appId: spec.id });
   if (marathon.failures.delete(spec.id)) marathon.effects.store.removeFailure(spec.id);
 }
 
 /** Cancels deployments without undoing what they have done. */
-export function cancelDeployments(marathon: Marathon, deployments: Iterable<Deployment>, reason: string): void {
+export function cancelDeployments(
+  marathon: MarathonState,
+  deployments: Iterable<RunningDeployment>,
+  reason: string,
+): void {
   for (const deployment of deployments) {
     for (const id of deployment.progress?.open.keys() ?? []) unwatchReadiness(marathon, id);
-    end(marathon, deployment, reason);
+    endDeployment(marathon, deployment, reason);
   }
 }
 
 /** @param failure why the deployment was cancelled; undefined if it succeeded */
-function end(marathon: Marathon, deployment: Deployment, failure: string | undefined): void {
+function endDeployment(marathon: MarathonState, deployment: RunningDeployment, failure: string | undefined): void {
   const { plan, json, apps } = deployment;
   const { effects } = marathon;
   marathon.deployments.delete(plan.id);
@@ -138,12 +145,12 @@ function end(marathon: Marathon, deployment: Deployment, failure: string | undef
     });
   }
   if (plan.steps.length > 0) effects.store.removeDeployment(plan.id);
-  forgetOldSpecs(marathon);
+  pruneOldSpecs(marathon);
 }
 
 function publishStep(
-  { effects }: Marathon,
-  { json, progress }: Deployment,
+  { effects }: MarathonState,
+  { json, progress }: RunningDeployment,
   eventType: 'deployment_info' | 'deployment_step_success',
 ): void {
   const step = progress && json.steps[progress.step - 1];
@@ -151,7 +158,7 @@ function publishStep(
 }
 
 /** `GET /v2/deployments` */
-export function deploymentInfos(marathon: Marathon): DeploymentInfo[] {
+export function listDeploymentInfos(marathon: MarathonState): DeploymentInfo[] {
   return [...marathon.deployments.values()].map(({ json, apps, progress }) =>
     deploymentInfo(
       json,

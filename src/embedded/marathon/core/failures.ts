@@ -1,9 +1,9 @@
 import type { TaskStatus } from '../../../protocols/mesos/types.ts';
 import type { Instance } from '../model/instance.ts';
-import { type Marathon, timestamp } from './state.ts';
+import { currentTimestamp, type MarathonState } from './state.ts';
 
 /** Records the failure of an instance's task as the app's last one. */
-export function noteFailure(marathon: Marathon, instance: Instance, status: TaskStatus): void {
+export function recordLastTaskFailure(marathon: MarathonState, instance: Instance, status: TaskStatus): void {
   const slaveId = status.agent_id?.value ?? instance.placement?.agentId;
   const failure = {
     appId: instance.appId,
@@ -11,7 +11,7 @@ export function noteFailure(marathon: Marathon, instance: Instance, status: Task
     message: status.message ?? '',
     state: status.state,
     taskId: status.task_id.value,
-    timestamp: timestamp(marathon),
+    timestamp: currentTimestamp(marathon),
     version: instance.appVersion,
     ...(slaveId === undefined ? {} : { slaveId }),
   };

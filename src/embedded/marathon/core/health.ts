@@ -1,16 +1,22 @@
 import type { AppHealthCheck, Health } from '../../../protocols/marathon/types.ts';
-import { firstPauseMs, longerPause } from '../../../support/first-pauses.ts';
-import { afterFailure, afterSuccess, firstHealth, overall } from '../model/health.ts';
-import { type Instance, isAway, launchOf } from '../model/instance.ts';
+import { firstProbeDelayMs, nextProbeDelay } from '../../../support/async/probe-delays.ts';
+import { afterFailure, afterSuccess, combineHealthResults, initialHealth } from '../model/health.ts';
+import { type Instance, isUnreachable, launchIdOf } from '../model/instance.ts';
 import { healthTarget, isMarathonCheck, probeUrl } from '../model/probe-target.ts';
 import { isPod } from '../model/run-spec.ts';
-import type { ProbeAnswer } from '../probe.ts';
-import { schedule } from './agenda.ts';
-import { noteFailure } from './failures.ts';
+import type { ProbeResult } from '../probe.ts';
+import { recordLastTaskFailure } from './failures.ts';
 import { putInstance } from './instances.ts';
 import { killInstance } from './kills.ts';
-import { definitionOf } from './specs.ts';
-import { type HealthCheckTask, type HealthWatch, type InstanceChange, type Marathon, timestamp } from './state.ts';
+import { runSpecOf } from './specs.ts';
+import {
+  currentTimestamp,
+  type HealthCheckTask,
+  type HealthWatch,
+  type InstanceChange,
+  type MarathonState,
+} from './state.ts';
+import { scheduleTimer } from './timers.ts';
 
 /**
  * Tracks the health of running tasks. Marathon runs HTTP, HTTPS and TCP checks itself; the results of the other checks
@@ -20,25 +26,25 @@ import { type HealthCheckTask, type HealthWatch, type InstanceChange, type Marat
 /** Upstream Marathon waits at most this long before a task's first probe. */
 const firstProbeMs = 5000;
 /** A task that is older than this when its watch begins was taken over from another leader. */
-const freshMs = 1000;
+const maxNewTaskAgeMs = 1000;
 
 /** Returns an instance's results so far, in the order of the app's checks. */
-export function healthOf(marathon: Marathon, instanceId: string): readonly Health[] {
+export function healthOf(marathon: MarathonState, instanceId: string): readonly Health[] {
   return marathon.health.get(instanceId)?.results.filter((result) => result !== undefined) ?? [];
 }
 
 /** Starts the health checks of a task that has begun to run, and stops those of a task that has ended. */
-export function followHealth(marathon: Marathon, { before, after }: InstanceChange): void {
+export function updateHealthWatch(marathon: MarathonState, { before, after }: InstanceChange): void {
   const id = (after ?? before)!.id;
   const taskId = marathon.health.get(id)?.taskId;
   // An unreachable instance isn't probed, but keeps its results.
-  const goesOn = after && after.task?.id === taskId && (after.condition === 'Running' || isAway(after));
-  if (!goesOn) marathon.health.delete(id);
+  const isSameTask = after && after.task?.id === taskId && (after.condition === 'Running' || isUnreachable(after));
+  if (!isSameTask) marathon.health.delete(id);
   if (after?.condition === 'Running' && !marathon.health.has(id)) watchHealth(marathon, after);
 }
 
-function watchHealth(marathon: Marathon, instance: Instance): HealthWatch | undefined {
-  const app = definitionOf(marathon, instance);
+function watchHealth(marathon: MarathonState, instance: Instance): HealthWatch | undefined {
+  const app = runSpecOf(marathon, instance);
   if (!app || isPod(app) || app.healthChecks.length === 0 || !instance.task) return undefined;
   const { sources } = marathon;
   const age = Math.max(0, sources.now() - Date.parse(instance.activeSince ?? instance.since));
@@ -46,7 +52,9 @@ function watchHealth(marathon: Marathon, instance: Instance): HealthWatch | unde
     instanceId: instance.id,
     taskId: instance.task.id,
     app,
-    results: app.healthChecks.map((check) => (isMarathonCheck(check) ? undefined : inherited(marathon, instance))),
+    results: app.healthChecks.map((check) =>
+      isMarathonCheck(check) ? undefined : restoreMesosHealth(marathon, instance),
+    ),
     since: sources.monotonic() - age,
   };
   marathon.health.set(instance.id, watch);
@@ -56,40 +64,42 @@ function watchHealth(marathon: Marathon, instance: Instance): HealthWatch | unde
     const first = Math.min(interval, firstProbeMs);
     // During the grace period failures don't count, and the user is waiting for the first success. So a new task is
     // probed sooner and more often than the interval says.
-    const isEager = age <= freshMs && check.gracePeriodSeconds > 0;
+    const isEager = age <= maxNewTaskAgeMs && check.gracePeriodSeconds > 0;
     // A new leader knows nothing about its tasks' health yet, so it probes them soon, but not all at the same moment.
-    const spread = age > freshMs ? sources.random() * Math.min(interval, 1000) : first;
-    schedule(marathon, isEager ? Math.min(firstPauseMs, first) : spread, {
+    const spread = age > maxNewTaskAgeMs ? sources.random() * Math.min(interval, 1000) : first;
+    scheduleTimer(marathon, isEager ? Math.min(firstProbeDelayMs, first) : spread, {
       do: 'check health',
       watch,
       check: index,
-      eagerMs: isEager ? firstPauseMs : undefined,
+      eagerMs: isEager ? firstProbeDelayMs : undefined,
     });
   }
   return watch;
 }
 
 /** Derives the result of a check that Mesos runs from the instance's stored state. */
-function inherited(marathon: Marathon, { id, healthy }: Instance): Health | undefined {
+function restoreMesosHealth(marathon: MarathonState, { id, healthy }: Instance): Health | undefined {
   if (healthy === undefined) return undefined;
-  const health = firstHealth(id);
-  return healthy ? afterSuccess(health, timestamp(marathon)) : afterFailure(health, timestamp(marathon), '');
+  const health = initialHealth(id);
+  return healthy
+    ? afterSuccess(health, currentTimestamp(marathon))
+    : afterFailure(health, currentTimestamp(marathon), '');
 }
 
 /** Returns the instance if the watched task is still running. */
-function watched(marathon: Marathon, { instanceId, taskId }: HealthWatch): Instance | undefined {
+function findWatchedInstance(marathon: MarathonState, { instanceId, taskId }: HealthWatch): Instance | undefined {
   const instance = marathon.instances.get(instanceId);
   return instance?.condition === 'Running' && instance.task?.id === taskId ? instance : undefined;
 }
 
-export function checkHealth(marathon: Marathon, task: HealthCheckTask): void {
+export function runHealthCheck(marathon: MarathonState, task: HealthCheckTask): void {
   const { watch } = task;
   if (marathon.health.get(watch.instanceId) !== watch) return;
   const check = watch.app.healthChecks[task.check]!;
-  const instance = watched(marathon, watch);
+  const instance = findWatchedInstance(marathon, watch);
   const target = instance && healthTarget(watch.app, instance, check);
   if (!target) {
-    checkLater(marathon, task, false);
+    scheduleNextCheck(marathon, task, false);
     return;
   }
   const httpScheme = check.protocol === 'HTTPS' ? 'https' : 'http';
@@ -101,43 +111,48 @@ export function checkHealth(marathon: Marathon, task: HealthCheckTask): void {
   });
 }
 
-export function judgeHealth(marathon: Marathon, task: HealthCheckTask, answer: ProbeAnswer): void {
+export function handleHealthResult(marathon: MarathonState, task: HealthCheckTask, result: ProbeResult): void {
   const { watch } = task;
   if (marathon.health.get(watch.instanceId) !== watch) return;
   const check = watch.app.healthChecks[task.check]!;
-  const instance = watched(marathon, watch);
-  const ignored = answer.answered ? answer.status < 200 && check.ignoreHttp1xx : answer.unsent;
-  const good = answer.answered && answer.status >= 200 && answer.status < 400;
-  if (instance && good) setHealthy(marathon, instance, judge(marathon, instance, task, undefined));
-  else if (instance && !ignored && !isForgiven(marathon, task))
-    fail(marathon, instance, task, answer.answered ? `HTTP status ${answer.status}` : answer.cause);
-  checkLater(marathon, task, instance !== undefined && good);
+  const instance = findWatchedInstance(marathon, watch);
+  const ignored = result.responded ? result.status < 200 && check.ignoreHttp1xx : result.unsent;
+  const passed = result.responded && result.status >= 200 && result.status < 400;
+  if (instance && passed) setHealthy(marathon, instance, recordHealthResult(marathon, instance, task, undefined));
+  else if (instance && !ignored && !isFailureIgnored(marathon, task))
+    handleFailedCheck(marathon, instance, task, result.responded ? `HTTP status ${result.status}` : result.cause);
+  scheduleNextCheck(marathon, task, instance !== undefined && passed);
 }
 
-function isInGrace(marathon: Marathon, { watch, check }: HealthCheckTask): boolean {
+function isInGracePeriod(marathon: MarathonState, { watch, check }: HealthCheckTask): boolean {
   return marathon.sources.monotonic() - watch.since < watch.app.healthChecks[check]!.gracePeriodSeconds * 1000;
 }
 
-function isForgiven(marathon: Marathon, task: HealthCheckTask): boolean {
-  return task.watch.results[task.check]?.firstSuccess === undefined && isInGrace(marathon, task);
+function isFailureIgnored(marathon: MarathonState, task: HealthCheckTask): boolean {
+  return task.watch.results[task.check]?.firstSuccess === undefined && isInGracePeriod(marathon, task);
 }
 
-function checkLater(marathon: Marathon, task: HealthCheckTask, succeeded: boolean): void {
+function scheduleNextCheck(marathon: MarathonState, task: HealthCheckTask, succeeded: boolean): void {
   const interval = task.watch.app.healthChecks[task.check]!.intervalSeconds * 1000;
-  const next = longerPause(task.eagerMs ?? interval);
-  const isEager = !succeeded && next < interval && isInGrace(marathon, task);
-  schedule(marathon, isEager ? next : interval, { ...task, eagerMs: isEager ? next : undefined });
+  const next = nextProbeDelay(task.eagerMs ?? interval);
+  const isEager = !succeeded && next < interval && isInGracePeriod(marathon, task);
+  scheduleTimer(marathon, isEager ? next : interval, { ...task, eagerMs: isEager ? next : undefined });
 }
 
 /** Records a failed check. A task that has failed too often in a row is killed, so that it is replaced. */
-function fail(marathon: Marathon, instance: Instance, { watch, check: index }: HealthCheckTask, cause: string): void {
+function handleFailedCheck(
+  marathon: MarathonState,
+  instance: Instance,
+  { watch, check: index }: HealthCheckTask,
+  cause: string,
+): void {
   const check: AppHealthCheck = watch.app.healthChecks[index]!;
   const { effects } = marathon;
   const { appId, id } = instance;
   // Upstream Marathon also puts the instance's id into `taskId`.
   effects.publish({ eventType: 'failed_health_check_event', appId, taskId: id, healthCheck: check });
   const before = watch.results[index]?.consecutiveFailures ?? 0;
-  setHealthy(marathon, instance, judge(marathon, instance, { watch, check: index }, cause));
+  setHealthy(marathon, instance, recordHealthResult(marathon, instance, { watch, check: index }, cause));
   if (check.maxConsecutiveFailures === 0 || before < check.maxConsecutiveFailures) return;
   effects.log.info('ending an unhealthy task', { instance: id, cause });
   const slaveId = instance.placement?.agentId;
@@ -151,8 +166,8 @@ function fail(marathon: Marathon, instance: Instance, { watch, check: index }: H
     host: instance.placement?.host ?? '',
     ...(slaveId === undefined ? {} : { slaveId }),
   });
-  noteFailure(marathon, instance, {
-    task_id: { value: launchOf(instance) ?? id },
+  recordLastTaskFailure(marathon, instance, {
+    task_id: { value: launchIdOf(instance) ?? id },
     state: 'TASK_KILLED',
     message: `Task was killed since health check failed. Reason: ${cause}`,
   });
@@ -164,16 +179,16 @@ function fail(marathon: Marathon, instance: Instance, { watch, check: index }: H
  * @param failure undefined when the check succeeded
  * @returns whether the instance is healthy by all of its checks; undefined when that isn't known yet
  */
-function judge(
-  marathon: Marathon,
+function recordHealthResult(
+  marathon: MarathonState,
   instance: Instance,
   { watch: { results }, check: index }: Pick<HealthCheckTask, 'watch' | 'check'>,
   failure: string | undefined,
 ): boolean | undefined {
   const { id, appId, appVersion } = instance;
-  const now = timestamp(marathon);
+  const now = currentTimestamp(marathon);
   const last = results[index];
-  const before = last ?? firstHealth(id);
+  const before = last ?? initialHealth(id);
   const after = failure === undefined ? afterSuccess(before, now) : afterFailure(before, now, failure);
   results[index] = after;
   if (last?.alive !== after.alive)
@@ -184,10 +199,10 @@ function judge(
       version: appVersion,
       alive: after.alive,
     });
-  return overall(results);
+  return combineHealthResults(results);
 }
 
-function setHealthy(marathon: Marathon, instance: Instance, healthy: boolean | undefined): void {
+function setHealthy(marathon: MarathonState, instance: Instance, healthy: boolean | undefined): void {
   if (healthy !== undefined && instance.healthy !== healthy) putInstance(marathon, { ...instance, healthy });
 }
 
@@ -195,10 +210,15 @@ function setHealthy(marathon: Marathon, instance: Instance, healthy: boolean | u
  * Records the result of a check that Mesos runs.
  * @returns whether the instance is healthy by all of its checks
  */
-export function judgeForMesos(marathon: Marathon, instance: Instance, healthy: boolean, message = ''): boolean {
+export function recordMesosHealthResult(
+  marathon: MarathonState,
+  instance: Instance,
+  healthy: boolean,
+  message = '',
+): boolean {
   const existing = marathon.health.get(instance.id);
   const watch = existing ?? (instance.condition === 'Running' ? watchHealth(marathon, instance) : undefined);
   const index = watch?.app.healthChecks.findIndex((check) => !isMarathonCheck(check)) ?? -1;
   if (!watch || index < 0) return healthy;
-  return judge(marathon, instance, { watch, check: index }, healthy ? undefined : message) ?? healthy;
+  return recordHealthResult(marathon, instance, { watch, check: index }, healthy ? undefined : message) ?? healthy;
 }

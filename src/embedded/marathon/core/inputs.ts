@@ -1,35 +1,40 @@
 import type { SchedulerEvent } from '../../../protocols/mesos/types.ts';
-import type { ProbeAnswer } from '../probe.ts';
-import { endDelay } from './delays.ts';
-import { reviveOffers } from './demand.ts';
+import type { ProbeResult } from '../probe.ts';
 import { beginDeployment } from './deployments.ts';
-import { agentLost, reconcile, subscribed } from './framework.ts';
-import { checkHealth, judgeHealth } from './health.ts';
+import { handleAgentLost, handleSubscribed, requestReconciliation } from './framework.ts';
+import { handleHealthResult, runHealthCheck } from './health.ts';
 import { repeatKill } from './kills.ts';
-import { useMatchedOffer } from './launches.ts';
-import { takeOffers } from './offers.ts';
-import { checkReadiness, judgeReadiness } from './readiness.ts';
-import type { AfterStore, AgendaTask, Marathon, Probe } from './state.ts';
-import { takeStatus } from './statuses.ts';
-import { refillTokens } from './tokens.ts';
-import { endOverdue, expunge, giveUp, scaleAll } from './upkeep.ts';
+import { endLaunchDelay } from './launch-delays.ts';
+import { refillLaunchTokens } from './launch-tokens.ts';
+import { acceptMatchedOffer } from './launches.ts';
+import {
+  expungeUnreachableInstances,
+  killOverdueInstances,
+  markUnreachableInactive,
+  scaleAllApps,
+} from './maintenance.ts';
+import { reviveOffers } from './offer-demand.ts';
+import { receiveOffers } from './offers.ts';
+import { handleReadinessResult, runReadinessCheck } from './readiness.ts';
+import type { AfterStoreAction, MarathonState, TaskProbe, TimerTask } from './state.ts';
+import { handleStatusUpdate } from './statuses.ts';
 
 /**
  * Dispatches the core's inputs, except for API requests: the master's events, timers, results of probes, and completed
  * writes to ZooKeeper.
  */
 
-export function takeEvent(marathon: Marathon, event: SchedulerEvent): void {
+export function handleMesosEvent(marathon: MarathonState, event: SchedulerEvent): void {
   const { effects } = marathon;
   switch (event.type) {
     case 'SUBSCRIBED':
-      subscribed(marathon, event.subscribed.framework_id.value, event.subscribed.master_info);
+      handleSubscribed(marathon, event.subscribed.framework_id.value, event.subscribed.master_info);
       break;
     case 'OFFERS':
-      takeOffers(marathon, event.offers.offers);
+      receiveOffers(marathon, event.offers.offers);
       break;
     case 'UPDATE':
-      takeStatus(marathon, event.update.status);
+      handleStatusUpdate(marathon, event.update.status);
       break;
     case 'MESSAGE': {
       const { agent_id, executor_id, data } = event.message;
@@ -43,70 +48,70 @@ export function takeEvent(marathon: Marathon, event: SchedulerEvent): void {
     }
     case 'FAILURE':
       effects.log.info('an agent or executor is gone', { ...event.failure });
-      if (event.failure.agent_id && !event.failure.executor_id) agentLost(marathon, event.failure.agent_id.value);
+      if (event.failure.agent_id && !event.failure.executor_id) handleAgentLost(marathon, event.failure.agent_id.value);
       break;
   }
 }
 
 /** Runs the tasks of all timers that are due. */
-export function wake(marathon: Marathon): void {
-  const { agenda, sources } = marathon;
-  while (agenda[0] && agenda[0].at <= sources.monotonic()) perform(marathon, agenda.shift()!.task);
+export function runDueTimers(marathon: MarathonState): void {
+  const { timers, sources } = marathon;
+  while (timers[0] && timers[0].at <= sources.monotonic()) runTimerTask(marathon, timers.shift()!.task);
 }
 
-function perform(marathon: Marathon, task: AgendaTask): void {
+function runTimerTask(marathon: MarathonState, task: TimerTask): void {
   switch (task.do) {
     case 'refill tokens':
-      refillTokens(marathon);
+      refillLaunchTokens(marathon);
       break;
     case 'revive offers':
       reviveOffers(marathon);
       break;
     case 'end delay':
-      endDelay(marathon, task.key, task.delay);
+      endLaunchDelay(marathon, task.key, task.delay);
       break;
     case 'repeat kill':
       repeatKill(marathon, task.instanceId, task.kill);
       break;
     case 'check health':
-      checkHealth(marathon, task);
+      runHealthCheck(marathon, task);
       break;
     case 'check readiness':
-      checkReadiness(marathon, task);
+      runReadinessCheck(marathon, task);
       break;
     case 'reconcile':
-      reconcile(marathon);
+      requestReconciliation(marathon);
       break;
     case 'scale':
-      scaleAll(marathon);
+      scaleAllApps(marathon);
       break;
     case 'kill overdue':
-      endOverdue(marathon);
+      killOverdueInstances(marathon);
       break;
     case 'expunge':
-      expunge(marathon);
+      expungeUnreachableInstances(marathon);
       break;
     case 'mark inactive':
-      giveUp(marathon, task.instanceId, task.since);
+      markUnreachableInactive(marathon, task.instanceId, task.since);
       break;
   }
 }
 
-export function answered(marathon: Marathon, { for: task }: Probe, answer: ProbeAnswer): void {
-  if (task.do === 'check health') judgeHealth(marathon, task, answer);
-  else judgeReadiness(marathon, task, answer);
+export function handleProbeResult(marathon: MarathonState, { for: task }: TaskProbe, result: ProbeResult): void {
+  if (task.do === 'check health') handleHealthResult(marathon, task, result);
+  else handleReadinessResult(marathon, task, result);
 }
 
 /** Runs the first `count` actions of `afterStore`. Call it when the changes that preceded them are stored. */
-export function stored(marathon: Marathon, count: number): void {
-  for (const next of marathon.afterStore.splice(0, count)) goOn(marathon, next);
+export function handleWritesStored(marathon: MarathonState, count: number): void {
+  for (const next of marathon.afterStore.splice(0, count)) runAfterStoreAction(marathon, next);
 }
 
-function goOn(marathon: Marathon, next: AfterStore): void {
+function runAfterStoreAction(marathon: MarathonState, next: AfterStoreAction): void {
   const { effects } = marathon;
   switch (next.do) {
     case 'use offer':
-      useMatchedOffer(marathon, next.offer);
+      acceptMatchedOffer(marathon, next.offer);
       break;
     case 'begin deployment': {
       const { id, groupId, version } = next;

@@ -1,14 +1,14 @@
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import { newInstanceId } from '../model/ids.ts';
-import { holdsNothing, type Instance, isReleasable, rescheduled } from '../model/instance.ts';
+import { type Instance, isReleasable, isScheduledOrTerminal, toScheduled } from '../model/instance.ts';
 import type { RunSpec } from '../model/run-spec.ts';
-import { dequeue, enqueue, waitingOf } from './queue.ts';
-import { type Marathon, timestamp } from './state.ts';
+import { addToLaunchQueue, queuedInstanceIdsOf, removeFromLaunchQueue } from './launch-queue.ts';
+import { currentTimestamp, type MarathonState } from './state.ts';
 
 /** Adds, updates and expunges instances, and keeps the store, the indexes and the launch queue consistent with them. */
 
 /** The instances of one app, in order of creation. */
-export function instancesOf(marathon: Marathon, appId: PathId): readonly Instance[] {
+export function instancesOf(marathon: MarathonState, appId: PathId): readonly Instance[] {
   return [...(marathon.instancesByApp.get(appId)?.values() ?? [])];
 }
 
@@ -16,30 +16,30 @@ export function instancesOf(marathon: Marathon, appId: PathId): readonly Instanc
  * Adds or replaces an instance, stores it and publishes the change. Whatever depends on the instance is updated later,
  * as pending work.
  */
-export function putInstance(marathon: Marathon, instance: Instance): void {
+export function putInstance(marathon: MarathonState, instance: Instance): void {
   const before = marathon.instances.get(instance.id);
   if (before === instance) return;
   marathon.effects.store.saveInstance(instance);
-  announce(marathon, before, instance);
-  takeIn(marathon, instance);
+  publishInstanceChange(marathon, before, instance);
+  indexInstance(marathon, instance);
 }
 
 /** Adds an instance that is already stored to the state's indexes and the launch queue, and notes the change. */
-export function takeIn(marathon: Marathon, instance: Instance): void {
+export function indexInstance(marathon: MarathonState, instance: Instance): void {
   const before = marathon.instances.get(instance.id);
   marathon.instances.set(instance.id, instance);
   const siblings = marathon.instancesByApp.get(instance.appId);
   if (siblings) siblings.set(instance.id, instance);
   else marathon.instancesByApp.set(instance.appId, new Map([[instance.id, instance]]));
-  if (waits(instance)) enqueue(marathon, instance);
-  else dequeue(marathon, instance);
+  if (isWaitingForOffer(instance)) addToLaunchQueue(marathon, instance);
+  else removeFromLaunchQueue(marathon, instance);
   if (isReleasable(instance)) marathon.releasable.add(instance.id);
   else marathon.releasable.delete(instance.id);
   marathon.pending.changes.push({ before, after: instance });
 }
 
 /** Removes an instance from the state and the store. */
-export function forgetInstance(marathon: Marathon, id: string): void {
+export function expungeInstance(marathon: MarathonState, id: string): void {
   const before = marathon.instances.get(id);
   if (!before) return;
   marathon.effects.store.removeInstance(id);
@@ -47,37 +47,37 @@ export function forgetInstance(marathon: Marathon, id: string): void {
   const siblings = marathon.instancesByApp.get(before.appId);
   siblings?.delete(id);
   if (siblings?.size === 0) marathon.instancesByApp.delete(before.appId);
-  dequeue(marathon, before);
+  removeFromLaunchQueue(marathon, before);
   marathon.releasable.delete(id);
   marathon.pending.changes.push({ before, after: undefined });
 }
 
-function waits(instance: Instance): boolean {
+function isWaitingForOffer(instance: Instance): boolean {
   return instance.condition === 'Scheduled' && instance.goal === 'Running';
 }
 
 /** The launch queue holds at most this many new instances of an app. Each costs memory, a document and an event. */
-const mostWaiting = 100;
+const maxQueuedPerApp = 100;
 
 /**
  * Queues `count` instances for launch, reusing stopped instances with persistent volumes first. Instances beyond
  * `maxQueuedPerApp` are only counted, in the app's backlog, and are queued when others have been launched.
  */
-export function startInstances(marathon: Marathon, spec: RunSpec, count: number): void {
+export function startInstances(marathon: MarathonState, spec: RunSpec, count: number): void {
   marathon.backlog.delete(spec.id);
   if (count === 0) return;
-  const since = timestamp(marathon);
-  const resting = instancesOf(marathon, spec.id)
-    .filter((instance) => instance.goal === 'Stopped' && instance.reservation && holdsNothing(instance))
+  const since = currentTimestamp(marathon);
+  const stoppedWithData = instancesOf(marathon, spec.id)
+    .filter((instance) => instance.goal === 'Stopped' && instance.reservation && isScheduledOrTerminal(instance))
     .slice(0, count);
-  for (const instance of resting)
-    putInstance(marathon, { ...rescheduled(instance), goal: 'Running', appVersion: spec.version, since });
+  for (const instance of stoppedWithData)
+    putInstance(marathon, { ...toScheduled(instance), goal: 'Running', appVersion: spec.version, since });
   // An instance with a reservation waits for one particular agent, so it must not use up the queue's capacity.
-  const waiting = [...waitingOf(marathon, spec.id)].filter((id) => !marathon.instances.get(id)?.reservation);
-  const missing = count - resting.length;
-  const room = Math.max(0, mostWaiting - waiting.length);
-  if (missing > room) marathon.backlog.set(spec.id, missing - room);
-  for (let i = 0; i < Math.min(missing, room); i++)
+  const waiting = [...queuedInstanceIdsOf(marathon, spec.id)].filter((id) => !marathon.instances.get(id)?.reservation);
+  const missing = count - stoppedWithData.length;
+  const capacity = Math.max(0, maxQueuedPerApp - waiting.length);
+  if (missing > capacity) marathon.backlog.set(spec.id, missing - capacity);
+  for (let i = 0; i < Math.min(missing, capacity); i++)
     putInstance(marathon, {
       id: newInstanceId(spec.id, marathon.sources.now(), marathon.sources.random),
       appId: spec.id,
@@ -90,12 +90,12 @@ export function startInstances(marathon: Marathon, spec: RunSpec, count: number)
 }
 
 /** Puts the instance back into the launch queue. */
-export function reschedule(marathon: Marathon, instance: Instance): void {
-  putInstance(marathon, { ...rescheduled(instance), since: timestamp(marathon) });
+export function reschedule(marathon: MarathonState, instance: Instance): void {
+  putInstance(marathon, { ...toScheduled(instance), since: currentTimestamp(marathon) });
 }
 
 /** Publishes the change of an instance. Expunging needs no event, since the last condition was already published. */
-function announce({ effects }: Marathon, before: Instance | undefined, after: Instance): void {
+function publishInstanceChange({ effects }: MarathonState, before: Instance | undefined, after: Instance): void {
   const about = { instanceId: after.id, runSpecId: after.appId, runSpecVersion: after.appVersion };
   if (before?.condition !== after.condition || before.goal !== after.goal)
     effects.publish({

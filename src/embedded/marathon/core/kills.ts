@@ -1,16 +1,16 @@
 import { isTerminal } from '../../../protocols/mesos/types.ts';
 import {
   type Goal,
-  holdsNothing,
   type Instance,
-  isAway,
+  isScheduledOrTerminal,
   isTerminalCondition,
-  launchOf,
+  isUnreachable,
+  launchIdOf,
   tasksOf,
 } from '../model/instance.ts';
-import { schedule } from './agenda.ts';
-import { forgetInstance, putInstance, reschedule } from './instances.ts';
-import { type InstanceChange, type Kill, type Marathon, timestamp } from './state.ts';
+import { expungeInstance, putInstance, reschedule } from './instances.ts';
+import { currentTimestamp, type InstanceChange, type KillInFlight, type MarathonState } from './state.ts';
+import { scheduleTimer } from './timers.ts';
 
 /**
  * Stops, decommissions and kills instances. At most `--kill_chunk_size` kills are in flight at a time, and each is
@@ -18,21 +18,21 @@ import { type InstanceChange, type Kill, type Marathon, timestamp } from './stat
  */
 
 /** Kills the instances' tasks for good. Their reservations and persistent volumes are released afterwards. */
-export function decommission(marathon: Marathon, instanceIds: readonly string[]): void {
+export function decommissionInstances(marathon: MarathonState, instanceIds: readonly string[]): void {
   endInstances(marathon, instanceIds, () => 'Decommissioned');
 }
 
 /**
  * Ends surplus or outdated instances. An instance with a reservation is only stopped, so that it can be started again.
  */
-export function retire(marathon: Marathon, instanceIds: readonly string[]): void {
+export function stopOrDecommissionInstances(marathon: MarathonState, instanceIds: readonly string[]): void {
   endInstances(marathon, instanceIds, ({ reservation }) => (reservation ? 'Stopped' : 'Decommissioned'));
 }
 
 /** Kills tasks at a user's request. Each is relaunched in the same instance or, with `wipe`, in a new one. */
-export function replaceTasks(marathon: Marathon, victims: readonly Instance[], wipe: boolean): void {
+export function replaceTasks(marathon: MarathonState, victims: readonly Instance[], wipe: boolean): void {
   if (wipe)
-    decommission(
+    decommissionInstances(
       marathon,
       victims.map(({ id }) => id),
     );
@@ -40,7 +40,7 @@ export function replaceTasks(marathon: Marathon, victims: readonly Instance[], w
   for (const { appId } of victims) marathon.pending.scales.add(appId);
 }
 
-function endInstances(marathon: Marathon, ids: readonly string[], goalOf: (instance: Instance) => Goal): void {
+function endInstances(marathon: MarathonState, ids: readonly string[], goalOf: (instance: Instance) => Goal): void {
   const removedAt = marathon.sources.now();
   const volumes = countVolumes(ids.flatMap((id) => marathon.instances.get(id) ?? []));
   for (const id of ids) {
@@ -48,9 +48,9 @@ function endInstances(marathon: Marathon, ids: readonly string[], goalOf: (insta
     if (!instance) continue;
     const goal = goalOf(instance);
     const removal = { removedAt, volumes: volumes.get(instance.appId) ?? 0 };
-    const noted = goal === 'Decommissioned' &&
+    const withRemoval = goal === 'Decommissioned' &&
       hasData(instance) && { reservation: { ...instance.reservation, removal } };
-    if (instance.goal !== goal) putInstance(marathon, { ...instance, goal, ...noted });
+    if (instance.goal !== goal) putInstance(marathon, { ...instance, goal, ...withRemoval });
     killInstance(marathon, id);
   }
 }
@@ -72,28 +72,28 @@ function countVolumes(instances: readonly Instance[]): Map<string, number> {
  * Kills the instance's tasks. An instance that is unreachable or has no task is expunged at once, unless it has a
  * reservation, which can only be released when its agent offers it again.
  */
-export function killInstance(marathon: Marathon, id: string): void {
+export function killInstance(marathon: MarathonState, id: string): void {
   const instance = marathon.instances.get(id);
   if (!instance) return;
-  if (isAway(instance)) {
+  if (isUnreachable(instance)) {
     // The agent may never return, so don't wait for a kill. If it returns, its task is killed then: either the
     // instance has the goal Stopped, or the task belongs to no instance any more.
-    if (!instance.reservation || instance.goal === 'Decommissioned') putAway(marathon, instance);
+    if (!instance.reservation || instance.goal === 'Decommissioned') endInstanceWithoutKill(marathon, instance);
     return;
   }
-  const launch = launchOf(instance);
+  const launch = launchIdOf(instance);
   // A launch that hasn't been sent to the master is cancelled by removing it from the unsent ones.
-  if (launch === undefined || holdsNothing(instance) || marathon.unsent.delete(launch)) {
-    putAway(marathon, instance);
+  if (launch === undefined || isScheduledOrTerminal(instance) || marathon.unsent.delete(launch)) {
+    endInstanceWithoutKill(marathon, instance);
     return;
   }
   if (marathon.kills.has(id)) return;
   marathon.toKill.add(id);
-  killNext(marathon);
+  sendQueuedKills(marathon);
 }
 
 /** Kills a task that belongs to no instance. */
-export function killTask(marathon: Marathon, taskId: string, agentId: string | undefined): void {
+export function killTask(marathon: MarathonState, taskId: string, agentId: string | undefined): void {
   marathon.effects.call({
     type: 'KILL',
     kill: { task_id: { value: taskId }, ...(agentId === undefined ? {} : { agent_id: { value: agentId } }) },
@@ -101,14 +101,14 @@ export function killTask(marathon: Marathon, taskId: string, agentId: string | u
 }
 
 /** Expunges an instance without sending a kill. One with a reservation is kept, and rescheduled or marked as killed. */
-function putAway(marathon: Marathon, instance: Instance): void {
-  if (!instance.reservation) forgetInstance(marathon, instance.id);
+function endInstanceWithoutKill(marathon: MarathonState, instance: Instance): void {
+  if (!instance.reservation) expungeInstance(marathon, instance.id);
   else if (instance.goal === 'Running') reschedule(marathon, instance);
   else if (!isTerminalCondition(instance.condition))
-    putInstance(marathon, { ...instance, condition: 'Killed', since: timestamp(marathon) });
+    putInstance(marathon, { ...instance, condition: 'Killed', since: currentTimestamp(marathon) });
 }
 
-function killNext(marathon: Marathon): void {
+function sendQueuedKills(marathon: MarathonState): void {
   for (const id of marathon.toKill) {
     if (marathon.kills.size >= marathon.options.killChunkSize) return;
     marathon.toKill.delete(id);
@@ -118,32 +118,32 @@ function killNext(marathon: Marathon): void {
 }
 
 /** Sends a KILL for each task of the instance, and repeats that until the tasks have ended. */
-function sendKill(marathon: Marathon, instance: Instance): void {
-  const launch = launchOf(instance);
+function sendKill(marathon: MarathonState, instance: Instance): void {
+  const launch = launchIdOf(instance);
   if (launch === undefined) return;
-  const kill: Kill = { launch };
+  const kill: KillInFlight = { launch };
   marathon.kills.set(instance.id, kill);
   for (const { id, status } of tasksOf(instance))
     if (!status || !isTerminal(status.state)) killTask(marathon, id, instance.placement?.agentId);
-  schedule(marathon, marathon.options.killRetryMs, { do: 'repeat kill', instanceId: instance.id, kill });
+  scheduleTimer(marathon, marathon.options.killRetryMs, { do: 'repeat kill', instanceId: instance.id, kill });
 }
 
-export function repeatKill(marathon: Marathon, instanceId: string, kill: Kill): void {
+export function repeatKill(marathon: MarathonState, instanceId: string, kill: KillInFlight): void {
   const instance = marathon.instances.get(instanceId);
   if (instance && marathon.kills.get(instanceId) === kill) sendKill(marathon, instance);
 }
 
 /** Sends all kills again, as after a new subscription. */
-export function repeatKills(marathon: Marathon): void {
+export function repeatKills(marathon: MarathonState): void {
   for (const [instanceId, kill] of [...marathon.kills]) repeatKill(marathon, instanceId, kill);
 }
 
 /** Forgets the kill of an instance whose task has ended or been replaced, and sends the next queued kills. */
-export function followKill(marathon: Marathon, { before, after }: InstanceChange): void {
+export function updateKillsAfterChange(marathon: MarathonState, { before, after }: InstanceChange): void {
   if (!before) return;
   if (!after || isTerminalCondition(after.condition)) marathon.toKill.delete(before.id);
   const kill = marathon.kills.get(before.id);
-  if (!kill || (after && launchOf(after) === kill.launch && !isTerminalCondition(after.condition))) return;
+  if (!kill || (after && launchIdOf(after) === kill.launch && !isTerminalCondition(after.condition))) return;
   marathon.kills.delete(before.id);
-  killNext(marathon);
+  sendQueuedKills(marathon);
 }

@@ -1,18 +1,18 @@
 import type { CallOutcome } from '../../../protocols/mesos/scheduler/driver.ts';
 import type { OfferOperation } from '../../../protocols/mesos/types.ts';
-import { type Instance, isReleasable, launchOf } from '../model/instance.ts';
-import { noteCondition } from './delays.ts';
-import { noteFailure } from './failures.ts';
-import { forgetInstance, putInstance, reschedule } from './instances.ts';
-import { definitionOf } from './specs.ts';
-import { type Marathon, type OfferUse, type OpenOffer, timestamp } from './state.ts';
+import { type Instance, isReleasable, launchIdOf } from '../model/instance.ts';
+import { recordLastTaskFailure } from './failures.ts';
+import { expungeInstance, putInstance, reschedule } from './instances.ts';
+import { updateLaunchDelay } from './launch-delays.ts';
+import { runSpecOf } from './specs.ts';
+import { currentTimestamp, type MarathonState, type OfferUse, type OpenOffer } from './state.ts';
 
 /**
  * Sends the ACCEPT for a matched offer, leaving out the uses that were cancelled meanwhile. This runs only after the
  * offer's instances are stored, because the next leader must know of every task that may run.
  */
-export function useMatchedOffer(marathon: Marathon, open: OpenOffer): void {
-  const uses = open.uses.filter((use) => stands(marathon, use));
+export function acceptMatchedOffer(marathon: MarathonState, open: OpenOffer): void {
+  const uses = open.uses.filter((use) => confirmUse(marathon, use));
   const offer_ids = [open.offer.id];
   if (uses.length === 0) {
     // Set no filter, since the change that cancelled the uses may need the same resources at once.
@@ -23,17 +23,17 @@ export function useMatchedOffer(marathon: Marathon, open: OpenOffer): void {
     if (use.for !== 'launch') continue;
     marathon.counters.launched++;
     const instance = marathon.instances.get(use.instanceId);
-    const spec = instance && definitionOf(marathon, instance);
+    const spec = instance && runSpecOf(marathon, instance);
     // The launch delay restarts here and not at the match, so that all instances that waited for it launch together.
-    if (spec) noteCondition(marathon, spec, 'Provisioned');
+    if (spec) updateLaunchDelay(marathon, spec, 'Provisioned');
   }
-  marathon.underWay.set(open.offer.id.value, uses);
-  const operations = together(uses.flatMap((use) => use.operations));
+  marathon.acceptsInFlight.set(open.offer.id.value, uses);
+  const operations = mergeLaunches(uses.flatMap((use) => use.operations));
   marathon.effects.call({ type: 'ACCEPT', accept: { offer_ids, operations, filters: { refuse_seconds: 0 } } });
 }
 
 /** Returns whether the use of an offer is still needed. A launch is also removed from the unsent ones. */
-function stands(marathon: Marathon, use: OfferUse): boolean {
+function confirmUse(marathon: MarathonState, use: OfferUse): boolean {
   const instance = marathon.instances.get(use.instanceId);
   switch (use.for) {
     case 'release':
@@ -41,44 +41,44 @@ function stands(marathon: Marathon, use: OfferUse): boolean {
     case 'reservation':
       return instance?.goal === 'Running' && instance.reservation !== undefined;
     case 'launch':
-      return marathon.unsent.delete(use.launch) && instance?.goal === 'Running' && launchOf(instance) === use.launch;
+      return marathon.unsent.delete(use.launch) && instance?.goal === 'Running' && launchIdOf(instance) === use.launch;
   }
 }
 
 /** Combines the operations on one offer, with all tasks in one LAUNCH. */
-function together(operations: readonly OfferOperation[]): OfferOperation[] {
+function mergeLaunches(operations: readonly OfferOperation[]): OfferOperation[] {
   const tasks = operations.flatMap(({ launch }) => launch?.task_infos ?? []);
   const others = operations.filter(({ launch }) => !launch);
   return tasks.length > 0 ? [{ type: 'LAUNCH', launch: { task_infos: tasks } }, ...others] : others;
 }
 
 /** Expunges released instances if the master took the ACCEPT, and reverts the offer's uses if it certainly didn't. */
-export function offerUsed(marathon: Marathon, offerId: string, outcome: CallOutcome): void {
-  const uses = marathon.underWay.get(offerId) ?? [];
-  marathon.underWay.delete(offerId);
+export function handleAcceptOutcome(marathon: MarathonState, offerId: string, outcome: CallOutcome): void {
+  const uses = marathon.acceptsInFlight.get(offerId) ?? [];
+  marathon.acceptsInFlight.delete(offerId);
   if (outcome === 'taken') {
     for (const use of uses)
-      if (use.for === 'release' && stands(marathon, use) && isLastRelease(marathon, use))
-        forgetInstance(marathon, use.instanceId);
+      if (use.for === 'release' && confirmUse(marathon, use) && isLastRelease(marathon, use))
+        expungeInstance(marathon, use.instanceId);
     return;
   }
   marathon.effects.log.warn('accepting an offer failed', { offer: offerId, instances: uses.length, outcome });
   // The master didn't respond. The reconciliation after the next subscription will show what happened.
   if (outcome === 'unknown') return;
-  for (const use of uses) takeBack(marathon, use, outcome === 'unsent' ? undefined : outcome.refused);
+  for (const use of uses) revertUse(marathon, use, outcome === 'unsent' ? undefined : outcome.rejection);
 }
 
 /**
  * Whether nothing stays reserved after this release. A pod's volumes belong to its executor, so they may be offered
  * later than the resources of its tasks.
  */
-function isLastRelease(marathon: Marathon, { instanceId, operations }: OfferUse): boolean {
+function isLastRelease(marathon: MarathonState, { instanceId, operations }: OfferUse): boolean {
   const reservation = marathon.instances.get(instanceId)?.reservation;
   return !reservation?.removal || operations.some(({ type }) => type === 'DESTROY');
 }
 
-/** @param refused why the master rejected the ACCEPT; undefined if the call never reached the master */
-function takeBack(marathon: Marathon, use: OfferUse, refused: string | undefined): void {
+/** @param rejection why the master rejected the ACCEPT; undefined if the call never reached the master */
+function revertUse(marathon: MarathonState, use: OfferUse, rejection: string | undefined): void {
   const instance = marathon.instances.get(use.instanceId);
   if (!instance || use.for === 'release') return;
   if (use.for === 'reservation') {
@@ -86,18 +86,18 @@ function takeBack(marathon: Marathon, use: OfferUse, refused: string | undefined
     if (instance.condition === 'Scheduled') putInstance(marathon, free);
     return;
   }
-  if (instance.condition !== 'Provisioned' || launchOf(instance) !== use.launch) return;
-  if (refused !== undefined) fail(marathon, instance, refused);
+  if (instance.condition !== 'Provisioned' || launchIdOf(instance) !== use.launch) return;
+  if (rejection !== undefined) failLaunch(marathon, instance, rejection);
   if (instance.goal === 'Running') reschedule(marathon, instance);
-  else forgetInstance(marathon, instance.id);
+  else expungeInstance(marathon, instance.id);
 }
 
-function fail(marathon: Marathon, instance: Instance, message: string): void {
-  const spec = definitionOf(marathon, instance);
-  if (spec) noteCondition(marathon, spec, 'Error');
-  const failed: Instance = { ...instance, condition: 'Error', since: timestamp(marathon) };
-  noteFailure(marathon, failed, {
-    task_id: { value: launchOf(instance) ?? instance.id },
+function failLaunch(marathon: MarathonState, instance: Instance, message: string): void {
+  const spec = runSpecOf(marathon, instance);
+  if (spec) updateLaunchDelay(marathon, spec, 'Error');
+  const failed: Instance = { ...instance, condition: 'Error', since: currentTimestamp(marathon) };
+  recordLastTaskFailure(marathon, failed, {
+    task_id: { value: launchIdOf(instance) ?? instance.id },
     state: 'TASK_ERROR',
     message,
   });

@@ -1,22 +1,33 @@
-import { serialiseApp } from '../../../protocols/marathon/definition/normalize.ts';
-import { serialisePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
-import { boundEndpoints } from '../../../protocols/marathon/pod-environment.ts';
+import { serializeApp } from '../../../protocols/marathon/definition/normalize.ts';
+import { serializePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
+import { bindEndpoints } from '../../../protocols/marathon/pod-environment.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import type { Offer, OfferOperation } from '../../../protocols/mesos/types.ts';
 import type { RemovalNote } from '../../../protocols/trash.ts';
 import { firstTaskId, nextTaskId } from '../model/ids.ts';
-import { type ContainerTask, type Instance, isReleasable, launchOf } from '../model/instance.ts';
-import { constraintPlacements, matchOffer, type OfferMatch, type Pool, remainingOffer } from '../model/offer-match.ts';
+import { type ContainerTask, type Instance, isReleasable, launchIdOf } from '../model/instance.ts';
+import {
+  constraintPlacements,
+  matchOffer,
+  type OfferMatch,
+  type ResourcePool,
+  remainingOffer,
+} from '../model/offer-match.ts';
 import { buildTaskGroup } from '../model/pod/task-group.ts';
-import { hasVolumesOf, releasableIn, release, reserve } from '../model/reservation.ts';
-import { isPod, keepsData, type RunSpec } from '../model/run-spec.ts';
+import {
+  buildReleaseOperations,
+  buildReserveOperations,
+  findReleasableResources,
+  hasVolumesOf,
+} from '../model/reservation.ts';
+import { hasPersistentVolumes, isPod, type RunSpec } from '../model/run-spec.ts';
 import { buildTask } from '../model/task-builder.ts';
-import { delayedUntil } from './delays.ts';
 import { instancesOf, putInstance } from './instances.ts';
-import { noteOfferRefused, noteOfferUsed, waitingOf } from './queue.ts';
-import { definitionOf, enforcesRole } from './specs.ts';
-import { type Marathon, type OpenOffer, timestamp } from './state.ts';
-import { takeToken } from './tokens.ts';
+import { findLaunchDelayEnd } from './launch-delays.ts';
+import { queuedInstanceIdsOf, recordOfferMismatch, recordOfferUsed } from './launch-queue.ts';
+import { takeLaunchToken } from './launch-tokens.ts';
+import { enforcesRole, runSpecOf } from './specs.ts';
+import { currentTimestamp, type MarathonState, type OpenOffer } from './state.ts';
 
 /**
  * Matches offers from Mesos with the launch queue. An offer is used to launch instances, to reserve resources for
@@ -29,14 +40,18 @@ interface Candidate {
 }
 
 /** Uses each new offer that has obsolete reservations to release them, and keeps the others for {@link matchOffers}. */
-export function takeOffers(marathon: Marathon, offers: readonly Offer[]): void {
+export function receiveOffers(marathon: MarathonState, offers: readonly Offer[]): void {
   for (const offer of offers) {
     const open: OpenOffer = { offer, rest: offer, uses: [], tried: new Set() };
-    const releasable = releasableIn(offer, (instanceId) => isOver(marathon, instanceId));
+    const releasable = findReleasableResources(offer, (instanceId) => isReservationObsolete(marathon, instanceId));
     for (const [instanceId, resources] of releasable)
-      open.uses.push({ for: 'release', instanceId, operations: release(resources, removalOf(marathon, instanceId)) });
+      open.uses.push({
+        for: 'release',
+        instanceId,
+        operations: buildReleaseOperations(resources, buildRemovalNote(marathon, instanceId)),
+      });
     if (releasable.size > 0) {
-      noteTrashed(marathon, offer, [...releasable.keys()]);
+      rememberTrashedApps(marathon, offer, [...releasable.keys()]);
       marathon.afterStore.push({ do: 'use offer', offer: open });
     } else if (marathon.trashed.get(offer.agent_id.value)?.some((id) => marathon.queue.has(id)))
       // An app whose data is in this agent's trash tries this agent first: a restore then needs no copy, and the app
@@ -48,38 +63,42 @@ export function takeOffers(marathon: Marathon, offers: readonly Offer[]): void {
 
 const maxTrashedApps = 100;
 
-function noteTrashed({ trashed, instances }: Marathon, { agent_id }: Offer, instanceIds: readonly string[]): void {
+function rememberTrashedApps(
+  { trashed, instances }: MarathonState,
+  { agent_id }: Offer,
+  instanceIds: readonly string[],
+): void {
   const apps = instanceIds.flatMap((id) => instances.get(id)?.appId ?? []);
   trashed.set(agent_id.value, [...(trashed.get(agent_id.value) ?? []), ...apps].slice(-maxTrashedApps));
 }
 
 /** Builds the note that the agent keeps in its trash with the instance's destroyed volumes. */
-function removalOf(marathon: Marathon, instanceId: string): RemovalNote | undefined {
+function buildRemovalNote(marathon: MarathonState, instanceId: string): RemovalNote | undefined {
   const instance = marathon.instances.get(instanceId);
   const removal = instance?.reservation?.removal;
   if (!instance || !removal) return undefined;
-  const spec = definitionOf(marathon, instance);
-  return { ...removal, definition: spec && (isPod(spec) ? serialisePod(spec) : serialiseApp(spec)) };
+  const spec = runSpecOf(marathon, instance);
+  return { ...removal, definition: spec && (isPod(spec) ? serializePod(spec) : serializeApp(spec)) };
 }
 
 /** Whether the instance is unknown, or has ended for good. */
-function isOver(marathon: Marathon, instanceId: string): boolean {
+function isReservationObsolete(marathon: MarathonState, instanceId: string): boolean {
   const instance = marathon.instances.get(instanceId);
   return !instance || isReleasable(instance);
 }
 
 /** A round tries at most this many apps on one offer before it moves on to the next offer. */
-const triesARound = 20;
+const maxAppsPerOfferAndRound = 20;
 
 /**
  * Matches the open offers in one round: each offer gets at most one instance, which spreads instances over agents, and
  * the apps take turns. When nothing is left to try, the offers are accepted or declined.
  */
-export function matchOffers(marathon: Marathon): void {
+export function matchOffers(marathon: MarathonState): void {
   let tried = false;
   for (const open of marathon.offers) {
     if (open.uses.length >= marathon.options.maxInstancesPerOffer) continue;
-    let tries = triesARound;
+    let tries = maxAppsPerOfferAndRound;
     for (const appId of marathon.queue.keys()) {
       if (marathon.tokens.left === 0) break;
       if (open.tried.has(appId)) continue;
@@ -90,10 +109,10 @@ export function matchOffers(marathon: Marathon): void {
       if (used || --tries === 0) break;
     }
   }
-  if (!tried) closeOffers(marathon);
+  if (!tried) acceptOrDeclineOffers(marathon);
 }
 
-function closeOffers(marathon: Marathon): void {
+function acceptOrDeclineOffers(marathon: MarathonState): void {
   const { offers, options, tokens, queue } = marathon;
   marathon.offers = [];
   for (const offer of offers) if (offer.uses.length > 0) marathon.afterStore.push({ do: 'use offer', offer });
@@ -106,19 +125,19 @@ function closeOffers(marathon: Marathon): void {
 }
 
 /** Uses the rest of the offer for one instance of the app. @returns false if it doesn't fit */
-function useOffer(marathon: Marathon, open: OpenOffer, appId: PathId): boolean {
-  const next = candidate(marathon, appId, open.rest);
+function useOffer(marathon: MarathonState, open: OpenOffer, appId: PathId): boolean {
+  const next = findCandidateForOffer(marathon, appId, open.rest);
   if (!next) {
-    const waiting = nextOf(marathon, appId)?.instance;
+    const waiting = findNextToLaunch(marathon, appId)?.instance;
     if (waiting?.reservation && !waiting.reservation.askedAt)
-      noteOfferRefused(marathon, appId, open.offer, ['NoCorrespondingReservationFound']);
+      recordOfferMismatch(marathon, appId, open.offer, ['NoCorrespondingReservationFound']);
     return false;
   }
   const { instance, spec, pool } = next;
   const { options, sources } = marathon;
   const match = matchOffer(open.rest, spec, {
     config: options,
-    placed: spec.constraints.length > 0 ? constraintPlacements(spec, instancesOf(marathon, appId), instance) : [],
+    placements: spec.constraints.length > 0 ? constraintPlacements(spec, instancesOf(marathon, appId), instance) : [],
     random: sources.random,
     now: sources.now(),
     pool,
@@ -127,14 +146,14 @@ function useOffer(marathon: Marathon, open: OpenOffer, appId: PathId): boolean {
     drainingMs: options.drainingMs,
   });
   if (match.kind === 'mismatch') {
-    noteOfferRefused(marathon, appId, open.offer, match.reasons);
+    recordOfferMismatch(marathon, appId, open.offer, match.reasons);
     return false;
   }
   if (pool.kind === 'reservable') makeReservation(marathon, open, next, match);
-  else if (!takeToken(marathon)) return false;
-  else launch(marathon, open, next, match);
+  else if (!takeLaunchToken(marathon)) return false;
+  else provisionInstance(marathon, open, next, match);
   open.rest = remainingOffer(open.rest, match);
-  noteOfferUsed(marathon, appId);
+  recordOfferUsed(marathon, appId);
   return true;
 }
 
@@ -142,39 +161,48 @@ function useOffer(marathon: Marathon, open: OpenOffer, appId: PathId): boolean {
  * Chooses the app's instance to match with the offer, and the pool of resources that it may use. An instance with a
  * reservation can only use its own reserved resources.
  */
-function candidate(marathon: Marathon, appId: PathId, offer: Offer): (Candidate & { readonly pool: Pool }) | undefined {
-  const first = nextOf(marathon, appId);
-  if (!first || !keepsData(first.spec)) return first && { ...first, pool: { kind: 'free' } };
-  const bound = nextOf(
+function findCandidateForOffer(
+  marathon: MarathonState,
+  appId: PathId,
+  offer: Offer,
+): (Candidate & { readonly pool: ResourcePool }) | undefined {
+  const first = findNextToLaunch(marathon, appId);
+  if (!first || !hasPersistentVolumes(first.spec)) return first && { ...first, pool: { kind: 'free' } };
+  const bound = findNextToLaunch(
     marathon,
     appId,
     (instance) => instance.reservation !== undefined && hasVolumesOf(offer, instance),
   );
   if (bound) return { ...bound, pool: { kind: 'reserved', instance: bound.instance } };
-  const unbound = nextOf(marathon, appId, ({ reservation }) => reservation === undefined);
+  const unbound = findNextToLaunch(marathon, appId, ({ reservation }) => reservation === undefined);
   return unbound && { ...unbound, pool: { kind: 'reservable' } };
 }
 
 /** Returns the oldest queued instance that `fits` and isn't held back by a launch delay. */
-function nextOf(
-  marathon: Marathon,
+function findNextToLaunch(
+  marathon: MarathonState,
   appId: PathId,
   fits: (instance: Instance) => boolean = () => true,
 ): Candidate | undefined {
   let delayed: RunSpec | undefined;
-  for (const instanceId of waitingOf(marathon, appId)) {
+  for (const instanceId of queuedInstanceIdsOf(marathon, appId)) {
     const instance = marathon.instances.get(instanceId);
-    const spec = instance && definitionOf(marathon, instance);
+    const spec = instance && runSpecOf(marathon, instance);
     if (!spec || spec === delayed || !fits(instance)) continue;
-    if (delayedUntil(marathon, spec) === undefined) return { instance, spec };
+    if (findLaunchDelayEnd(marathon, spec) === undefined) return { instance, spec };
     delayed = spec;
   }
   return undefined;
 }
 
-function makeReservation(marathon: Marathon, open: OpenOffer, { instance, spec }: Candidate, match: OfferMatch): void {
+function makeReservation(
+  marathon: MarathonState,
+  open: OpenOffer,
+  { instance, spec }: Candidate,
+  match: OfferMatch,
+): void {
   const { options, sources } = marathon;
-  const { operations, volumes } = reserve(spec, match, {
+  const { operations, volumes } = buildReserveOperations(spec, match, {
     instance,
     offer: open.offer,
     now: sources.now(),
@@ -182,14 +210,19 @@ function makeReservation(marathon: Marathon, open: OpenOffer, { instance, spec }
     ...(options.principal === undefined ? {} : { principal: options.principal }),
   });
   open.uses.push({ for: 'reservation', instanceId: instance.id, operations });
-  const reservation = { volumes, askedAt: timestamp(marathon) };
+  const reservation = { volumes, askedAt: currentTimestamp(marathon) };
   // The instance stays queued until an offer includes its new volumes.
   putInstance(marathon, { ...instance, role: spec.role, placement: match.placement, reservation });
 }
 
-function launch(marathon: Marathon, open: OpenOffer, { instance, spec }: Candidate, match: OfferMatch): void {
-  const stagedAt = timestamp(marathon);
-  const { operation, ...tasks } = taskOf(marathon, open.offer, { instance, spec, stagedAt }, match);
+function provisionInstance(
+  marathon: MarathonState,
+  open: OpenOffer,
+  { instance, spec }: Candidate,
+  match: OfferMatch,
+): void {
+  const stagedAt = currentTimestamp(marathon);
+  const { operation, ...tasks } = buildLaunch(marathon, open.offer, { instance, spec, stagedAt }, match);
   const { healthy: _h, activeSince: _a, unreachableSince: _u, reservation, ...kept } = instance;
   const provisioned: Instance = {
     ...kept,
@@ -200,15 +233,15 @@ function launch(marathon: Marathon, open: OpenOffer, { instance, spec }: Candida
     ...(reservation && { reservation: { volumes: reservation.volumes } }),
     ...tasks,
   };
-  const id = launchOf(provisioned)!;
+  const id = launchIdOf(provisioned)!;
   marathon.unsent.add(id);
   open.uses.push({ for: 'launch', instanceId: instance.id, launch: id, operations: [operation] });
   putInstance(marathon, provisioned);
 }
 
 /** Builds the instance's next task (for a pod, its tasks) and the operation that launches it. */
-function taskOf(
-  marathon: Marathon,
+function buildLaunch(
+  marathon: MarathonState,
   offer: Offer,
   { instance, spec, stagedAt }: Candidate & { readonly stagedAt: string },
   match: OfferMatch,
@@ -225,7 +258,7 @@ function taskOf(
     };
   }
   const before = new Map(instance.containers?.map(({ name, id }) => [name, id]));
-  const endpoints = boundEndpoints(spec, match.hostPorts);
+  const endpoints = bindEndpoints(spec, match.hostPorts);
   const containers = spec.containers.map(({ name }): ContainerTask => {
     const last = before.get(name) ?? instance.containers?.[0]?.id.replace(/[^.]+(\.\d+)$/, `${name}$1`);
     const hostPorts = endpoints.flatMap(({ container, bound }) => (container === name ? (bound ?? []) : []));
@@ -240,21 +273,21 @@ function taskOf(
 }
 
 /** The roles that need offers now, to launch something or to release resources. */
-export function wantedRoles(marathon: Marathon): Set<string> {
+export function findRolesNeedingOffers(marathon: MarathonState): Set<string> {
   const roles = new Set<string>();
   for (const id of marathon.releasable) roles.add(marathon.instances.get(id)?.role ?? marathon.options.mesosRole);
   if (marathon.tokens.left === 0) return roles;
   for (const appId of marathon.queue.keys()) {
-    const first = nextOf(marathon, appId);
+    const first = findNextToLaunch(marathon, appId);
     if (!first) continue;
-    if (!keepsData(first.spec)) {
+    if (!hasPersistentVolumes(first.spec)) {
       roles.add(first.spec.role);
       continue;
     }
-    const unbound = nextOf(marathon, appId, ({ reservation }) => reservation === undefined);
+    const unbound = findNextToLaunch(marathon, appId, ({ reservation }) => reservation === undefined);
     if (unbound) roles.add(unbound.spec.role);
     // A reservation belongs to the role that the app had when it was made.
-    const bound = nextOf(marathon, appId, ({ reservation }) => reservation !== undefined);
+    const bound = findNextToLaunch(marathon, appId, ({ reservation }) => reservation !== undefined);
     if (bound) roles.add(bound.instance.role);
   }
   return roles;

@@ -5,16 +5,16 @@ import type { DeploymentPlan } from '../model/deployment-plan.ts';
 import { getGroup } from '../model/group.ts';
 import type { Instance } from '../model/instance.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
-import type { Marathon } from './state.ts';
+import type { MarathonState } from './state.ts';
 
 /** Looks up run specs (definitions of apps and pods): the current ones, and older ones that instances still run. */
 
-export function appOf(marathon: Marathon, id: PathId): AppDefinition | undefined {
+export function appOf(marathon: MarathonState, id: PathId): AppDefinition | undefined {
   const spec = marathon.specs.get(id);
   return spec && !isPod(spec) ? spec : undefined;
 }
 
-export function podOf(marathon: Marathon, id: PathId): PodDefinition | undefined {
+export function podOf(marathon: MarathonState, id: PathId): PodDefinition | undefined {
   const spec = marathon.specs.get(id);
   return spec && isPod(spec) ? spec : undefined;
 }
@@ -27,11 +27,11 @@ export interface SpecChanges {
 }
 
 /** Makes the plan's target the current tree. */
-export function replaceRoot(marathon: Marathon, { target, differences }: DeploymentPlan): SpecChanges {
+export function replaceRoot(marathon: MarathonState, { target, differences }: DeploymentPlan): SpecChanges {
   const changed: RunSpec[] = [];
   const removed: RunSpec[] = [];
   for (const { before, after } of differences) {
-    if (before) marathon.oldSpecs.set(key(before.id, before.version), before);
+    if (before) marathon.oldSpecs.set(specKey(before.id, before.version), before);
     if (after) {
       marathon.specs.set(after.id, after);
       changed.push(after);
@@ -45,31 +45,31 @@ export function replaceRoot(marathon: Marathon, { target, differences }: Deploym
 }
 
 /** The definition with which the instance was or will be launched. */
-export function definitionOf(marathon: Marathon, instance: Instance): RunSpec | undefined {
+export function runSpecOf(marathon: MarathonState, instance: Instance): RunSpec | undefined {
   const spec = marathon.specs.get(instance.appId);
   // Versions that differ only in the number of instances launch the same task.
   if (spec && instance.appVersion >= spec.versionInfo.lastConfigChangeAt) return spec;
-  return marathon.oldSpecs.get(key(instance.appId, instance.appVersion)) ?? spec;
+  return marathon.oldSpecs.get(specKey(instance.appId, instance.appVersion)) ?? spec;
 }
 
 /** Whether the top-level group enforces its name as the role. */
-export function enforcesRole(marathon: Marathon, id: PathId): boolean {
+export function enforcesRole(marathon: MarathonState, id: PathId): boolean {
   return getGroup(marathon.root, topLevelOf(id))?.enforceRole === true;
 }
 
 /** Adds old definitions with which instances were launched. */
-export function takeInOldSpecs(marathon: Marathon, specs: readonly RunSpec[]): void {
-  for (const spec of specs) marathon.oldSpecs.set(key(spec.id, spec.version), spec);
+export function addOldSpecs(marathon: MarathonState, specs: readonly RunSpec[]): void {
+  for (const spec of specs) marathon.oldSpecs.set(specKey(spec.id, spec.version), spec);
 }
 
 /** Drops the old definitions that no instance uses any more. */
-export function forgetOldSpecs(marathon: Marathon): void {
+export function pruneOldSpecs(marathon: MarathonState): void {
   if (marathon.oldSpecs.size === 0) return;
   const used = new Set<string>();
-  for (const { appId, appVersion } of marathon.instances.values()) used.add(key(appId, appVersion));
+  for (const { appId, appVersion } of marathon.instances.values()) used.add(specKey(appId, appVersion));
   for (const name of marathon.oldSpecs.keys()) if (!used.has(name)) marathon.oldSpecs.delete(name);
 }
 
-function key(id: PathId, version: Timestamp): string {
+function specKey(id: PathId, version: Timestamp): string {
   return `${id} ${version}`;
 }

@@ -10,7 +10,7 @@ import type {
   UnusedOffer,
 } from '../../../protocols/marathon/types.ts';
 import type { Offer, OfferOperation, SchedulerCall, TaskStatus } from '../../../protocols/mesos/types.ts';
-import type { Logger } from '../../../support/logger.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
 import type { EventContent } from '../events.ts';
 import type { LaunchDelay } from '../model/backoff.ts';
 import type { DeploymentPlan, PlanAction } from '../model/deployment-plan.ts';
@@ -26,10 +26,10 @@ import type { StateChanges } from '../store/store.ts';
  * `processPendingWork` then updates whatever depends on the change. Fields marked as stored are in ZooKeeper and
  * outlive the leader; the next leader rebuilds the others.
  */
-export interface Marathon {
+export interface MarathonState {
   readonly options: MarathonOptions;
-  readonly effects: Effects;
-  readonly sources: Sources;
+  readonly effects: MarathonEffects;
+  readonly sources: TimeAndRandom;
   /** Milliseconds since 1970. */
   readonly electedAt: number;
 
@@ -45,16 +45,16 @@ export interface Marathon {
   /** The last failure of each app. Stored. */
   readonly failures: Map<PathId, TaskFailure>;
   /** Stored. */
-  readonly deployments: Map<string, Deployment>;
+  readonly deployments: Map<string, RunningDeployment>;
   /** The deployment that currently changes an app. */
-  readonly locks: Map<PathId, Deployment>;
+  readonly locks: Map<PathId, RunningDeployment>;
 
   /** The launch queue: the instances that wait for an offer, by app. The first app is matched next. */
-  readonly queue: Map<PathId, Waiting>;
+  readonly queue: Map<PathId, LaunchQueueEntry>;
   /** How many instances of an app still have to start but didn't fit into the launch queue. See `startInstances`. */
   readonly backlog: Map<PathId, number>;
   /** The launch delays, by `delayKey`. */
-  readonly delays: Map<string, Delay>;
+  readonly delays: Map<string, ActiveDelay>;
   /** Launch tokens limit the rate of launches. They are refilled periodically, and one returns when a task runs. */
   readonly tokens: { left: number; refilling: boolean };
   /** Instances that have ended for good, whose resources are released when they are offered. */
@@ -63,14 +63,14 @@ export interface Marathon {
   readonly trashed: Map<string, readonly PathId[]>;
   /** Offers that are being matched. */
   offers: OpenOffer[];
-  /** The ids of launches (see `launchOf`) that are matched but not yet sent to the master. */
+  /** The ids of launches (see `launchIdOf`) that are matched but not yet sent to the master. */
   readonly unsent: Set<string>;
   /** The uses of each offer whose ACCEPT the master hasn't responded to yet, by offer id. */
-  readonly underWay: Map<string, readonly OfferUse[]>;
-  readonly demand: Demand;
+  readonly acceptsInFlight: Map<string, readonly OfferUse[]>;
+  readonly demand: OfferDemand;
 
   /** Kills that were sent, by instance id. */
-  readonly kills: Map<string, Kill>;
+  readonly kills: Map<string, KillInFlight>;
   /** The instances to kill as soon as fewer than `--kill_chunk_size` kills are in flight. */
   readonly toKill: Set<string>;
   /** The health checks of running tasks, by instance id. */
@@ -79,26 +79,26 @@ export interface Marathon {
   readonly readiness: Map<PathId, ReadinessWatch>;
   /** Instances whose readiness check has succeeded. */
   readonly ready: Set<string>;
-  readonly framework: Framework;
+  readonly framework: FrameworkRegistration;
 
   /** Actions to run at certain times, sorted by time. */
-  readonly agenda: Appointment[];
+  readonly timers: Timer[];
   /** Actions to run when all earlier changes are stored, in order. */
-  readonly afterStore: AfterStore[];
-  readonly pending: Pending;
+  readonly afterStore: AfterStoreAction[];
+  readonly pending: PendingWork;
   readonly counters: { launched: number; deploymentsEnded: number; deploymentsDismissed: number };
 }
 
-export interface Deployment {
+export interface RunningDeployment {
   readonly plan: DeploymentPlan;
   /** The plan as it appears in events. */
   readonly json: DeploymentPlanJson;
   readonly apps: readonly PathId[];
   /** Undefined until the deployment is stored and has begun. */
-  progress: Progress | undefined;
+  progress: DeploymentProgress | undefined;
 }
 
-interface Progress {
+interface DeploymentProgress {
   /** The current step, counted from 1. */
   step: number;
   /** The actions of the step that aren't complete, by app. */
@@ -111,25 +111,25 @@ export interface OpenAction {
   baseline: RestartBaseline | undefined;
 }
 
-interface Waiting {
+interface LaunchQueueEntry {
   readonly ids: Set<string>;
-  readonly record: OfferRecord;
+  readonly record: OfferStatistics;
 }
 
 /** Statistics of the offers for an app with instances to launch. */
-interface OfferRecord {
+interface OfferStatistics {
   readonly since: Timestamp;
   processed: number;
   unused: number;
   lastUnusedAt?: Timestamp;
   lastUsedAt?: Timestamp;
   /** How many offers didn't match since the app entered the queue, by their first reason. */
-  readonly refusals: Record<string, number>;
+  readonly declineCounts: Record<string, number>;
   /** The last offer that didn't match, by agent id. */
   readonly lastOffers: Map<string, UnusedOffer>;
 }
 
-export interface Delay {
+export interface ActiveDelay {
   readonly delay: LaunchDelay;
   /** Whether the delay has ended. A timer sets this, because the wall clock may be set back. */
   passed: boolean;
@@ -153,8 +153,8 @@ export type OfferUse = { readonly operations: readonly OfferOperation[] } & (
 );
 
 /** Which roles need offers, and what the master has been told about that. */
-interface Demand {
-  wanted: ReadonlySet<string>;
+interface OfferDemand {
+  neededRoles: ReadonlySet<string>;
   suppressed: ReadonlySet<string>;
   /** The roles for the next REVIVE, which makes the master offer declined resources again. */
   readonly toRevive: Set<string>;
@@ -163,8 +163,8 @@ interface Demand {
   reviving: boolean;
 }
 
-export interface Kill {
-  /** See `launchOf`. */
+export interface KillInFlight {
+  /** See `launchIdOf`. */
   readonly launch: string;
 }
 
@@ -184,13 +184,13 @@ interface ReadinessWatch {
   readonly app: AppDefinition;
   readonly check: ReadinessCheck;
   /** The task that is being probed, by instance id. */
-  readonly asking: Map<string, string>;
+  readonly probing: Map<string, string>;
   /** The last results, by instance id. */
   readonly results: Map<string, ReadinessCheckResult>;
 }
 
 /** The state of the registration with the master. */
-interface Framework {
+interface FrameworkRegistration {
   /** Stored. */
   id: string | undefined;
   /** The id of the master that Marathon last subscribed to. Stored. */
@@ -209,7 +209,7 @@ export interface InstanceChange {
 }
 
 /** The follow-up work that inputs have caused and that isn't done yet. */
-interface Pending {
+interface PendingWork {
   readonly changes: InstanceChange[];
   /** Apps whose deployment must decide again. */
   readonly decisions: Set<PathId>;
@@ -219,7 +219,7 @@ interface Pending {
   demand: 'same' | 'other' | 'more';
 }
 
-export type AfterStore =
+export type AfterStoreAction =
   | { readonly do: 'use offer'; readonly offer: OpenOffer }
   /** Mesos doesn't repeat an acknowledged status, so the status must be stored first. */
   | { readonly do: 'acknowledge'; readonly status: TaskStatus }
@@ -232,16 +232,16 @@ export type AfterStore =
     };
 
 /** A task to run at a certain time. Timers are never cancelled, so each task checks that its target still exists. */
-interface Appointment {
+interface Timer {
   /** Monotonic milliseconds. */
   readonly at: number;
-  readonly task: AgendaTask;
+  readonly task: TimerTask;
 }
 
-export type AgendaTask =
+export type TimerTask =
   | { readonly do: 'refill tokens' | 'revive offers' | 'reconcile' | 'scale' | 'kill overdue' | 'expunge' }
-  | { readonly do: 'end delay'; readonly key: string; readonly delay: Delay }
-  | { readonly do: 'repeat kill'; readonly instanceId: string; readonly kill: Kill }
+  | { readonly do: 'end delay'; readonly key: string; readonly delay: ActiveDelay }
+  | { readonly do: 'repeat kill'; readonly instanceId: string; readonly kill: KillInFlight }
   /** Marks an instance as inactive if it has been unreachable ever `since`. */
   | { readonly do: 'mark inactive'; readonly instanceId: string; readonly since: Timestamp }
   | HealthCheckTask
@@ -266,7 +266,7 @@ export interface ReadinessCheckTask {
 }
 
 /** One request to a task. */
-export interface Probe {
+export interface TaskProbe {
   /** `http:`, `https:`, or `tcp:` for a mere connection. */
   readonly url: string;
   readonly timeoutMs: number;
@@ -276,18 +276,18 @@ export interface Probe {
 }
 
 /** All side effects of the core. None of them returns a result. */
-export interface Effects {
-  /** Sends a call to the master. The outcome of an ACCEPT is passed to `offerUsed`. */
+export interface MarathonEffects {
+  /** Sends a call to the master. The outcome of an ACCEPT is passed to `handleAcceptOutcome`. */
   call(call: SchedulerCall): void;
   readonly store: StateChanges;
   publish(event: EventContent): void;
   /** Probes a task. The result is passed to `handleProbeResult`. */
-  probe(probe: Probe): void;
+  probe(probe: TaskProbe): void;
   readonly log: Logger;
 }
 
 /** Time and randomness for the core. */
-interface Sources {
+interface TimeAndRandom {
   /** Milliseconds since 1970. */
   now(): number;
   /** Milliseconds; for deadlines. */
@@ -296,6 +296,6 @@ interface Sources {
 }
 
 /** Returns the current time in the format of the API and the store. */
-export function timestamp(marathon: Marathon): Timestamp {
+export function currentTimestamp(marathon: MarathonState): Timestamp {
   return new Date(marathon.sources.now()).toISOString();
 }

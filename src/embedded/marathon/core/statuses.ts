@@ -1,43 +1,43 @@
 import { isTerminal, type TaskStatus } from '../../../protocols/mesos/types.ts';
 import { parseTaskId } from '../model/ids.ts';
 import {
-  holdsNothing,
   type Instance,
   type InstanceTask,
-  isAway,
+  isScheduledOrTerminal,
   isTerminalCondition,
+  isUnreachable,
   tasksOf,
 } from '../model/instance.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
 import { conditionOf, conditionOfTasks, ipAddressesOf, isDraining, isFailure } from '../model/status.ts';
-import { noteCondition, resetDelay } from './delays.ts';
-import { noteFailure } from './failures.ts';
-import { judgeForMesos } from './health.ts';
-import { forgetInstance, putInstance, reschedule } from './instances.ts';
+import { recordLastTaskFailure } from './failures.ts';
+import { recordMesosHealthResult } from './health.ts';
+import { expungeInstance, putInstance, reschedule } from './instances.ts';
 import { killTask } from './kills.ts';
-import { definitionOf } from './specs.ts';
-import { type Marathon, timestamp } from './state.ts';
+import { resetLaunchDelay, updateLaunchDelay } from './launch-delays.ts';
+import { runSpecOf } from './specs.ts';
+import { currentTimestamp, type MarathonState } from './state.ts';
 
 /**
  * Applies a task's status update from Mesos to its instance. If the instance has ended, it is relaunched or expunged.
  */
-export function takeStatus(marathon: Marathon, status: TaskStatus): void {
+export function handleStatusUpdate(marathon: MarathonState, status: TaskStatus): void {
   // Mesos repeats a status until it is acknowledged, so acknowledge it only after its effects are stored.
   if (status.uuid !== undefined) marathon.afterStore.push({ do: 'acknowledge', status });
   const taskId = status.task_id.value;
   const parsed = parseTaskId(taskId);
   const instance = parsed && marathon.instances.get(parsed.instanceId);
   const task = instance && tasksOf(instance).find(({ id }) => id === taskId);
-  if (!instance || !task || holdsNothing(instance)) takeStray(marathon, status);
+  if (!instance || !task || isScheduledOrTerminal(instance)) handleOrphanStatus(marathon, status);
   // A pod's container keeps its first terminal status, because reconciliation repeats it with less detail.
   else if (!instance.containers || !task.status || !isTerminalCondition(conditionOf(task.status)))
     updateTask(marathon, instance, task, status);
 }
 
-function updateTask(marathon: Marathon, instance: Instance, task: InstanceTask, status: TaskStatus): void {
-  const spec = definitionOf(marathon, instance);
-  const updated = updatedTask(marathon, instance, task, status);
-  const after = updatedInstance(marathon, instance, updated, status);
+function updateTask(marathon: MarathonState, instance: Instance, task: InstanceTask, status: TaskStatus): void {
+  const spec = runSpecOf(marathon, instance);
+  const updated = applyStatusToTask(marathon, instance, task, status);
+  const after = applyStatusToInstance(marathon, instance, updated, status);
   // Retries and reconciliation repeat statuses, which must not cause events or writes again.
   const repeated =
     after.condition === instance.condition &&
@@ -46,23 +46,23 @@ function updateTask(marathon: Marathon, instance: Instance, task: InstanceTask, 
   // A launch that never reached the master isn't the app's fault, so it causes no launch delay.
   const neverLaunched = instance.condition === 'Provisioned' && status.reason === 'REASON_RECONCILIATION';
   // A task that ends because its agent is drained isn't the app's fault either.
-  if (spec && isDraining(status)) resetDelay(marathon, spec);
+  if (spec && isDraining(status)) resetLaunchDelay(marathon, spec);
   else if (spec && after.condition !== instance.condition && !neverLaunched)
-    noteCondition(marathon, spec, after.condition);
+    updateLaunchDelay(marathon, spec, after.condition);
   if (!repeated) {
     publishStatus(marathon, instance, updated, status);
-    if (isFailure(status) && !neverLaunched) noteFailure(marathon, after, status);
+    if (isFailure(status) && !neverLaunched) recordLastTaskFailure(marathon, after, status);
     const healthy =
       status.healthy === undefined || after.containers
         ? after.healthy
-        : judgeForMesos(marathon, after, status.healthy, status.message);
+        : recordMesosHealthResult(marathon, after, status.healthy, status.message);
     putInstance(marathon, healthy === undefined ? after : { ...after, healthy });
   }
-  if (isTerminalCondition(after.condition)) takeEnd(marathon, after, instance, status);
+  if (isTerminalCondition(after.condition)) handleInstanceEnd(marathon, after, instance, status);
 }
 
 /** Handles the status of a task that belongs to no instance: a running one is killed. */
-function takeStray(marathon: Marathon, status: TaskStatus): void {
+function handleOrphanStatus(marathon: MarathonState, status: TaskStatus): void {
   const taskId = status.task_id.value;
   const parsed = parseTaskId(taskId);
   if (!isTerminal(status.state) && status.state !== 'TASK_UNKNOWN' && status.state !== 'TASK_UNREACHABLE') {
@@ -77,7 +77,12 @@ function takeStray(marathon: Marathon, status: TaskStatus): void {
     });
 }
 
-function updatedTask(marathon: Marathon, instance: Instance, task: InstanceTask, status: TaskStatus): InstanceTask {
+function applyStatusToTask(
+  marathon: MarathonState,
+  instance: Instance,
+  task: InstanceTask,
+  status: TaskStatus,
+): InstanceTask {
   const addresses = ipAddressesOf(status);
   const healthy = status.healthy ?? task.status?.healthy;
   const started = status.state === 'TASK_RUNNING' ? timeOf(marathon, status) : undefined;
@@ -91,18 +96,23 @@ function updatedTask(marathon: Marathon, instance: Instance, task: InstanceTask,
   };
 }
 
-function timeOf(marathon: Marathon, { timestamp: seconds }: TaskStatus): string {
-  return seconds === undefined ? timestamp(marathon) : new Date(Math.round(seconds * 1000)).toISOString();
+function timeOf(marathon: MarathonState, { timestamp: seconds }: TaskStatus): string {
+  return seconds === undefined ? currentTimestamp(marathon) : new Date(Math.round(seconds * 1000)).toISOString();
 }
 
-function updatedInstance(marathon: Marathon, instance: Instance, task: InstanceTask, status: TaskStatus): Instance {
-  const spec = definitionOf(marathon, instance);
-  const now = timestamp(marathon);
+function applyStatusToInstance(
+  marathon: MarathonState,
+  instance: Instance,
+  task: InstanceTask,
+  status: TaskStatus,
+): Instance {
+  const spec = runSpecOf(marathon, instance);
+  const now = currentTimestamp(marathon);
   const containers = instance.containers?.map((one) => (one.id === task.id ? { ...one, ...task } : one));
   let condition = containers ? conditionOfTasks(containers) : conditionOf(status);
   const strategy = spec?.unreachableStrategy;
-  const isGivenUp = strategy !== undefined && strategy !== 'disabled' && strategy.inactiveAfterSeconds <= 0;
-  if (condition === 'Unreachable' && (instance.condition === 'UnreachableInactive' || isGivenUp))
+  const isInactiveAtOnce = strategy !== undefined && strategy !== 'disabled' && strategy.inactiveAfterSeconds <= 0;
+  if (condition === 'Unreachable' && (instance.condition === 'UnreachableInactive' || isInactiveAtOnce))
     condition = 'UnreachableInactive';
   const healthy = containers ? healthOfContainers(spec, containers) : (status.healthy ?? instance.healthy);
   const { unreachableSince, ...kept } = instance;
@@ -114,7 +124,7 @@ function updatedInstance(marathon: Marathon, instance: Instance, task: InstanceT
     ...(healthy === undefined ? {} : { healthy }),
     ...(containers ? { containers } : { task }),
   };
-  if (!isAway(after)) return after;
+  if (!isUnreachable(after)) return after;
   const nanoseconds = status.unreachable_time?.nanoseconds;
   const lostAt = nanoseconds ? new Date(nanoseconds / 1e6).toISOString() : now;
   return { ...after, unreachableSince: unreachableSince ?? lostAt };
@@ -127,12 +137,12 @@ function updatedInstance(marathon: Marathon, instance: Instance, task: InstanceT
 function healthOfContainers(pod: RunSpec | undefined, tasks: NonNullable<Instance['containers']>): boolean | undefined {
   if (!pod || !isPod(pod)) return undefined;
   const checked = new Set(pod.containers.flatMap(({ name, healthCheck }) => (healthCheck ? [name] : [])));
-  const judged = tasks.filter(({ name, status }) => checked.has(name) && !(status && isTerminal(status.state)));
-  if (judged.some(({ status }) => status?.healthy === false)) return false;
-  return judged.length > 0 && judged.every(({ status }) => status?.healthy === true) ? true : undefined;
+  const checkedTasks = tasks.filter(({ name, status }) => checked.has(name) && !(status && isTerminal(status.state)));
+  if (checkedTasks.some(({ status }) => status?.healthy === false)) return false;
+  return checkedTasks.length > 0 && checkedTasks.every(({ status }) => status?.healthy === true) ? true : undefined;
 }
 
-function publishStatus({ effects }: Marathon, instance: Instance, task: InstanceTask, status: TaskStatus): void {
+function publishStatus({ effects }: MarathonState, instance: Instance, task: InstanceTask, status: TaskStatus): void {
   effects.publish({
     eventType: 'status_update_event',
     slaveId: status.agent_id?.value ?? instance.placement?.agentId ?? '',
@@ -148,11 +158,11 @@ function publishStatus({ effects }: Marathon, instance: Instance, task: Instance
 }
 
 /** Relaunches or expunges an instance whose tasks have all ended. A stopped instance with a reservation is kept. */
-function takeEnd(marathon: Marathon, after: Instance, before: Instance, status: TaskStatus): void {
+function handleInstanceEnd(marathon: MarathonState, after: Instance, before: Instance, status: TaskStatus): void {
   if (after.goal !== 'Running' && after.reservation) return;
   const { reservation, placement: _p, ...free } = after;
   // An instance that was unreachable and inactive has already been replaced.
-  if (after.goal !== 'Running' || before.condition === 'UnreachableInactive') forgetInstance(marathon, after.id);
+  if (after.goal !== 'Running' || before.condition === 'UnreachableInactive') expungeInstance(marathon, after.id);
   // The agent is gone for good, and its volumes with it, so the instance starts again without a reservation.
   else if (status.state === 'TASK_GONE_BY_OPERATOR' && reservation) reschedule(marathon, free);
   else reschedule(marathon, after);

@@ -1,23 +1,26 @@
 import { transitiveSpecs } from '../model/group.ts';
 import { isTerminalCondition } from '../model/instance.ts';
 import type { LoadedState } from '../store/state.ts';
-import { schedule } from './agenda.ts';
 import { addDeployment, beginDeployment, cancelDeployments } from './deployments.ts';
-import { reconcileAfter } from './framework.ts';
-import { reschedule, takeIn } from './instances.ts';
+import { scheduleReconciliation } from './framework.ts';
+import { indexInstance, reschedule } from './instances.ts';
 import { killInstance } from './kills.ts';
-import { takeInOldSpecs } from './specs.ts';
-import type { Marathon } from './state.ts';
-import { overdueInitialMs } from './upkeep.ts';
+import { overdueInitialMs } from './maintenance.ts';
+import { addOldSpecs } from './specs.ts';
+import type { MarathonState } from './state.ts';
+import { scheduleTimer } from './timers.ts';
 
 /**
  * Builds a new leader's state from what the previous leader stored. It resumes unfinished kills and deployments, and
  * starts the periodic tasks.
  */
-export function takeOver(given: Pick<Marathon, 'options' | 'effects' | 'sources'>, loaded: LoadedState): Marathon {
-  const marathon = createMarathon(given, loaded);
-  takeInOldSpecs(marathon, loaded.definitions);
-  for (const instance of loaded.instances) takeIn(marathon, instance);
+export function recoverLeaderState(
+  given: Pick<MarathonState, 'options' | 'effects' | 'sources'>,
+  loaded: LoadedState,
+): MarathonState {
+  const marathon = createMarathonState(given, loaded);
+  addOldSpecs(marathon, loaded.definitions);
+  for (const instance of loaded.instances) indexInstance(marathon, instance);
   for (const instance of loaded.instances) {
     const { id, goal, condition } = instance;
     if (goal === 'Decommissioned' || (goal === 'Stopped' && !isTerminalCondition(condition)))
@@ -30,17 +33,17 @@ export function takeOver(given: Pick<Marathon, 'options' | 'effects' | 'sources'
     beginDeployment(marathon, plan.id);
   }
   const { options } = marathon;
-  schedule(marathon, options.scaleAppsInitialMs, { do: 'scale' });
-  schedule(marathon, overdueInitialMs, { do: 'kill overdue' });
-  schedule(marathon, options.taskLostExpungeInitialMs, { do: 'expunge' });
-  reconcileAfter(marathon, options.reconciliationInitialMs);
+  scheduleTimer(marathon, options.scaleAppsInitialMs, { do: 'scale' });
+  scheduleTimer(marathon, overdueInitialMs, { do: 'kill overdue' });
+  scheduleTimer(marathon, options.taskLostExpungeInitialMs, { do: 'expunge' });
+  scheduleReconciliation(marathon, options.reconciliationInitialMs);
   return marathon;
 }
 
-function createMarathon(
-  { options, effects, sources }: Pick<Marathon, 'options' | 'effects' | 'sources'>,
+function createMarathonState(
+  { options, effects, sources }: Pick<MarathonState, 'options' | 'effects' | 'sources'>,
   { root, failures, framework }: LoadedState,
-): Marathon {
+): MarathonState {
   return {
     options,
     effects,
@@ -62,9 +65,9 @@ function createMarathon(
     trashed: new Map(),
     offers: [],
     unsent: new Set(),
-    underWay: new Map(),
+    acceptsInFlight: new Map(),
     demand: {
-      wanted: new Set(),
+      neededRoles: new Set(),
       suppressed: new Set(),
       toRevive: new Set(),
       lastRevive: Number.NEGATIVE_INFINITY,
@@ -76,7 +79,7 @@ function createMarathon(
     readiness: new Map(),
     ready: new Set(),
     framework: { id: framework?.id, masterId: framework?.master, subscribedAt: undefined, roles: [], reconcileAt: 0 },
-    agenda: [],
+    timers: [],
     afterStore: [],
     pending: { changes: [], decisions: new Set(), scales: new Set(), demand: 'other' },
     counters: { launched: 0, deploymentsEnded: 0, deploymentsDismissed: 0 },

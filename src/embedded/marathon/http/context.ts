@@ -1,19 +1,19 @@
 import { definitionRollbackParameter, purposeParameter } from '../../../protocols/marathon/activity.ts';
-import { canonical } from '../../../protocols/marathon/definition/path-id.ts';
+import { toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
 import { type Problem, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
 import type { PodDefinition, PodStatus } from '../../../protocols/marathon/pods.ts';
 import type { AppDefinition, DeploymentResult, PathId, Timestamp } from '../../../protocols/marathon/types.ts';
-import type { Clock } from '../../../support/clock.ts';
-import { type HttpAnswer, HttpError, type HttpRequest, type Route } from '../../../support/http-server.ts';
-import { inTurns } from '../../../support/turns.ts';
-import { type Change, nextVersion } from '../core/changes.ts';
+import { runInTimeSlices } from '../../../support/async/time-slices.ts';
+import { HttpError, type HttpRequest, type HttpResult, type Route } from '../../../support/http/server.ts';
+import type { Clock } from '../../../support/time/clock.ts';
+import { type GroupChange, nextVersion } from '../core/changes.ts';
 import { healthOf } from '../core/health.ts';
 import { instancesOf } from '../core/instances.ts';
 import { readinessResults } from '../core/readiness.ts';
-import { appOf, definitionOf } from '../core/specs.ts';
-import type { Marathon } from '../core/state.ts';
-import type { EventBus } from '../events.ts';
-import { type AppEmbed, type AppState, appEmbeds, appInfo } from '../model/app-info.ts';
+import { appOf, runSpecOf } from '../core/specs.ts';
+import type { MarathonState } from '../core/state.ts';
+import type { MarathonEventBus } from '../events.ts';
+import { type AppEmbed, type AppState, appInfo, parseAppEmbeds } from '../model/app-info.ts';
 import type { DeploymentPlan } from '../model/deployment-plan.ts';
 import { type Group, getGroup } from '../model/group.ts';
 import { parseJson } from '../model/parse-json.ts';
@@ -26,16 +26,16 @@ import type { Scheduler } from '../scheduler.ts';
 export interface ApiContext {
   /** The scheduler of this leading instance. @throws HttpError 503 when it has just lost leadership */
   scheduler(): Scheduler;
-  events: EventBus;
+  events: MarathonEventBus;
   clock: Clock;
 }
 
 /** Handles one method of one resource. */
-type Endpoint = (context: ApiContext, request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
+type Endpoint = (context: ApiContext, request: HttpRequest) => HttpResult | Promise<HttpResult>;
 
 /** Turns rows of method, path and endpoint into routes. The first route that matches a request handles it. */
-export function routes(context: ApiContext, rows: [method: string, path: RegExp, answer: Endpoint][]): Route[] {
-  return rows.map(([method, path, answer]) => ({ method, path, handler: (request) => answer(context, request) }));
+export function bindRoutes(context: ApiContext, rows: [method: string, path: RegExp, endpoint: Endpoint][]): Route[] {
+  return rows.map(([method, path, endpoint]) => ({ method, path, handler: (request) => endpoint(context, request) }));
 }
 
 /** @throws HttpError with the problem's status and body */
@@ -57,18 +57,18 @@ export function notFound({ status, body }: Problem): HttpError {
 }
 
 /** The body as JSON. @throws HttpError 400, or 415 for another content type */
-export async function jsonBody(request: HttpRequest): Promise<unknown> {
+export async function readJsonBody(request: HttpRequest): Promise<unknown> {
   const type = request.headers['content-type'];
   if (type !== undefined && !/^\s*(?:application\/(?:[\w.-]+\+)?json|\*\/\*)\s*(?:;|$)/i.test(type))
     throw new HttpError(415, { message: 'Unsupported Media Type' });
-  return valueOrThrow(await inTurns(parseJson(textOf(await request.body()))));
+  return valueOrThrow(await runInTimeSlices(parseJson(decodeUtf8(await request.body()))));
 }
 
 /**
  * Skips a byte order mark.
  * @throws HttpError 400 if the body isn't valid UTF-8
  */
-function textOf(body: Buffer): string {
+function decodeUtf8(body: Buffer): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(body);
   } catch {
@@ -77,28 +77,28 @@ function textOf(body: Buffer): string {
 }
 
 /** Reads a boolean query parameter. A parameter without a value is true. */
-export function flag(request: HttpRequest, name: string, fallback: boolean): boolean {
+export function readBooleanParameter(request: HttpRequest, name: string, fallback: boolean): boolean {
   const value = request.query.get(name);
   return value === null ? fallback : value === '' || value.toLowerCase() === 'true';
 }
 
 /** Reads devcluster's own parameters, which say why a change is made. */
-export function readPurpose(request: HttpRequest): Pick<Change, 'purpose' | 'isDefinitionRollback'> {
-  const isDefinitionRollback = flag(request, definitionRollbackParameter, false);
+export function readPurpose(request: HttpRequest): Pick<GroupChange, 'purpose' | 'isDefinitionRollback'> {
+  const isDefinitionRollback = readBooleanParameter(request, definitionRollbackParameter, false);
   return { purpose: request.query.get(purposeParameter), isDefinitionRollback };
 }
 
 /** The absolute app or group id in the route's parameter. */
-export function idOf(request: HttpRequest): PathId {
-  return canonical(`/${request.params.id ?? ''}`);
+export function readIdParameter(request: HttpRequest): PathId {
+  return toAbsoluteId(`/${request.params.id ?? ''}`);
 }
 
-export function readContext(marathon: Marathon): ReadContext {
+export function createReadContext(marathon: MarathonState): ReadContext {
   return { config: marathon.options, root: marathon.root, now: nextVersion(marathon) };
 }
 
 /** Makes a change and waits until it is stored. @throws HttpError */
-export async function deploy(scheduler: Scheduler, change: Change): Promise<DeploymentPlan> {
+export async function deployChange(scheduler: Scheduler, change: GroupChange): Promise<DeploymentPlan> {
   return valueOrThrow(await scheduler.change(change));
 }
 
@@ -106,44 +106,48 @@ function deploymentResult(plan: DeploymentPlan): DeploymentResult {
   return { version: plan.version, deploymentId: plan.id };
 }
 
-export function deploymentAnswer(plan: DeploymentPlan, status = 200, headers: Record<string, string> = {}): HttpAnswer {
+export function deploymentResponse(
+  plan: DeploymentPlan,
+  status = 200,
+  headers: Record<string, string> = {},
+): HttpResult {
   return { status, headers: { 'Marathon-Deployment-Id': plan.id, ...headers }, body: deploymentResult(plan) };
 }
 
 /** Builds the `Location` of a new resource. As upstream, the id follows the host directly, without `/v2/apps`. */
-export function location(request: HttpRequest, id: PathId): string {
+export function locationUrl(request: HttpRequest, id: PathId): string {
   return `http://${request.headers.host ?? 'localhost'}${id}`;
 }
 
 /** @throws HttpError 404, with the body from `missing` */
-export function existingApp(marathon: Marathon, id: PathId, missing = notFound): AppDefinition {
+export function requireApp(marathon: MarathonState, id: PathId, missing = notFound): AppDefinition {
   const app = appOf(marathon, id);
   if (!app) throw missing(problems.unknownApp(id));
   return app;
 }
 
 /** @throws HttpError 404, with the body from `missing` */
-export function existingGroup({ root }: Marathon, id: PathId, missing = notFound): Group {
+export function requireGroup({ root }: MarathonState, id: PathId, missing = notFound): Group {
   const group = getGroup(root, id);
   if (!group) throw missing(problems.unknownGroup(id));
   return group;
 }
 
 /** Builds the JSON of apps, with the embeds in `always` and those that the query requests. */
-export function appInfos(
+export function buildAppInfos(
   context: ApiContext,
   request: HttpRequest,
   apps: readonly AppDefinition[],
   always: readonly AppEmbed[],
 ) {
-  const embeds = new Set([...appEmbeds(request.query.getAll('embed')), ...always]);
+  const embeds = new Set([...parseAppEmbeds(request.query.getAll('embed')), ...always]);
   const { marathon } = context.scheduler();
   const now = context.clock.now();
-  return apps.map((app) => appInfo(app, embeds, stateOf(marathon, app, now)));
+  return apps.map((app) => appInfo(app, embeds, collectAppState(marathon, app, now)));
 }
 
 /** Collects what the API shows about an app in addition to its definition. */
-export function stateOf(marathon: Marathon, app: AppDefinition, now: number): AppState {
+export function collectAppState(marathon: MarathonState, app: AppDefinition, now: number): AppState {
   const lastTaskFailure = marathon.failures.get(app.id);
   const deployment = marathon.locks.get(app.id);
   return {
@@ -157,12 +161,12 @@ export function stateOf(marathon: Marathon, app: AppDefinition, now: number): Ap
 }
 
 /** The status of a pod. @param terminating whether it is being removed */
-export function podStatusOf(marathon: Marathon, pod: PodDefinition, now: number, terminating = false): PodStatus {
+export function podStatusOf(marathon: MarathonState, pod: PodDefinition, now: number, terminating = false): PodStatus {
   const lastFailure = marathon.failures.get(pod.id);
   return podStatus(pod, {
     instances: instancesOf(marathon, pod.id),
     definitionOf(instance) {
-      const spec = definitionOf(marathon, instance);
+      const spec = runSpecOf(marathon, instance);
       return spec && isPod(spec) ? spec : pod;
     },
     terminating,
@@ -172,15 +176,15 @@ export function podStatusOf(marathon: Marathon, pod: PodDefinition, now: number,
 }
 
 /** Normalises a time to the format of stored versions. Returns undefined if the time is invalid. */
-export function timestampOf(text: string): Timestamp | undefined {
+export function parseTimestamp(text: string): Timestamp | undefined {
   const time = Date.parse(text);
   return Number.isNaN(time) ? undefined : new Date(time).toISOString();
 }
 
 /** The version in the route's parameter. @throws HttpError 422 */
-export function versionParameter(request: HttpRequest): Timestamp {
+export function readVersionParameter(request: HttpRequest): Timestamp {
   const text = request.params.version ?? '';
-  const version = timestampOf(text);
+  const version = parseTimestamp(text);
   if (version === undefined)
     throw problemError(problems.illegal(`Invalid timestamp provided '${text}'. Expecting ISO-8601 datetime string.`));
   return version;

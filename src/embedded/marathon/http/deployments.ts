@@ -1,37 +1,45 @@
-import { good, problems } from '../../../protocols/marathon/definition/problem.ts';
-import type { HttpAnswer, HttpRequest, Route } from '../../../support/http-server.ts';
-import { cancelDeployments, deploymentInfos } from '../core/deployments.ts';
-import { revertedTree } from '../model/deployment-plan.ts';
-import { type ApiContext, deploy, deploymentAnswer, flag, notFound, readPurpose, routes } from './context.ts';
+import { okResult, problems } from '../../../protocols/marathon/definition/problem.ts';
+import type { HttpRequest, HttpResult, Route } from '../../../support/http/server.ts';
+import { cancelDeployments, listDeploymentInfos } from '../core/deployments.ts';
+import { revertPlan } from '../model/deployment-plan.ts';
+import {
+  type ApiContext,
+  bindRoutes,
+  deployChange,
+  deploymentResponse,
+  notFound,
+  readBooleanParameter,
+  readPurpose,
+} from './context.ts';
 
 /** `/v2/deployments`. Source: api/v2/DeploymentsResource.scala. */
 export function deploymentRoutes(context: ApiContext): Route[] {
-  return routes(context, [
-    ['GET', /^\/v2\/deployments\/?$/, list],
-    ['DELETE', /^\/v2\/deployments\/(?<id>[^/]+)\/?$/, cancel],
+  return bindRoutes(context, [
+    ['GET', /^\/v2\/deployments\/?$/, listDeployments],
+    ['DELETE', /^\/v2\/deployments\/(?<id>[^/]+)\/?$/, cancelDeployment],
   ]);
 }
 
-function list(context: ApiContext): HttpAnswer {
-  return { status: 200, body: deploymentInfos(context.scheduler().marathon) };
+function listDeployments(context: ApiContext): HttpResult {
+  return { status: 200, body: listDeploymentInfos(context.scheduler().marathon) };
 }
 
-async function cancel(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+async function cancelDeployment(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const scheduler = context.scheduler();
   const id = request.params.id ?? '';
   const deployment = scheduler.marathon.deployments.get(id);
   if (!deployment) throw notFound(problems.unknownDeployment(id));
-  if (flag(request, 'force', false)) {
-    scheduler.act((marathon) => cancelDeployments(marathon, [deployment], 'cancelled by request'));
+  if (readBooleanParameter(request, 'force', false)) {
+    scheduler.applyInput((marathon) => cancelDeployments(marathon, [deployment], 'cancelled by request'));
     await scheduler.store.flushed();
     return { status: 202, body: '' };
   }
-  const reverting = await deploy(scheduler, {
+  const reverting = await deployChange(scheduler, {
     id: '/',
     force: true,
     isRollback: true,
     ...readPurpose(request),
-    apply: (root, now) => good(revertedTree(deployment.plan, root, now)),
+    apply: (root, now) => okResult(revertPlan(deployment.plan, root, now)),
   });
-  return deploymentAnswer(reverting);
+  return deploymentResponse(reverting);
 }

@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
-import type { Clock } from '../../../support/clock.ts';
-import { HttpError, type HttpRequest, handled } from '../../../support/http-server.ts';
-import type { EventBus } from '../events.ts';
+import { HttpError, type HttpRequest, handled } from '../../../support/http/server.ts';
+import type { Clock } from '../../../support/time/clock.ts';
+import type { MarathonEventBus } from '../events.ts';
 
 export interface EventStreams {
   /**
@@ -20,12 +20,12 @@ const keepAliveMs = 10_000;
  * Streams the bus's events to HTTP clients as server-sent events.
  * @param maxOutstanding a subscriber that is more than this many events behind is disconnected
  */
-export function createEventStreams(bus: EventBus, clock: Clock, maxOutstanding: number): EventStreams {
+export function createEventStreams(bus: MarathonEventBus, clock: Clock, maxOutstanding: number): EventStreams {
   const streams = new Set<() => void>();
   return {
     attach(request, response) {
       if (!/text\/event-stream/.test(String(request.headers.accept ?? ''))) throw new HttpError(405, '');
-      const wanted = new Set(request.query.getAll('event_type'));
+      const requestedTypes = new Set(request.query.getAll('event_type'));
       const { remoteAddress } = request;
       response.writeHead(200, {
         'Content-Type': 'text/event-stream;charset=utf-8',
@@ -34,7 +34,7 @@ export function createEventStreams(bus: EventBus, clock: Clock, maxOutstanding: 
       response.flushHeaders();
       let outstanding = 0;
       const unsubscribe = bus.subscribe((type, json) => {
-        if (wanted.size > 0 && !wanted.has(type)) return;
+        if (requestedTypes.size > 0 && !requestedTypes.has(type)) return;
         if (++outstanding > maxOutstanding) return close();
         response.write(`event: ${type}\r\ndata: ${json}\r\n\r\n`, () => outstanding--);
       });

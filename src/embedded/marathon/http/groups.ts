@@ -1,149 +1,152 @@
-import { isRoot, parentOf, pathErrors } from '../../../protocols/marathon/definition/path-id.ts';
-import { good, problems } from '../../../protocols/marathon/definition/problem.ts';
+import { isRoot, parentOf, validatePathId } from '../../../protocols/marathon/definition/path-id.ts';
+import { okResult, problems } from '../../../protocols/marathon/definition/problem.ts';
 import { checkGroupPatch } from '../../../protocols/marathon/definition/schema.ts';
-import type { HttpAnswer, HttpRequest, Route } from '../../../support/http-server.ts';
-import { inTurns } from '../../../support/turns.ts';
-import { type Change, planChange } from '../core/changes.ts';
-import type { Marathon } from '../core/state.ts';
-import { groupEmbeds, groupInfo } from '../model/app-info.ts';
+import { runInTimeSlices } from '../../../support/async/time-slices.ts';
+import type { HttpRequest, HttpResult, Route } from '../../../support/http/server.ts';
+import { type GroupChange, planChange } from '../core/changes.ts';
+import type { MarathonState } from '../core/state.ts';
+import { groupInfo, parseGroupEmbeds } from '../model/app-info.ts';
 import { stepsJson } from '../model/deployment-plan.ts';
 import { type Group, getApp, getGroup, putGroup, removeGroup, transitiveApps } from '../model/group.ts';
 import { groupUpdatePath, readGroupUpdate, updateGroup } from '../model/group-update.ts';
 import type { Scheduler } from '../scheduler.ts';
 import {
   type ApiContext,
-  appInfos,
-  deploy,
-  deploymentAnswer,
-  existingGroup,
-  flag,
-  idOf,
-  jsonBody,
-  location,
+  bindRoutes,
+  buildAppInfos,
+  collectAppState,
+  createReadContext,
+  deployChange,
+  deploymentResponse,
+  locationUrl,
   notFound,
+  parseTimestamp,
   podStatusOf,
   problemError,
-  readContext,
-  routes,
-  stateOf,
-  timestampOf,
+  readBooleanParameter,
+  readIdParameter,
+  readJsonBody,
+  readVersionParameter,
+  requireGroup,
   valueOrThrow,
-  versionParameter,
 } from './context.ts';
 
 /** `/v2/groups`. Source: api/v2/GroupsResource.scala. */
 export function groupRoutes(context: ApiContext): Route[] {
-  return routes(context, [
+  return bindRoutes(context, [
     ['GET', /^\/v2\/groups(?<id>(?:\/.+?)?)\/versions\/(?<version>[^/]+)\/?$/, readVersion],
     ['GET', /^\/v2\/groups(?<id>(?:\/.+?)?)\/versions\/?$/, listVersions],
     ['GET', /^\/v2\/groups(?<id>(?:\/.+?)?)\/apps\/?$/, listApps],
-    ['GET', /^\/v2\/groups(?<id>(?:\/.*?)?)\/?$/, read],
-    ['POST', /^\/v2\/groups(?<id>(?:\/.*?)?)\/?$/, create],
-    ['PUT', /^\/v2\/groups(?<id>(?:\/.*?)?)\/?$/, replace],
-    ['PATCH', /^\/v2\/groups(?<id>(?:\/.*?)?)\/?$/, patch],
-    ['DELETE', /^\/v2\/groups(?<id>(?:\/.*?)?)\/?$/, remove],
+    ['GET', /^\/v2\/groups(?<id>(?:\/.*?)?)\/?$/, getOneGroup],
+    ['POST', /^\/v2\/groups(?<id>(?:\/.*?)?)\/?$/, createGroup],
+    ['PUT', /^\/v2\/groups(?<id>(?:\/.*?)?)\/?$/, replaceGroup],
+    ['PATCH', /^\/v2\/groups(?<id>(?:\/.*?)?)\/?$/, patchGroup],
+    ['DELETE', /^\/v2\/groups(?<id>(?:\/.*?)?)\/?$/, deleteGroup],
   ]);
 }
 
-function describe(context: ApiContext, marathon: Marathon, group: Group, request: HttpRequest) {
+function buildGroupInfo(context: ApiContext, marathon: MarathonState, group: Group, request: HttpRequest) {
   const now = context.clock.now();
   return groupInfo(
     group,
-    groupEmbeds(request.query.getAll('embed')),
-    (app) => stateOf(marathon, app, now),
+    parseGroupEmbeds(request.query.getAll('embed')),
+    (app) => collectAppState(marathon, app, now),
     (pod) => podStatusOf(marathon, pod, now),
   );
 }
 
-function read(context: ApiContext, request: HttpRequest): HttpAnswer {
+function getOneGroup(context: ApiContext, request: HttpRequest): HttpResult {
   const { marathon } = context.scheduler();
-  return { status: 200, body: describe(context, marathon, existingGroup(marathon, idOf(request)), request) };
+  return {
+    status: 200,
+    body: buildGroupInfo(context, marathon, requireGroup(marathon, readIdParameter(request)), request),
+  };
 }
 
-function listApps(context: ApiContext, request: HttpRequest): HttpAnswer {
+function listApps(context: ApiContext, request: HttpRequest): HttpResult {
   const { marathon } = context.scheduler();
-  const group = existingGroup(marathon, idOf(request));
-  return { status: 200, body: appInfos(context, request, transitiveApps(group), []) };
+  const group = requireGroup(marathon, readIdParameter(request));
+  return { status: 200, body: buildAppInfos(context, request, transitiveApps(group), []) };
 }
 
-async function listVersions(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+async function listVersions(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const { marathon, store } = context.scheduler();
-  const id = idOf(request);
-  existingGroup(marathon, id);
+  const id = readIdParameter(request);
+  requireGroup(marathon, id);
   return { status: 200, body: await store.groupVersions(id) };
 }
 
-async function readVersion(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+async function readVersion(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const { marathon, store } = context.scheduler();
-  const id = idOf(request);
-  const version = versionParameter(request);
+  const id = readIdParameter(request);
+  const version = readVersionParameter(request);
   const root = await store.root(version);
   const group = root && getGroup(root, id);
   if (!group) throw notFound(problems.unknownGroup(id, version));
-  return { status: 200, body: describe(context, marathon, group, request) };
+  return { status: 200, body: buildGroupInfo(context, marathon, group, request) };
 }
 
 /** The change that a request describes, and the group that it changes. */
-async function changeOf(request: HttpRequest, { marathon, store }: Scheduler, creating: boolean) {
-  const json = await jsonBody(request);
-  const base = idOf(request);
-  const update = valueOrThrow(await inTurns(readGroupUpdate(json, base, readContext(marathon))));
+async function readGroupChange(request: HttpRequest, { marathon, store }: Scheduler, creating: boolean) {
+  const json = await readJsonBody(request);
+  const base = readIdParameter(request);
+  const update = valueOrThrow(await runInTimeSlices(readGroupUpdate(json, base, createReadContext(marathon))));
   const id = groupUpdatePath(update, base);
-  const wrong = pathErrors(id);
-  if (wrong.length > 0) throw problemError(problems.notValid([{ path: '/', errors: wrong }]));
+  const idErrors = validatePathId(id);
+  if (idErrors.length > 0) throw problemError(problems.notValid([{ path: '/', errors: idErrors }]));
   const { root } = marathon;
   const existed = getGroup(root, id) !== undefined;
   if (creating && existed) throw problemError(problems.groupExists(id));
   if (!existed && getApp(root, id)) throw problemError(problems.appAtGroupPath(id));
-  const version = update.version === undefined ? undefined : timestampOf(update.version);
+  const version = update.version === undefined ? undefined : parseTimestamp(update.version);
   const restored = version === undefined ? undefined : await store.root(version);
-  const change: Change = {
+  const change: GroupChange = {
     id,
-    force: flag(request, 'force', false),
+    force: readBooleanParameter(request, 'force', false),
     apply: (current, now) => updateGroup(id, update, { config: marathon.options, root: current, now }, () => restored),
   };
   return { change, id, existed };
 }
 
-async function create(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+async function createGroup(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const scheduler = context.scheduler();
-  const { change, id } = await changeOf(request, scheduler, true);
-  const plan = await deploy(scheduler, change);
-  return deploymentAnswer(plan, 201, { Location: location(request, id) });
+  const { change, id } = await readGroupChange(request, scheduler, true);
+  const plan = await deployChange(scheduler, change);
+  return deploymentResponse(plan, 201, { Location: locationUrl(request, id) });
 }
 
-async function replace(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+async function replaceGroup(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const scheduler = context.scheduler();
-  const { change } = await changeOf(request, scheduler, false);
-  if (flag(request, 'dryRun', false)) {
-    const plan = valueOrThrow(await inTurns(planChange(scheduler.marathon, change)));
+  const { change } = await readGroupChange(request, scheduler, false);
+  if (readBooleanParameter(request, 'dryRun', false)) {
+    const plan = valueOrThrow(await runInTimeSlices(planChange(scheduler.marathon, change)));
     return { status: 200, body: { steps: stepsJson(plan.steps) } };
   }
-  return deploymentAnswer(await deploy(scheduler, change));
+  return deploymentResponse(await deployChange(scheduler, change));
 }
 
-async function patch(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
-  const { enforceRole } = valueOrThrow(checkGroupPatch(await jsonBody(request)));
+async function patchGroup(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
+  const { enforceRole } = valueOrThrow(checkGroupPatch(await readJsonBody(request)));
   const scheduler = context.scheduler();
-  const id = idOf(request);
-  const group = existingGroup(scheduler.marathon, id, problemError);
+  const id = readIdParameter(request);
+  const group = requireGroup(scheduler.marathon, id, problemError);
   if (isRoot(id) || !isRoot(parentOf(id)))
     throw problemError(problems.notValid([{ path: '/', errors: ['Path needs to be top-level'] }]));
   if (enforceRole !== undefined && enforceRole !== group.enforceRole)
-    await deploy(scheduler, {
+    await deployChange(scheduler, {
       id,
-      apply: (root, now) => good(putGroup(root, { ...(getGroup(root, id) ?? group), enforceRole }, now)),
+      apply: (root, now) => okResult(putGroup(root, { ...(getGroup(root, id) ?? group), enforceRole }, now)),
     });
   return { status: 200, body: '' };
 }
 
-async function remove(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+async function deleteGroup(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const scheduler = context.scheduler();
-  const { id } = existingGroup(scheduler.marathon, idOf(request), problemError);
-  const plan = await deploy(scheduler, {
+  const { id } = requireGroup(scheduler.marathon, readIdParameter(request), problemError);
+  const plan = await deployChange(scheduler, {
     id,
-    force: flag(request, 'force', false),
-    apply: (root, now) => good(removeGroup(root, id, now)),
+    force: readBooleanParameter(request, 'force', false),
+    apply: (root, now) => okResult(removeGroup(root, id, now)),
   });
-  return deploymentAnswer(plan);
+  return deploymentResponse(plan);
 }

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import { messageOf } from '../../../support/errors.ts';
-import { FlagError } from '../../../support/flags.ts';
-import type { ServerTls } from '../../../support/http-server.ts';
+import type { ServerTls } from '../../../support/http/server.ts';
+import { FlagError } from '../../../support/processes/server-flags.ts';
 
-const jks = 0xfeedfeed;
+const jksMagicNumber = 0xfeedfeed;
 
 /**
  * The certificate and key of `--ssl_keystore_path`: a PKCS #12 file, as today's keytool makes by default.
@@ -15,7 +15,7 @@ export async function readKeystore(options: { keystore: string; password: string
   const pfx = await readFile(options.keystore).catch((error: unknown) => {
     throw new FlagError(`${flag} can't be read: ${messageOf(error)}`);
   });
-  if (pfx.length >= 4 && pfx.readUInt32BE(0) === jks)
+  if (pfx.length >= 4 && pfx.readUInt32BE(0) === jksMagicNumber)
     throw new FlagError(
       `${flag} is in Java's own format. Convert it: keytool -importkeystore -srckeystore IN -destkeystore OUT -deststoretype PKCS12`,
     );

@@ -1,14 +1,14 @@
-import { serialisePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
-import { pathErrors } from '../../../protocols/marathon/definition/path-id.ts';
+import { serializePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
+import { validatePathId } from '../../../protocols/marathon/definition/path-id.ts';
 import { checkInstanceIds } from '../../../protocols/marathon/definition/pod-schema.ts';
-import { good, problems } from '../../../protocols/marathon/definition/problem.ts';
+import { okResult, problems } from '../../../protocols/marathon/definition/problem.ts';
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
-import type { HttpAnswer, HttpRequest, Route } from '../../../support/http-server.ts';
+import type { HttpRequest, HttpResult, Route } from '../../../support/http/server.ts';
 import { instancesOf } from '../core/instances.ts';
 import { replaceTasks } from '../core/kills.ts';
 import { podOf } from '../core/specs.ts';
-import type { Marathon } from '../core/state.ts';
+import type { MarathonState } from '../core/state.ts';
 import { enforcesRoleWhenNew, getSpec, putApp, removeApp, transitiveSpecs } from '../model/group.ts';
 import { parseInstanceId } from '../model/ids.ts';
 import { readPod } from '../model/pod/read.ts';
@@ -17,56 +17,56 @@ import { isPod } from '../model/run-spec.ts';
 import type { Scheduler } from '../scheduler.ts';
 import {
   type ApiContext,
-  deploy,
-  flag,
-  idOf,
-  jsonBody,
-  location,
+  bindRoutes,
+  createReadContext,
+  deployChange,
+  locationUrl,
   notFound,
   podStatusOf,
   problemError,
-  readContext,
+  readBooleanParameter,
+  readIdParameter,
+  readJsonBody,
   readPurpose,
-  routes,
+  readVersionParameter,
   valueOrThrow,
-  versionParameter,
 } from './context.ts';
 
 const instanceIdPattern = "must fully match regular expression '^(.+)\\.(instance-|marathon-)([^\\.]+)$'";
 
 /** `/v2/pods`. Source: api/v2/PodsResource.scala. */
 export function podRoutes(context: ApiContext): Route[] {
-  return routes(context, [
+  return bindRoutes(context, [
     ['HEAD', /^\/v2\/pods\/?$/, () => ({ status: 200, body: '' })],
-    ['GET', /^\/v2\/pods\/?$/, list],
-    ['POST', /^\/v2\/pods\/?$/, create],
+    ['GET', /^\/v2\/pods\/?$/, listPods],
+    ['POST', /^\/v2\/pods\/?$/, createPod],
     ['GET', /^\/v2\/pods\/?::status\/?$/, listStatuses],
     ['GET', /^\/v2\/pods\/(?<id>.+?)::status\/?$/, readStatus],
     ['GET', /^\/v2\/pods\/(?<id>.+?)::versions\/?$/, listVersions],
     ['GET', /^\/v2\/pods\/(?<id>.+?)::versions\/(?<version>[^/]+)\/?$/, readVersion],
     ['DELETE', /^\/v2\/pods\/(?<id>.+?)::instances\/?$/, killMany],
     ['DELETE', /^\/v2\/pods\/(?<id>.+?)::instances\/(?<instance>[^/]+)\/?$/, killOne],
-    ['GET', /^\/v2\/pods\/(?<id>.+?)\/?$/, read],
-    ['PUT', /^\/v2\/pods\/(?<id>.+?)\/?$/, replace],
-    ['DELETE', /^\/v2\/pods\/(?<id>.+?)\/?$/, remove],
+    ['GET', /^\/v2\/pods\/(?<id>.+?)\/?$/, getPod],
+    ['PUT', /^\/v2\/pods\/(?<id>.+?)\/?$/, replacePod],
+    ['DELETE', /^\/v2\/pods\/(?<id>.+?)\/?$/, deletePod],
   ]);
 }
 
-function existingPod(marathon: Marathon, id: PathId, missing = problems.unknownPod): PodDefinition {
+function requirePod(marathon: MarathonState, id: PathId, missing = problems.unknownPod): PodDefinition {
   const pod = podOf(marathon, id);
   if (!pod) throw notFound(missing(id));
   return pod;
 }
 
 /** @throws HttpError when the path isn't a valid id */
-function validId(request: HttpRequest): PathId {
-  const id = idOf(request);
-  const errors = pathErrors(id);
+function readValidId(request: HttpRequest): PathId {
+  const id = readIdParameter(request);
+  const errors = validatePathId(id);
   if (errors.length > 0) throw problemError(problems.notValid([{ path: '/', errors }]));
   return id;
 }
 
-function announce(
+function publishPodEvent(
   context: ApiContext,
   request: HttpRequest,
   eventType: 'pod_created_event' | 'pod_updated_event' | 'pod_deleted_event',
@@ -75,79 +75,79 @@ function announce(
 }
 
 /** Creates or replaces the pod. Its version is that of the change, so putting the same pod again restarts it. */
-async function put(scheduler: Scheduler, request: HttpRequest, pod: PodDefinition) {
+async function deployPod(scheduler: Scheduler, request: HttpRequest, pod: PodDefinition) {
   let stored = pod;
-  const plan = await deploy(scheduler, {
+  const plan = await deployChange(scheduler, {
     id: pod.id,
-    force: flag(request, 'force', false),
+    force: readBooleanParameter(request, 'force', false),
     ...readPurpose(request),
     apply(root, now) {
       const before = getSpec(root, pod.id);
       const lastScalingAt = before ? before.versionInfo.lastScalingAt : now;
       stored = { ...pod, version: now, versionInfo: { lastScalingAt, lastConfigChangeAt: now } };
-      return good(putApp(root, stored, now, enforcesRoleWhenNew(scheduler.marathon.options)));
+      return okResult(putApp(root, stored, now, enforcesRoleWhenNew(scheduler.marathon.options)));
     },
   });
   return { plan, stored };
 }
 
-async function create(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
-  const json = await jsonBody(request);
+async function createPod(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
+  const json = await readJsonBody(request);
   const scheduler = context.scheduler();
-  const reading = { ...readContext(scheduler.marathon), force: flag(request, 'force', false) };
+  const reading = { ...createReadContext(scheduler.marathon), force: readBooleanParameter(request, 'force', false) };
   const pod = valueOrThrow(readPod(json, reading));
   if (podOf(scheduler.marathon, pod.id)) throw problemError(problems.podExists(pod.id));
-  const { plan, stored } = await put(scheduler, request, pod);
-  announce(context, request, 'pod_created_event');
+  const { plan, stored } = await deployPod(scheduler, request, pod);
+  publishPodEvent(context, request, 'pod_created_event');
   return {
     status: 201,
-    headers: { 'Marathon-Deployment-Id': plan.id, Location: location(request, pod.id) },
-    body: serialisePod(stored),
+    headers: { 'Marathon-Deployment-Id': plan.id, Location: locationUrl(request, pod.id) },
+    body: serializePod(stored),
   };
 }
 
-async function replace(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
-  const json = await jsonBody(request);
+async function replacePod(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
+  const json = await readJsonBody(request);
   const scheduler = context.scheduler();
-  const id = idOf(request);
-  const reading = { ...readContext(scheduler.marathon), force: flag(request, 'force', false) };
+  const id = readIdParameter(request);
+  const reading = { ...createReadContext(scheduler.marathon), force: readBooleanParameter(request, 'force', false) };
   const pod = valueOrThrow(readPod(json, reading));
   if (pod.id !== id) throw problemError(problems.badRequest(`'${id}' does not match definition's id ('${pod.id}')`));
-  const { plan, stored } = await put(scheduler, request, pod);
-  announce(context, request, 'pod_updated_event');
-  return { status: 200, headers: { 'Marathon-Deployment-Id': plan.id }, body: serialisePod(stored) };
+  const { plan, stored } = await deployPod(scheduler, request, pod);
+  publishPodEvent(context, request, 'pod_updated_event');
+  return { status: 200, headers: { 'Marathon-Deployment-Id': plan.id }, body: serializePod(stored) };
 }
 
-function list(context: ApiContext): HttpAnswer {
+function listPods(context: ApiContext): HttpResult {
   const pods = podsOf(context.scheduler().marathon);
-  return { status: 200, body: pods.map(serialisePod) };
+  return { status: 200, body: pods.map(serializePod) };
 }
 
-function read(context: ApiContext, request: HttpRequest): HttpAnswer {
+function getPod(context: ApiContext, request: HttpRequest): HttpResult {
   return {
     status: 200,
-    body: serialisePod(existingPod(context.scheduler().marathon, validId(request), problems.unreadPod)),
+    body: serializePod(requirePod(context.scheduler().marathon, readValidId(request), problems.unreadPod)),
   };
 }
 
-async function remove(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+async function deletePod(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const scheduler = context.scheduler();
-  const { id } = existingPod(scheduler.marathon, validId(request));
-  const plan = await deploy(scheduler, {
+  const { id } = requirePod(scheduler.marathon, readValidId(request));
+  const plan = await deployChange(scheduler, {
     id,
-    force: flag(request, 'force', false),
-    apply: (root, now) => good(removeApp(root, id, now)),
+    force: readBooleanParameter(request, 'force', false),
+    apply: (root, now) => okResult(removeApp(root, id, now)),
   });
-  announce(context, request, 'pod_deleted_event');
+  publishPodEvent(context, request, 'pod_deleted_event');
   return {
     status: 202,
-    headers: { 'Marathon-Deployment-Id': plan.id, Location: location(request, `/${plan.id}`) },
+    headers: { 'Marathon-Deployment-Id': plan.id, Location: locationUrl(request, `/${plan.id}`) },
     body: '',
   };
 }
 
 /** Finds the pods that a deployment is removing. They have left the tree, but still have a status. */
-function removing(marathon: Marathon): Map<PathId, PodDefinition> {
+function findTerminatingPods(marathon: MarathonState): Map<PathId, PodDefinition> {
   const pods = new Map<PathId, PodDefinition>();
   for (const { plan } of marathon.deployments.values())
     for (const { actions } of plan.steps)
@@ -156,66 +156,76 @@ function removing(marathon: Marathon): Map<PathId, PodDefinition> {
   return pods;
 }
 
-function readStatus(context: ApiContext, request: HttpRequest): HttpAnswer {
+function readStatus(context: ApiContext, request: HttpRequest): HttpResult {
   const { marathon } = context.scheduler();
-  const id = validId(request);
-  const leaving = removing(marathon).get(id);
+  const id = readValidId(request);
+  const terminatingPod = findTerminatingPods(marathon).get(id);
   return {
     status: 200,
-    body: podStatusOf(marathon, leaving ?? existingPod(marathon, id), context.clock.now(), leaving !== undefined),
+    body: podStatusOf(
+      marathon,
+      terminatingPod ?? requirePod(marathon, id),
+      context.clock.now(),
+      terminatingPod !== undefined,
+    ),
   };
 }
 
-function listStatuses(context: ApiContext): HttpAnswer {
+function listStatuses(context: ApiContext): HttpResult {
   const { marathon } = context.scheduler();
   return { status: 200, body: podsOf(marathon).map((pod) => podStatusOf(marathon, pod, context.clock.now())) };
 }
 
-function listVersions(context: ApiContext, request: HttpRequest): HttpAnswer {
+function listVersions(context: ApiContext, request: HttpRequest): HttpResult {
   const { marathon, store } = context.scheduler();
-  const { id } = existingPod(marathon, validId(request));
+  const { id } = requirePod(marathon, readValidId(request));
   return { status: 200, body: store.appVersions(id) };
 }
 
-async function readVersion(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+async function readVersion(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const { store } = context.scheduler();
-  const id = validId(request);
-  const version = versionParameter(request);
+  const id = readValidId(request);
+  const version = readVersionParameter(request);
   const pod = await store.pod(id, version);
   if (!pod) throw notFound(problems.unknownPod(id));
-  return { status: 200, body: serialisePod(pod) };
+  return { status: 200, body: serializePod(pod) };
 }
 
 /** Kills the instances' tasks. They are relaunched in the same instances or, with `wipe`, in new ones. */
-function kill({ marathon, act }: Scheduler, request: HttpRequest, id: PathId, ids: ReadonlySet<string>) {
-  const pod = existingPod(marathon, id);
+function killInstances(
+  { marathon, applyInput }: Scheduler,
+  request: HttpRequest,
+  id: PathId,
+  ids: ReadonlySet<string>,
+) {
+  const pod = requirePod(marathon, id);
   const victims = instancesOf(marathon, id).filter((instance) => ids.has(instance.id));
-  const answer = victims.map((instance) => instanceJson(pod, instance));
-  act(() => replaceTasks(marathon, victims, flag(request, 'wipe', false)));
-  return answer;
+  const killedInstances = victims.map((instance) => instanceJson(pod, instance));
+  applyInput(() => replaceTasks(marathon, victims, readBooleanParameter(request, 'wipe', false)));
+  return killedInstances;
 }
 
-function killOne(context: ApiContext, request: HttpRequest): HttpAnswer {
+function killOne(context: ApiContext, request: HttpRequest): HttpResult {
   const scheduler = context.scheduler();
   const instanceId = request.params.instance ?? '';
-  checkIds([instanceId]);
-  const [killed] = kill(scheduler, request, validId(request), new Set([instanceId]));
+  assertInstanceIds([instanceId]);
+  const [killed] = killInstances(scheduler, request, readValidId(request), new Set([instanceId]));
   if (!killed) throw notFound(problems.unknownTask(instanceId));
   return { status: 200, body: killed };
 }
 
-async function killMany(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
-  const ids = valueOrThrow(checkInstanceIds(await jsonBody(request)));
+async function killMany(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
+  const ids = valueOrThrow(checkInstanceIds(await readJsonBody(request)));
   const scheduler = context.scheduler();
-  checkIds(ids);
-  return { status: 200, body: kill(scheduler, request, validId(request), new Set(ids)) };
+  assertInstanceIds(ids);
+  return { status: 200, body: killInstances(scheduler, request, readValidId(request), new Set(ids)) };
 }
 
-function podsOf({ root }: Marathon): PodDefinition[] {
+function podsOf({ root }: MarathonState): PodDefinition[] {
   return transitiveSpecs(root).filter(isPod);
 }
 
-function checkIds(ids: readonly string[]): void {
+function assertInstanceIds(ids: readonly string[]): void {
   ids.forEach((id, index) => {
     if (parseInstanceId(id)) return;
     const path = ids.length === 1 ? '/' : `/(${index})`;

@@ -1,11 +1,11 @@
 import { pipeline } from 'node:stream';
-import type { AddressForClient } from '../../../protocols/published-addresses.ts';
-import type { Clock } from '../../../support/clock.ts';
+import type { AddressTranslator } from '../../../protocols/published-addresses.ts';
 import { messageOf, systemCode } from '../../../support/errors.ts';
-import { hopByHop, httpStream } from '../../../support/http-client.ts';
-import { type HttpAnswer, type HttpHandler, handled } from '../../../support/http-server.ts';
-import type { Network } from '../../../support/network.ts';
-import { isOutOfFiles } from '../../../support/open-files.ts';
+import { isOutOfFiles } from '../../../support/files/open-files.ts';
+import { hopByHopHeaders, httpStream } from '../../../support/http/client.ts';
+import { type HttpHandler, type HttpResult, handled } from '../../../support/http/server.ts';
+import type { Network } from '../../../support/net/network.ts';
+import type { Clock } from '../../../support/time/clock.ts';
 
 /** The leader, as far as this instance knows. */
 export type LeaderView =
@@ -26,36 +26,36 @@ export interface ProxyOptions {
   self: string;
   leadership: Leadership;
   network: Network;
-  addressForClient: AddressForClient;
+  addressForClient: AddressTranslator;
   readTimeoutMs: number;
-  clock: Pick<Clock, 'monotonic' | 'patience'>;
+  clock: Pick<Clock, 'monotonic' | 'lagAllowanceMs'>;
   /** How long a request waits for a leader. Upstream Marathon retries 11 times, 250 ms apart. */
   waitMs?: number;
 }
 
 const viaHeader = 'X-Marathon-Via';
 /** Forwarding failed, and may be retried: the leader didn't get the request, or the request is safe to repeat. */
-const nobodyThere = Symbol('nobody there');
+const leaderUnreachable = Symbol('nobody there');
 
 type Arguments = Parameters<HttpHandler>;
-type Answer = HttpAnswer | typeof handled;
+type ProxyResponse = HttpResult | typeof handled;
 
 /**
  * Proxies every request that reaches a non-leading Marathon to the leader; only event streams are redirected. If the
  * known leader is gone, a request waits for the next one, whereas upstream Marathon rejects it.
  * @returns a filter for requests, which returns undefined if this instance leads and should handle the request itself
  */
-export function createLeaderProxy(options: ProxyOptions): (...args: Arguments) => Promise<Answer | undefined> {
+export function createLeaderProxy(options: ProxyOptions): (...args: Arguments) => Promise<ProxyResponse | undefined> {
   const { leadership, clock } = options;
   return async (request, response) => {
-    const deadline = clock.monotonic() + (options.waitMs ?? 2750) + clock.patience();
+    const deadline = clock.monotonic() + (options.waitMs ?? 2750) + clock.lagAllowanceMs();
     let problem = 'Could not determine the current leader';
     for (;;) {
       const view = leadership.view();
       if (view.kind === 'self') return undefined;
       if (view.kind === 'other') {
-        const answer = await passOn(options, view.hostPort, request, response);
-        if (answer !== nobodyThere) return answer;
+        const proxied = await forwardToLeader(options, view.hostPort, request, response);
+        if (proxied !== leaderUnreachable) return proxied;
         problem = 'Connection to leader refused.';
       }
       const left = deadline - clock.monotonic();
@@ -66,17 +66,17 @@ export function createLeaderProxy(options: ProxyOptions): (...args: Arguments) =
 }
 
 /** Forwards a request to `leader` (`host:port`), and streams the leader's response back to the client. */
-async function passOn(
+async function forwardToLeader(
   { self, network, readTimeoutMs, clock, addressForClient }: ProxyOptions,
   leader: string,
   ...[request, response]: Arguments
-): Promise<Answer | typeof nobodyThere> {
+): Promise<ProxyResponse | typeof leaderUnreachable> {
   if (request.path.startsWith('/v2/events')) {
     const address = addressForClient(leader, request.headers.host);
     return { status: 302, headers: { Location: `http://${address}${request.url}` } };
   }
   const via = `1.1 ${self}`;
-  const earlierHops = header(request.headers['x-marathon-via'])?.split(',') ?? [];
+  const earlierHops = joinHeaderValues(request.headers['x-marathon-via'])?.split(',') ?? [];
   if (earlierHops.some((hop) => hop.trim() === via))
     return { status: 502, body: { message: 'Detected proxying loop.' } };
 
@@ -87,11 +87,11 @@ async function passOn(
       method: request.method,
       headers,
       ...(body.length > 0 ? { body } : {}),
-      timeoutMs: readTimeoutMs + clock.patience(),
+      timeoutMs: readTimeoutMs + clock.lagAllowanceMs(),
       agent: network.httpAgent,
     });
     for (const [name, value] of Object.entries(leaderResponse.headers))
-      if (value !== undefined && !dropped.has(name)) response.setHeader(name, value);
+      if (value !== undefined && !unforwardedHeaders.has(name)) response.setHeader(name, value);
     response.setHeader(viaHeader, via);
     response.writeHead(leaderResponse.statusCode ?? 500);
     pipeline(leaderResponse, response, () => {});
@@ -105,19 +105,20 @@ async function passOn(
 function buildForwardedHeaders(request: Arguments[0], via: string): Record<string, string> {
   const headers: Record<string, string> = {};
   for (const [name, value] of Object.entries(request.headers))
-    if (value !== undefined && !dropped.has(name)) headers[name] = Array.isArray(value) ? value.join(', ') : value;
-  const earlierHops = header(request.headers['x-marathon-via']);
+    if (value !== undefined && !unforwardedHeaders.has(name))
+      headers[name] = Array.isArray(value) ? value.join(', ') : value;
+  const earlierHops = joinHeaderValues(request.headers['x-marathon-via']);
   headers[viaHeader] = earlierHops ? `${earlierHops}, ${via}` : via;
-  const earlierClients = header(request.headers['x-forwarded-for']);
+  const earlierClients = joinHeaderValues(request.headers['x-forwarded-for']);
   headers['X-Forwarded-For'] = earlierClients ? `${earlierClients}, ${request.remoteAddress}` : request.remoteAddress;
   return headers;
 }
 
 /** Decides whether the request may be sent again, or which error the client gets. */
-function classifyForwardingError(error: unknown, method: string): HttpAnswer | typeof nobodyThere {
+function classifyForwardingError(error: unknown, method: string): HttpResult | typeof leaderUnreachable {
   const code = systemCode(error);
-  if (code === 'ECONNREFUSED' || code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return nobodyThere;
-  if (code === 'ECONNRESET' && (method === 'GET' || method === 'HEAD')) return nobodyThere;
+  if (code === 'ECONNREFUSED' || code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return leaderUnreachable;
+  if (code === 'ECONNRESET' && (method === 'GET' || method === 'HEAD')) return leaderUnreachable;
   // Status 502 makes clients try another Marathon, which also helps when this one has run out of file descriptors.
   if (code === 'ETIMEDOUT' || code === 'ECONNRESET' || isOutOfFiles(error))
     return { status: 502, body: { message: `Connection to leader failed: ${messageOf(error)}` } };
@@ -125,8 +126,8 @@ function classifyForwardingError(error: unknown, method: string): HttpAnswer | t
 }
 
 /** These headers aren't forwarded: the proxy sets them anew, or this server's cross-origin guard has checked them. */
-const dropped = new Set([
-  ...hopByHop,
+const unforwardedHeaders = new Set([
+  ...hopByHopHeaders,
   'host',
   'expect',
   'origin',
@@ -135,6 +136,6 @@ const dropped = new Set([
   'x-forwarded-for',
 ]);
 
-function header(value: string | string[] | undefined): string | undefined {
+function joinHeaderValues(value: string | string[] | undefined): string | undefined {
   return Array.isArray(value) ? value.join(', ') : value;
 }

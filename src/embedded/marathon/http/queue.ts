@@ -1,18 +1,18 @@
 import { problems } from '../../../protocols/marathon/definition/problem.ts';
-import type { HttpAnswer, HttpRequest, Route } from '../../../support/http-server.ts';
-import { delayedUntil, resetDelay } from '../core/delays.ts';
+import type { HttpRequest, HttpResult, Route } from '../../../support/http/server.ts';
+import { findLaunchDelayEnd, resetLaunchDelay } from '../core/launch-delays.ts';
 import { queueItem } from '../model/app-info.ts';
-import { type ApiContext, idOf, notFound, routes } from './context.ts';
+import { type ApiContext, bindRoutes, notFound, readIdParameter } from './context.ts';
 
 /** `/v2/queue`. Source: api/v2/QueueResource.scala. */
 export function queueRoutes(context: ApiContext): Route[] {
-  return routes(context, [
-    ['GET', /^\/v2\/queue\/?$/, list],
-    ['DELETE', /^\/v2\/queue\/(?<id>.+?)\/delay\/?$/, reset],
+  return bindRoutes(context, [
+    ['GET', /^\/v2\/queue\/?$/, listLaunchQueue],
+    ['DELETE', /^\/v2\/queue\/(?<id>.+?)\/delay\/?$/, resetQueueDelay],
   ]);
 }
 
-function list(context: ApiContext, request: HttpRequest): HttpAnswer {
+function listLaunchQueue(context: ApiContext, request: HttpRequest): HttpResult {
   const { marathon } = context.scheduler();
   const withOffers = request.query.getAll('embed').includes('lastUnusedOffers');
   const now = context.clock.now();
@@ -20,7 +20,7 @@ function list(context: ApiContext, request: HttpRequest): HttpAnswer {
   for (const [id, { ids, record }] of marathon.queue) {
     const app = marathon.specs.get(id);
     if (!app) continue;
-    const backoffUntil = delayedUntil(marathon, app);
+    const backoffUntil = findLaunchDelayEnd(marathon, app);
     const state = {
       ...record,
       count: ids.size + (marathon.backlog.get(id) ?? 0),
@@ -32,11 +32,11 @@ function list(context: ApiContext, request: HttpRequest): HttpAnswer {
   return { status: 200, body: { queue } };
 }
 
-function reset(context: ApiContext, request: HttpRequest): HttpAnswer {
-  const { marathon, act } = context.scheduler();
-  const id = idOf(request);
+function resetQueueDelay(context: ApiContext, request: HttpRequest): HttpResult {
+  const { marathon, applyInput } = context.scheduler();
+  const id = readIdParameter(request);
   const app = marathon.specs.get(id);
   if (!app || !marathon.queue.has(id)) throw notFound(problems.notQueued(id));
-  act(() => resetDelay(marathon, app));
+  applyInput(() => resetLaunchDelay(marathon, app));
   return { status: 204 };
 }

@@ -4,26 +4,26 @@ import { DocumentTooLarge } from '../../../protocols/zookeeper/state/writer.ts';
 import { messageOf } from '../../../support/errors.ts';
 import {
   createHttpServer,
-  type HttpAnswer,
   type HttpHandler,
   type HttpRequest,
+  type HttpResult,
   type HttpServer,
   type handled,
   type Route,
   type ServerTls,
-} from '../../../support/http-server.ts';
-import type { Logger } from '../../../support/logger.ts';
+} from '../../../support/http/server.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
 import type { MarathonOptions } from '../options.ts';
-import { preferred } from './system.ts';
+import { negotiateMediaType } from './system.ts';
 
 export interface ApiServerOptions {
   options: MarathonOptions;
   routes: readonly Route[];
   log: Logger;
   /** Forwards the request to the leader, or lets it through. */
-  proxy: (...args: Parameters<HttpHandler>) => Promise<HttpAnswer | typeof handled | undefined>;
+  proxy: (...args: Parameters<HttpHandler>) => Promise<HttpResult | typeof handled | undefined>;
   /** Redirects browsers to the console. */
-  page: (request: HttpRequest) => HttpAnswer | undefined;
+  page: (request: HttpRequest) => HttpResult | undefined;
   /** The value of X-Marathon-Leader; undefined while this instance does not lead. */
   leaderUrl: () => string | undefined;
 }
@@ -34,21 +34,21 @@ export interface ApiServerOptions {
  */
 export function createApiServer(input: ApiServerOptions, tls?: ServerTls): HttpServer {
   const { options } = input;
-  let underWay = 0;
+  let activeRequests = 0;
 
   const before: NonNullable<Parameters<typeof createHttpServer>[0]['before']> = async (request, response) => {
     if (options.httpMaxConcurrentRequests !== undefined) {
-      if (underWay >= options.httpMaxConcurrentRequests)
-        return failure(503, 'Too many concurrent requests: --http_max_concurrent_requests is reached');
-      underWay++;
-      response.once('close', () => underWay--);
+      if (activeRequests >= options.httpMaxConcurrentRequests)
+        return errorResponse(503, 'Too many concurrent requests: --http_max_concurrent_requests is reached');
+      activeRequests++;
+      response.once('close', () => activeRequests--);
     }
     const page = input.page(request);
     if (page) return page;
     const proxied = await input.proxy(request, response);
     if (proxied !== undefined) return proxied;
     if (options.corsOrigins.length > 0 && request.method === 'OPTIONS') return preflight(request);
-    if (!isAcceptable(request)) return failure(406, STATUS_CODES[406] ?? '');
+    if (!isAcceptable(request)) return errorResponse(406, STATUS_CODES[406] ?? '');
     return undefined;
   };
 
@@ -73,14 +73,14 @@ export function createApiServer(input: ApiServerOptions, tls?: ServerTls): HttpS
     return { 'Access-Control-Allow-Origin': all ? '*' : (origin ?? '') };
   };
 
-  const preflight = (request: HttpRequest): HttpAnswer => {
-    const asked = request.headers['access-control-request-headers'];
+  const preflight = (request: HttpRequest): HttpResult => {
+    const requestedHeaders = request.headers['access-control-request-headers'];
     return {
       status: 200,
       headers: {
         'Access-Control-Allow-Methods': 'GET, HEAD, OPTIONS',
         'Access-Control-Max-Age': '86400',
-        ...(asked ? { 'Access-Control-Allow-Headers': String(asked) } : {}),
+        ...(requestedHeaders ? { 'Access-Control-Allow-Headers': String(requestedHeaders) } : {}),
       },
       body: '',
     };
@@ -93,31 +93,31 @@ export function createApiServer(input: ApiServerOptions, tls?: ServerTls): HttpS
     headers,
     ...(tls ? { tls } : {}),
     allowedHosts: { names: [options.hostname.toLowerCase(), systemHostname().toLowerCase()], domain: 'mesos' },
-    notFound: () => failure(404, 'URI not found'),
+    notFound: () => errorResponse(404, 'URI not found'),
     methodNotAllowed: (_request, allowed) => ({
-      ...failure(405, STATUS_CODES[405] ?? ''),
+      ...errorResponse(405, STATUS_CODES[405] ?? ''),
       headers: { Allow: allowed.join(', ') },
     }),
     onError(error, request) {
-      if (error instanceof DocumentTooLarge) return failure(422, error.message);
+      if (error instanceof DocumentTooLarge) return errorResponse(422, error.message);
       input.log.error('request failed', {
         method: request.method,
         path: request.path,
         error: (error as Error)?.stack ?? messageOf(error),
       });
-      return failure(500, messageOf(error));
+      return errorResponse(500, messageOf(error));
     },
     ...(options.httpCredentials ? { basicAuth: { ...options.httpCredentials, realm: 'Mesosphere' } } : {}),
   });
 }
 
-function failure(status: number, message: string): HttpAnswer {
+function errorResponse(status: number, message: string): HttpResult {
   return { status, body: { message } };
 }
 
 /** Checks the Accept header. Most resources of `/v2` are JSON only; the other routes check the header themselves. */
 function isAcceptable(request: HttpRequest): boolean {
   if (!request.path.startsWith('/v2/') || /^\/v2\/events\b/.test(request.path)) return true;
-  const forms = /\/tasks\/?$/.test(request.path) ? ['application/json', 'text/plain'] : ['application/json'];
-  return preferred(request, forms) !== undefined;
+  const mediaTypes = /\/tasks\/?$/.test(request.path) ? ['application/json', 'text/plain'] : ['application/json'];
+  return negotiateMediaType(request, mediaTypes) !== undefined;
 }

@@ -1,11 +1,11 @@
 import { componentTable } from '../../../protocols/components.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { type HttpAnswer, HttpError, type HttpRequest, type Route } from '../../../support/http-server.ts';
+import { HttpError, type HttpRequest, type HttpResult, type Route } from '../../../support/http/server.ts';
 import { checkLoggerChange, type Loggers } from '../loggers.ts';
 import type { Metrics } from '../metrics.ts';
 import { describeOptions, type MarathonOptions } from '../options.ts';
-import { fileOf } from '../store/backup.ts';
-import { type ApiContext, jsonBody, valueOrThrow } from './context.ts';
+import { parseBackupUri } from '../store/backup.ts';
+import { type ApiContext, readJsonBody, valueOrThrow } from './context.ts';
 
 export interface SystemContext extends ApiContext {
   options: MarathonOptions;
@@ -25,7 +25,7 @@ export function systemRoutes(context: SystemContext): Route[] {
   const { options, metrics } = context;
 
   const ping: Route['handler'] = (request) => {
-    const type = preferred(request, ['text/plain', 'text/html', 'application/json']);
+    const type = negotiateMediaType(request, ['text/plain', 'text/html', 'application/json']);
     if (type === undefined) return { status: 204 };
     return { status: 200, headers: { 'Content-Type': type }, body: type === 'application/json' ? '"pong"' : 'pong' };
   };
@@ -55,19 +55,19 @@ export function systemRoutes(context: SystemContext): Route[] {
 
   const abdicate: Route['handler'] = async (request) => {
     const { store } = context.scheduler();
-    const asked: Record<string, string> = {};
+    const runtimeConfiguration: Record<string, string> = {};
     for (const name of ['backup', 'restore']) {
       const uri = request.query.get(name);
       if (uri === null) continue;
       try {
-        fileOf(uri);
+        parseBackupUri(uri);
       } catch (error) {
         throw new HttpError(422, { message: messageOf(error) });
       }
-      asked[name] = uri;
+      runtimeConfiguration[name] = uri;
     }
-    if (Object.keys(asked).length > 0) {
-      store.saveRuntime(asked);
+    if (Object.keys(runtimeConfiguration).length > 0) {
+      store.saveRuntime(runtimeConfiguration);
       await store.flushed();
     }
     context.abdicate();
@@ -82,12 +82,12 @@ export function systemRoutes(context: SystemContext): Route[] {
   const showLoggers: Route['handler'] = () => ({ status: 200, body: context.loggers.levels() });
 
   const changeLogger: Route['handler'] = async (request) => {
-    const change = valueOrThrow(checkLoggerChange(await jsonBody(request)));
+    const change = valueOrThrow(checkLoggerChange(await readJsonBody(request)));
     context.loggers.change(change.logger, change.level, change.durationSeconds);
     return { status: 200, body: change };
   };
 
-  const prometheus: Route['handler'] = (): HttpAnswer =>
+  const prometheus: Route['handler'] = (): HttpResult =>
     options.prometheus
       ? {
           status: 200,
@@ -112,7 +112,7 @@ export function systemRoutes(context: SystemContext): Route[] {
 }
 
 /** The offered media type that the request's Accept header prefers; undefined if it accepts none. */
-export function preferred(request: HttpRequest, offered: readonly string[]): string | undefined {
+export function negotiateMediaType(request: HttpRequest, offered: readonly string[]): string | undefined {
   const accept = request.headers.accept;
   if (accept === undefined || accept.trim() === '') return offered[0];
   let best: { type: string; quality: number } | undefined;

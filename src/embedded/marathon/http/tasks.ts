@@ -1,32 +1,32 @@
-import { safePath } from '../../../protocols/marathon/definition/path-id.ts';
-import { good, problems } from '../../../protocols/marathon/definition/problem.ts';
+import { toSafePath } from '../../../protocols/marathon/definition/path-id.ts';
+import { okResult, problems } from '../../../protocols/marathon/definition/problem.ts';
 import { checkTaskIds } from '../../../protocols/marathon/definition/schema.ts';
 import type { AppDefinition, PathId, Task } from '../../../protocols/marathon/types.ts';
-import type { HttpAnswer, HttpRequest, Route } from '../../../support/http-server.ts';
+import type { HttpRequest, HttpResult, Route } from '../../../support/http/server.ts';
 import { healthOf } from '../core/health.ts';
 import { instancesOf } from '../core/instances.ts';
 import { replaceTasks } from '../core/kills.ts';
 import { appOf } from '../core/specs.ts';
-import type { Marathon } from '../core/state.ts';
+import type { MarathonState } from '../core/state.ts';
 import { taskJson } from '../model/app-info.ts';
 import type { DeploymentPlan } from '../model/deployment-plan.ts';
 import { putApps, transitiveApps } from '../model/group.ts';
 import { parseInstanceId, parseTaskId } from '../model/ids.ts';
-import { type Instance, isActive, launchOf } from '../model/instance.ts';
-import { servicePorts } from '../model/ports.ts';
+import { type Instance, isActive, launchIdOf } from '../model/instance.ts';
+import { servicePorts } from '../model/service-ports.ts';
 import type { Scheduler } from '../scheduler.ts';
 import {
   type ApiContext,
-  deploy,
-  deploymentAnswer,
-  existingApp,
-  existingGroup,
-  flag,
-  idOf,
-  jsonBody,
+  bindRoutes,
+  deployChange,
+  deploymentResponse,
   notFound,
   problemError,
-  routes,
+  readBooleanParameter,
+  readIdParameter,
+  readJsonBody,
+  requireApp,
+  requireGroup,
   valueOrThrow,
 } from './context.ts';
 
@@ -35,17 +35,17 @@ import {
  * api/TaskKiller.scala.
  */
 export function taskRoutes(context: ApiContext): Route[] {
-  return routes(context, [
-    ['GET', /^\/v2\/apps\/(?<id>.*?)\/?\*\/tasks\/?$/, listOfGroup],
-    ['GET', /^\/v2\/apps\/(?<id>.+?)\/tasks\/?$/, listOfApp],
-    ['DELETE', /^\/v2\/apps\/(?<id>.+?)\/tasks\/?$/, killOfApp],
+  return bindRoutes(context, [
+    ['GET', /^\/v2\/apps\/(?<id>.*?)\/?\*\/tasks\/?$/, listGroupTasks],
+    ['GET', /^\/v2\/apps\/(?<id>.+?)\/tasks\/?$/, listAppTasks],
+    ['DELETE', /^\/v2\/apps\/(?<id>.+?)\/tasks\/?$/, killAppTasks],
     ['DELETE', /^\/v2\/apps\/(?<id>.+?)\/tasks\/(?<task>[^/]+)\/?$/, killOne],
-    ['GET', /^\/v2\/tasks\/?$/, list],
+    ['GET', /^\/v2\/tasks\/?$/, listAllTasks],
     ['POST', /^\/v2\/tasks\/delete\/?$/, killMany],
   ]);
 }
 
-function tasksOf(marathon: Marathon, app: AppDefinition): Task[] {
+function tasksOf(marathon: MarathonState, app: AppDefinition): Task[] {
   const tasks: Task[] = [];
   for (const instance of instancesOf(marathon, app.id)) {
     const task = taskJson(app, instance, healthOf(marathon, instance.id));
@@ -54,24 +54,24 @@ function tasksOf(marathon: Marathon, app: AppDefinition): Task[] {
   return tasks;
 }
 
-function listOfApp(context: ApiContext, request: HttpRequest): HttpAnswer {
+function listAppTasks(context: ApiContext, request: HttpRequest): HttpResult {
   const { marathon } = context.scheduler();
-  const app = existingApp(marathon, idOf(request));
-  if (wantsText(request)) return textAnswer(marathon, [app]);
+  const app = requireApp(marathon, readIdParameter(request));
+  if (wantsText(request)) return plainTextResponse(marathon, [app]);
   return { status: 200, body: { tasks: tasksOf(marathon, app) } };
 }
 
-function listOfGroup(context: ApiContext, request: HttpRequest): HttpAnswer {
+function listGroupTasks(context: ApiContext, request: HttpRequest): HttpResult {
   const { marathon } = context.scheduler();
-  const group = existingGroup(marathon, idOf(request));
+  const group = requireGroup(marathon, readIdParameter(request));
   return { status: 200, body: { tasks: transitiveApps(group).flatMap((app) => tasksOf(marathon, app)) } };
 }
 
-function list(context: ApiContext, request: HttpRequest): HttpAnswer {
+function listAllTasks(context: ApiContext, request: HttpRequest): HttpResult {
   const { marathon } = context.scheduler();
   const apps = transitiveApps(marathon.root);
-  if (wantsText(request)) return textAnswer(marathon, apps);
-  const wanted = [...request.query.getAll('status'), ...request.query.getAll('status[]')].filter(
+  if (wantsText(request)) return plainTextResponse(marathon, apps);
+  const requestedStatuses = [...request.query.getAll('status'), ...request.query.getAll('status[]')].filter(
     (status) => status === 'running' || status === 'staging',
   );
   const tasks = apps.flatMap((app) => {
@@ -80,84 +80,85 @@ function list(context: ApiContext, request: HttpRequest): HttpAnswer {
     return tasksOf(marathon, app).map((task) => ({ ...task, servicePorts: ports }));
   });
   const chosen =
-    wanted.length === 0
+    requestedStatuses.length === 0
       ? tasks
       : tasks.filter(
           ({ state }) =>
-            (wanted.includes('running') && state === 'TASK_RUNNING') ||
-            (wanted.includes('staging') && (state === 'TASK_STAGING' || state === 'TASK_STARTING')),
+            (requestedStatuses.includes('running') && state === 'TASK_RUNNING') ||
+            (requestedStatuses.includes('staging') && (state === 'TASK_STAGING' || state === 'TASK_STARTING')),
         );
   return { status: 200, body: { tasks: chosen } };
 }
 
 /** Kills tasks. With `?scale=true`, their apps are scaled down by the same number, so that they aren't replaced. */
-async function kill(
+async function killTasks(
   request: HttpRequest,
   scheduler: Scheduler,
   victims: readonly Instance[],
-  answer: (tasks: Task[]) => object,
-): Promise<HttpAnswer> {
+  buildBody: (tasks: Task[]) => object,
+): Promise<HttpResult> {
   const { marathon } = scheduler;
-  const scale = flag(request, 'scale', false);
-  const wipe = flag(request, 'wipe', false);
+  const scale = readBooleanParameter(request, 'scale', false);
+  const wipe = readBooleanParameter(request, 'wipe', false);
   if (scale && wipe) throw problemError(problems.badRequest('You cannot use scale and wipe at the same time.'));
-  if (scale) return deploymentAnswer(await scaleDown(scheduler, victims, flag(request, 'force', false)));
+  if (scale)
+    return deploymentResponse(await scaleDown(scheduler, victims, readBooleanParameter(request, 'force', false)));
   const tasks = victims.flatMap((instance) => {
     const app = appOf(marathon, instance.appId);
     const task = app && taskJson(app, instance, healthOf(marathon, instance.id));
     return task ? [task] : [];
   });
-  scheduler.act(() => replaceTasks(marathon, victims, wipe));
-  return { status: 200, body: answer(tasks) };
+  scheduler.applyInput(() => replaceTasks(marathon, victims, wipe));
+  return { status: 200, body: buildBody(tasks) };
 }
 
 function scaleDown(scheduler: Scheduler, victims: readonly Instance[], force: boolean): Promise<DeploymentPlan> {
   const { instances, specs } = scheduler.marathon;
   const sentenced: Record<PathId, string[]> = {};
   for (const { appId, id } of victims) (sentenced[appId] ??= []).push(id);
-  const counts = (id: string) => {
+  const countsAsRunning = (id: string) => {
     const instance = instances.get(id);
     return instance && isActive(instance) && instance.condition !== 'Killing' && instance.goal === 'Running';
   };
-  return deploy(scheduler, {
+  return deployChange(scheduler, {
     id: '/',
     force,
     sentenced,
     apply: (root, now) => {
       const apps = Object.entries(sentenced).flatMap(([id, ids]) => {
         const spec = specs.get(id);
-        return spec ? [{ ...spec, instances: Math.max(0, spec.instances - ids.filter(counts).length) }] : [];
+        return spec ? [{ ...spec, instances: Math.max(0, spec.instances - ids.filter(countsAsRunning).length) }] : [];
       });
-      return good(putApps(root, apps, now));
+      return okResult(putApps(root, apps, now));
     },
   });
 }
 
-function killOfApp(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+function killAppTasks(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const scheduler = context.scheduler();
-  const { id } = existingApp(scheduler.marathon, idOf(request));
-  if (flag(request, 'scale', false) && instancesOf(scheduler.marathon, id).length === 0)
+  const { id } = requireApp(scheduler.marathon, readIdParameter(request));
+  if (readBooleanParameter(request, 'scale', false) && instancesOf(scheduler.marathon, id).length === 0)
     throw problemError(problems.unknownPath(id));
   const host = request.query.get('host');
-  const victims = killable(scheduler.marathon, id).filter(
+  const victims = findKillableInstances(scheduler.marathon, id).filter(
     (instance) => host === null || host === '*' || instance.placement?.host === host,
   );
-  return kill(request, scheduler, victims, (tasks) => ({ tasks }));
+  return killTasks(request, scheduler, victims, (tasks) => ({ tasks }));
 }
 
-function killOne(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+function killOne(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const scheduler = context.scheduler();
-  const { id } = existingApp(scheduler.marathon, idOf(request));
+  const { id } = requireApp(scheduler.marathon, readIdParameter(request));
   const taskId = request.params.task ?? '';
-  const victim = killable(scheduler.marathon, id).find(
+  const victim = findKillableInstances(scheduler.marathon, id).find(
     (instance) => instance.task?.id === taskId || instance.id === taskId,
   );
   if (!victim) throw notFound(problems.unknownTask(taskId));
-  return kill(request, scheduler, [victim], ([task]) => ({ task }));
+  return killTasks(request, scheduler, [victim], ([task]) => ({ task }));
 }
 
-async function killMany(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
-  const { ids } = valueOrThrow(checkTaskIds(await jsonBody(request)));
+async function killMany(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
+  const { ids } = valueOrThrow(checkTaskIds(await readJsonBody(request)));
   const scheduler = context.scheduler();
   const victims = new Map<string, Instance>();
   for (const id of ids) {
@@ -167,12 +168,12 @@ async function killMany(context: ApiContext, request: HttpRequest): Promise<Http
         problems.badRequest(`Invalid task id '${id}'. [taskId ${id} no valid identifier (of class java.lang.String)]`),
       );
     const instance = scheduler.marathon.instances.get(instanceId);
-    if (instance && launchOf(instance) !== undefined) victims.set(instance.id, instance);
+    if (instance && launchIdOf(instance) !== undefined) victims.set(instance.id, instance);
   }
-  return kill(request, scheduler, [...victims.values()], (tasks) => ({ tasks }));
+  return killTasks(request, scheduler, [...victims.values()], (tasks) => ({ tasks }));
 }
 
-function killable(marathon: Marathon, appId: PathId): Instance[] {
+function findKillableInstances(marathon: MarathonState, appId: PathId): Instance[] {
   return instancesOf(marathon, appId).filter((instance) => instance.task && instance.condition !== 'Scheduled');
 }
 
@@ -184,16 +185,16 @@ function wantsText(request: HttpRequest): boolean {
  * Responds in the plain-text format of Marathon 1.9 and earlier: a line for each app and service port, with the
  * addresses of the running tasks.
  */
-function textAnswer(marathon: Marathon, apps: readonly AppDefinition[]): HttpAnswer {
+function plainTextResponse(marathon: MarathonState, apps: readonly AppDefinition[]): HttpResult {
   const lines = apps.flatMap((app) => {
-    const name = safePath(app.id);
+    const name = toSafePath(app.id);
     const running = instancesOf(marathon, app.id).filter((instance) => instance.condition === 'Running');
     const ports = servicePorts(app);
     const host = (instance: Instance) => instance.placement?.host ?? '';
     if (ports.length === 0) return [`${name}\t \t${running.map((instance) => `${host(instance)}\t`).join('')}\n`];
     return ports.map((port, i) => {
-      const places = running.filter((instance) => instance.task?.hostPorts[i] !== undefined);
-      return `${name}\t${port}\t${places.map((one) => `${host(one)}:${one.task?.hostPorts[i]}\t`).join('')}\n`;
+      const withHostPort = running.filter((instance) => instance.task?.hostPorts[i] !== undefined);
+      return `${name}\t${port}\t${withHostPort.map((one) => `${host(one)}:${one.task?.hostPorts[i]}\t`).join('')}\n`;
     });
   });
   return { status: 200, headers: { 'Content-Type': 'text/plain' }, body: lines.join('') };

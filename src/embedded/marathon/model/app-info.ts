@@ -1,5 +1,5 @@
-import { serialiseApp } from '../../../protocols/marathon/definition/normalize.ts';
-import { serialisePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
+import { serializeApp } from '../../../protocols/marathon/definition/normalize.ts';
+import { serializePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
 import type { PodDefinition, PodStatus, QueuePodItem } from '../../../protocols/marathon/pods.ts';
 import {
   type AppDefinition,
@@ -8,7 +8,7 @@ import {
   type DeclinedOfferStep,
   type GroupInfo,
   type Health,
-  offerRefusals,
+  offerDeclineReasons,
   type QueueItem,
   type ReadinessCheckResult,
   type Task,
@@ -18,9 +18,9 @@ import {
   type Timestamp,
   type UnusedOffer,
 } from '../../../protocols/marathon/types.ts';
-import { defined } from '../../../support/defined.ts';
+import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import type { Group } from './group.ts';
-import { type Condition, holdsNothing, type Instance } from './instance.ts';
+import { type Condition, type Instance, isScheduledOrTerminal } from './instance.ts';
 import { isPod, type RunSpec } from './run-spec.ts';
 
 /**
@@ -54,7 +54,7 @@ const embedsByName: Readonly<Record<string, readonly AppEmbed[]>> = {
 };
 
 /** Reads the `embed` parameters of app resources; unknown ones are ignored. */
-export function appEmbeds(values: readonly string[]): Set<AppEmbed> {
+export function parseAppEmbeds(values: readonly string[]): Set<AppEmbed> {
   return new Set(
     values.flatMap((value) => {
       const name = value.replace(/^(group\.apps\.|apps\.|app\.)/, '');
@@ -71,13 +71,13 @@ export interface GroupEmbeds {
 }
 
 /** Reads the `embed` parameters of group resources; none given means groups, apps and pods. */
-export function groupEmbeds(values: readonly string[]): GroupEmbeds {
+export function parseGroupEmbeds(values: readonly string[]): GroupEmbeds {
   const all = values.length === 0;
   return {
     groups: all || values.includes('group.groups'),
     apps: all || values.includes('group.apps'),
     pods: all || values.includes('group.pods'),
-    app: appEmbeds(values.filter((value) => value.startsWith('group.apps.'))),
+    app: parseAppEmbeds(values.filter((value) => value.startsWith('group.apps.'))),
   };
 }
 
@@ -98,12 +98,15 @@ const statesByCondition: Partial<Record<Condition, string>> = {
 };
 
 /** The API reports these Mesos states under another name. */
-const shownAs: Readonly<Record<string, string>> = { TASK_LOST: 'TASK_GONE', TASK_GONE_BY_OPERATOR: 'TASK_GONE' };
+const apiStateAliases: Readonly<Record<string, string>> = {
+  TASK_LOST: 'TASK_GONE',
+  TASK_GONE_BY_OPERATOR: 'TASK_GONE',
+};
 
 /** The Mesos state of the instance's task. An instance that waits for its next launch shows how its last task ended. */
 function taskState({ condition, task }: Instance): string {
   const state = condition === 'Scheduled' || condition === 'Provisioned' ? task?.status?.state : undefined;
-  if (state !== undefined) return shownAs[state] ?? state;
+  if (state !== undefined) return apiStateAliases[state] ?? state;
   return statesByCondition[condition] ?? 'TASK_STAGING';
 }
 
@@ -127,8 +130,8 @@ export function taskJson(
 ): Task | undefined {
   const { placement, task } = instance;
   if (!placement || !task) return undefined;
-  const active = !holdsNothing(instance) && instance.condition !== 'UnreachableInactive';
-  return defined<Task>({
+  const active = !isScheduledOrTerminal(instance) && instance.condition !== 'UnreachableInactive';
+  return omitUndefined<Task>({
     appId: app.id,
     healthCheckResults: health,
     checkResult: checkResult(task.status?.check_status),
@@ -163,7 +166,7 @@ function tasksForStats({ instances, health, now }: Pick<AppState, 'instances' | 
   const tasks: TaskForStats[] = [];
   for (const instance of instances) {
     const { task, goal } = instance;
-    if (!task || (goal === 'Running' && holdsNothing(instance))) continue;
+    if (!task || (goal === 'Running' && isScheduledOrTerminal(instance))) continue;
     const state = task.status?.state;
     const results = health(instance.id);
     tasks.push({
@@ -217,7 +220,7 @@ function statsOf(tasks: readonly TaskForStats[]): TaskStats | undefined {
 function statsByVersion(app: AppDefinition, state: AppState): TaskStatsByVersion {
   const tasks = tasksForStats(state);
   const { lastScalingAt, lastConfigChangeAt } = app.versionInfo;
-  return defined<TaskStatsByVersion>({
+  return omitUndefined<TaskStatsByVersion>({
     startedAfterLastScaling: statsOf(tasks.filter(({ version }) => version >= lastScalingAt)),
     withLatestConfig: statsOf(tasks.filter(({ version }) => version >= lastConfigChangeAt)),
     withOutdatedConfig: statsOf(tasks.filter(({ version }) => version < lastConfigChangeAt)),
@@ -229,7 +232,7 @@ function statsByVersion(app: AppDefinition, state: AppState): TaskStatsByVersion
 export function appInfo(app: AppDefinition, embeds: ReadonlySet<AppEmbed>, state: AppState): AppInfo {
   const counts = embeds.has('counts') ? taskCounts(state) : undefined;
   return {
-    ...serialiseApp(app),
+    ...serializeApp(app),
     ...(counts && {
       tasksStaged: counts.staged,
       tasksRunning: counts.running,
@@ -288,16 +291,16 @@ export interface QueueState {
   readonly lastUnusedAt?: Timestamp;
   readonly lastUsedAt?: Timestamp;
   /** How many offers didn't match since the app entered the queue, by their first reason. */
-  readonly refusals: Readonly<Record<string, number>>;
+  readonly declineCounts: Readonly<Record<string, number>>;
   /** The last offer of each agent that didn't match. */
   readonly lastOffers: readonly UnusedOffer[];
 }
 
 /** Lists for each reason how many offers reached its check, and how many of those it declined. */
-function funnel(offers: number, refusals: Readonly<Record<string, number>>): DeclinedOfferStep[] {
+function buildDeclineSummary(offers: number, declineCounts: Readonly<Record<string, number>>): DeclinedOfferStep[] {
   let processed = offers;
-  return offerRefusals.map((reason) => {
-    const declined = refusals[reason] ?? 0;
+  return offerDeclineReasons.map((reason) => {
+    const declined = declineCounts[reason] ?? 0;
     const step = { reason, declined, processed };
     processed -= declined;
     return step;
@@ -307,7 +310,7 @@ function funnel(offers: number, refusals: Readonly<Record<string, number>>): Dec
 function countReasons(offers: readonly UnusedOffer[]): Record<string, number> {
   const counts: Record<string, number> = {};
   for (const { reason } of offers) {
-    const first = offerRefusals.find((each) => reason.includes(each));
+    const first = offerDeclineReasons.find((each) => reason.includes(each));
     if (first) counts[first] = (counts[first] ?? 0) + 1;
   }
   return counts;
@@ -331,10 +334,10 @@ export function queueItem(
       unusedOffersCount: queue.unused,
       ...(queue.lastUnusedAt !== undefined && { lastUnusedOfferAt: queue.lastUnusedAt }),
       ...(queue.lastUsedAt !== undefined && { lastUsedOfferAt: queue.lastUsedAt }),
-      rejectSummaryLastOffers: funnel(queue.lastOffers.length, countReasons(queue.lastOffers)),
-      rejectSummaryLaunchAttempt: funnel(queue.processed, queue.refusals),
+      rejectSummaryLastOffers: buildDeclineSummary(queue.lastOffers.length, countReasons(queue.lastOffers)),
+      rejectSummaryLaunchAttempt: buildDeclineSummary(queue.processed, queue.declineCounts),
     },
     ...(withOffers && { lastUnusedOffers: queue.lastOffers }),
-    ...(isPod(spec) ? { pod: serialisePod(spec) } : { app: serialiseApp(spec) }),
+    ...(isPod(spec) ? { pod: serializePod(spec) } : { app: serializeApp(spec) }),
   };
 }

@@ -22,18 +22,18 @@ export function delayKey(app: RunSpec): string {
   return `${app.id} ${app.versionInfo.lastConfigChangeAt}`;
 }
 
-const raising: ReadonlySet<Condition> = new Set(['Failed', 'Error', 'Dropped', 'Gone', 'Finished']);
-const restarting: ReadonlySet<Condition> = new Set(['Provisioned', 'Staging', 'Starting', 'Running']);
+const delayIncreasingConditions: ReadonlySet<Condition> = new Set(['Failed', 'Error', 'Dropped', 'Gone', 'Finished']);
+const delayRestartingConditions: ReadonlySet<Condition> = new Set(['Provisioned', 'Staging', 'Starting', 'Running']);
 
 /** Returns the app's delay after one of its instances has changed to `condition`, or undefined if there is none. */
-export function delayAfter(
+export function computeNextDelay(
   delay: LaunchDelay | undefined,
   app: RunSpec,
   condition: Condition,
   now: number,
 ): LaunchDelay | undefined {
-  if (restarting.has(condition)) return delay && { ...delay, since: now };
-  if (!raising.has(condition)) return delay;
+  if (delayRestartingConditions.has(condition)) return delay && { ...delay, since: now };
+  if (!delayIncreasingConditions.has(condition)) return delay;
   const max = app.maxLaunchDelaySeconds * 1000;
   return {
     appId: app.id,
@@ -50,6 +50,6 @@ export function delayDeadline(delay: LaunchDelay): number {
 }
 
 /** Whether the delay began more than its maximum length ago, so that the next failure starts the backoff afresh. */
-export function isDelayOver(delay: LaunchDelay, now: number): boolean {
+export function isDelayExpired(delay: LaunchDelay, now: number): boolean {
   return now > delay.since + delay.max;
 }

@@ -67,7 +67,7 @@ function meetsGroupBy(
  */
 export function meetsConstraint(
   constraint: Constraint,
-  placed: readonly Placement[],
+  placements: readonly Placement[],
   offer: Placement,
   instances: number,
 ): boolean {
@@ -75,12 +75,12 @@ export function meetsConstraint(
   const offered = fieldValue(offer, field);
   if (!acceptsValue(constraint, offered)) return false;
   if (offered === undefined) return true;
-  const values = () => placed.map((placement) => fieldValue(placement, field));
+  const values = () => placements.map((placement) => fieldValue(placement, field));
   switch (operator) {
     case 'UNIQUE':
       return !values().includes(offered);
     case 'CLUSTER':
-      return value !== '' || placed.length === 0 || values()[0] === offered;
+      return value !== '' || placements.length === 0 || values()[0] === offered;
     case 'GROUP_BY':
       return meetsGroupBy(offered, wholeNumber.test(value) ? Number(value) : 0, instances, countBy(values()));
     case 'MAX_PER':
@@ -93,12 +93,12 @@ export function meetsConstraint(
 /** The instances by the value of one field. */
 type Groups = readonly (readonly Instance[])[];
 
-function spread(groups: Groups, without: ReadonlySet<string>): number {
+function sizeSpread(groups: Groups, without: ReadonlySet<string>): number {
   const sizes = groups.map((group) => group.filter(({ id }) => !without.has(id)).length);
   return Math.max(...sizes) - Math.min(...sizes);
 }
 
-function fullest(groups: Groups, without: ReadonlySet<string>): Instance[] {
+function instancesOfLargestGroups(groups: Groups, without: ReadonlySet<string>): Instance[] {
   const left = groups.map((group) => group.filter(({ id }) => !without.has(id)));
   const sizes = left.map((group) => group.length);
   const most = Math.max(...sizes);
@@ -134,14 +134,16 @@ export function selectToKeepEven(
   const ids = new Set<string>();
   while (chosen.length < count) {
     const candidates = [
-      ...[...distributions].sort((a, b) => spread(b, ids) - spread(a, ids)).flatMap((groups) => fullest(groups, ids)),
+      ...[...distributions]
+        .sort((a, b) => sizeSpread(b, ids) - sizeSpread(a, ids))
+        .flatMap((groups) => instancesOfLargestGroups(groups, ids)),
       ...running.filter(({ id }) => !ids.has(id)),
     ];
     const next = candidates.find((candidate) => {
       const without = new Set(ids).add(candidate.id);
       return distributions.every((groups) => {
-        const after = spread(groups, without);
-        return after <= 1 || after < spread(groups, new Set());
+        const after = sizeSpread(groups, without);
+        return after <= 1 || after < sizeSpread(groups, new Set());
       });
     });
     if (!next) break;

@@ -8,37 +8,37 @@ import { type Group, specsOf } from './tree.ts';
  * DeploymentPlan.runSpecsGroupedByLongestPath of Marathon.
  */
 
-interface Node {
+interface GraphNode {
   /** The id of the app or pod; absent for the nodes of a group. */
   readonly app?: PathId;
-  readonly needs: Node[];
-  readonly neededBy: Node[];
+  readonly needs: GraphNode[];
+  readonly neededBy: GraphNode[];
   /** The number of dependencies that aren't sorted yet. */
   open: number;
   /** The number of apps on the longest path below. */
   below: number;
 }
 
-function buildGraph(root: Group): Node[] {
-  const nodes: Node[] = [];
-  const node = (app?: PathId): Node => {
-    const made: Node = { ...(app !== undefined && { app }), needs: [], neededBy: [], open: 0, below: 0 };
+function buildGraph(root: Group): GraphNode[] {
+  const nodes: GraphNode[] = [];
+  const node = (app?: PathId): GraphNode => {
+    const made: GraphNode = { ...(app !== undefined && { app }), needs: [], neededBy: [], open: 0, below: 0 };
     nodes.push(made);
     return made;
   };
-  const link = (from: Node, to: Node) => {
+  const link = (from: GraphNode, to: GraphNode) => {
     from.needs.push(to);
     to.neededBy.push(from);
     from.open++;
   };
-  const apps = new Map<PathId, Node>();
+  const apps = new Map<PathId, GraphNode>();
   /** For each group, the node that depends on all its members. */
-  const whole = new Map<PathId, Node>();
-  const pending: [Node, PathId][] = [];
+  const groupNodes = new Map<PathId, GraphNode>();
+  const pending: [GraphNode, PathId][] = [];
 
-  const visit = (group: Group, outerNeeds: Node | undefined): Node => {
+  const visit = (group: Group, outerNeeds: GraphNode | undefined): GraphNode => {
     const all = node();
-    whole.set(group.id, all);
+    groupNodes.set(group.id, all);
     let needs = outerNeeds;
     if (group.dependencies.length > 0) {
       needs = node();
@@ -58,14 +58,14 @@ function buildGraph(root: Group): Node[] {
   visit(root, undefined);
   for (const [from, id] of pending) {
     // A group can only depend on a group. An app depends on the app with that id or, if there is none, on the group.
-    const to = (from.app === undefined ? undefined : apps.get(id)) ?? whole.get(id);
+    const to = (from.app === undefined ? undefined : apps.get(id)) ?? groupNodes.get(id);
     if (to) link(from, to);
   }
   return nodes;
 }
 
 /** Returns all apps if the tree has no dependencies at all, which saves building the graph. Otherwise undefined. */
-function withoutDependencies(root: Group): PathId[] | undefined {
+function listIfIndependent(root: Group): PathId[] | undefined {
   const ids: PathId[] = [];
   const groups = [root];
   for (let group = groups.pop(); group; group = groups.pop()) {
@@ -80,13 +80,13 @@ function withoutDependencies(root: Group): PathId[] | undefined {
 }
 
 function findLevels(root: Group): readonly (readonly PathId[])[] | undefined {
-  const all = withoutDependencies(root);
+  const all = listIfIndependent(root);
   if (all) return [all];
   const nodes = buildGraph(root);
-  const placed = nodes.filter(({ open }) => open === 0);
+  const sorted = nodes.filter(({ open }) => open === 0);
   const levels: PathId[][] = [];
-  for (let next = 0; next < placed.length; next++) {
-    const node = placed[next] as Node;
+  for (let next = 0; next < sorted.length; next++) {
+    const node = sorted[next] as GraphNode;
     if (node.app !== undefined) {
       const level = levels[node.below];
       if (level) level.push(node.app);
@@ -95,21 +95,21 @@ function findLevels(root: Group): readonly (readonly PathId[])[] | undefined {
     }
     for (const dependent of node.neededBy) {
       dependent.below = Math.max(dependent.below, node.below);
-      if (--dependent.open === 0) placed.push(dependent);
+      if (--dependent.open === 0) sorted.push(dependent);
     }
   }
-  return placed.length === nodes.length ? levels.map((level) => level.sort()) : undefined;
+  return sorted.length === nodes.length ? levels.map((level) => level.sort()) : undefined;
 }
 
 /** Trees are immutable, so their levels are cached. Both the check for cycles and the planning need them. */
-const known = new WeakMap<Group, { readonly levels: readonly (readonly PathId[])[] | undefined }>();
+const levelsCache = new WeakMap<Group, { readonly levels: readonly (readonly PathId[])[] | undefined }>();
 
 /**
  * Apps by the length of the longest dependency path below them, those without dependencies first; each list depends
  * only on earlier ones. Undefined if the graph has a cycle. Dependencies that don't exist are ignored.
  */
 export function dependencyLevels(root: Group): readonly (readonly PathId[])[] | undefined {
-  let found = known.get(root);
-  if (!found) known.set(root, (found = { levels: findLevels(root) }));
+  let found = levelsCache.get(root);
+  if (!found) levelsCache.set(root, (found = { levels: findLevels(root) }));
   return found.levels;
 }

@@ -1,4 +1,4 @@
-import { validateChange } from '../../../protocols/marathon/definition/validate.ts';
+import { validateResidentAppChange } from '../../../protocols/marathon/definition/validate.ts';
 import type {
   DeploymentAction,
   DeploymentActionName,
@@ -10,7 +10,7 @@ import type {
   ReadinessCheckResult,
   Timestamp,
 } from '../../../protocols/marathon/types.ts';
-import { sameJson } from '../../../support/same-json.ts';
+import { sameJson } from '../../../support/values/same-json.ts';
 import { dependencyLevels } from './dependencies.ts';
 import {
   emptyGroup,
@@ -121,7 +121,7 @@ export function planDeployment(
 }
 
 /** Finds the plan's changes that are forbidden for apps and pods with persistent volumes. */
-export function planErrors(plan: DeploymentPlan): FieldErrors[] {
+export function validatePlan(plan: DeploymentPlan): FieldErrors[] {
   return affectedApps(plan).flatMap((id, index) => {
     const from = getSpec(plan.original, id);
     const to = getSpec(plan.target, id);
@@ -135,7 +135,7 @@ export function planErrors(plan: DeploymentPlan): FieldErrors[] {
 
 function validateSpecChange(from: RunSpec, to: RunSpec): readonly FieldErrors[] {
   if (isPod(from)) return isPod(to) ? validatePodChange(from, to) : [];
-  return isPod(to) ? [] : validateChange(from, to);
+  return isPod(to) ? [] : validateResidentAppChange(from, to);
 }
 
 /** The apps and pods that any step changes, in the order of their paths. */
@@ -181,7 +181,7 @@ function revertKeptGroup(before: Group, after: Group | undefined, current: Group
  * changed or removed get their old definition back, and apps that it added are removed. The caller must stamp the
  * versions afterwards.
  */
-export function revertedTree(plan: DeploymentPlan, current: Group, version: Timestamp): Group {
+export function revertPlan(plan: DeploymentPlan, current: Group, version: Timestamp): Group {
   let result = revertApps(plan, current, version);
   const ids = new Set([...transitiveGroups(plan.original), ...transitiveGroups(plan.target)].map(({ id }) => id));
   // Inner groups first, since outer ones may become empty.

@@ -1,18 +1,22 @@
 import { completeApp, completePod, type Roles } from '../../../protocols/marathon/definition/complete.ts';
-import { createErrors, type Errors, pathOrRoot } from '../../../protocols/marathon/definition/json-check.ts';
 import {
-  canonical,
+  createErrorCollector,
+  type ErrorCollector,
+  pathOrRoot,
+} from '../../../protocols/marathon/definition/json-check.ts';
+import {
   isChildOf,
   isRoot,
-  pathErrors,
+  toAbsoluteId,
   topLevelOf,
+  validatePathId,
 } from '../../../protocols/marathon/definition/path-id.ts';
-import { good, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
+import { okResult, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
 import type { RawGroupUpdate } from '../../../protocols/marathon/definition/raw.ts';
 import { checkGroupUpdate } from '../../../protocols/marathon/definition/schema.ts';
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import type { AppDefinition, FieldErrors, PathId, Timestamp } from '../../../protocols/marathon/types.ts';
-import type { InParts } from '../../../support/turns.ts';
+import type { Interruptible } from '../../../support/async/time-slices.ts';
 import {
   emptyGroup,
   enforcesRoleWhenNew,
@@ -32,11 +36,12 @@ import type { ReadContext } from './update.ts';
  * api/v2/GroupNormalization.scala, raml/GroupConversion.scala and state/Group.scala of Marathon.
  */
 
-const refused = (errors: readonly FieldErrors[]) => ({ ok: false, problem: problems.notValid(errors) }) as const;
+const toValidationFailure = (errors: readonly FieldErrors[]) =>
+  ({ ok: false, problem: problems.notValid(errors) }) as const;
 
 /** Returns the path of the group that a body changes. The body's id is relative to the path of the request. */
 export function groupUpdatePath(update: RawGroupUpdate, id: PathId): PathId {
-  return update.id === undefined ? id : canonical(update.id, id);
+  return update.id === undefined ? id : toAbsoluteId(update.id, id);
 }
 
 function changesServices(update: RawGroupUpdate): boolean {
@@ -54,7 +59,7 @@ interface UpdateValidation {
   readonly context: ReadContext;
   /** Whether any part of the request adds, removes or modifies apps or pods. */
   readonly hasServiceChanges: boolean;
-  readonly errors: Errors;
+  readonly errors: ErrorCollector;
 }
 
 /**
@@ -62,7 +67,7 @@ interface UpdateValidation {
  * @param base the path that the update's id is relative to
  * @param path the update's position in the request body, for error messages
  */
-function checkUpdate(update: RawGroupUpdate, base: PathId, path: string, validation: UpdateValidation): void {
+function validateGroupUpdate(update: RawGroupUpdate, base: PathId, path: string, validation: UpdateValidation): void {
   const { context, hasServiceChanges, errors } = validation;
   const id = groupUpdatePath(update, base);
   const members = Object.keys(update).length;
@@ -70,7 +75,7 @@ function checkUpdate(update: RawGroupUpdate, base: PathId, path: string, validat
     if (update[name] !== undefined && members > 1)
       errors.add(`${path}/${name}`, 'not allowed in conjunction with other properties.');
   if (update.id !== undefined) {
-    const found = pathErrors(update.id);
+    const found = validatePathId(update.id);
     if (found.length > 0) errors.add(`${path}/id`, ...found);
   }
   if (update.enforceRole === true && !isTopLevel(id))
@@ -93,32 +98,38 @@ function checkUpdate(update: RawGroupUpdate, base: PathId, path: string, validat
     const at = `${path}/groups(${index})`;
     if (group.id === undefined) errors.add(`${at}/id`, 'not defined');
     else if (!isChildOf(group.id, id)) errors.add(`${at}/id`, `Identifier is not child of '${id}'`);
-    checkUpdate(group, id, at, validation);
+    validateGroupUpdate(group, id, at, validation);
   });
   update.dependencies?.forEach((dependency, index) => {
-    const found = pathErrors(dependency);
+    const found = validatePathId(dependency);
     if (found.length > 0) errors.add(`${path}/dependencies(${index})`, ...found);
   });
 }
 
 /** Reads the body of a POST or PUT on the group `id`. It checks the types, and the rules that don't depend on apps. */
-export function* readGroupUpdate(json: unknown, id: PathId, context: ReadContext): InParts<Result<RawGroupUpdate>> {
+export function* readGroupUpdate(
+  json: unknown,
+  id: PathId,
+  context: ReadContext,
+): Interruptible<Result<RawGroupUpdate>> {
   const update = yield* checkGroupUpdate(json);
   if (!update.ok) return update;
   yield;
-  const errors = createErrors();
-  checkUpdate(update.value, id, '', { context, hasServiceChanges: changesServices(update.value), errors });
-  return errors.empty ? update : refused(errors.list().map((each) => ({ ...each, path: pathOrRoot(each.path) })));
+  const errors = createErrorCollector();
+  validateGroupUpdate(update.value, id, '', { context, hasServiceChanges: changesServices(update.value), errors });
+  return errors.empty
+    ? update
+    : toValidationFailure(errors.list().map((each) => ({ ...each, path: pathOrRoot(each.path) })));
 }
 
 /** The role settings that a top-level group imposes on everything below it. */
-interface Enclosing {
+interface EnclosingRoles {
   readonly enforced: boolean;
   /** The role of the top-level group; undefined in the root. */
   readonly groupRole: string | undefined;
 }
 
-function rolesIn(id: PathId, { enforced, groupRole }: Enclosing, context: ReadContext): Roles {
+function rolesIn(id: PathId, { enforced, groupRole }: EnclosingRoles, context: ReadContext): Roles {
   const { mesosRole } = context.config;
   const existing = getSpec(context.root, id)?.role;
   const defaultRole = enforced && groupRole !== undefined ? groupRole : mesosRole;
@@ -137,13 +148,13 @@ interface TargetGroup {
 function buildPods(
   update: RawGroupUpdate,
   { id, current }: TargetGroup,
-  inside: Enclosing,
+  inside: EnclosingRoles,
   context: ReadContext,
 ): Result<Readonly<Record<PathId, PodDefinition>>> {
-  if (!update.pods) return good(current?.pods ?? {});
+  if (!update.pods) return okResult(current?.pods ?? {});
   const pods: Record<PathId, PodDefinition> = {};
   for (const raw of update.pods) {
-    const podId = canonical(raw.id, id);
+    const podId = toAbsoluteId(raw.id, id);
     const roles = rolesIn(podId, inside, context);
     const pod = completePod({ ...raw, id: podId }, context.config, { roles, now: context.now });
     if (!pod.ok) return pod;
@@ -151,37 +162,37 @@ function buildPods(
     const before = getSpec(context.root, podId);
     pods[podId] = before ? { ...pod.value, version: before.version, versionInfo: before.versionInfo } : pod.value;
   }
-  return good(pods);
+  return okResult(pods);
 }
 
 /** Returns the apps of the update, or the group's current apps if the update has no `apps`. */
 function* buildApps(
   update: RawGroupUpdate,
   { id, current }: TargetGroup,
-  inside: Enclosing,
+  inside: EnclosingRoles,
   context: ReadContext,
-): InParts<Result<Group['apps']>> {
-  if (!update.apps) return good(current?.apps ?? {});
+): Interruptible<Result<Group['apps']>> {
+  if (!update.apps) return okResult(current?.apps ?? {});
   const apps: Record<PathId, AppDefinition> = {};
   for (const raw of update.apps) {
-    const appId = canonical(raw.id, id);
+    const appId = toAbsoluteId(raw.id, id);
     const roles = rolesIn(appId, inside, context);
     const app = completeApp(raw, context.config, { base: id, roles, now: context.now });
     if (!app.ok) return app;
     apps[appId] = app.value;
     yield;
   }
-  return good(apps);
+  return okResult(apps);
 }
 
 /** Returns the subgroups of the update, or the group's current subgroups if the update has no `groups`. */
 function* buildSubgroups(
   update: RawGroupUpdate,
   { id, current }: TargetGroup,
-  inside: Enclosing,
+  inside: EnclosingRoles,
   context: ReadContext,
-): InParts<Result<Group['groups']>> {
-  if (!update.groups) return good(current?.groups ?? {});
+): Interruptible<Result<Group['groups']>> {
+  if (!update.groups) return okResult(current?.groups ?? {});
   const groups: Record<PathId, Group> = {};
   for (const child of update.groups) {
     const childId = groupUpdatePath(child, id);
@@ -190,16 +201,16 @@ function* buildSubgroups(
     if (!group.ok) return group;
     groups[childId] = group.value;
   }
-  return good(groups);
+  return okResult(groups);
 }
 
 /** Builds a group from an update that lists members, as opposed to one that scales or reverts the group. */
 function* applyStructuralUpdate(
   update: RawGroupUpdate,
   target: TargetGroup,
-  enclosing: Enclosing,
+  enclosing: EnclosingRoles,
   context: ReadContext,
-): InParts<Result<Group>> {
+): Interruptible<Result<Group>> {
   if (update.scaleBy !== undefined || update.version !== undefined) {
     const what = update.scaleBy === undefined ? 'version' : 'scale';
     return {
@@ -211,7 +222,7 @@ function* applyStructuralUpdate(
   const enforced = isTopLevel(id)
     ? (update.enforceRole ?? current?.enforceRole ?? enforcesRoleWhenNew(context.config))
     : enclosing.enforced;
-  const inside: Enclosing = { enforced, groupRole: isRoot(id) ? undefined : topLevelOf(id).slice(1) };
+  const inside: EnclosingRoles = { enforced, groupRole: isRoot(id) ? undefined : topLevelOf(id).slice(1) };
 
   const groups = yield* buildSubgroups(update, target, inside, context);
   if (!groups.ok) return groups;
@@ -219,13 +230,13 @@ function* applyStructuralUpdate(
   if (!apps.ok) return apps;
   const pods = buildPods(update, target, inside, context);
   if (!pods.ok) return pods;
-  const dependencies = update.dependencies?.map((dependency) => canonical(dependency, id));
+  const dependencies = update.dependencies?.map((dependency) => toAbsoluteId(dependency, id));
   const group = { ...emptyGroup(id, context.now, enforced), apps: apps.value, groups: groups.value };
-  return good(withPods({ ...group, dependencies: dependencies ?? current?.dependencies ?? [] }, pods.value));
+  return okResult(withPods({ ...group, dependencies: dependencies ?? current?.dependencies ?? [] }, pods.value));
 }
 
 /** Looks up the role settings that the group `id` inherits from its top-level group, which may not exist yet. */
-function findEnclosingRoles(id: PathId, { root, config }: ReadContext): Enclosing {
+function findEnclosingRoles(id: PathId, { root, config }: ReadContext): EnclosingRoles {
   if (isRoot(id)) return { enforced: false, groupRole: undefined };
   const topLevelId = topLevelOf(id);
   const topLevel = getGroup(root, topLevelId);
@@ -244,13 +255,13 @@ export function* updateGroup(
   update: RawGroupUpdate,
   context: ReadContext,
   versions: (version: Timestamp) => Group | undefined,
-): InParts<Result<Group>> {
+): Interruptible<Result<Group>> {
   const { root, now, config } = context;
   const enforceNew = enforcesRoleWhenNew(config);
   if (update.version !== undefined) {
     const then = versions(update.version);
     const group = then && getGroup(then, id);
-    if (group) return good(putGroup(root, group, now, enforceNew));
+    if (group) return okResult(putGroup(root, group, now, enforceNew));
     return { ok: false, problem: problems.illegal(`Group ${id} not available in version ${update.version}`) };
   }
   const current = getGroup(root, id);
@@ -261,8 +272,8 @@ export function* updateGroup(
     const group = mapSpecs(current ?? emptyGroup(id, now, enforceNew), (spec) =>
       isPod(spec) ? spec : { ...spec, instances: scaled(spec.instances) },
     );
-    return good(putGroup(root, group, now, enforceNew));
+    return okResult(putGroup(root, group, now, enforceNew));
   }
   const group = yield* applyStructuralUpdate(update, { id, current }, findEnclosingRoles(id, context), context);
-  return group.ok ? good(putGroup(root, group.value, now, enforceNew)) : group;
+  return group.ok ? okResult(putGroup(root, group.value, now, enforceNew)) : group;
 }

@@ -1,6 +1,6 @@
-import { type Roles, rolesAt } from '../../../protocols/marathon/definition/complete.ts';
+import { determineRoles, type Roles } from '../../../protocols/marathon/definition/complete.ts';
 import type { ModelConfig } from '../../../protocols/marathon/definition/config.ts';
-import { createErrors } from '../../../protocols/marathon/definition/json-check.ts';
+import { createErrorCollector } from '../../../protocols/marathon/definition/json-check.ts';
 import { isRoot, parentOf, parentsOf, rootPath, topLevelOf } from '../../../protocols/marathon/definition/path-id.ts';
 import { checkRoles } from '../../../protocols/marathon/definition/validate.ts';
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
@@ -98,7 +98,7 @@ const copyOf = <T>(members: Readonly<Record<string, T>> = {}): Record<string, T>
 const membersOf = (group: Group | undefined): Readonly<Record<PathId, RunSpec>> =>
   group?.pods ? Object.assign(copyOf<RunSpec>(group.apps), group.pods) : (group?.apps ?? {});
 
-function* differing(from: Group | undefined, to: Group | undefined): Generator<SpecDifference> {
+function* findDifferences(from: Group | undefined, to: Group | undefined): Generator<SpecDifference> {
   if (from?.apps !== to?.apps || from?.pods !== to?.pods) {
     const before = membersOf(from);
     const after = membersOf(to);
@@ -107,7 +107,7 @@ function* differing(from: Group | undefined, to: Group | undefined): Generator<S
   }
   if (from?.groups === to?.groups) return;
   for (const id of new Set([...Object.keys(from?.groups ?? {}), ...Object.keys(to?.groups ?? {})]))
-    yield* differing(from?.groups[id], to?.groups[id]);
+    yield* findDifferences(from?.groups[id], to?.groups[id]);
 }
 
 /**
@@ -115,7 +115,7 @@ function* differing(from: Group | undefined, to: Group | undefined): Generator<S
  */
 export function specDifferences(from: Group, to: Group): SpecDifference[] {
   const idOf = ({ before, after }: SpecDifference) => (after ?? before)?.id ?? '';
-  return [...differing(from, to)].sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
+  return [...findDifferences(from, to)].sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
 }
 
 /** The group and all its subgroups, in the order of their paths. */
@@ -137,14 +137,14 @@ const without = <T>(members: Readonly<Record<string, T>>, id: string): Readonly<
 };
 
 /** The group and all its subgroups with this version. */
-function stamped(group: Group, version: Timestamp): Group {
+function withVersion(group: Group, version: Timestamp): Group {
   const groups: Record<string, Group> = {};
-  for (const [id, child] of Object.entries(group.groups)) groups[id] = stamped(child, version);
+  for (const [id, child] of Object.entries(group.groups)) groups[id] = withVersion(child, version);
   return { ...group, groups, version };
 }
 
 /** The tree with `group` added or replaced, and missing groups on the path to it created. */
-function place(root: Group, group: Group, enforceNew: boolean): Group {
+function insertGroup(root: Group, group: Group, enforceNew: boolean): Group {
   let result = group;
   for (const id of parentsOf(group.id)) {
     const parent = getGroup(root, id) ?? emptyGroup(id, root.version, enforceNew);
@@ -160,7 +160,7 @@ export function enforcesRoleWhenNew(config: ModelConfig): boolean {
 
 /** The tree with the group added or replaced, and missing parents created. All groups get the version. */
 export function putGroup(root: Group, group: Group, version: Timestamp, enforceNew = false): Group {
-  return stamped(place(root, group, enforceNew), version);
+  return withVersion(insertGroup(root, group, enforceNew), version);
 }
 
 /**
@@ -199,9 +199,9 @@ export function putApps(root: Group, specs: readonly RunSpec[], version: Timesta
   let result = root;
   for (const [id, siblings] of byParent) {
     const group = getGroup(result, id) ?? emptyGroup(id, version, enforceNew);
-    result = place(result, withSpecs(group, siblings), enforceNew);
+    result = insertGroup(result, withSpecs(group, siblings), enforceNew);
   }
-  return stamped(result, version);
+  return withVersion(result, version);
 }
 
 /** Does what {@link putApps} does, for a single app or pod. */
@@ -212,7 +212,7 @@ export function putApp(root: Group, app: RunSpec, version: Timestamp, enforceNew
 /** The tree without the app or pod; groups stay, even when empty. */
 export function removeApp(root: Group, id: PathId, version: Timestamp): Group {
   const group = getGroup(root, parentOf(id));
-  if (!group) return stamped(root, version);
+  if (!group) return withVersion(root, version);
   const left = withPods({ ...group, apps: without(group.apps, id) }, without(group.pods ?? {}, id));
   return putGroup(root, left, version);
 }
@@ -221,7 +221,7 @@ export function removeApp(root: Group, id: PathId, version: Timestamp): Group {
 export function removeGroup(root: Group, id: PathId, version: Timestamp): Group {
   if (isRoot(id)) return emptyRoot(version);
   const parent = getGroup(root, parentOf(id));
-  if (!parent) return stamped(root, version);
+  if (!parent) return withVersion(root, version);
   return putGroup(root, { ...parent, groups: without(parent.groups, id) }, version);
 }
 
@@ -257,7 +257,7 @@ export function replaceSpecs(group: Group, by: ReadonlyMap<RunSpec, RunSpec>): G
 export function rolesFor(root: Group, id: PathId, config: ModelConfig): Roles {
   const group = getGroup(root, topLevelOf(id));
   const enforced = group ? (group.enforceRole ?? false) : enforcesRoleWhenNew(config);
-  return rolesAt(id, enforced, getSpec(root, id)?.role, config);
+  return determineRoles(id, enforced, getSpec(root, id)?.role, config);
 }
 
 /**
@@ -265,7 +265,7 @@ export function rolesFor(root: Group, id: PathId, config: ModelConfig): Roles {
  * app is validated on its own when it is read.
  */
 export function validateRoot(root: Group): FieldErrors[] {
-  const errors = createErrors();
+  const errors = createErrorCollector();
   if (!dependencyLevels(root)) errors.add('/', 'Dependency graph has cyclic dependencies.');
   transitiveGroups(root).forEach((group, index) => {
     const path = index === 0 ? '/' : `/groups(${index})`;
@@ -280,7 +280,7 @@ export function validateRoot(root: Group): FieldErrors[] {
   for (const app of transitiveApps(root)) {
     // The role itself was checked when the app was read, and an app may keep its role.
     if (!app.acceptedResourceRoles) continue;
-    const found = createErrors();
+    const found = createErrorCollector();
     checkRoles(app, [app.role], found);
     // As in Marathon, the app's path takes the place of the field's.
     for (const { errors: messages } of found.list()) errors.add(`/apps/${app.id}`, ...messages);

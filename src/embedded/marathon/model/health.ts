@@ -1,7 +1,7 @@
 import type { Health, Timestamp } from '../../../protocols/marathon/types.ts';
 
 /** Returns the state of one health check of one instance before its first result. */
-export function firstHealth(instanceId: string): Health {
+export function initialHealth(instanceId: string): Health {
   return { alive: false, consecutiveFailures: 0, instanceId };
 }
 
@@ -20,8 +20,8 @@ export function afterFailure(health: Health, now: Timestamp, cause: string): Hea
 }
 
 /** Whether all checks succeed; undefined until every check has a result or one has failed. */
-export function overall(results: readonly (Health | undefined)[]): boolean | undefined {
-  const judged = results.filter((result) => result !== undefined && (result.firstSuccess ?? result.lastFailure));
-  if (judged.some((result) => result?.alive === false)) return false;
-  return judged.length === results.length && results.length > 0 ? true : undefined;
+export function combineHealthResults(results: readonly (Health | undefined)[]): boolean | undefined {
+  const completed = results.filter((result) => result !== undefined && (result.firstSuccess ?? result.lastFailure));
+  if (completed.some((result) => result?.alive === false)) return false;
+  return completed.length === results.length && results.length > 0 ? true : undefined;
 }

@@ -1,4 +1,4 @@
-import { fromSafePath, safePath } from '../../../protocols/marathon/definition/path-id.ts';
+import { fromSafePath, toSafePath } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 
 /** Ids of instances and tasks. Source: core/task/Task.scala and core/instance/Instance.scala of Marathon. */
@@ -24,7 +24,7 @@ export function timeUuid(now: number, random: () => number): string {
 }
 
 export function newInstanceId(appId: PathId, now: number, random: () => number): string {
-  return `${safePath(appId)}.instance-${timeUuid(now, random)}`;
+  return `${toSafePath(appId)}.instance-${timeUuid(now, random)}`;
 }
 
 /** The id of the instance's first task; for a pod, of the container with this name. */

@@ -107,7 +107,7 @@ export function isTerminalCondition(condition: Condition): boolean {
 }
 
 /** Whether no task of the instance can be running: it waits for an offer, or its task has ended. */
-export function holdsNothing(instance: Instance): boolean {
+export function isScheduledOrTerminal(instance: Instance): boolean {
   return instance.condition === 'Scheduled' || isTerminalCondition(instance.condition);
 }
 
@@ -118,17 +118,17 @@ export function tasksOf(instance: Instance): readonly InstanceTask[] {
 }
 
 /** Identifies one launch of an instance: the id of its first task. */
-export function launchOf(instance: Instance): string | undefined {
+export function launchIdOf(instance: Instance): string | undefined {
   return tasksOf(instance)[0]?.id;
 }
 
 /** Whether the instance's reservation should be released: the instance is decommissioned, and no task of it runs. */
 export function isReleasable(instance: Instance): boolean {
-  return instance.reservation !== undefined && instance.goal === 'Decommissioned' && holdsNothing(instance);
+  return instance.reservation !== undefined && instance.goal === 'Decommissioned' && isScheduledOrTerminal(instance);
 }
 
 /** Returns the instance in the condition Scheduled. It keeps its last task, from whose id the next one is derived. */
-export function rescheduled(instance: Instance): Instance {
+export function toScheduled(instance: Instance): Instance {
   const { healthy: _h, activeSince: _a, unreachableSince: _u, ...kept } = instance;
   return { ...kept, condition: 'Scheduled' };
 }
@@ -148,6 +148,6 @@ export function isActive(instance: Instance): boolean {
 }
 
 /** Whether the instance's agent can't be reached. */
-export function isAway(instance: Instance): boolean {
+export function isUnreachable(instance: Instance): boolean {
   return instance.condition === 'Unreachable' || instance.condition === 'UnreachableInactive';
 }

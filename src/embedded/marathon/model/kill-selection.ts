@@ -43,7 +43,7 @@ function ageOf({ condition, task, since, activeSince }: Instance): Timestamp | u
 }
 
 /** Orders instances by which is killed first. */
-export function compareVictims(selection: KillSelection): (a: Instance, b: Instance) => number {
+export function compareByKillOrder(selection: KillSelection): (a: Instance, b: Instance) => number {
   return (a, b) => {
     const byCondition = weight(a) - weight(b);
     if (byCondition !== 0) return byCondition;
@@ -61,22 +61,22 @@ export function compareVictims(selection: KillSelection): (a: Instance, b: Insta
  * all killed even if fewer remain. Next are queued instances without data, then instances whose removal keeps GROUP_BY
  * even, and then the rest by condition and age.
  */
-export function selectVictims(
+export function selectInstancesToKill(
   instances: readonly Instance[],
   keep: number,
   sentenced: readonly string[],
   { killSelection, constraints }: Pick<RunSpec, 'killSelection' | 'constraints'>,
 ): Instance[] {
-  const doomed = new Set(sentenced);
-  const first = instances.filter(({ id }) => doomed.has(id));
-  const others = instances.filter(({ id }) => !doomed.has(id));
+  const sentencedIds = new Set(sentenced);
+  const first = instances.filter(({ id }) => sentencedIds.has(id));
+  const others = instances.filter(({ id }) => !sentencedIds.has(id));
   const count = Math.max(instances.length - keep, first.length);
   if (count === first.length) return first;
   // Candidates are tried in the usual order, so that keeping groups even changes it as little as possible.
-  const ordered = [...others].sort(compareVictims(killSelection));
+  const ordered = [...others].sort(compareByKillOrder(killSelection));
   const waiting = ordered.filter((instance) => weight(instance) === weights.Scheduled);
-  const placed = ordered.slice(waiting.length);
-  const uneven = selectToKeepEven(constraints, placed, count - first.length - waiting.length);
+  const launched = ordered.slice(waiting.length);
+  const uneven = selectToKeepEven(constraints, launched, count - first.length - waiting.length);
   const chosen = new Set(uneven.map(({ id }) => id));
-  return [...first, ...waiting, ...uneven, ...placed.filter(({ id }) => !chosen.has(id))].slice(0, count);
+  return [...first, ...waiting, ...uneven, ...launched.filter(({ id }) => !chosen.has(id))].slice(0, count);
 }

@@ -1,13 +1,19 @@
 import type { ModelConfig } from '../../../protocols/marathon/definition/config.ts';
-import { type OfferRefusal, offerRefusals } from '../../../protocols/marathon/types.ts';
+import { type OfferDeclineReason, offerDeclineReasons } from '../../../protocols/marathon/types.ts';
 import { subtractRanges } from '../../../protocols/mesos/ranges.ts';
 import { anyRole } from '../../../protocols/mesos/resources.ts';
 import type { Offer, Resource } from '../../../protocols/mesos/types.ts';
 import { meetsConstraint, placementOf } from './constraints.ts';
-import { holdsNothing, type Instance, type Placement } from './instance.ts';
+import { type Instance, isScheduledOrTerminal, type Placement } from './instance.ts';
 import { portResources, takePorts } from './port-match.ts';
-import { isForAnInstance, isReservedFor, takeVolumes, type VolumeToMake } from './reservation.ts';
-import { keepsData, keptVolumes, type RunSpec, resourcesOf, wantedHostPorts } from './run-spec.ts';
+import { isForAnInstance, isReservedFor, takeVolumes, type VolumeToCreate } from './reservation.ts';
+import {
+  hasPersistentVolumes,
+  persistentVolumesOf,
+  type RunSpec,
+  requestedHostPorts,
+  resourcesOf,
+} from './run-spec.ts';
 
 /** Whether an offer fits an app or a pod. Source: mesos/ResourceMatcher.scala of Marathon. */
 
@@ -20,17 +26,17 @@ export interface OfferMatch {
   readonly hostPorts: readonly (number | undefined)[];
   readonly placement: Placement;
   /** Volumes to create on the resources, if these must be reserved first. */
-  readonly volumes?: readonly VolumeToMake[];
+  readonly volumes?: readonly VolumeToCreate[];
 }
 
 export interface OfferMismatch {
   readonly kind: 'mismatch';
   /** All reasons that were found, in the order in which /v2/queue lists them. The statistics count the first one. */
-  readonly reasons: readonly OfferRefusal[];
+  readonly reasons: readonly OfferDeclineReason[];
 }
 
 /** Which resources of the offer may be used. */
-export type Pool =
+export type ResourcePool =
   | { readonly kind: 'free' }
   /** Unreserved resources, which will be reserved for an instance with persistent volumes. */
   | { readonly kind: 'reservable' }
@@ -40,10 +46,10 @@ export type Pool =
 export interface MatchContext {
   readonly config: ModelConfig;
   /** The placements that constraints compare with, see {@link constraintPlacements}. */
-  readonly placed: readonly Placement[];
+  readonly placements: readonly Placement[];
   readonly random: () => number;
   /** The default is `free`: the resources that aren't reserved for any instance. */
-  readonly pool?: Pool;
+  readonly pool?: ResourcePool;
   /** These ports are only given to apps that request them by number. */
   readonly fixedPorts?: readonly number[] | undefined;
   /** Whether offers of agents in maintenance are declined. The default is true. */
@@ -73,16 +79,17 @@ export function constraintPlacements(
   instances: readonly Instance[],
   next?: Pick<Instance, 'id' | 'reservation'>,
 ): Placement[] {
-  const placed: Placement[] = [];
+  const placements: Placement[] = [];
   for (const instance of instances) {
     if (!instance.placement || instance.id === next?.id) continue;
     const counts = next?.reservation ? instance.goal === 'Running' : instance.goal !== 'Decommissioned';
     const bound = instance.reservation !== undefined && counts;
-    const isLost = holdsNothing(instance) || instance.condition === 'Unreachable' || isDueForExpunge(instance, app);
+    const isLost =
+      isScheduledOrTerminal(instance) || instance.condition === 'Unreachable' || isDueForExpunge(instance, app);
     const current = !isLost && instance.appVersion >= app.versionInfo.lastConfigChangeAt;
-    if (bound || current) placed.push(instance.placement);
+    if (bound || current) placements.push(instance.placement);
   }
-  return placed;
+  return placements;
 }
 
 /** The role that a resource is reserved for, in either of Mesos' formats. */
@@ -105,9 +112,9 @@ function acceptedRoles(app: RunSpec, config: ModelConfig): readonly string[] {
 const rounded = (value: number) => Math.round(value * 1000) / 1000;
 
 /** Takes an amount of the scalar `name` from the resources, in their order. Returns undefined if there isn't enough. */
-function takeScalar(resources: readonly Resource[], name: string, wanted: number): Resource[] | undefined {
+function takeScalar(resources: readonly Resource[], name: string, amount: number): Resource[] | undefined {
   const taken: Resource[] = [];
-  let left = wanted;
+  let left = amount;
   for (const resource of resources) {
     if (left <= 0) break;
     // Disks other than the root disk are only for volumes.
@@ -147,7 +154,7 @@ const scalars = [
 ] as const;
 
 /** Returns the offered resources, except for persistent volumes, that the app may take from this pool. */
-function findUsableResources(offer: Offer, app: RunSpec, pool: Pool, config: ModelConfig): Resource[] {
+function findUsableResources(offer: Offer, app: RunSpec, pool: ResourcePool, config: ModelConfig): Resource[] {
   const roles = acceptedRoles(app, config);
   const isInPool = (resource: Resource): boolean => {
     if (pool.kind === 'reserved') return isReservedFor(resource, offer.framework_id.value, pool.instance.id);
@@ -157,7 +164,7 @@ function findUsableResources(offer: Offer, app: RunSpec, pool: Pool, config: Mod
   return offer.resources.filter((resource) => !resource.disk?.persistence && !resource.revocable && isInPool(resource));
 }
 
-function isOfferedToOtherRole(offer: Offer, app: RunSpec, pool: Pool): boolean {
+function isOfferedToOtherRole(offer: Offer, app: RunSpec, pool: ResourcePool): boolean {
   const offeredTo = offer.allocation_info?.role;
   return offeredTo !== undefined && offeredTo !== (pool.kind === 'reserved' ? pool.instance.role : app.role);
 }
@@ -168,19 +175,19 @@ interface VolumeMatch {
   /** The MiB that new volumes need on the agent's root disk. */
   readonly rootDisk: number;
   /** The volumes to create, if the instance has no reservation yet. */
-  readonly volumes?: readonly VolumeToMake[];
-  readonly mismatch?: OfferRefusal;
+  readonly volumes?: readonly VolumeToCreate[];
+  readonly mismatch?: OfferDeclineReason;
 }
 
 /** Finds disks for new volumes, or the existing volumes of an instance that has a reservation. */
-function matchVolumes(offer: Offer, app: RunSpec, pool: Pool, usable: readonly Resource[]): VolumeMatch {
+function matchVolumes(offer: Offer, app: RunSpec, pool: ResourcePool, usable: readonly Resource[]): VolumeMatch {
   const nothing = { disks: [], rootDisk: 0 };
   switch (pool.kind) {
     case 'free':
       // Instances with persistent volumes only run on reserved resources.
-      return keepsData(app) ? { ...nothing, mismatch: 'NoCorrespondingReservationFound' } : nothing;
+      return hasPersistentVolumes(app) ? { ...nothing, mismatch: 'NoCorrespondingReservationFound' } : nothing;
     case 'reservable':
-      return takeVolumes(usable, keptVolumes(app)) ?? { ...nothing, mismatch: 'InsufficientDisk' };
+      return takeVolumes(usable, persistentVolumesOf(app)) ?? { ...nothing, mismatch: 'InsufficientDisk' };
     case 'reserved': {
       const ids = new Set(pool.instance.reservation?.volumes.map(({ persistenceId }) => persistenceId));
       const disks = offer.resources.filter(({ disk }) => disk?.persistence && ids.has(disk.persistence.id));
@@ -193,7 +200,7 @@ function matchVolumes(offer: Offer, app: RunSpec, pool: Pool, usable: readonly R
 function matchScalars(app: RunSpec, usable: readonly Resource[], extraDisk: number) {
   const demand = resourcesOf(app);
   const taken: Resource[] = [];
-  const mismatches: OfferRefusal[] = [];
+  const mismatches: OfferDeclineReason[] = [];
   for (const [name, reason] of scalars) {
     const part = takeScalar(usable, name, demand[name] + (name === 'disk' ? extraDisk : 0));
     if (part) taken.push(...part);
@@ -211,18 +218,18 @@ export function matchOffer(offer: Offer, app: RunSpec, context: MatchContext): O
   const { taken, mismatches } = matchScalars(app, usable, rootDisk);
   // An instance with data keeps its ports, since clients may have stored its address.
   const rules = pool.kind === 'reserved' ? { earlier: pool.instance.task?.hostPorts } : { avoided: context.fixedPorts };
-  const ports = takePorts(wantedHostPorts(app), usable, context.random, rules);
+  const ports = takePorts(requestedHostPorts(app), usable, context.random, rules);
 
   const reasons = new Set(mismatches);
   if (usable.length === 0 || isOfferedToOtherRole(offer, app, pool)) reasons.add('UnfulfilledRole');
-  if (!app.constraints.every((constraint) => meetsConstraint(constraint, context.placed, placement, app.instances)))
+  if (!app.constraints.every((constraint) => meetsConstraint(constraint, context.placements, placement, app.instances)))
     reasons.add('UnfulfilledConstraint');
   if (volumeMismatch) reasons.add(volumeMismatch);
   if (isInMaintenance(offer, context)) reasons.add('AgentMaintenance');
   if (wastesGpus(app, offer, context.config)) reasons.add('DeclinedScarceResources');
   if (!ports) reasons.add('InsufficientPorts');
   if (!ports || reasons.size > 0)
-    return { kind: 'mismatch', reasons: offerRefusals.filter((reason) => reasons.has(reason)) };
+    return { kind: 'mismatch', reasons: offerDeclineReasons.filter((reason) => reasons.has(reason)) };
   return {
     kind: 'match',
     resources: [...disks, ...taken, ...portResources(ports)],

@@ -1,5 +1,5 @@
-import { bad, good, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
-import type { InParts } from '../../../support/turns.ts';
+import { errorResult, okResult, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
+import type { Interruptible } from '../../../support/async/time-slices.ts';
 
 /** Upstream Marathon's message for an empty body. */
 const endOfInput = 'No content to map due to end-of-input\n at [Source: (byte[])""; line: 1, column: 0]';
@@ -30,15 +30,18 @@ function endOfString(text: string, start: number): number {
 }
 
 /** Parses a request body. An empty or invalid one gives a problem with status 400. */
-export function* parseJson(text: string): InParts<Result<unknown>> {
+export function* parseJson(text: string): Interruptible<Result<unknown>> {
   if (text.trim() === '') return { ok: false, problem: problems.emptyBody(endOfInput) };
   if (isTooDeep(text))
-    return bad(400, { message: 'Invalid JSON', details: `The document is nested deeper than ${maxDepth} levels` });
+    return errorResult(400, {
+      message: 'Invalid JSON',
+      details: `The document is nested deeper than ${maxDepth} levels`,
+    });
   yield;
   try {
     const json: unknown = JSON.parse(text);
     yield;
-    return good(json);
+    return okResult(json);
   } catch (error) {
     return { ok: false, problem: problems.notJson(error instanceof Error ? error.message : String(error)) };
   }

@@ -56,15 +56,15 @@ interface ChoiceRules {
 
 /**
  * Chooses an instance's host ports from the offered resources. Returns undefined if one isn't available.
- * @param wanted for each port its number, 0 for any port, or undefined for no host port
+ * @param requested for each port its number, 0 for any port, or undefined for no host port
  */
 export function takePorts(
-  wanted: readonly (number | undefined)[],
+  requested: readonly (number | undefined)[],
   resources: readonly Resource[],
   random: () => number,
   { earlier = [], avoided = [] }: ChoiceRules = {},
 ): readonly (OfferedPort | undefined)[] | undefined {
-  if (wanted.length === 0) return [];
+  if (requested.length === 0) return [];
   const ranges: PortRange[] = resources
     .filter(({ name }) => name === 'ports')
     .flatMap((resource) => (resource.ranges?.range ?? []).map(({ begin, end }) => ({ resource, begin, end })))
@@ -73,14 +73,14 @@ export function takePorts(
     const range = ranges.find(({ begin, end }) => begin <= port && port <= end);
     return range && { resource: range.resource, port };
   };
-  const again = wanted.map((port, index) => {
+  const preferred = requested.map((port, index) => {
     const before = earlier[index];
-    return port === 0 && before && !wanted.includes(before) && offered(before) ? before : port;
+    return port === 0 && before && !requested.includes(before) && offered(before) ? before : port;
   });
-  const excluded = new Set([...again, ...avoided]);
+  const excluded = new Set([...preferred, ...avoided]);
   const free = randomPorts(ranges, random);
   const ports: (OfferedPort | undefined)[] = [];
-  for (const port of again) {
+  for (const port of preferred) {
     if (port === undefined) {
       ports.push(undefined);
       continue;

@@ -1,11 +1,11 @@
-import { safePath } from '../../../protocols/marathon/definition/path-id.ts';
+import { toSafePath } from '../../../protocols/marathon/definition/path-id.ts';
 import { matchesPattern } from '../../../protocols/marathon/patterns/match.ts';
 import type { Constraint, LocalVolumeId } from '../../../protocols/marathon/types.ts';
 import type { DiskInfo, Labels, Offer, OfferOperation, Resource } from '../../../protocols/mesos/types.ts';
 import type { RemovalNote } from '../../../protocols/trash.ts';
 import { timeUuid } from './ids.ts';
 import type { Instance } from './instance.ts';
-import type { KeptVolume, RunSpec } from './run-spec.ts';
+import type { NamedPersistentVolume, RunSpec } from './run-spec.ts';
 
 /**
  * Recognises, makes and releases the reservations of instances with persistent volumes. Source:
@@ -44,8 +44,8 @@ export function hasVolumesOf(offer: Offer, instance: Instance): boolean {
 }
 
 /** A volume to create, and its disk. */
-export interface VolumeToMake {
-  readonly volume: KeptVolume;
+export interface VolumeToCreate {
+  readonly volume: NamedPersistentVolume;
   /** MiB. */
   readonly size: number;
   /** Absent for the agent's root disk. */
@@ -65,17 +65,17 @@ function pathMatches(path: string, constraints: readonly Constraint[]): boolean 
  */
 export function takeVolumes(
   resources: readonly Resource[],
-  wanted: readonly KeptVolume[],
+  requested: readonly NamedPersistentVolume[],
 ):
-  | { readonly volumes: readonly VolumeToMake[]; readonly disks: readonly Resource[]; readonly rootDisk: number }
+  | { readonly volumes: readonly VolumeToCreate[]; readonly disks: readonly Resource[]; readonly rootDisk: number }
   | undefined {
-  const volumes: VolumeToMake[] = [];
+  const volumes: VolumeToCreate[] = [];
   const disks: Resource[] = [];
   const left = new Map<Resource, number>();
   for (const resource of resources)
     if (resource.name === 'disk' && resource.disk?.source) left.set(resource, resource.scalar?.value ?? 0);
   let rootDisk = 0;
-  for (const volume of wanted) {
+  for (const volume of requested) {
     const { type = 'root', size, maxSize, profileName, constraints = [] } = volume.persistent;
     if (type === 'root') {
       rootDisk += size;
@@ -84,13 +84,13 @@ export function takeVolumes(
     }
     const fitting = [...left].filter(([resource, free]) => {
       const source = resource.disk?.source;
-      const place = source?.type === 'PATH' ? source.path?.root : source?.mount?.root;
+      const diskPath = source?.type === 'PATH' ? source.path?.root : source?.mount?.root;
       return (
         source?.type === type.toUpperCase() &&
         free >= size &&
         (maxSize === undefined || free <= maxSize) &&
         (profileName === undefined || source.profile === profileName) &&
-        pathMatches(place ?? '', constraints)
+        pathMatches(diskPath ?? '', constraints)
       );
     });
     const [best] = fitting.sort(([, a], [, b]) => a - b);
@@ -114,9 +114,9 @@ export interface ReservationContext {
 }
 
 /** The operations that reserve the matched resources for the instance, and create its volumes. */
-export function reserve(
+export function buildReserveOperations(
   spec: RunSpec,
-  match: { readonly resources: readonly Resource[]; readonly volumes?: readonly VolumeToMake[] },
+  match: { readonly resources: readonly Resource[]; readonly volumes?: readonly VolumeToCreate[] },
   { instance, offer, principal, now, random }: ReservationContext,
 ): { readonly operations: OfferOperation[]; readonly volumes: readonly LocalVolumeId[] } {
   const labels: Labels = {
@@ -131,7 +131,7 @@ export function reserve(
   const ids: LocalVolumeId[] = [];
   const volumes = (match.volumes ?? []).map(({ volume, size, source }): Resource => {
     const uuid = timeUuid(now, random);
-    const persistenceId = `${safePath(spec.id)}#${volume.name}#${uuid}`;
+    const persistenceId = `${toSafePath(spec.id)}#${volume.name}#${uuid}`;
     ids.push({ runSpecId: spec.id, containerPath: volume.name, uuid, persistenceId });
     return reserved({
       name: 'disk',
@@ -155,18 +155,21 @@ export function reserve(
 }
 
 /** Finds the offered resources that this framework has reserved for obsolete instances, by instance id. */
-export function releasableIn(offer: Offer, isOver: (instanceId: string) => boolean): Map<string, Resource[]> {
+export function findReleasableResources(
+  offer: Offer,
+  isObsolete: (instanceId: string) => boolean,
+): Map<string, Resource[]> {
   const found = new Map<string, Resource[]>();
   for (const resource of offer.resources) {
     const owner = ownerOf(resource, offer.framework_id.value);
-    if (owner === undefined || !isOver(owner)) continue;
+    if (owner === undefined || !isObsolete(owner)) continue;
     found.set(owner, [...(found.get(owner) ?? []), resource]);
   }
   return found;
 }
 
 /** The operations that destroy the volumes among the resources, and unreserve all of them. */
-export function release(resources: readonly Resource[], note?: RemovalNote): OfferOperation[] {
+export function buildReleaseOperations(resources: readonly Resource[], note?: RemovalNote): OfferOperation[] {
   const forTrash = note && { devcluster_removal: JSON.stringify(note) };
   const volumes = resources.filter(({ disk }) => disk?.persistence);
   const raw = resources.map((resource): Resource => {

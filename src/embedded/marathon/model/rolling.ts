@@ -1,6 +1,6 @@
-import { holdsNothing, type Instance, isAway } from './instance.ts';
-import { selectVictims } from './kill-selection.ts';
-import { hasHealthChecks, hasReadinessChecks, keepsData, type RunSpec } from './run-spec.ts';
+import { type Instance, isScheduledOrTerminal, isUnreachable } from './instance.ts';
+import { selectInstancesToKill } from './kill-selection.ts';
+import { hasHealthChecks, hasPersistentVolumes, hasReadinessChecks, type RunSpec } from './run-spec.ts';
 
 /**
  * Decides the next steps of a deployment's actions, from the instances alone. Source:
@@ -8,7 +8,7 @@ import { hasHealthChecks, hasReadinessChecks, keepsData, type RunSpec } from './
  */
 
 /** The next step in an action of a deployment. */
-export interface Decision {
+export interface DeploymentDecision {
   /** Instances to decommission; those that keep data are only stopped. */
   readonly kill: readonly string[];
   /** How many new instances to schedule. */
@@ -43,8 +43,8 @@ export interface RestartBaseline {
 }
 
 const ids = (instances: readonly Instance[]) => instances.map(({ id }) => id);
-const wait: Decision = { kill: [], start: 0, done: false };
-const finished: Decision = { kill: [], start: 0, done: true };
+const wait: DeploymentDecision = { kill: [], start: 0, done: false };
+const finished: DeploymentDecision = { kill: [], start: 0, done: true };
 
 /** Whether an instance runs and, if the app has health checks, is healthy. */
 function isServing(app: RunSpec, instance: Instance): boolean {
@@ -64,8 +64,8 @@ export function isReady(app: RunSpec, instance: Instance, ready: ReadonlySet<str
 }
 
 /** Whether the instance is stopped or decommissioned, but its task hasn't ended yet. */
-function isGoing(instance: Instance): boolean {
-  return instance.goal !== 'Running' && !holdsNothing(instance);
+function isStopping(instance: Instance): boolean {
+  return instance.goal !== 'Running' && !isScheduledOrTerminal(instance);
 }
 
 /**
@@ -75,34 +75,34 @@ function isGoing(instance: Instance): boolean {
  * of the app's new version are ready.
  * @param sentenced the ids of instances that must be among the killed ones
  */
-export function decideScale(input: RollingInput, scaleTo: number, sentenced: readonly string[]): Decision {
+export function decideScale(input: RollingInput, scaleTo: number, sentenced: readonly string[]): DeploymentDecision {
   const { app, instances, ready } = input;
-  const wanted = instances.filter(({ goal, condition }) => goal === 'Running' && condition !== 'UnreachableInactive');
-  const victims = selectVictims(wanted, scaleTo, sentenced, app);
+  const active = instances.filter(({ goal, condition }) => goal === 'Running' && condition !== 'UnreachableInactive');
+  const victims = selectInstancesToKill(active, scaleTo, sentenced, app);
   if (victims.length > 0) return { kill: ids(victims), start: 0, done: false };
-  const going = instances.filter(isGoing);
-  if (!going.every(isAway)) return wait;
-  const missing = scaleTo - wanted.length;
+  const stopping = instances.filter(isStopping);
+  if (!stopping.every(isUnreachable)) return wait;
+  const missing = scaleTo - active.length;
   if (missing > 0) {
-    const resting = instances.filter((instance) => instance.goal === 'Stopped' && holdsNothing(instance));
-    const start = Math.max(Math.min(missing, resting.length), missing - going.length);
+    const stopped = instances.filter((instance) => instance.goal === 'Stopped' && isScheduledOrTerminal(instance));
+    const start = Math.max(Math.min(missing, stopped.length), missing - stopping.length);
     return { kill: [], start, done: false };
   }
-  const started = wanted.filter(({ appVersion }) => appVersion === app.version);
+  const started = active.filter(({ appVersion }) => appVersion === app.version);
   return started.every((instance) => isReady(app, instance, ready)) ? finished : wait;
 }
 
-interface Parts {
+interface InstancePartition {
   /** Instances of an old version whose task has ended or was never launched. Killing them costs no capacity. */
   readonly spent: readonly Instance[];
   /** Instances of an old version that have a task and the goal Running. */
   readonly old: readonly Instance[];
   /** Instances of the new version with the goal Running. */
   readonly fresh: readonly Instance[];
-  readonly going: readonly Instance[];
+  readonly stopping: readonly Instance[];
 }
 
-function partsOf({ app, instances }: RollingInput): Parts {
+function partitionInstances({ app, instances }: RollingInput): InstancePartition {
   const spent: Instance[] = [];
   const old: Instance[] = [];
   const fresh: Instance[] = [];
@@ -111,15 +111,15 @@ function partsOf({ app, instances }: RollingInput): Parts {
     // A new instance that is unreachable and inactive is replaced. If it returns, there is briefly one too many.
     if (instance.appVersion === app.version) {
       if (instance.condition !== 'UnreachableInactive') fresh.push(instance);
-    } else (holdsNothing(instance) ? spent : old).push(instance);
+    } else (isScheduledOrTerminal(instance) ? spent : old).push(instance);
   }
-  return { spent, old, fresh, going: instances.filter(isGoing) };
+  return { spent, old, fresh, stopping: instances.filter(isStopping) };
 }
 
 /** Computes the limits of a `RestartApplication`. Call it when the action begins, and when a new leader resumes it. */
 export function beginRestart(input: RollingInput): RestartBaseline {
   const { app, ready } = input;
-  const { old, fresh } = partsOf(input);
+  const { old, fresh } = partitionInstances(input);
   const readyNew = fresh.filter((instance) => isReady(app, instance, ready)).length;
   const healthy = old.filter((instance) => isServing(app, instance)).length + readyNew;
   const { minimumHealthCapacity, maximumOverCapacity } = app.upgradeStrategy;
@@ -131,7 +131,7 @@ export function beginRestart(input: RollingInput): RestartBaseline {
   // The strategy allows neither a kill nor a launch, so relax it by one instance. An app with persistent volumes must
   // kill first, because the new task needs the old one's reservation.
   if (minHealthy === maxCapacity && maxCapacity <= healthy) {
-    if (keepsData(app)) {
+    if (hasPersistentVolumes(app)) {
       credit = healthy - minHealthy + 1;
       floor = Math.max(0, minHealthy - 1);
     } else maxCapacity++;
@@ -147,9 +147,9 @@ export function beginRestart(input: RollingInput): RestartBaseline {
  * Unhealthy ones go first, and the minimum of healthy instances always remains. (Upstream relies on its own bookkeeping
  * instead, and may fall below the minimum when a new leader takes over or a new instance flaps.)
  */
-export function decideRestart(input: RollingInput, baseline: RestartBaseline): Decision {
+export function decideRestart(input: RollingInput, baseline: RestartBaseline): DeploymentDecision {
   const { app, ready } = input;
-  const { spent, old, fresh, going } = partsOf(input);
+  const { spent, old, fresh, stopping } = partitionInstances(input);
   if (app.instances === 0) return decideScale(input, 0, []);
   const readyNew = fresh.filter((instance) => isReady(app, instance, ready)).length;
   const pending = fresh.length - readyNew;
@@ -165,20 +165,20 @@ export function decideRestart(input: RollingInput, baseline: RestartBaseline): D
   const spare = Math.max(0, serving.length + readyNew - baseline.floor);
   kill.push(...serving.slice(0, Math.min(budget, spare)));
 
-  const room = baseline.maxCapacity - old.length - fresh.length - going.length;
-  const start = Math.max(0, Math.min(app.instances - fresh.length, room));
+  const capacity = baseline.maxCapacity - old.length - fresh.length - stopping.length;
+  const start = Math.max(0, Math.min(app.instances - fresh.length, capacity));
   if (kill.length > 0 || start > 0) return { kill: ids(kill), start, done: false };
-  if (readyNew >= app.instances && pending === 0 && old.length === 0 && going.length === 0) return finished;
+  if (readyNew >= app.instances && pending === 0 && old.length === 0 && stopping.length === 0) return finished;
 
   // The restart is stuck if no new instance fits, none is starting and none is stopping. Kill an old one if possible.
-  const stuck = pending === 0 && going.length === 0 && fresh.length < app.instances;
+  const stuck = pending === 0 && stopping.length === 0 && fresh.length < app.instances;
   const first = idle[0] ?? (spare > 0 ? serving[0] : undefined);
   return stuck && first ? { kill: [first.id], start: 0, done: false } : wait;
 }
 
 /** The next decision of a `StopApplication`: decommission all instances; done when none is left. */
-export function decideStop(instances: readonly Instance[]): Decision {
+export function decideStop(instances: readonly Instance[]): DeploymentDecision {
   const kill = ids(instances.filter(({ goal }) => goal !== 'Decommissioned'));
   if (kill.length > 0) return { kill, start: 0, done: false };
-  return instances.every(holdsNothing) ? finished : wait;
+  return instances.every(isScheduledOrTerminal) ? finished : wait;
 }

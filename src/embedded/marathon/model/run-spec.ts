@@ -23,17 +23,17 @@ export function hasReadinessChecks(spec: RunSpec): boolean {
 }
 
 /** A persistent volume of an app or a pod, in one form for both. */
-export interface KeptVolume extends Omit<PersistentVolume, 'containerPath'> {
+export interface NamedPersistentVolume extends Omit<PersistentVolume, 'containerPath'> {
   /** The container path of an app's volume, or the name of a pod's. */
   readonly name: string;
 }
 
-export function keptVolumes(spec: RunSpec): KeptVolume[] {
+export function persistentVolumesOf(spec: RunSpec): NamedPersistentVolume[] {
   if (!isPod(spec))
     return (spec.container?.volumes ?? []).flatMap((volume) =>
       'persistent' in volume ? [{ name: volume.containerPath, persistent: volume.persistent, mode: volume.mode }] : [],
     );
-  return spec.volumes.flatMap((volume): KeptVolume[] => {
+  return spec.volumes.flatMap((volume): NamedPersistentVolume[] => {
     if (!('persistent' in volume)) return [];
     const mounts = spec.containers.flatMap(({ volumeMounts = [] }) =>
       volumeMounts.filter((m) => m.name === volume.name),
@@ -44,7 +44,7 @@ export function keptVolumes(spec: RunSpec): KeptVolume[] {
 }
 
 /** Whether the app or pod has persistent volumes, which bind each of its instances to a reservation on one agent. */
-export function keepsData(spec: RunSpec): boolean {
+export function hasPersistentVolumes(spec: RunSpec): boolean {
   return isPod(spec) ? spec.volumes.some((volume) => 'persistent' in volume) : isResident(spec);
 }
 
@@ -70,7 +70,7 @@ export function resourcesOf(spec: RunSpec): ResourceDemand {
  * The host ports that one instance takes, in the order of the app's definitions or mappings, or of the endpoints of all
  * the pod's containers: a number is a fixed port, 0 any port, undefined none.
  */
-export function wantedHostPorts(spec: RunSpec): readonly (number | undefined)[] {
+export function requestedHostPorts(spec: RunSpec): readonly (number | undefined)[] {
   if (isPod(spec)) return spec.containers.flatMap(({ endpoints = [] }) => endpoints.map(({ hostPort }) => hostPort));
   const mappings = spec.container?.portMappings ?? [];
   return mappings.length > 0

@@ -1,4 +1,4 @@
-import { bad, good, type Result } from '../../../protocols/marathon/definition/problem.ts';
+import { errorResult, okResult, type Result } from '../../../protocols/marathon/definition/problem.ts';
 import type { Labels } from '../../../protocols/marathon/types.ts';
 
 /**
@@ -20,14 +20,14 @@ function skipSpace(reader: Reader): void {
   while (/\s/.test(reader.text[reader.at] ?? '')) reader.at++;
 }
 
-function take(reader: Reader, token: string): boolean {
+function consumeToken(reader: Reader, token: string): boolean {
   skipSpace(reader);
   if (!reader.text.startsWith(token, reader.at)) return false;
   reader.at += token.length;
   return true;
 }
 
-function term(reader: Reader): string {
+function readTerm(reader: Reader): string {
   skipSpace(reader);
   const pattern = /(?:\\.|[-A-Za-z0-9_.])+/y;
   pattern.lastIndex = reader.at;
@@ -40,37 +40,37 @@ function term(reader: Reader): string {
   return found.replace(/\\(.)/g, '$1');
 }
 
-function values(reader: Reader): Set<string> {
-  if (!take(reader, '(')) throw new SelectorError("'(' expected");
+function readValueList(reader: Reader): Set<string> {
+  if (!consumeToken(reader, '(')) throw new SelectorError("'(' expected");
   const found = new Set<string>();
-  if (take(reader, ')')) return found;
-  do found.add(term(reader));
-  while (take(reader, ','));
-  if (!take(reader, ')')) throw new SelectorError("')' expected");
+  if (consumeToken(reader, ')')) return found;
+  do found.add(readTerm(reader));
+  while (consumeToken(reader, ','));
+  if (!consumeToken(reader, ')')) throw new SelectorError("')' expected");
   return found;
 }
 
-function selector(reader: Reader): Predicate {
-  const key = term(reader);
+function readSelector(reader: Reader): Predicate {
+  const key = readTerm(reader);
   const holds =
     (test: (value: string) => boolean): Predicate =>
     (labels) =>
       Object.hasOwn(labels, key) && test(labels[key] as string);
-  if (take(reader, '==')) {
-    const wanted = term(reader);
-    return holds((value) => value === wanted);
+  if (consumeToken(reader, '==')) {
+    const expected = readTerm(reader);
+    return holds((value) => value === expected);
   }
-  if (take(reader, '!=')) {
-    const unwanted = term(reader);
-    return holds((value) => value !== unwanted);
+  if (consumeToken(reader, '!=')) {
+    const excluded = readTerm(reader);
+    return holds((value) => value !== excluded);
   }
-  if (take(reader, 'notin')) {
-    const unwanted = values(reader);
-    return holds((value) => !unwanted.has(value));
+  if (consumeToken(reader, 'notin')) {
+    const excluded = readValueList(reader);
+    return holds((value) => !excluded.has(value));
   }
-  if (take(reader, 'in')) {
-    const wanted = values(reader);
-    return holds((value) => wanted.has(value));
+  if (consumeToken(reader, 'in')) {
+    const expected = readValueList(reader);
+    return holds((value) => expected.has(value));
   }
   return holds(() => true);
 }
@@ -82,14 +82,14 @@ export function parseSelector(text: string): Result<Predicate> {
   try {
     skipSpace(reader);
     if (reader.at < text.length) {
-      do predicates.push(selector(reader));
-      while (take(reader, ','));
+      do predicates.push(readSelector(reader));
+      while (consumeToken(reader, ','));
       skipSpace(reader);
       if (reader.at < text.length) throw new SelectorError(`unexpected character '${text[reader.at]}'`);
     }
   } catch (error) {
     if (!(error instanceof SelectorError)) throw error;
-    return bad(422, { message: `Can not parse label selector ${text}. Reason: ${error.message}` });
+    return errorResult(422, { message: `Can not parse label selector ${text}. Reason: ${error.message}` });
   }
-  return good((labels) => predicates.every((predicate) => predicate(labels)));
+  return okResult((labels) => predicates.every((predicate) => predicate(labels)));
 }

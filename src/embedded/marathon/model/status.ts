@@ -3,7 +3,7 @@ import type { TaskStatus } from '../../../protocols/mesos/types.ts';
 import { type Condition, type InstanceTask, isTerminalCondition } from './instance.ts';
 
 /** The reasons for which a lost task may still be running. */
-const mayComeBack = new Set([
+const temporaryLossReasons = new Set([
   'REASON_RECONCILIATION',
   'REASON_SLAVE_DISCONNECTED',
   'REASON_SLAVE_REMOVED',
@@ -41,7 +41,7 @@ export function conditionOf(status: TaskStatus): Condition {
       return 'Unknown';
     case 'TASK_LOST':
       if (status.reason === 'REASON_TASK_UNKNOWN') return 'Unknown';
-      return mayComeBack.has(status.reason ?? '') ? 'Unreachable' : 'Gone';
+      return temporaryLossReasons.has(status.reason ?? '') ? 'Unreachable' : 'Gone';
     default:
       // An unknown state of a later Mesos doesn't show whether the task has ended.
       return 'Unknown';
@@ -49,7 +49,7 @@ export function conditionOf(status: TaskStatus): Condition {
 }
 
 /** A pod's instance has the first of these conditions that any of its containers has. */
-const order: readonly Condition[] = [
+const conditionPriority: readonly Condition[] = [
   'Error',
   'Failed',
   'Gone',
@@ -72,12 +72,12 @@ const order: readonly Condition[] = [
  */
 export function conditionOfTasks(tasks: readonly InstanceTask[]): Condition {
   const all = tasks.map(({ status }): Condition => (status ? conditionOf(status) : 'Provisioned'));
-  const going = all.filter((condition) => !isTerminalCondition(condition));
-  const counted = new Set(going.length > 0 ? going : all);
-  return order.find((condition) => counted.has(condition)) ?? 'Unknown';
+  const active = all.filter((condition) => !isTerminalCondition(condition));
+  const counted = new Set(active.length > 0 ? active : all);
+  return conditionPriority.find((condition) => counted.has(condition)) ?? 'Unknown';
 }
 
-const failures = new Set([
+const failureStates = new Set([
   'TASK_FAILED',
   'TASK_ERROR',
   'TASK_LOST',
@@ -89,7 +89,7 @@ const failures = new Set([
 
 /** Whether the status is recorded as the app's last failure. */
 export function isFailure(status: TaskStatus): boolean {
-  return failures.has(status.state);
+  return failureStates.has(status.state);
 }
 
 /** The addresses of the task's container, as its executor reported them. */

@@ -1,7 +1,7 @@
 import { usesHostNetwork } from '../../../protocols/marathon/definition/normalize.ts';
 import { hostnameOf } from '../../../protocols/marathon/definition/path-id.ts';
 import type { MesosCommand } from '../../../protocols/marathon/pods.ts';
-import { type TaskContext, taskEnvironment } from '../../../protocols/marathon/task-environment.ts';
+import { buildTaskEnvironment, type TaskContext } from '../../../protocols/marathon/task-environment.ts';
 import type {
   AppContainer,
   AppDefinition,
@@ -25,8 +25,8 @@ import type {
   TaskInfo,
   Volume,
 } from '../../../protocols/mesos/types.ts';
-import { defined } from '../../../support/defined.ts';
-import { shellWord } from '../../../support/shell-word.ts';
+import { quoteShellWord } from '../../../support/processes/shell-quoting.ts';
+import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import type { OfferMatch } from './offer-match.ts';
 
 /**
@@ -46,7 +46,7 @@ export function labelsOf(labels: AppLabels | undefined): Labels | undefined {
 /** Lists the ports for service discovery: one entry for each protocol and, without a host port, for each network. */
 function discoveryPorts(app: AppDefinition, hostPorts: HostPorts): DiscoveryPort[] {
   const port = (number: number, protocol: string, name: string | undefined, labels: AppLabels): DiscoveryPort =>
-    defined<DiscoveryPort>({ number, name, protocol, labels: labelsOf(labels) });
+    omitUndefined<DiscoveryPort>({ number, name, protocol, labels: labelsOf(labels) });
   if (usesHostNetwork(app))
     return (app.portDefinitions ?? []).flatMap(({ protocol, name, labels }, index) =>
       protocol.split(',').map((each) => port(hostPorts[index] ?? 0, each, name, labels ?? {})),
@@ -98,7 +98,7 @@ function volumesOf(app: AppDefinition, volumes: readonly AppVolume[]): Volume[] 
       const { 'dvdi/driver': driver, ...others } = options as Record<string, string>;
       if (provider !== 'dvdi' || name === undefined || driver === undefined) return [];
       const parameter = Object.entries(others).map(([key, value]) => ({ key: key.replace(/^dvdi\//, ''), value }));
-      const dockerVolume = defined({
+      const dockerVolume = omitUndefined({
         driver,
         name,
         driver_options: parameter.length > 0 ? { parameter } : undefined,
@@ -119,7 +119,7 @@ function dockerInfo(app: AppDefinition, container: AppContainer, hostPorts: Host
   const mappings = boundMappings(container, hostPorts).flatMap(({ hostPort, containerPort, protocol }) =>
     protocol.split(',').map((each) => ({ host_port: hostPort, container_port: containerPort, protocol: each })),
   );
-  return defined<ContainerInfo>({
+  return omitUndefined<ContainerInfo>({
     type: 'DOCKER',
     docker: {
       image: docker?.image ?? '',
@@ -141,7 +141,7 @@ function mesosNetworks(app: AppDefinition, hostPorts: HostPorts, bridgeName: str
       const mappings = boundMappings(app.container, hostPorts).filter(({ networkNames = [] }) =>
         networkNames.every((network) => network === name),
       );
-      return defined<NetworkInfo>({
+      return omitUndefined<NetworkInfo>({
         ip_addresses: [{}],
         name,
         labels: labelsOf(labels),
@@ -159,8 +159,8 @@ function mesosNetworks(app: AppDefinition, hostPorts: HostPorts, bridgeName: str
 
 export function linuxInfoOf(info: LinuxInfo | undefined): Record<string, unknown> {
   const { seccomp, ipcInfo } = info ?? {};
-  return defined({
-    seccomp: seccomp && defined({ profile_name: seccomp.profileName, unconfined: seccomp.unconfined }),
+  return omitUndefined({
+    seccomp: seccomp && omitUndefined({ profile_name: seccomp.profileName, unconfined: seccomp.unconfined }),
     ipc_mode: ipcInfo?.mode,
     shm_size: ipcInfo?.shmSize,
   });
@@ -173,13 +173,13 @@ function mesosInfo(app: AppDefinition, container: AppContainer | undefined, netw
     pullSecret !== undefined && Object.hasOwn(app.secrets, pullSecret) ? app.secrets[pullSecret]?.source : undefined;
   const image: Image | undefined = docker && {
     type: 'DOCKER',
-    docker: defined({
+    docker: omitUndefined({
       name: docker.image,
       config: source === undefined ? undefined : { type: 'REFERENCE', reference: { name: source } },
     }),
     cached: !docker.forcePullImage,
   };
-  return defined<ContainerInfo>({
+  return omitUndefined<ContainerInfo>({
     type: 'MESOS',
     mesos: image ? { image } : {},
     network_infos: networks.length > 0 ? networks : undefined,
@@ -219,11 +219,11 @@ function commandInfo(app: AppDefinition, host: string, hostPorts: HostPorts, con
   const hasArgs = args.length > 0;
   // With a container, the arguments go to its entry point. Without one, the first argument is the program.
   const program = container ? undefined : args[0];
-  return defined<CommandInfo>({
+  return omitUndefined<CommandInfo>({
     shell: cmd !== undefined && !hasArgs,
     value: hasArgs ? program : cmd,
     arguments: hasArgs ? [...args] : undefined,
-    environment: { variables: taskEnvironment(app, host, hostPorts, context) },
+    environment: { variables: buildTaskEnvironment(app, host, hostPorts, context) },
     uris: urisOf(fetch),
     user,
   });
@@ -310,7 +310,7 @@ function withExecutor(
 ): Pick<TaskInfo, 'command' | 'container' | 'executor'> {
   const executor = app.executor === '' ? config.executor : app.executor;
   if (executor === '//cmd' || executor === '') return { command, ...(container && { container }) };
-  const path = shellWord(executor);
+  const path = quoteShellWord(executor);
   const { cmd, args, executorResources } = app;
   const { arguments: _, ...rest } = command;
   const shell = `chmod ug+rx ${path} && exec ${path} ${cmd ?? args.join(' ')}`;
@@ -350,7 +350,7 @@ export function buildTask(app: AppDefinition, offer: Offer, match: OfferMatch, c
   const command = commandInfo(app, offer.hostname, hostPorts, context);
   const byMesos = app.healthChecks.find(({ protocol }) => protocol === 'COMMAND' || protocol.startsWith('MESOS_'));
   const grace = app.taskKillGracePeriodSeconds;
-  return defined<TaskInfo>({
+  return omitUndefined<TaskInfo>({
     name,
     task_id: { value: context.taskId },
     agent_id: offer.agent_id,

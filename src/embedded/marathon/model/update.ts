@@ -1,15 +1,15 @@
-import { absolute, completeApp } from '../../../protocols/marathon/definition/complete.ts';
+import { completeApp, withAbsolutePaths } from '../../../protocols/marathon/definition/complete.ts';
 import type { ModelConfig } from '../../../protocols/marathon/definition/config.ts';
-import { moderniseUpdate } from '../../../protocols/marathon/definition/modernize.ts';
-import { serialiseApp } from '../../../protocols/marathon/definition/normalize.ts';
-import { canonical, rootPath } from '../../../protocols/marathon/definition/path-id.ts';
-import { good, type Problem, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
+import { modernizeUpdate } from '../../../protocols/marathon/definition/modernize.ts';
+import { serializeApp } from '../../../protocols/marathon/definition/normalize.ts';
+import { rootPath, toAbsoluteId } from '../../../protocols/marathon/definition/path-id.ts';
+import { okResult, type Problem, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
 import type { RawApp, RawAppUpdate } from '../../../protocols/marathon/definition/raw.ts';
 import { checkApp, checkApps, checkAppUpdate, checkAppUpdates } from '../../../protocols/marathon/definition/schema.ts';
 import { validateRoleChange, validateUpdate } from '../../../protocols/marathon/definition/validate.ts';
 import type { AppDefinition, FieldErrors, PathId, Timestamp } from '../../../protocols/marathon/types.ts';
 import { type Group, getApp, getSpec, rolesFor } from './group.ts';
-import { keepsData, type RunSpec } from './run-spec.ts';
+import { hasPersistentVolumes, type RunSpec } from './run-spec.ts';
 
 /**
  * Reads the bodies of app requests. Source: api/v2/{AppsResource,AppHelpers}.scala and raml/AppConversion.scala of
@@ -26,11 +26,11 @@ export interface ReadContext {
   readonly force?: boolean;
 }
 
-const refusal = (problem: Problem) => ({ ok: false, problem }) as const;
-const invalid = (errors: readonly FieldErrors[]) => refusal(problems.notValid(errors));
+const toRejection = (problem: Problem) => ({ ok: false, problem }) as const;
+const invalid = (errors: readonly FieldErrors[]) => toRejection(problems.notValid(errors));
 
 function complete(raw: RawApp, context: ReadContext): Result<AppDefinition> {
-  const roles = rolesFor(context.root, canonical(raw.id), context.config);
+  const roles = rolesFor(context.root, toAbsoluteId(raw.id), context.config);
   return completeApp(raw, context.config, { base: rootPath, roles, now: context.now });
 }
 
@@ -41,7 +41,7 @@ export function readApp(json: unknown, context: ReadContext): Result<AppDefiniti
 }
 
 function readUpdate(given: RawAppUpdate, config: ModelConfig): Result<RawAppUpdate> {
-  const modern = moderniseUpdate(absolute(given, rootPath), config);
+  const modern = modernizeUpdate(withAbsolutePaths(given, rootPath), config);
   if (!modern.ok) return modern;
   const errors = validateUpdate(modern.value);
   return errors.length > 0 ? invalid(errors) : modern;
@@ -56,7 +56,7 @@ export function readAppUpdate(json: unknown, id: PathId, context: ReadContext, p
   if (!raw.ok) return raw;
   const { version: _, ...complete } = raw.value;
   const update = readUpdate(partial ? raw.value : complete, context.config);
-  return update.ok ? good({ ...update.value, id }) : update;
+  return update.ok ? okResult({ ...update.value, id }) : update;
 }
 
 /** The body of PUT or PATCH on `/v2/apps`; each entry has its absolute `id`. */
@@ -72,9 +72,9 @@ export function readAppUpdates(
     const { version: _, ...complete } = each;
     const update = readUpdate(partial ? each : complete, context.config);
     if (!update.ok) return update;
-    updates.push({ ...update.value, id: canonical(each.id) });
+    updates.push({ ...update.value, id: toAbsoluteId(each.id) });
   }
-  return good(updates);
+  return okResult(updates);
 }
 
 /** How an update is applied. */
@@ -95,12 +95,12 @@ export function versionToRestore(update: RawAppUpdate): Timestamp | undefined {
 /** Reports a change of role as an error for an app or pod with persistent volumes, unless the request is forced. */
 export function roleChangeErrors(context: ReadContext, id: PathId, to: RunSpec): FieldErrors[] {
   const from = getSpec(context.root, id);
-  return from && keepsData(from) && !context.force ? validateRoleChange(from.role, to.role) : [];
+  return from && hasPersistentVolumes(from) && !context.force ? validateRoleChange(from.role, to.role) : [];
 }
 
 /** The definition as a request body that would create it. */
-function rawOf(app: AppDefinition): RawApp {
-  const { version: _v, versionInfo: _i, residency: _r, ...raw } = serialiseApp(app);
+function toRequestBody(app: AppDefinition): RawApp {
+  const { version: _v, versionInfo: _i, residency: _r, ...raw } = serializeApp(app);
   return raw;
 }
 
@@ -108,8 +108,8 @@ function rawOf(app: AppDefinition): RawApp {
  * Each field of the update replaces the app's field as a whole. `executorResources` and `resourceLimits` are removed
  * unless the update repeats them.
  */
-function merged(app: AppDefinition, update: RawAppUpdate): RawApp {
-  const { executorResources: _e, resourceLimits: _l, ...kept } = rawOf(app);
+function mergeUpdate(app: AppDefinition, update: RawAppUpdate): RawApp {
+  const { executorResources: _e, resourceLimits: _l, ...kept } = toRequestBody(app);
   return { ...kept, ...update, id: app.id };
 }
 
@@ -125,19 +125,19 @@ export function updateApp(
 ): Result<AppDefinition> {
   const existing = getApp(context.root, id);
   if (!existing) {
-    if (!mode.create) return refusal(problems.unknownApp(id));
+    if (!mode.create) return toRejection(problems.unknownApp(id));
     const { version: _, ...raw } = update;
     return complete({ ...raw, id }, context);
   }
   const restored = mode.partial ? versionToRestore(update) : undefined;
   if (restored !== undefined) {
     const app = mode.findVersion?.(id, restored);
-    return app ? good(app) : refusal(problems.unknownApp(id));
+    return app ? okResult(app) : toRejection(problems.unknownApp(id));
   }
   const { version: _, ...raw } = update;
-  const app = complete(mode.partial ? merged(existing, raw) : { ...raw, id }, context);
+  const app = complete(mode.partial ? mergeUpdate(existing, raw) : { ...raw, id }, context);
   if (!app.ok) return app;
   const errors = roleChangeErrors(context, id, app.value);
   if (errors.length > 0) return invalid(errors);
-  return good({ ...app.value, version: existing.version, versionInfo: existing.versionInfo });
+  return okResult({ ...app.value, version: existing.version, versionInfo: existing.versionInfo });
 }

@@ -1,7 +1,7 @@
 import { type AppField, appFields } from '../../../protocols/marathon/app-fields.ts';
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import type { Timestamp } from '../../../protocols/marathon/types.ts';
-import { sameJson, sameUnordered } from '../../../support/same-json.ts';
+import { sameJson, sameUnordered } from '../../../support/values/same-json.ts';
 import { type Group, replaceSpecs, specDifferences } from './group.ts';
 import { isPod, type RunSpec } from './run-spec.ts';
 
@@ -52,12 +52,12 @@ export function isOnlyScaleChange(from: RunSpec, to: RunSpec): boolean {
 }
 
 /** The definition as restarted at `now`: it has a new version and config change, and keeps its last scaling. */
-export function restarted<T extends RunSpec>(spec: T, now: Timestamp): T {
+export function markRestarted<T extends RunSpec>(spec: T, now: Timestamp): T {
   return { ...spec, version: now, versionInfo: { ...spec.versionInfo, lastConfigChangeAt: now } };
 }
 
 /** Fields that can change without a restart of the instances. */
-function quietFields(spec: RunSpec): unknown {
+function fieldsWithoutRestart(spec: RunSpec): unknown {
   return isPod(spec)
     ? [spec.executorResources, spec.killSelection, spec.unreachableStrategy, spec.legacySharedCgroups]
     : spec.executorResources;
@@ -84,6 +84,6 @@ function stamp(before: RunSpec | undefined, spec: RunSpec, now: Timestamp): RunS
   if (spec.version === now && lastConfigChangeAt === now && lastScalingAt === before.versionInfo.lastScalingAt)
     return spec;
   // Fields that need no restart are taken over without a new version.
-  if (sameJson(quietFields(before), quietFields(spec))) return before;
+  if (sameJson(fieldsWithoutRestart(before), fieldsWithoutRestart(spec))) return before;
   return { ...spec, version: before.version, versionInfo: before.versionInfo };
 }

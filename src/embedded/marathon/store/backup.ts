@@ -3,10 +3,10 @@ import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import type { StateReader } from '../../../protocols/zookeeper/state/access.ts';
 import type { StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
-import { type Build, thisBuild } from '../../../support/build.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { readRegular, writeFileAtomic } from '../../../support/files.ts';
-import type { Logger } from '../../../support/logger.ts';
+import { readRegularFile, writeFileAtomic } from '../../../support/files/file-io.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import { type Build, thisBuild } from '../../../support/package/build-info.ts';
 import { type RuntimeConfiguration, stateFolders } from './state.ts';
 
 /**
@@ -23,7 +23,7 @@ interface StoredDocument {
 }
 
 /** The path in a `file://` URI. @throws RangeError for other URIs */
-export function fileOf(uri: string): string {
+export function parseBackupUri(uri: string): string {
   try {
     return fileURLToPath(uri);
   } catch {
@@ -32,7 +32,7 @@ export function fileOf(uri: string): string {
 }
 
 /** The paths of the documents in all folders. */
-async function storedPaths(reader: StateReader): Promise<string[]> {
+async function listStoredPaths(reader: StateReader): Promise<string[]> {
   const paths: string[] = [];
   for (const folder of stateFolders)
     for (const name of await reader.children(folder)) {
@@ -46,7 +46,7 @@ async function storedPaths(reader: StateReader): Promise<string[]> {
 /** Writes all documents; the file appears when it is complete. @returns the number of documents */
 async function writeBackup(reader: StateReader, uri: string): Promise<number> {
   const lines: string[] = [];
-  for (const path of ['framework', ...(await storedPaths(reader))]) {
+  for (const path of ['framework', ...(await listStoredPaths(reader))]) {
     const data = await reader.data(path);
     // Folders have no content.
     if (!data || data.length === 0) continue;
@@ -57,13 +57,13 @@ async function writeBackup(reader: StateReader, uri: string): Promise<number> {
       JSON.stringify({ ...stamp, path, document: JSON.parse(text.toString('utf8')) } satisfies StoredDocument),
     );
   }
-  await writeFileAtomic(fileOf(uri), await promisify(gzip)(`${lines.join('\n')}\n`));
+  await writeFileAtomic(parseBackupUri(uri), await promisify(gzip)(`${lines.join('\n')}\n`));
   return lines.length;
 }
 
 /** Reads a whole backup. @throws when it can't be read or isn't a backup */
 async function readBackup(uri: string): Promise<StoredDocument[]> {
-  const data = await readRegular(fileOf(uri));
+  const data = await readRegularFile(parseBackupUri(uri));
   try {
     const text = (await promisify(gunzip)(data)).toString('utf8');
     return text
@@ -85,25 +85,26 @@ async function readBackup(uri: string): Promise<StoredDocument[]> {
  * Runs the backup and the restore that DELETE /v2/leader requested from the next leader, and closes the writer. A
  * failure is logged and not retried, because leading with the existing state is better than not leading.
  */
-export async function carryOut(
+export async function runBackupAndRestore(
   { backup, restore }: RuntimeConfiguration,
   reader: StateReader,
   writer: StateWriter,
   log: Logger,
 ): Promise<void> {
-  let good = true;
+  let succeeded = true;
   const attempt = async (what: string, uri: string, act: () => Promise<number>) => {
     try {
       log.info(`${what} done`, { uri, documents: await act() });
     } catch (error) {
-      good = false;
+      succeeded = false;
       log.error(`${what} failed`, { uri, error: messageOf(error) });
     }
   };
   try {
     if (backup !== undefined) await attempt('backup', backup, () => writeBackup(reader, backup));
     // Nothing is overwritten if the requested backup failed.
-    if (restore !== undefined && good) await attempt('restore', restore, () => replaceState(reader, writer, restore));
+    if (restore !== undefined && succeeded)
+      await attempt('restore', restore, () => replaceState(reader, writer, restore));
     writer.remove('runtime');
     await writer.flushed();
   } finally {
@@ -113,9 +114,10 @@ export async function carryOut(
 
 async function replaceState(reader: StateReader, writer: StateWriter, uri: string): Promise<number> {
   const documents = await readBackup(uri);
-  const wanted = new Set(documents.map(({ path }) => path));
+  const pathsInBackup = new Set(documents.map(({ path }) => path));
   // A znode whose name is one hexadecimal digit is a bucket, not a document.
-  for (const path of await storedPaths(reader)) if (!wanted.has(path) && !/\/[0-9a-f]$/.test(path)) writer.remove(path);
+  for (const path of await listStoredPaths(reader))
+    if (!pathsInBackup.has(path) && !/\/[0-9a-f]$/.test(path)) writer.remove(path);
   for (const { path, document } of documents) writer.put(path, document);
   return documents.length;
 }

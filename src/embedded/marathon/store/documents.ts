@@ -1,6 +1,6 @@
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import type { AppDefinition, PathId, TaskFailure, Timestamp } from '../../../protocols/marathon/types.ts';
-import { isObject } from '../../../support/is-object.ts';
+import { isObject } from '../../../support/values/is-object.ts';
 import type { ContainerTask, Instance, InstanceTask } from '../model/instance.ts';
 import type { RunSpec } from '../model/run-spec.ts';
 
@@ -49,33 +49,33 @@ export interface StoredDeployment {
   readonly sentenced: Readonly<Record<PathId, readonly string[]>>;
 }
 
-type Is = (json: unknown) => boolean;
+type Guard = (json: unknown) => boolean;
 
-const text: Is = (json) => typeof json === 'string';
-const finite: Is = (json) => Number.isFinite(json);
-const time: Is = (json) => typeof json === 'string' && !Number.isNaN(Date.parse(json));
-const record: Is = isObject;
-const path: Is = (json) => typeof json === 'string' && json.startsWith('/');
+const text: Guard = (json) => typeof json === 'string';
+const finite: Guard = (json) => Number.isFinite(json);
+const time: Guard = (json) => typeof json === 'string' && !Number.isNaN(Date.parse(json));
+const record: Guard = isObject;
+const path: Guard = (json) => typeof json === 'string' && json.startsWith('/');
 const listOf =
-  (item: Is): Is =>
+  (item: Guard): Guard =>
   (json) =>
     Array.isArray(json) && json.every(item);
 const recordOf =
-  (item: Is): Is =>
+  (item: Guard): Guard =>
   (json) =>
     isObject(json) && Object.values(json).every(item);
 const optional =
-  (value: Is): Is =>
+  (value: Guard): Guard =>
   (json) =>
     json === undefined || value(json);
-const anything: Is = () => true;
+const anything: Guard = () => true;
 
 type RequiredKeys<T> = { [K in keyof T]-?: undefined extends T[K] ? never : K }[keyof T];
 /** Has a guard for every required property of `T`, and may have guards for optional ones. */
-type Members<T> = { readonly [K in RequiredKeys<T>]: Is } & { readonly [K in keyof T]?: Is };
+type Members<T> = { readonly [K in RequiredKeys<T>]: Guard } & { readonly [K in keyof T]?: Guard };
 
 function objectOf<T>(members: Members<T>): (json: unknown) => json is T {
-  const entries = Object.entries(members) as [string, Is][];
+  const entries = Object.entries(members) as [string, Guard][];
   return (json): json is T => isObject(json) && entries.every(([name, is]) => is(json[name]));
 }
 

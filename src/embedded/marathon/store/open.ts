@@ -1,12 +1,12 @@
 import type { ZooKeeperClient } from '../../../protocols/zookeeper/client.ts';
 import type { Acl } from '../../../protocols/zookeeper/records.ts';
-import { createStateReader, createWriterClient, takeOver } from '../../../protocols/zookeeper/state/access.ts';
+import { createStateReader, createWriterClient, takeOverState } from '../../../protocols/zookeeper/state/access.ts';
 import { createStateWriter, type StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
-import { describeBuild, thisBuild } from '../../../support/build.ts';
-import type { Logger } from '../../../support/logger.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import { describeBuild, thisBuild } from '../../../support/package/build-info.ts';
 import { loadActivity, noActivity, type StoredActivity } from '../activity/store.ts';
 import type { MarathonOptions } from '../options.ts';
-import { carryOut } from './backup.ts';
+import { runBackupAndRestore } from './backup.ts';
 import { emptyState, type LoadedState, loadState, stateFolders } from './state.ts';
 import { createStateStore, type StateStore } from './store.ts';
 
@@ -44,7 +44,7 @@ export async function openStore(input: OpenStoreOptions): Promise<OpenStore> {
   const onDamage = (path: string, reason: string) =>
     log.error('ignoring an invalid document of the stored state', { path: `${base}/${path}`, reason });
   for (;;) {
-    const takeover = await takeOver(client, { base, folders: stateFolders, writerId, acl });
+    const takeover = await takeOverState(client, { base, folders: stateFolders, writerId, acl });
     const now = new Date(input.now()).toISOString();
     const [loaded, stored] = takeover.isNew
       ? [emptyState(now), noActivity()]
@@ -65,6 +65,6 @@ export async function openStore(input: OpenStoreOptions): Promise<OpenStore> {
       const store = createStateStore({ writer, reader, loaded, maxVersions: options.zkMaxVersions });
       return { store, loaded, activity: { stored, writer }, close: () => writer.close() };
     }
-    await carryOut(loaded.runtime, reader, writer, log);
+    await runBackupAndRestore(loaded.runtime, reader, writer, log);
   }
 }

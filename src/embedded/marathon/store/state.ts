@@ -58,18 +58,22 @@ export function emptyState(now: Timestamp): LoadedState {
   };
 }
 
-type OnDamage = (path: string, reason: string) => void;
+type OnInvalidDocument = (path: string, reason: string) => void;
 
 /**
  * Reads the whole state. Any client of ZooKeeper can write there, so invalid documents are skipped and their paths
  * reported to `onDamage`: a damaged one doesn't affect other apps.
  */
-export async function loadState(reader: StateReader, now: Timestamp, onDamage: OnDamage): Promise<LoadedState> {
+export async function loadState(
+  reader: StateReader,
+  now: Timestamp,
+  onDamage: OnInvalidDocument,
+): Promise<LoadedState> {
   const existing = new Set<string>(stateFolders);
   const [roots, apps, deploymentIds, instancePaths, failurePaths, framework, runtime] = await Promise.all([
-    list(reader, 'roots', existing),
+    listChildren(reader, 'roots', existing),
     listBuckets(reader, 'apps', existing),
-    list(reader, 'deployments', existing),
+    listChildren(reader, 'deployments', existing),
     listBuckets(reader, 'instances', existing),
     listBuckets(reader, 'failures', existing),
     reader.data('framework'),
@@ -77,13 +81,13 @@ export async function loadState(reader: StateReader, now: Timestamp, onDamage: O
   ]);
   if (framework) existing.add('framework');
   if (runtime) existing.add('runtime');
-  const rootVersions = present(roots.map(versionOf)).sort((a, b) => a - b);
+  const rootVersions = withoutUndefined(roots.map(parseVersion)).sort((a, b) => a - b);
 
   const documents = async <T>(paths: readonly string[], isValid: (json: unknown) => json is T) =>
-    present(await Promise.all(paths.map((path) => readDocument(reader, path, isValid, onDamage))));
+    withoutUndefined(await Promise.all(paths.map((path) => readDocument(reader, path, isValid, onDamage))));
   const tree = createTreeReader(reader, onDamage);
   const [root, instances, failures, deployments] = await Promise.all([
-    newestRoot(tree, rootVersions),
+    readNewestRoot(tree, rootVersions),
     documents(instancePaths, isInstance),
     documents(failurePaths, isFailure),
     documents(
@@ -91,23 +95,23 @@ export async function loadState(reader: StateReader, now: Timestamp, onDamage: O
       isDeployment,
     ),
   ]);
-  const plans = await Promise.all(deployments.map((deployment) => planAgain(tree, deployment)));
+  const plans = await Promise.all(deployments.map((deployment) => rebuildPlan(tree, deployment)));
   return {
     framework: framework && parseDocument(framework, 'framework', isFramework, onDamage),
     runtime: runtime && parseDocument(runtime, 'runtime', isRuntime, onDamage),
     root: root ?? emptyRoot(now),
-    deployments: present(plans).sort((a, b) => (a.version < b.version ? -1 : 1)),
+    deployments: withoutUndefined(plans).sort((a, b) => (a.version < b.version ? -1 : 1)),
     instances,
     failures,
     existing,
     appVersions: versionsByApp(apps, onDamage),
     rootVersions,
-    definitions: await definitionsOf(tree, instances),
+    definitions: await readLaunchedSpecs(tree, instances),
   };
 }
 
 /** Lists a folder's children, and adds their paths to `existing`. */
-async function list(reader: StateReader, folder: string, existing: Set<string>): Promise<string[]> {
+async function listChildren(reader: StateReader, folder: string, existing: Set<string>): Promise<string[]> {
   const names = await reader.children(folder);
   for (const name of names) existing.add(`${folder}/${name}`);
   return names;
@@ -115,20 +119,20 @@ async function list(reader: StateReader, folder: string, existing: Set<string>):
 
 /** The paths of everything in the buckets of a folder. */
 async function listBuckets(reader: StateReader, folder: string, existing: Set<string>): Promise<string[]> {
-  const buckets = (await list(reader, folder, existing)).filter((name) => /^[0-9a-f]$/.test(name));
+  const buckets = (await listChildren(reader, folder, existing)).filter((name) => /^[0-9a-f]$/.test(name));
   const paths = buckets.map(async (bucket) => {
-    const names = await list(reader, `${folder}/${bucket}`, existing);
+    const names = await listChildren(reader, `${folder}/${bucket}`, existing);
     return names.map((name) => `${folder}/${bucket}/${name}`);
   });
   return (await Promise.all(paths)).flat();
 }
 
-function versionsByApp(paths: readonly string[], onDamage: OnDamage): Map<PathId, number[]> {
+function versionsByApp(paths: readonly string[], onDamage: OnInvalidDocument): Map<PathId, number[]> {
   const versions = new Map<PathId, number[]>();
   for (const path of paths) {
     const name = path.slice(path.lastIndexOf('/') + 1);
     const colon = name.lastIndexOf(':');
-    const version = versionOf(name.slice(colon + 1));
+    const version = parseVersion(name.slice(colon + 1));
     if (colon < 0 || version === undefined) {
       onDamage(path, 'its name is not that of an app and a version');
       continue;
@@ -140,7 +144,7 @@ function versionsByApp(paths: readonly string[], onDamage: OnDamage): Map<PathId
   return versions;
 }
 
-async function newestRoot(tree: TreeReader, versions: readonly number[]): Promise<Group | undefined> {
+async function readNewestRoot(tree: TreeReader, versions: readonly number[]): Promise<Group | undefined> {
   for (const version of [...versions].reverse()) {
     const root = await tree.root(version);
     if (root) return root;
@@ -149,7 +153,7 @@ async function newestRoot(tree: TreeReader, versions: readonly number[]): Promis
 }
 
 /** Plans a stored deployment again from its two trees. Returns undefined if one of them is missing. */
-async function planAgain(tree: TreeReader, deployment: StoredDeployment): Promise<DeploymentPlan | undefined> {
+async function rebuildPlan(tree: TreeReader, deployment: StoredDeployment): Promise<DeploymentPlan | undefined> {
   const { id, version, sentenced } = deployment;
   const [original, target] = await Promise.all([
     tree.root(Date.parse(deployment.original)),
@@ -159,19 +163,19 @@ async function planAgain(tree: TreeReader, deployment: StoredDeployment): Promis
 }
 
 /** The definitions with which the instances were launched. */
-async function definitionsOf(tree: TreeReader, instances: readonly Instance[]): Promise<RunSpec[]> {
+async function readLaunchedSpecs(tree: TreeReader, instances: readonly Instance[]): Promise<RunSpec[]> {
   const used = new Map(instances.map((instance) => [`${instance.appId} ${instance.appVersion}`, instance]));
-  return present(
+  return withoutUndefined(
     await Promise.all([...used.values()].map(({ appId, appVersion }) => tree.spec(appId, Date.parse(appVersion)))),
   );
 }
 
-function present<T>(values: readonly (T | undefined)[]): T[] {
+function withoutUndefined<T>(values: readonly (T | undefined)[]): T[] {
   return values.filter((value) => value !== undefined);
 }
 
 /** Parses the version in a znode's name, in milliseconds since 1970. Returns undefined for other names. */
-function versionOf(name: string): number | undefined {
+function parseVersion(name: string): number | undefined {
   const version = /^\d{1,16}$/.test(name) ? Number(name) : Number.NaN;
   return Number.isNaN(new Date(version).getTime()) ? undefined : version;
 }

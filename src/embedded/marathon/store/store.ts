@@ -1,16 +1,16 @@
-import { safePath } from '../../../protocols/marathon/definition/path-id.ts';
+import { toSafePath } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import type { AppDefinition, PathId, TaskFailure, Timestamp } from '../../../protocols/marathon/types.ts';
 import type { StateReader } from '../../../protocols/zookeeper/state/access.ts';
 import type { StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
-import type { InParts } from '../../../support/turns.ts';
+import type { Interruptible } from '../../../support/async/time-slices.ts';
 import type { DeploymentPlan } from '../model/deployment-plan.ts';
 import { type Group, transitiveSpecs } from '../model/group.ts';
 import type { Instance } from '../model/instance.ts';
 import { isApp, isPod, type RunSpec } from '../model/run-spec.ts';
 import { isStoredGroup, type StoredDeployment } from './documents.ts';
 import type { LoadedState, RuntimeConfiguration, StoredFramework } from './state.ts';
-import { appPath, bucketPath, createTreeReader, hasGroup, readDocument, rootPath, storedGroup } from './tree.ts';
+import { appPath, bucketPath, createTreeReader, hasGroup, readDocument, rootPath, toStoredGroup } from './tree.ts';
 
 /** Whether a version of an app, or of the root (`/`), is still needed. */
 type IsInUse = (id: PathId, version: Timestamp) => boolean;
@@ -19,7 +19,7 @@ type IsInUse = (id: PathId, version: Timestamp) => boolean;
 export interface StateChanges {
   saveFramework(framework: StoredFramework): void;
   /** Encodes the plan's target and its new definitions. @throws DocumentTooLarge */
-  prepare(plan: DeploymentPlan): InParts<void>;
+  prepare(plan: DeploymentPlan): Interruptible<void>;
   /** Writes the plan and its target, with all new definitions, and removes old versions. */
   saveChange(
     plan: DeploymentPlan,
@@ -64,7 +64,7 @@ interface Versions {
   /** Deleted apps, with the first root version without them. */
   readonly deleted: Map<PathId, number>;
   /** How many versions to keep, besides those in use. */
-  readonly most: number;
+  readonly maxVersions: number;
 }
 
 export function createStateStore({ writer, reader, loaded, maxVersions }: StateStoreOptions): StateStore {
@@ -74,7 +74,7 @@ export function createStateStore({ writer, reader, loaded, maxVersions }: StateS
     ofApps: loaded.appVersions,
     ofRoot: loaded.rootVersions,
     deleted: new Map(gone.map((id) => [id, Date.parse(loaded.root.version)])),
-    most: maxVersions,
+    maxVersions: maxVersions,
   };
   const tree = createTreeReader(reader);
   /** Encoded definitions and trees that are about to be written. */
@@ -84,7 +84,7 @@ export function createStateStore({ writer, reader, loaded, maxVersions }: StateS
   for (const path of loaded.existing)
     if (path.startsWith('deployments/') && !deployments.has(path)) writer.remove(path);
 
-  const specAt = async (id: PathId, version: Timestamp): Promise<RunSpec | undefined> => {
+  const readSpec = async (id: PathId, version: Timestamp): Promise<RunSpec | undefined> => {
     const number = Date.parse(version);
     if (!versions.ofApps.get(id)?.includes(number)) return undefined;
     await writer.flushed();
@@ -101,7 +101,7 @@ export function createStateStore({ writer, reader, loaded, maxVersions }: StateS
         if (after) encoded.set(after, writer.encode(appPath(after.id, Date.parse(after.version)), after));
         yield;
       }
-      encoded.set(target, writer.encode(rootPath(target), storedGroup(target)));
+      encoded.set(target, writer.encode(rootPath(target), toStoredGroup(target)));
       yield;
     },
     saveChange({ id, version, original, target, steps }, { changed, removed }, sentenced, isInUse) {
@@ -119,27 +119,27 @@ export function createStateStore({ writer, reader, loaded, maxVersions }: StateS
       const rootVersion = Date.parse(target.version);
       for (const spec of removed) versions.deleted.set(spec.id, rootVersion);
       if (versions.ofRoot.at(-1) !== rootVersion) versions.ofRoot.push(rootVersion);
-      writer.write(rootPath(target), encoded.get(target) ?? writer.encode(rootPath(target), storedGroup(target)));
+      writer.write(rootPath(target), encoded.get(target) ?? writer.encode(rootPath(target), toStoredGroup(target)));
       encoded.clear();
       removeOldRoots(writer, versions, isInUse);
     },
     removeDeployment: (id) => writer.remove(`deployments/${id}`),
     saveInstance: (instance) => writer.put(bucketPath('instances', instance.id), instance),
     removeInstance: (id) => writer.remove(bucketPath('instances', id)),
-    saveFailure: (failure) => writer.put(bucketPath('failures', safePath(failure.appId)), failure),
-    removeFailure: (appId) => writer.remove(bucketPath('failures', safePath(appId))),
+    saveFailure: (failure) => writer.put(bucketPath('failures', toSafePath(failure.appId)), failure),
+    removeFailure: (appId) => writer.remove(bucketPath('failures', toSafePath(appId))),
     flushed: () => writer.flushed(),
-    appVersions: (id) => (versions.ofApps.get(id) ?? []).map(timestamp).reverse(),
+    appVersions: (id) => (versions.ofApps.get(id) ?? []).map(toTimestamp).reverse(),
     async groupVersions(id) {
       await writer.flushed();
-      return (await rootsWith(reader, id, versions.ofRoot)).map(timestamp).reverse();
+      return (await findRootsWithGroup(reader, id, versions.ofRoot)).map(toTimestamp).reverse();
     },
     async app(id, version) {
-      const spec = await specAt(id, version);
+      const spec = await readSpec(id, version);
       return spec && isApp(spec) ? spec : undefined;
     },
     async pod(id, version) {
-      const spec = await specAt(id, version);
+      const spec = await readSpec(id, version);
       return spec && isPod(spec) ? spec : undefined;
     },
     async root(version) {
@@ -151,7 +151,7 @@ export function createStateStore({ writer, reader, loaded, maxVersions }: StateS
   };
 }
 
-function timestamp(version: number): Timestamp {
+function toTimestamp(version: number): Timestamp {
   return new Date(version).toISOString();
 }
 
@@ -169,19 +169,25 @@ function addVersion({ ofApps, deleted }: Versions, spec: RunSpec): boolean {
   return true;
 }
 
-function removeOldVersions(writer: StateWriter, { ofApps, most }: Versions, id: PathId, isInUse: IsInUse): void {
+function removeOldVersions(writer: StateWriter, { ofApps, maxVersions }: Versions, id: PathId, isInUse: IsInUse): void {
   const versions = ofApps.get(id) ?? [];
-  while (versions.length > most && !isInUse(id, timestamp(versions[0]!))) writer.remove(appPath(id, versions.shift()!));
+  while (versions.length > maxVersions && !isInUse(id, toTimestamp(versions[0]!)))
+    writer.remove(appPath(id, versions.shift()!));
 }
 
 /** Removes the oldest versions of the tree, and the definitions of deleted apps that no remaining version contains. */
-function removeOldRoots(writer: StateWriter, { ofApps, ofRoot, deleted, most }: Versions, isInUse: IsInUse): void {
-  while (ofRoot.length > most && !isInUse('/', timestamp(ofRoot[0]!))) writer.remove(`roots/${ofRoot.shift()}`);
+function removeOldRoots(
+  writer: StateWriter,
+  { ofApps, ofRoot, deleted, maxVersions }: Versions,
+  isInUse: IsInUse,
+): void {
+  while (ofRoot.length > maxVersions && !isInUse('/', toTimestamp(ofRoot[0]!)))
+    writer.remove(`roots/${ofRoot.shift()}`);
   const oldest = ofRoot[0] ?? 0;
   for (const [id, since] of deleted) {
     if (since > oldest) continue;
     const versions = ofApps.get(id) ?? [];
-    if (versions.some((version) => isInUse(id, timestamp(version)))) continue;
+    if (versions.some((version) => isInUse(id, toTimestamp(version)))) continue;
     for (const version of versions) writer.remove(appPath(id, version));
     ofApps.delete(id);
     deleted.delete(id);
@@ -189,7 +195,7 @@ function removeOldRoots(writer: StateWriter, { ofApps, ofRoot, deleted, most }: 
 }
 
 /** The versions of the root that contain a group. */
-async function rootsWith(reader: StateReader, id: PathId, versions: readonly number[]): Promise<number[]> {
+async function findRootsWithGroup(reader: StateReader, id: PathId, versions: readonly number[]): Promise<number[]> {
   const has = await Promise.all(
     versions.map(async (version) => {
       const root = await readDocument(reader, `roots/${version}`, isStoredGroup);

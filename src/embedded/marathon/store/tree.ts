@@ -1,4 +1,4 @@
-import { isRoot, parentsOf, safePath } from '../../../protocols/marathon/definition/path-id.ts';
+import { isRoot, parentsOf, toSafePath } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import { isZooKeeperError } from '../../../protocols/zookeeper/errors.ts';
 import { parseDocument, type StateReader } from '../../../protocols/zookeeper/state/access.ts';
@@ -73,13 +73,15 @@ function versionsOf(specs: Specs): Readonly<Record<PathId, number>> {
 }
 
 /** Converts a group to its stored form, which refers to apps and pods by version: they are separate documents. */
-export function storedGroup(group: Group): StoredGroup {
+export function toStoredGroup(group: Group): StoredGroup {
   const groups = Object.values(group.groups);
   return {
     version: group.version,
     ...(Object.keys(group.apps).length > 0 ? { apps: versionsOf(group.apps) } : {}),
     ...(group.pods ? { pods: versionsOf(group.pods) } : {}),
-    ...(groups.length > 0 ? { groups: Object.fromEntries(groups.map((child) => [child.id, storedGroup(child)])) } : {}),
+    ...(groups.length > 0
+      ? { groups: Object.fromEntries(groups.map((child) => [child.id, toStoredGroup(child)])) }
+      : {}),
     ...(group.dependencies.length > 0 ? { dependencies: group.dependencies } : {}),
     ...(group.enforceRole === undefined ? {} : { enforceRole: group.enforceRole }),
   };
@@ -97,7 +99,7 @@ export function rootPath({ version }: Group): string {
 }
 
 export function appPath(id: PathId, version: number): string {
-  const name = safePath(id);
+  const name = toSafePath(id);
   return `apps/${bucketOf(name)}/${name}:${version}`;
 }
 

@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
-import type { Endpoint } from '../../../support/network.ts';
-import { type ForwardOptions, openForward } from '../../../support/port-forward.ts';
+import type { Endpoint } from '../../../support/net/network.ts';
+import { type ForwardOptions, openForward } from '../../../support/net/port-forward.ts';
 
 /**
  * Exposes the Docker engine's API at a TCP port of the agent, for frameworks that manage their containers themselves.

@@ -1,5 +1,5 @@
 import { taskLabels } from '../../../protocols/docker-labels.ts';
-import { EngineError, whileAway } from '../../docker-engine.ts';
+import { EngineError, retryWhileEngineDown } from '../../docker-engine.ts';
 import type { TaskContainer } from './task-container.ts';
 import type { DockerTools } from './tools.ts';
 
@@ -10,7 +10,7 @@ import type { DockerTools } from './tools.ts';
  * @returns the engine's id of the container
  * @throws EngineError, or the signal's reason
  */
-export async function createContainer(
+export async function createTaskContainer(
   { engine, flags, nameOf }: DockerTools,
   containerId: string,
   { request, network }: Pick<TaskContainer, 'request' | 'network'>,
@@ -24,15 +24,15 @@ export async function createContainer(
       return await engine.create(name, request);
     } catch (error) {
       if (!(error instanceof EngineError) || error.status !== 409) throw error;
-      const there = await engine.inspect(name);
-      if (!there || there.Config.Labels?.[taskLabels.container] !== containerId) throw error;
-      if (tries > 1) return there.Id;
+      const existing = await engine.inspect(name);
+      if (!existing || existing.Config.Labels?.[taskLabels.container] !== containerId) throw error;
+      if (tries > 1) return existing.Id;
       // The container is left from an earlier run of this agent.
-      await engine.remove(there.Id);
+      await engine.remove(existing.Id);
       return await engine.create(name, request);
     }
   };
-  const container = await whileAway(create, signal, flags.launchTimeoutMs);
+  const container = await retryWhileEngineDown(create, signal, flags.launchTimeoutMs);
   const { mode, others, reachedIn } = network;
   const join = async (name: string) => {
     try {
@@ -43,12 +43,12 @@ export async function createContainer(
     }
   };
   for (const name of new Set([...others, reachedIn]))
-    if (name !== mode) await whileAway(() => join(name), signal, flags.launchTimeoutMs);
+    if (name !== mode) await retryWhileEngineDown(() => join(name), signal, flags.launchTimeoutMs);
   return container;
 }
 
 /** The exit code of `docker run` for an error message of the engine. */
-export function exitCodeOf(message: string): number {
+export function toDockerRunExitCode(message: string): number {
   if (/not found|no such file or directory|cannot find the file/i.test(message) && !/network|volume/i.test(message))
     return 127;
   return /permission denied|not a directory/i.test(message) ? 126 : 125;

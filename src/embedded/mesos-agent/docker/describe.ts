@@ -4,7 +4,7 @@ import type { ContainerInspect } from './engine.ts';
 import type { ContainerNetwork } from './network.ts';
 
 /** A running container's address in a network; by default in its only one. */
-export function addressIn(container: ContainerInspect, network: string): string | undefined {
+export function findContainerAddress(container: ContainerInspect, network: string): string | undefined {
   const networks = container.NetworkSettings.Networks ?? {};
   const found = networks[network] ?? (Object.keys(networks).length === 1 ? Object.values(networks)[0] : undefined);
   return found?.IPAddress || undefined;
@@ -15,14 +15,14 @@ export function addressIn(container: ContainerInspect, network: string): string 
  * src/docker/executor.cpp of Apache Mesos. Clients use a task's first address, so that is the one in the cluster's
  * network, which all nodes and tasks reach, as they would reach an overlay network.
  */
-export function networkInfosOf(
+export function buildNetworkInfos(
   container: ContainerInspect,
   { mode, others, reachedIn }: ContainerNetwork,
   given: readonly NetworkInfo[],
 ): NetworkInfo[] {
   return [mode, ...others].flatMap((name, i): NetworkInfo[] => {
     const networks = i === 0 ? [reachedIn, name] : [name];
-    const addresses = [...new Set(networks.flatMap((network) => addressIn(container, network) ?? []))];
+    const addresses = [...new Set(networks.flatMap((network) => findContainerAddress(container, network) ?? []))];
     if (addresses.length === 0) return [];
     return [{ ...given[i], ip_addresses: addresses.map((ip_address) => ({ protocol: 'IPv4', ip_address })) }];
   });
@@ -32,15 +32,15 @@ export function networkInfosOf(
  * The `data` of TASK_RUNNING: the output of `docker inspect` as base64. The values of secrets are removed, since the
  * framework may store or show it.
  */
-export function statusData(container: ContainerInspect, command: CommandInfo | undefined): string {
+export function encodeStatusData(container: ContainerInspect, command: CommandInfo | undefined): string {
   const secrets = (command?.environment?.variables ?? []).filter(({ type }) => type === 'SECRET');
   const isSecret = (entry: string) => secrets.some(({ name }) => entry.startsWith(`${name}=`));
-  const shown = {
+  const redacted = {
     ...container,
     Config: {
       ...container.Config,
       Env: container.Config.Env?.map((entry) => (isSecret(entry) ? `${entry.slice(0, entry.indexOf('='))}=…` : entry)),
     },
   };
-  return Buffer.from(`${JSON.stringify([shown], undefined, 4)}\n`).toString('base64');
+  return Buffer.from(`${JSON.stringify([redacted], undefined, 4)}\n`).toString('base64');
 }

@@ -1,4 +1,4 @@
-import { FlagError } from '../../../support/flags.ts';
+import { FlagError } from '../../../support/processes/server-flags.ts';
 
 /** An entry of `default_container_dns` for Docker containers. */
 export interface ContainerDns {
@@ -10,7 +10,7 @@ export interface ContainerDns {
   options: readonly string[];
 }
 
-interface Given {
+interface ContainerDnsJson {
   docker?: {
     network_mode?: string;
     network_name?: string;
@@ -24,7 +24,7 @@ interface Given {
  * @throws FlagError
  */
 export function parseContainerDns(given: unknown): ContainerDns[] {
-  const entries = (given as Given | null)?.docker ?? [];
+  const entries = (given as ContainerDnsJson | null)?.docker ?? [];
   if (!Array.isArray(entries)) throw new FlagError("'docker' is not a list");
   return entries.map(({ network_mode: mode, network_name: name, dns = {} }) => {
     if (mode !== 'BRIDGE' && mode !== 'USER')

@@ -1,20 +1,20 @@
 import type { IncomingMessage } from 'node:http';
 import { type ContainerProcesses, psArguments } from '../../../protocols/docker-network.ts';
 import type { ContainerRequest } from '../../../protocols/docker-request.ts';
-import { jsonLines } from '../../../support/json-lines.ts';
+import { parseJsonLines } from '../../../support/text/json-lines.ts';
 import {
-  answerMs,
   type ContainerSummary,
-  call,
-  connectionTo,
+  callEngine,
+  createEngineConnection,
   EngineError,
-  filters,
+  encodeFilters,
   listContainers,
-  stream,
+  responseTimeoutMs,
+  streamFromEngine,
 } from '../../docker-engine.ts';
-import type { Session, WindowSize } from '../processes/terminals.ts';
+import type { ExecSession, WindowSize } from '../processes/terminals.ts';
 import type { CommandResult } from '../tasks/probe.ts';
-import { execute, openSession } from './exec.ts';
+import { execInTaskContainer, openExecSession } from './exec.ts';
 
 /** The fields of GET /containers/{id}/json that are used here; the task's status includes all of them. */
 export interface ContainerInspect {
@@ -58,10 +58,10 @@ export type RegistryAuth = Record<string, string>;
 
 /**
  * The part of the Docker Engine API that an agent needs, over its unix socket. Error responses are thrown as
- * EngineErrors; any other error means that the engine is down (see `whileAway`). This uses devcluster's own HTTP
+ * EngineErrors; any other error means that the engine is down (see `retryWhileEngineDown`). This uses devcluster's own HTTP
  * client, since a client library would cost each node 26 MB and 0.3 s.
  */
-export interface Engine {
+export interface AgentDockerClient {
   /** @returns undefined when the engine doesn't have the image */
   findImage(image: string): Promise<ImageInspect | undefined>;
   /** @throws EngineError with the reason, also for errors in the middle of the stream */
@@ -94,7 +94,7 @@ export interface Engine {
   /** Runs a command in the container. */
   exec(container: string, command: readonly string[], signal: AbortSignal): Promise<CommandResult>;
   /** Runs a command in the container with input and output attached. @param size of its terminal, if it has one */
-  open(container: string, command: readonly string[], size: WindowSize | undefined): Promise<Session>;
+  open(container: string, command: readonly string[], size: WindowSize | undefined): Promise<ExecSession>;
   stats(container: string): Promise<EngineStats>;
   /** Lists the container's processes, with the network namespace of each. */
   processes(container: string): Promise<ContainerProcesses>;
@@ -105,73 +105,79 @@ interface PullMessage {
   errorDetail?: { message?: string };
 }
 
-export function createEngine(socketPath: string): Engine {
-  const engine = connectionTo(socketPath);
+export function createAgentDockerClient(socketPath: string): AgentDockerClient {
+  const engine = createEngineConnection(socketPath);
   return {
-    findImage: (image) => call<ImageInspect>(engine, 'GET', `/images/${encodeURI(image)}/json`).catch(unlessMissing),
+    findImage: (image) =>
+      callEngine<ImageInspect>(engine, 'GET', `/images/${encodeURI(image)}/json`).catch(ignoreNotFound),
     async pull(image, auth, signal) {
       const { name, tag } = splitImage(image);
       const query = `fromImage=${encodeURIComponent(name)}&tag=${encodeURIComponent(tag)}`;
       const headers = auth ? { 'X-Registry-Auth': Buffer.from(JSON.stringify(auth)).toString('base64url') } : {};
-      const progress = await stream(engine, `/images/create?${query}`, signal, { method: 'POST', headers });
+      const progress = await streamFromEngine(engine, `/images/create?${query}`, signal, { method: 'POST', headers });
       // Newer engines only have the error in the detail.
-      for await (const { error, errorDetail } of jsonLines<PullMessage>(progress))
+      for await (const { error, errorDetail } of parseJsonLines<PullMessage>(progress))
         if (error !== undefined || errorDetail) throw new EngineError(500, errorDetail?.message ?? error ?? 'unknown');
     },
     async create(name, json) {
       const path = `/containers/create?name=${encodeURIComponent(name)}`;
-      return (await call<{ Id: string }>(engine, 'POST', path, { json }))?.Id ?? name;
+      return (await callEngine<{ Id: string }>(engine, 'POST', path, { json }))?.Id ?? name;
     },
     async connect(network, container) {
       const path = `/networks/${encodeURIComponent(network)}/connect`;
-      await call(engine, 'POST', path, { json: { Container: container } });
+      await callEngine(engine, 'POST', path, { json: { Container: container } });
     },
     async start(container) {
-      await call(engine, 'POST', `${pathOf(container)}/start`);
+      await callEngine(engine, 'POST', `${containerPath(container)}/start`);
     },
-    inspect: (container) => call<ContainerInspect>(engine, 'GET', `${pathOf(container)}/json`).catch(unlessMissing),
+    inspect: (container) =>
+      callEngine<ContainerInspect>(engine, 'GET', `${containerPath(container)}/json`).catch(ignoreNotFound),
     async stop(container, seconds) {
-      const timeoutMs = answerMs + seconds * 1000;
-      await call(engine, 'POST', `${pathOf(container)}/stop?t=${seconds}`, { timeoutMs }).catch(unlessGone);
+      const timeoutMs = responseTimeoutMs + seconds * 1000;
+      await callEngine(engine, 'POST', `${containerPath(container)}/stop?t=${seconds}`, { timeoutMs }).catch(
+        ignoreRemoved,
+      );
     },
     async remove(container) {
-      await call(engine, 'DELETE', `${pathOf(container)}?force=1&v=1`).catch(unlessGone);
+      await callEngine(engine, 'DELETE', `${containerPath(container)}?force=1&v=1`).catch(ignoreRemoved);
     },
     list: (labels) => listContainers(engine, labels),
     logs: (container, { follow, tail }, signal) =>
-      stream(
+      streamFromEngine(
         engine,
-        `${pathOf(container)}/logs?follow=${Number(follow)}&stdout=1&stderr=1&timestamps=1&tail=${tail}`,
+        `${containerPath(container)}/logs?follow=${Number(follow)}&stdout=1&stderr=1&timestamps=1&tail=${tail}`,
         signal,
       ),
     attach: (container, signal) =>
-      stream(engine, `${pathOf(container)}/attach?stream=1&stdout=1&stderr=1`, signal, { method: 'POST' }),
+      streamFromEngine(engine, `${containerPath(container)}/attach?stream=1&stdout=1&stderr=1`, signal, {
+        method: 'POST',
+      }),
     async events(labels, actions, signal) {
-      const query = filters(labels, { type: ['container'], event: actions });
-      return jsonLines<EngineEvent>(await stream(engine, `/events?filters=${query}`, signal));
+      const query = encodeFilters(labels, { type: ['container'], event: actions });
+      return parseJsonLines<EngineEvent>(await streamFromEngine(engine, `/events?filters=${query}`, signal));
     },
-    exec: (container, command, signal) => execute(engine, container, command, signal),
-    open: (container, command, size) => openSession(engine, container, command, size),
+    exec: (container, command, signal) => execInTaskContainer(engine, container, command, signal),
+    open: (container, command, size) => openExecSession(engine, container, command, size),
     async stats(container) {
-      const path = `${pathOf(container)}/stats?stream=false&one-shot=true`;
-      return (await call<EngineStats>(engine, 'GET', path, { timeoutMs: 2000 })) ?? {};
+      const path = `${containerPath(container)}/stats?stream=false&one-shot=true`;
+      return (await callEngine<EngineStats>(engine, 'GET', path, { timeoutMs: 2000 })) ?? {};
     },
     async processes(container) {
-      const path = `${pathOf(container)}/top?ps_args=${encodeURIComponent(psArguments)}`;
-      return (await call<ContainerProcesses>(engine, 'GET', path)) ?? { Titles: null, Processes: null };
+      const path = `${containerPath(container)}/top?ps_args=${encodeURIComponent(psArguments)}`;
+      return (await callEngine<ContainerProcesses>(engine, 'GET', path)) ?? { Titles: null, Processes: null };
     },
   };
 }
 
-const pathOf = (container: string) => `/containers/${encodeURIComponent(container)}`;
+const containerPath = (container: string) => `/containers/${encodeURIComponent(container)}`;
 
-function unlessMissing(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (error instanceof EngineError && error.status === 404) return undefined;
   throw error;
 }
 
 /** Ignores the errors for a container that no longer exists, or is being removed. */
-function unlessGone(error: unknown): undefined {
+function ignoreRemoved(error: unknown): undefined {
   if (error instanceof EngineError && (error.status === 404 || error.status === 409)) return undefined;
   throw error;
 }

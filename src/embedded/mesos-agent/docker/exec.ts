@@ -2,45 +2,45 @@
 
 import type { Socket } from 'node:net';
 import { createDemultiplexer } from '../../../protocols/docker-output.ts';
-import { call, type EngineConnection, hijack, stream } from '../../docker-engine.ts';
-import { createOutput, type Session, type WindowSize } from '../processes/terminals.ts';
+import { callEngine, type EngineConnection, hijackConnection, streamFromEngine } from '../../docker-engine.ts';
+import { createOutputBuffer, type ExecSession, type WindowSize } from '../processes/terminals.ts';
 import { appendOutput, type CommandResult } from '../tasks/probe.ts';
 
 /** Runs a command in the container, and returns its exit code with the end of its output. */
-export async function execute(
+export async function execInTaskContainer(
   engine: EngineConnection,
   container: string,
   command: readonly string[],
   signal: AbortSignal,
 ): Promise<CommandResult> {
-  const path = await make(engine, container, { Cmd: command, AttachStdout: true, AttachStderr: true }, signal);
+  const path = await createExec(engine, container, { Cmd: command, AttachStdout: true, AttachStderr: true }, signal);
   const json = { Detach: false, Tty: false };
   const split = createDemultiplexer(false);
   let output = '';
-  for await (const chunk of await stream(engine, `${path}/start`, signal, { method: 'POST', json })) {
+  for await (const chunk of await streamFromEngine(engine, `${path}/start`, signal, { method: 'POST', json })) {
     const { stdout, stderr } = split(chunk);
     output = [...stdout, ...stderr].reduce(appendOutput, output);
   }
-  return { exitCode: await exitCode(engine, path, signal), output };
+  return { exitCode: await fetchExitCode(engine, path, signal), output };
 }
 
 /** Runs a command in the container with input and output attached. @param size of its terminal, if it has one */
-export async function openSession(
+export async function openExecSession(
   engine: EngineConnection,
   container: string,
   command: readonly string[],
   size: WindowSize | undefined,
-): Promise<Session> {
+): Promise<ExecSession> {
   const Tty = size !== undefined;
   const attached = { AttachStdin: true, AttachStdout: true, AttachStderr: true };
   const Env = Tty ? { Env: ['TERM=xterm-256color'] } : {};
-  const path = await make(engine, container, { Cmd: command, ...attached, Tty, ...Env });
+  const path = await createExec(engine, container, { Cmd: command, ...attached, Tty, ...Env });
   const resize = async ({ rows, columns }: WindowSize) => {
-    await call(engine, 'POST', `${path}/resize?h=${rows}&w=${columns}`).catch(() => {});
+    await callEngine(engine, 'POST', `${path}/resize?h=${rows}&w=${columns}`).catch(() => {});
   };
-  const socket = await hijack(engine, `${path}/start`, { Detach: false, Tty });
+  const socket = await hijackConnection(engine, `${path}/start`, { Detach: false, Tty });
   if (size) await resize(size);
-  const output = createOutput();
+  const output = createOutputBuffer();
   const split = createDemultiplexer(Tty);
   socket.on('data', (chunk: Buffer) => {
     const { stdout, stderr } = split(chunk);
@@ -55,40 +55,45 @@ export async function openSession(
     resize: (next) => void resize(next),
     // The 'close' event comes however the connection ends.
     exited: new Promise((resolve) => socket.once('close', resolve)).then(() =>
-      exitCode(engine, path).catch(() => noExitCode),
+      fetchExitCode(engine, path).catch(() => unknownExitCode),
     ),
-    close: () => leave(socket, Tty),
+    close: () => endSession(socket, Tty),
   };
 }
 
-const noExitCode = 255;
+const unknownExitCode = 255;
 /** Ctrl-C and Ctrl-D. */
-const typed = { interrupt: '\u0003', end: '\u0004' };
+const controlKeys = { interrupt: '\u0003', end: '\u0004' };
 
 /**
  * Tries to end a session's command, which the engine doesn't do when the connection closes. A shell can be asked to
  * exit; other programs end with the task.
  */
-function leave(socket: Socket, hasTerminal: boolean): void {
+function endSession(socket: Socket, hasTerminal: boolean): void {
   if (!socket.writable) return;
   if (!hasTerminal) {
     socket.end();
     return;
   }
-  socket.write(typed.interrupt);
+  socket.write(controlKeys.interrupt);
   // An interrupt discards typed input, and its output may come in several chunks, so Ctrl-D is sent after each chunk.
   let left = 10;
-  socket.on('data', () => (--left > 0 ? socket.write(typed.end) : socket.end(typed.end)));
+  socket.on('data', () => (--left > 0 ? socket.write(controlKeys.end) : socket.end(controlKeys.end)));
 }
 
 /** @returns the path of the new command in the engine's API */
-async function make(engine: EngineConnection, container: string, json: object, signal?: AbortSignal): Promise<string> {
+async function createExec(
+  engine: EngineConnection,
+  container: string,
+  json: object,
+  signal?: AbortSignal,
+): Promise<string> {
   const path = `/containers/${encodeURIComponent(container)}/exec`;
-  const made = await call<{ Id: string }>(engine, 'POST', path, { json, ...(signal ? { signal } : {}) });
+  const made = await callEngine<{ Id: string }>(engine, 'POST', path, { json, ...(signal ? { signal } : {}) });
   return `/exec/${made?.Id}`;
 }
 
-async function exitCode(engine: EngineConnection, path: string, signal?: AbortSignal): Promise<number> {
-  const done = await call<{ ExitCode: number | null }>(engine, 'GET', `${path}/json`, signal ? { signal } : {});
-  return done?.ExitCode ?? noExitCode;
+async function fetchExitCode(engine: EngineConnection, path: string, signal?: AbortSignal): Promise<number> {
+  const done = await callEngine<{ ExitCode: number | null }>(engine, 'GET', `${path}/json`, signal ? { signal } : {});
+  return done?.ExitCode ?? unknownExitCode;
 }

@@ -1,5 +1,5 @@
 import { messageOf } from '../../../support/errors.ts';
-import { ForwardError, type ForwardOptions, openForward } from '../../../support/port-forward.ts';
+import { ForwardError, type ForwardOptions, openForward } from '../../../support/net/port-forward.ts';
 
 /** A port of the node that is forwarded to a container. */
 export interface Forward {

@@ -4,13 +4,13 @@
  */
 import { taskLabels } from '../../../protocols/docker-labels.ts';
 import type { ContainerRequest } from '../../../protocols/docker-request.ts';
-import { whileAway } from '../../docker-engine.ts';
+import { retryWhileEngineDown } from '../../docker-engine.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
-import { createContainer } from './create-container.ts';
-import { addressIn, networkInfosOf } from './describe.ts';
+import { createTaskContainer } from './create-container.ts';
+import { buildNetworkInfos, findContainerAddress } from './describe.ts';
 import type { ContainerInspect } from './engine.ts';
 import { openForwards } from './forward.ts';
-import { addDns, mesosNetwork, type TaskNetwork } from './network.ts';
+import { addDns, selectMesosNetwork, type TaskNetwork } from './network.ts';
 import type { DockerTools, GroupNetwork, OpenNetwork } from './tools.ts';
 
 /**
@@ -18,7 +18,7 @@ import type { DockerTools, GroupNetwork, OpenNetwork } from './tools.ts';
  * @param isResumed whether an earlier agent created it
  * @returns undefined if the group uses its node's network, or if there is no group
  */
-export function enterGroup(docker: DockerTools, spec: TaskSpec, isResumed: boolean): GroupNetwork | undefined {
+export function joinGroupNetwork(docker: DockerTools, spec: TaskSpec, isResumed: boolean): GroupNetwork | undefined {
   const { parent, networks } = spec;
   if (!parent || networks.length === 0) return undefined;
   const known = docker.groups.get(parent.containerId);
@@ -26,12 +26,12 @@ export function enterGroup(docker: DockerTools, spec: TaskSpec, isResumed: boole
     known.members++;
     return known;
   }
-  const life = new AbortController();
+  const lifetime = new AbortController();
   const group: GroupNetwork = {
     id: parent.containerId,
     // Opening is deferred, since it needs the `group` object that is still being built.
-    opened: Promise.resolve().then(() => open(docker, group, spec, isResumed)),
-    life,
+    opened: Promise.resolve().then(() => openGroupNetwork(docker, group, spec, isResumed)),
+    lifetime,
     lost: new AbortController(),
     members: 1,
     forwarder: undefined,
@@ -43,7 +43,7 @@ export function enterGroup(docker: DockerTools, spec: TaskSpec, isResumed: boole
 }
 
 /** Leaves the group's network, and removes the network if this was its last task. */
-export function leaveGroup(docker: DockerTools, group: GroupNetwork): void {
+export function leaveGroupNetwork(docker: DockerTools, group: GroupNetwork): void {
   group.members--;
   if (group.members > 0) return;
   docker.groups.delete(group.id);
@@ -53,44 +53,48 @@ export function leaveGroup(docker: DockerTools, group: GroupNetwork): void {
 }
 
 /** Stops watching the networks; they go on existing. */
-export function releaseGroups({ groups }: DockerTools): void {
+export function releaseGroupNetworks({ groups }: DockerTools): void {
   for (const group of groups.values()) release(group);
   groups.clear();
 }
 
 function release(group: GroupNetwork): void {
-  group.life.abort(new Error("the agent no longer manages the group's network"));
+  group.lifetime.abort(new Error("the agent no longer manages the group's network"));
   group.forwarder?.close();
   group.unwatch?.();
 }
 
-async function open(
+async function openGroupNetwork(
   docker: DockerTools,
   group: GroupNetwork,
   { networks }: TaskSpec,
   isResumed: boolean,
 ): Promise<OpenNetwork> {
-  const { signal } = group.life;
+  const { signal } = group.lifetime;
   const name = docker.nameOf(group.id);
-  const at = mesosNetwork(networks, docker.placement);
-  if (!isResumed) await makeHolder(docker, group, at);
-  const info = await whileAway(() => docker.engine.inspect(name), signal);
-  const reachedAt = info && addressIn(info, at.network.reachedIn);
+  const taskNetwork = selectMesosNetwork(networks, docker.placement);
+  if (!isResumed) await startHolderContainer(docker, group, taskNetwork);
+  const info = await retryWhileEngineDown(() => docker.engine.inspect(name), signal);
+  const reachedAt = info && findContainerAddress(info, taskNetwork.network.reachedIn);
   if (!info?.State.Running || reachedAt === undefined) throw new Error('the network of its group is gone');
   const { ip, network, clock } = docker;
   const hosts = [...new Set([ip, '127.0.0.1'])];
-  group.forwarder = await openForwards(at.forwards, { hosts, address: reachedAt, network, clock });
+  group.forwarder = await openForwards(taskNetwork.forwards, { hosts, address: reachedAt, network, clock });
   group.unwatch = docker.watch.watch(info.Id, (action) => {
     if (action === 'die') group.lost.abort();
   });
   if (signal.aborted) release(group);
-  return { mode: `container:${name}`, infos: networkInfosOf(info, at.network, networks), reachedAt };
+  return { mode: `container:${name}`, infos: buildNetworkInfos(info, taskNetwork.network, networks), reachedAt };
 }
 
-async function makeHolder(docker: DockerTools, { id, life }: GroupNetwork, { network }: TaskNetwork): Promise<void> {
-  const { signal } = life;
+async function startHolderContainer(
+  docker: DockerTools,
+  { id, lifetime }: GroupNetwork,
+  { network }: TaskNetwork,
+): Promise<void> {
+  const { signal } = lifetime;
   const request: ContainerRequest = {
-    Image: (await nodeContainer(docker, signal)).Image,
+    Image: (await inspectNodeContainer(docker, signal)).Image,
     Entrypoint: ['/bin/sh'],
     Cmd: ['-c', 'exec sleep infinity'],
     Env: [],
@@ -99,20 +103,20 @@ async function makeHolder(docker: DockerTools, { id, life }: GroupNetwork, { net
     HostConfig: { NetworkMode: network.mode, Binds: [], Mounts: [], Privileged: false },
   };
   addDns(request, network, docker.flags.dns);
-  const container = await createContainer(docker, id, { request, network }, signal);
-  await whileAway(() => docker.engine.start(container), signal, docker.flags.launchTimeoutMs);
+  const container = await createTaskContainer(docker, id, { request, network }, signal);
+  await retryWhileEngineDown(() => docker.engine.start(container), signal, docker.flags.launchTimeoutMs);
 }
 
 /**
  * Inspects the container of this agent's node. Callers use its image, which the engine is sure to have.
  * @throws Error with a message for the task's status
  */
-export async function nodeContainer(
+export async function inspectNodeContainer(
   { engine, placement, flags }: DockerTools,
   signal: AbortSignal,
 ): Promise<ContainerInspect> {
   const name = placement.nodeContainer;
-  const info = name && (await whileAway(() => engine.inspect(name), signal, flags.launchTimeoutMs));
+  const info = name && (await retryWhileEngineDown(() => engine.inspect(name), signal, flags.launchTimeoutMs));
   if (!info) throw new Error("a network of a pod's own needs a cluster with '--runtime docker'");
   return info;
 }

@@ -1,20 +1,20 @@
+import { untilAborted } from '../../../support/async/promises.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { untilAborted } from '../../../support/settle.ts';
-import { EngineError, whileAway } from '../../docker-engine.ts';
+import { EngineError, retryWhileEngineDown } from '../../docker-engine.ts';
 import type { DockerFlags } from '../flags.ts';
-import type { Engine } from './engine.ts';
-import { registryAuth } from './registry-auth.ts';
+import type { AgentDockerClient } from './engine.ts';
+import { findRegistryAuth } from './registry-auth.ts';
 
 /** Pulls images. */
-export interface Images {
+export interface ImagePuller {
   /**
    * Pulls the image if it is missing or `force` is set.
    * @throws Error with a message for the task's status, or the signal's reason
    */
-  fetch(wanted: WantedImage, signal: AbortSignal): Promise<void>;
+  fetch(request: ImageRequest, signal: AbortSignal): Promise<void>;
 }
 
-interface WantedImage {
+interface ImageRequest {
   image: string;
   /** Pull it even if the engine has it. */
   force: boolean;
@@ -30,23 +30,23 @@ interface Pull {
   stop: AbortController;
 }
 
-export function createImages(engine: Engine, flags: DockerFlags): Images {
+export function createImagePuller(engine: AgentDockerClient, flags: DockerFlags): ImagePuller {
   const { launchTimeoutMs: timeoutMs } = flags;
   const pulls = new Map<string, Pull>();
 
   /** Tasks that need the same image share a pull; it is cancelled when none of them needs it any more. */
-  const pull = async ({ image, sandbox, config }: WantedImage, signal: AbortSignal): Promise<void> => {
-    const auth = await registryAuth(image, sandbox, config ?? flags.config);
+  const pull = async ({ image, sandbox, config }: ImageRequest, signal: AbortSignal): Promise<void> => {
+    const auth = await findRegistryAuth(image, sandbox, config ?? flags.config);
     const key = JSON.stringify([image, auth]);
     let shared = pulls.get(key);
     if (!shared) {
       const stop = new AbortController();
-      const done = whileAway(() => engine.pull(image, auth, stop.signal), stop.signal, timeoutMs);
-      const made: Pull = { done, waiting: 0, stop };
-      const forget = () => pulls.get(key) === made && pulls.delete(key);
+      const done = retryWhileEngineDown(() => engine.pull(image, auth, stop.signal), stop.signal, timeoutMs);
+      const newPull: Pull = { done, waiting: 0, stop };
+      const forget = () => pulls.get(key) === newPull && pulls.delete(key);
       done.then(forget, forget);
-      pulls.set(key, made);
-      shared = made;
+      pulls.set(key, newPull);
+      shared = newPull;
     }
     shared.waiting++;
     try {
@@ -61,13 +61,13 @@ export function createImages(engine: Engine, flags: DockerFlags): Images {
   };
 
   return {
-    async fetch(wanted, signal) {
-      const { image, force } = wanted;
+    async fetch(request, signal) {
+      const { image, force } = request;
       if (image === '') throw new Error('the task names no image');
-      const findLocalImage = () => whileAway(() => engine.findImage(image), signal, timeoutMs);
+      const findLocalImage = () => retryWhileEngineDown(() => engine.findImage(image), signal, timeoutMs);
       if (!force && (await untilAborted(findLocalImage(), signal))) return;
       try {
-        await pull(wanted, signal);
+        await pull(request, signal);
       } catch (error) {
         if (!(error instanceof EngineError)) throw error;
         throw new Error(

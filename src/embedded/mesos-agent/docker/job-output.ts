@@ -6,7 +6,7 @@ import { appendFileSync } from 'node:fs';
 import { createDemultiplexer } from '../../../protocols/docker-output.ts';
 import { messageOf } from '../../../support/errors.ts';
 import { outputNames } from '../sandbox/trim.ts';
-import { withFiles } from './logs.ts';
+import { withOutputFiles } from './logs.ts';
 
 /**
  * How the copy has ended. `tailAt` is when the last 250 to 500 kB of the output began to arrive. Times are milliseconds
@@ -27,7 +27,7 @@ export async function copyJobOutput(source: AsyncIterable<Buffer>, sandbox: stri
   const split = createDemultiplexer(false);
   let [tailAt, stepAt, bytes] = [0, 0, 0];
   try {
-    await withFiles(sandbox, async (files) => {
+    await withOutputFiles(sandbox, async (files) => {
       for await (const chunk of source) {
         const output = split(chunk);
         // A synchronous write can't overlap with the trimming of the file.

@@ -4,22 +4,25 @@ import type { HostConfig } from '../../../protocols/docker-request.ts';
  * The engine rotates its log between two files. With only one, it would drop the newest output too, and following the
  * log may hang.
  */
-const files = 2;
+const logFileCount = 2;
 
 /**
  * Limits the engine's own copy of a container's output, which by default grows without a bound. A task's parameters
  * win: another driver, or a size of its own, is left as it is.
  */
-export function limitedLogs(given: HostConfig['LogConfig'], bytes: number): NonNullable<HostConfig['LogConfig']> {
+export function limitLogConfig(given: HostConfig['LogConfig'], bytes: number): NonNullable<HostConfig['LogConfig']> {
   const { Type = 'json-file', Config = {} } = given ?? {};
   if (given && (Type !== 'json-file' || 'max-size' in Config)) return given;
-  return { Type, Config: { 'max-size': String(Math.ceil(bytes / files)), 'max-file': String(files), ...Config } };
+  return {
+    Type,
+    Config: { 'max-size': String(Math.ceil(bytes / logFileCount)), 'max-file': String(logFileCount), ...Config },
+  };
 }
 
 /** An upper estimate of how fast an engine writes logs. */
 const bytesPerMs = 250_000;
 
 /** The least time in which an engine fills one file of logs with this budget. */
-export function fileMsOf(bytes: number): number {
-  return bytes / files / bytesPerMs;
+export function estimateLogFileFillMs(bytes: number): number {
+  return bytes / logFileCount / bytesPerMs;
 }

@@ -1,4 +1,4 @@
-import { createFrameParser } from '../../../support/docker-frames.ts';
+import { createFrameParser } from '../../../support/net/docker-frames.ts';
 
 /** A line of a container's output, or a part of a long one. */
 export interface LogMessage {
@@ -13,7 +13,7 @@ export interface LogMessage {
 
 const timestamp = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+(?:Z|[+-]\d\d:\d\d) /;
 const leadingTimestamp = new RegExp(`^${timestamp.source}`);
-const longestTimestamp = 36;
+const maxTimestampLength = 36;
 /** The engine splits lines after this many bytes. */
 const partBytes = 16 << 10;
 
@@ -36,7 +36,7 @@ function createTerminalParser(): (chunk?: Buffer) => LogMessage[] {
     const messages: LogMessage[] = [];
     let start = 0;
     for (;;) {
-      const end = endOfLine(data, start, !chunk);
+      const end = findLineEnd(data, start, !chunk);
       if (end === undefined) break;
       messages.push(toLogMessage('stdout', data.subarray(start, end)));
       start = end;
@@ -48,12 +48,12 @@ function createTerminalParser(): (chunk?: Buffer) => LogMessage[] {
 
 /** Separates the leading timestamp from the container's own output. */
 function toLogMessage(stream: LogMessage['stream'], line: Buffer): LogMessage {
-  const prefix = leadingTimestamp.exec(line.toString('latin1', 0, longestTimestamp))?.[0] ?? '';
+  const prefix = leadingTimestamp.exec(line.toString('latin1', 0, maxTimestampLength))?.[0] ?? '';
   return { stream, time: prefix.trimEnd(), data: line.subarray(prefix.length) };
 }
 
 /** A part of a long line ends where the timestamp of the next one begins. */
-function endOfLine(data: Buffer, at: number, isLast: boolean): number | undefined {
+function findLineEnd(data: Buffer, at: number, isLast: boolean): number | undefined {
   const newline = data.indexOf(0x0a, at);
   const end = newline < 0 ? data.length : newline + 1;
   const next = end - at > partBytes ? data.toString('latin1', at + partBytes, end).search(timestamp) : -1;

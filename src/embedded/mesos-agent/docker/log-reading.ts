@@ -5,13 +5,13 @@
  * sent without gaps.
  */
 import type { LogMessage } from './log-messages.ts';
-import { type LogPosition, skipTo } from './log-position.ts';
+import { type ContainerLogPosition, createNewOutputFilter } from './log-position.ts';
 
 type Stream = LogMessage['stream'];
 
 export interface ReadingOptions {
   /** How much of each stream is in the sandbox when the read begins. */
-  copied: Readonly<Record<Stream, LogPosition>>;
+  copied: Readonly<Record<Stream, ContainerLogPosition>>;
   /** Whether all messages were requested, and not only the last ones. */
   isWhole: boolean;
   /** The least time in which the engine can fill a file of its logs. */
@@ -22,7 +22,7 @@ export interface ReadingOptions {
 
 export interface ReadingStep {
   /** The output that isn't in the sandbox yet, with the position after each part. */
-  fresh: { stream: Stream; data: Buffer; position: LogPosition }[];
+  fresh: { stream: Stream; data: Buffer; position: ContainerLogPosition }[];
   /** Whether the engine has dropped output that the sandbox may lack. */
   hasGap: boolean;
   /** If this is set, the read must end here, and these messages must be requested next. */
@@ -33,17 +33,17 @@ export interface ReadingStep {
  * Returns the time of the newest message in the sandbox, or an empty string if only reading all messages can tell what
  * is new.
  */
-export function newestTime({ stdout, stderr }: ReadingOptions['copied']): string {
+export function findNewestCopiedTime({ stdout, stderr }: ReadingOptions['copied']): string {
   if ([stdout, stderr].some(({ time, bytes }) => time === '' && bytes > 0)) return '';
   return stdout.time > stderr.time ? stdout.time : stderr.time;
 }
 
 /** @returns a function to call with the messages of each chunk */
-export function beginReading(options: ReadingOptions): (messages: readonly LogMessage[]) => ReadingStep {
+export function createLogReader(options: ReadingOptions): (messages: readonly LogMessage[]) => ReadingStep {
   const { copied, isWhole, fileMs, now } = options;
   const requestedAt = now();
-  const newest = newestTime(copied);
-  const skip = { stdout: skipTo(copied.stdout, now), stderr: skipTo(copied.stderr, now) };
+  const newest = findNewestCopiedTime(copied);
+  const skip = { stdout: createNewOutputFilter(copied.stdout, now), stderr: createNewOutputFilter(copied.stderr, now) };
   let last: { writtenAt: number; isLate: boolean } | undefined;
   return (messages) => {
     const [first] = last ? [] : messages;

@@ -1,16 +1,16 @@
 import { fstatSync, ftruncateSync, writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { messageOf } from '../../../support/errors.ts';
-import type { Logger } from '../../../support/logger.ts';
-import { EngineError, whileAway } from '../../docker-engine.ts';
-import { noteInSandbox, openOutput } from '../sandbox/folders.ts';
-import { readNote, writeNote } from '../sandbox/notes.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import { EngineError, retryWhileEngineDown } from '../../docker-engine.ts';
+import { appendToSandboxStderr, openSandboxOutput } from '../sandbox/folders.ts';
+import { readSandboxNote, writeSandboxNote } from '../sandbox/notes.ts';
 import { outputNames as names } from '../sandbox/trim.ts';
-import type { Engine } from './engine.ts';
-import { fileMsOf } from './log-limits.ts';
+import type { AgentDockerClient } from './engine.ts';
+import { estimateLogFileFillMs } from './log-limits.ts';
 import { createMessageParser, type LogMessage } from './log-messages.ts';
-import { formatPosition, type LogPosition, parsePosition } from './log-position.ts';
-import { beginReading, newestTime, type ReadingStep } from './log-reading.ts';
+import { type ContainerLogPosition, formatPosition, parsePosition } from './log-position.ts';
+import { createLogReader, findNewestCopiedTime, type ReadingStep } from './log-reading.ts';
 
 /** The sizes of `stdout` and `stderr` in bytes. */
 export interface LogSizes {
@@ -29,10 +29,10 @@ export interface LogFollower {
 type Stream = (typeof names)[number];
 
 /** The current sizes of the sandbox's files; zero if they don't exist. */
-export async function logSizes(sandbox: string): Promise<LogSizes> {
+export async function readLogSizes(sandbox: string): Promise<LogSizes> {
   const [stdout, stderr] = await Promise.all(
     names.map(async (name) => {
-      const file = await openOutput(sandbox, name);
+      const file = await openSandboxOutput(sandbox, name);
       try {
         return (await file.stat()).size;
       } finally {
@@ -50,13 +50,13 @@ export async function logSizes(sandbox: string): Promise<LogSizes> {
  * @param budget for the engine's logs, in bytes
  * @param start the sizes of the files before the container wrote anything
  */
-export function followLogs(
-  engine: Engine,
+export function followContainerLogs(
+  engine: AgentDockerClient,
   container: string,
   options: { sandbox: string; start: LogSizes; terminal: boolean; budget: number; log: Logger },
 ): LogFollower {
   const { sandbox, start, log } = options;
-  const fileMs = fileMsOf(options.budget);
+  const fileMs = estimateLogFileFillMs(options.budget);
   const stopped = new AbortController();
   const following = new AbortController();
 
@@ -67,41 +67,41 @@ export function followLogs(
     const load = (name: Stream) => loadPosition(sandbox, name, files[name], start[name]);
     positions ??= { stdout: load('stdout'), stderr: load('stderr') };
     const copy = { sandbox, files, positions };
-    for (let wanted: ReadingStep['again'] = 'last'; wanted; ) {
-      const isWhole: boolean = wanted === 'all' || newestTime(positions) === '';
-      const take = beginReading({ copied: { ...positions }, isWhole, fileMs, now: Date.now });
-      const response = await engine.logs(container, { follow, tail: isWhole ? 'all' : lastMessages }, signal);
-      wanted = undefined;
-      for await (const messages of messagesOf(response, options.terminal)) {
+    for (let nextRequest: ReadingStep['again'] = 'last'; nextRequest; ) {
+      const isWhole: boolean = nextRequest === 'all' || findNewestCopiedTime(positions) === '';
+      const processMessages = createLogReader({ copied: { ...positions }, isWhole, fileMs, now: Date.now });
+      const response = await engine.logs(container, { follow, tail: isWhole ? 'all' : tailMessageCount }, signal);
+      nextRequest = undefined;
+      for await (const messages of parseMessages(response, options.terminal)) {
         // After an abort, the agent's next run may be writing to the files already.
         signal.throwIfAborted();
-        const step = take(messages);
+        const step = processMessages(messages);
         appendAll(copy, step);
-        wanted = step.again;
-        if (wanted) break;
+        nextRequest = step.again;
+        if (nextRequest) break;
       }
     }
   };
 
-  const bring = async (follow: boolean, signal: AbortSignal): Promise<void> => {
+  const copyLogs = async (follow: boolean, signal: AbortSignal): Promise<void> => {
     try {
-      await withFiles(sandbox, (files) => whileAway(() => read(files, follow, signal), signal));
+      await withOutputFiles(sandbox, (files) => retryWhileEngineDown(() => read(files, follow, signal), signal));
     } catch (error) {
       if (signal.aborted || (error instanceof EngineError && error.status === 404)) return;
       log.warn("the output of a container can't be read", { container, error: messageOf(error) });
       // With some log drivers the engine can't read the output.
       if (follow && error instanceof EngineError)
-        await noteInSandbox(sandbox, `The output of the container can't be read: ${error.message}`);
+        await appendToSandboxStderr(sandbox, `The output of the container can't be read: ${error.message}`);
     }
   };
 
-  const quiet = bring(true, AbortSignal.any([stopped.signal, following.signal]));
+  const quiet = copyLogs(true, AbortSignal.any([stopped.signal, following.signal]));
   return {
     quiet,
     async finish() {
       following.abort(new Error('the container has ended'));
       await quiet;
-      await bring(false, stopped.signal);
+      await copyLogs(false, stopped.signal);
     },
     stop: () => stopped.abort(new Error("the output isn't needed any more")),
   };
@@ -111,9 +111,9 @@ export function followLogs(
  * A read that continues an earlier one first requests only this many messages, which is far cheaper than requesting
  * all.
  */
-const lastMessages = 2000;
+const tailMessageCount = 2000;
 
-async function* messagesOf(response: AsyncIterable<Buffer>, terminal: boolean): AsyncIterable<LogMessage[]> {
+async function* parseMessages(response: AsyncIterable<Buffer>, terminal: boolean): AsyncIterable<LogMessage[]> {
   const parse = createMessageParser(terminal);
   for await (const chunk of response) yield parse(chunk);
   yield parse();
@@ -125,7 +125,7 @@ type Files = Record<Stream, FileHandle>;
 interface Copy {
   sandbox: string;
   files: Files;
-  positions: Record<Stream, LogPosition>;
+  positions: Record<Stream, ContainerLogPosition>;
 }
 
 const missingOutput =
@@ -134,12 +134,12 @@ const missingOutput =
 /**
  * Without a stored position, everything that was added to the file since the container's start counts as copied output.
  */
-function loadPosition(sandbox: string, name: Stream, file: FileHandle, start: number): LogPosition {
+function loadPosition(sandbox: string, name: Stream, file: FileHandle, start: number): ContainerLogPosition {
   const { size } = fstatSync(file.fd);
-  const stored = parsePosition(readNote(sandbox, `${name}-copied`), size);
+  const stored = parsePosition(readSandboxNote(sandbox, `${name}-copied`), size);
   if (stored) return stored;
   const position = { time: '', bytes: Math.max(0, size - start) };
-  writeNote(sandbox, `${name}-copied`, formatPosition(position, position, size));
+  writeSandboxNote(sandbox, `${name}-copied`, formatPosition(position, position, size));
   return position;
 }
 
@@ -156,10 +156,10 @@ function appendAll(copy: Copy, { fresh, hasGap }: ReadingStep): void {
  * This function is synchronous, so that neither trimming nor the agent's shutdown can come between its steps. @throws
  * system errors
  */
-function append({ sandbox, files, positions }: Copy, name: Stream, data: Buffer, position: LogPosition): void {
+function append({ sandbox, files, positions }: Copy, name: Stream, data: Buffer, position: ContainerLogPosition): void {
   const { fd } = files[name];
   const { size } = fstatSync(fd);
-  writeNote(sandbox, `${name}-copied`, formatPosition(positions[name], position, size + data.length));
+  writeSandboxNote(sandbox, `${name}-copied`, formatPosition(positions[name], position, size + data.length));
   try {
     for (let at = 0; at < data.length; ) at += writeSync(fd, data, at);
   } catch (error) {
@@ -170,10 +170,10 @@ function append({ sandbox, files, positions }: Copy, name: Stream, data: Buffer,
   positions[name] = position;
 }
 
-export async function withFiles(sandbox: string, use: (files: Files) => Promise<void>): Promise<void> {
-  const stdout = await openOutput(sandbox, 'stdout');
+export async function withOutputFiles(sandbox: string, use: (files: Files) => Promise<void>): Promise<void> {
+  const stdout = await openSandboxOutput(sandbox, 'stdout');
   try {
-    const stderr = await openOutput(sandbox, 'stderr');
+    const stderr = await openSandboxOutput(sandbox, 'stderr');
     await use({ stdout, stderr }).finally(() => stderr.close());
   } finally {
     await stdout.close();

@@ -1,10 +1,10 @@
-import { type ContainerRequest, RequestError } from '../../../protocols/docker-request.ts';
+import { type ContainerRequest, ContainerRequestError } from '../../../protocols/docker-request.ts';
 import type { CommandInfo, TaskInfo } from '../../../protocols/mesos/types.ts';
-import type { Environment } from '../tasks/environment.ts';
-import { commandLine } from '../tasks/probe.ts';
+import type { ProcessEnvironment } from '../tasks/environment.ts';
+import { toCommandLine } from '../tasks/probe.ts';
 import type { ImageInspect } from './engine.ts';
-import { limitsOf } from './limits.ts';
-import { addDns, publish, type TaskNetwork } from './network.ts';
+import { buildResourceLimits } from './limits.ts';
+import { addDns, publishPorts, type TaskNetwork } from './network.ts';
 import { wrapToSignalTree } from './signal-tree.ts';
 import type { TaskContainer, TaskContainerContext } from './task-container.ts';
 
@@ -15,7 +15,7 @@ export interface MesosContainerContext extends Omit<TaskContainerContext, 'name'
   config: NonNullable<ImageInspect['Config']>;
   at: TaskNetwork;
   /** The agent's variables for the task, without the command's own. */
-  environment: Environment;
+  environment: ProcessEnvironment;
   /** Undefined means the agent's own user, which is root wherever there are containers. */
   user: { uid: number; gid: number } | undefined;
 }
@@ -27,18 +27,18 @@ export interface MesosContainerContext extends Omit<TaskContainerContext, 'name'
  * of Apache Mesos.
  * @throws RequestError
  */
-export function mesosContainer(task: TaskInfo, context: MesosContainerContext): TaskContainer {
+export function buildMesosContainer(task: TaskInfo, context: MesosContainerContext): TaskContainer {
   const { config, user, mappedSandbox, placement } = context;
   const { network, forwards } = context.at;
   const { hostname, linux_info: linux, tty_info: terminal } = task.container ?? {};
-  const line = programOf(task.command ?? {}, config);
+  const line = resolveCommandLine(task.command ?? {}, config);
   // The wrapper runs its command in the background, where the command would lose its terminal.
   const [program = '', ...args] = terminal ? line : wrapToSignalTree(line);
   const request: ContainerRequest = {
     Image: context.image,
     Entrypoint: [program],
     Cmd: args,
-    Env: Object.entries(environmentOf(context)).map(([name, value]) => `${name}=${value}`),
+    Env: Object.entries(buildEnvironment(context)).map(([name, value]) => `${name}=${value}`),
     Labels: { ...context.labels },
     User: `${user?.uid ?? 0}:${user?.gid ?? 0}`,
     WorkingDir: config.WorkingDir || mappedSandbox,
@@ -53,13 +53,13 @@ export function mesosContainer(task: TaskInfo, context: MesosContainerContext): 
       // As the container's first process, a command without a handler would ignore SIGTERM.
       Init: true,
       ...(linux?.shm_size === undefined ? {} : { ShmSize: linux.shm_size * 1024 * 1024 }),
-      ...(linux?.ipc_mode === 'SHARE_PARENT' ? { IpcMode: parentOf(placement) } : {}),
+      ...(linux?.ipc_mode === 'SHARE_PARENT' ? { IpcMode: getParentIpcMode(placement) } : {}),
       ...(linux?.seccomp?.unconfined ? { SecurityOpt: ['seccomp=unconfined'] } : {}),
-      ...limitsOf(task, context.limitCpus),
+      ...buildResourceLimits(task, context.limitCpus),
     },
   };
   addDns(request, network, context.dns);
-  if (placement.nodeContainer === undefined) publish(request, forwards, context.ip);
+  if (placement.nodeContainer === undefined) publishPorts(request, forwards, context.ip);
   return { request, network, forwards };
 }
 
@@ -67,17 +67,17 @@ export function mesosContainer(task: TaskInfo, context: MesosContainerContext): 
  * The program and its arguments, from the task or else the image. Source: getLaunchCommand in
  * src/slave/containerizer/mesos/isolators/docker/runtime.cpp of Apache Mesos.
  */
-function programOf(command: CommandInfo, { Entrypoint, Cmd }: MesosContainerContext['config']): string[] {
-  if (command.shell !== false || command.value !== undefined) return commandLine(command);
+function resolveCommandLine(command: CommandInfo, { Entrypoint, Cmd }: MesosContainerContext['config']): string[] {
+  if (command.shell !== false || command.value !== undefined) return toCommandLine(command);
   const taskArguments = command.arguments?.length ? command.arguments : undefined;
   if (Entrypoint?.length) return [...Entrypoint, ...(taskArguments ?? Cmd ?? [])];
   const [program, ...imageArguments] = Cmd ?? [];
-  if (program === undefined) throw new RequestError('No executable is found');
+  if (program === undefined) throw new ContainerRequestError('No executable is found');
   return [program, ...(taskArguments ?? imageArguments)];
 }
 
 /** Returns the IPC mode for SHARE_PARENT: the container uses the shared memory of its node, where executors run too. */
-function parentOf({ nodeContainer }: MesosContainerContext['placement']): string {
+function getParentIpcMode({ nodeContainer }: MesosContainerContext['placement']): string {
   return nodeContainer === undefined ? 'host' : `container:${nodeContainer}`;
 }
 
@@ -85,7 +85,12 @@ function parentOf({ nodeContainer }: MesosContainerContext['placement']): string
  * In rising order of precedence, a task gets the agent's variables, the image's (which the engine adds), and the
  * command's own.
  */
-function environmentOf({ environment, config, variables, mappedSandbox }: MesosContainerContext): Environment {
+function buildEnvironment({
+  environment,
+  config,
+  variables,
+  mappedSandbox,
+}: MesosContainerContext): ProcessEnvironment {
   const ofImage = new Set(['PATH', ...(config.Env ?? []).map((entry) => entry.replace(/=.*/s, ''))]);
   const inherited = Object.entries(environment).filter(([name]) => !ofImage.has(name));
   return { ...Object.fromEntries(inherited), ...variables, MESOS_SANDBOX: mappedSandbox };

@@ -3,7 +3,13 @@ import { isAbsolute, join } from 'node:path';
 import type { Mount } from '../../../protocols/docker-request.ts';
 import type { Volume } from '../../../protocols/mesos/types.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
-import { lentFolder, persistentPath, readSecret, secretOf, unknownSource } from '../tasks/volumes.ts';
+import {
+  createUnknownSourceError,
+  getPersistentVolumePath,
+  prepareSandboxPathVolume,
+  readSecret,
+  secretOf,
+} from '../tasks/volumes.ts';
 import type { DockerTask } from './tools.ts';
 
 /**
@@ -21,14 +27,19 @@ export async function prepareMounts({ tools, docker, spec }: DockerTask): Promis
     await mkdir(secretsFolder, { recursive: true, mode: 0o700 });
     const Source = join(secretsFolder, String(mounts.length));
     await writeFile(Source, await readSecret(secret, tools.resolveSecret), { mode: 0o444 });
-    mounts.push({ Type: 'bind', Source, Target: inContainer(volume, mappedSandbox), ReadOnly: true });
+    mounts.push({ Type: 'bind', Source, Target: resolveContainerPath(volume, mappedSandbox), ReadOnly: true });
   }
   for (const resource of task.resources ?? []) {
     const volume = resource.disk?.volume;
-    const Source = persistentPath(tools.workDir, resource);
+    const Source = getPersistentVolumePath(tools.workDir, resource);
     if (!Source || !volume) continue;
     await mkdir(Source, { recursive: true, mode: 0o755 });
-    mounts.push({ Type: 'bind', Source, Target: inContainer(volume, mappedSandbox), ReadOnly: volume.mode === 'RO' });
+    mounts.push({
+      Type: 'bind',
+      Source,
+      Target: resolveContainerPath(volume, mappedSandbox),
+      ReadOnly: volume.mode === 'RO',
+    });
   }
   return mounts;
 }
@@ -38,36 +49,39 @@ export async function prepareMounts({ tools, docker, spec }: DockerTask): Promis
  * sandbox, and Docker volumes.
  * @throws VolumeError
  */
-export async function volumeMounts({ tools, docker, spec }: DockerTask): Promise<Mount[]> {
+export async function prepareVolumeMounts({ tools, docker, spec }: DockerTask): Promise<Mount[]> {
   const others = (spec.task.container?.volumes ?? []).filter((volume) => secretOf(volume) === undefined);
   return Promise.all(
     others.map(async (volume): Promise<Mount> => {
-      const place = { Target: inContainer(volume, docker.flags.mappedSandbox), ReadOnly: volume.mode === 'RO' };
-      const folder = await folderOf(volume, spec, tools.workDir);
-      if (folder !== undefined) return { Type: 'bind', Source: folder, ...place };
+      const target = {
+        Target: resolveContainerPath(volume, docker.flags.mappedSandbox),
+        ReadOnly: volume.mode === 'RO',
+      };
+      const folder = await findVolumeFolder(volume, spec, tools.workDir);
+      if (folder !== undefined) return { Type: 'bind', Source: folder, ...target };
       const named = volume.source?.docker_volume;
-      if (!named) throw unknownSource(volume);
+      if (!named) throw createUnknownSourceError(volume);
       const options = named.driver_options?.parameter?.map(({ key, value }) => [key, value]) ?? [];
       const driver = { Name: named.driver ?? 'local', Options: Object.fromEntries(options) };
-      return { Type: 'volume', Source: named.name, ...place, VolumeOptions: { DriverConfig: driver } };
+      return { Type: 'volume', Source: named.name, ...target, VolumeOptions: { DriverConfig: driver } };
     }),
   );
 }
 
 /** The folder with a volume's data; undefined if it isn't a folder of the machine. */
-async function folderOf(volume: Volume, spec: TaskSpec, workDir: string): Promise<string | undefined> {
+async function findVolumeFolder(volume: Volume, spec: TaskSpec, workDir: string): Promise<string | undefined> {
   const { directory: sandbox, parent, task } = spec;
   const { host_path: path = volume.source?.host_path?.path } = volume;
   // A persistent volume appears in the sandbox only inside the container, so that an image may mount it at an absolute
   // path.
-  const kept = task.resources?.find(({ disk }) => path !== undefined && disk?.volume?.container_path === path);
-  const data = kept && persistentPath(workDir, kept);
+  const persistent = task.resources?.find(({ disk }) => path !== undefined && disk?.volume?.container_path === path);
+  const data = persistent && getPersistentVolumePath(workDir, persistent);
   if (data !== undefined) return data;
-  const lent = await lentFolder(volume, { sandbox, workDir, parent });
+  const sandboxFolder = await prepareSandboxPathVolume(volume, { sandbox, workDir, parent });
   // A link could point elsewhere inside the container.
-  return lent === undefined ? path : realpath(lent);
+  return sandboxFolder === undefined ? path : realpath(sandboxFolder);
 }
 
-function inContainer({ container_path: path }: Pick<Volume, 'container_path'>, mappedSandbox: string): string {
+function resolveContainerPath({ container_path: path }: Pick<Volume, 'container_path'>, mappedSandbox: string): string {
   return isAbsolute(path) ? path : join(mappedSandbox, path);
 }

@@ -1,9 +1,9 @@
 import { findNetworkParameter } from '../../../protocols/docker-parameters.ts';
-import { type ContainerRequest, RequestError } from '../../../protocols/docker-request.ts';
+import { type ContainerRequest, ContainerRequestError } from '../../../protocols/docker-request.ts';
 import type { ContainerInfo, NetworkInfo } from '../../../protocols/mesos/types.ts';
 import type { ContainerDns } from './dns.ts';
 import type { Forward } from './forward.ts';
-import type { Placement } from './placement.ts';
+import type { NodePlacement } from './placement.ts';
 
 /** The network settings of a task's container. */
 export interface ContainerNetwork {
@@ -35,22 +35,22 @@ export interface TaskNetwork {
  * Docker parameter `net` or `network` overrides the task's mode.
  * @throws RequestError
  */
-export function networkOf(container: ContainerInfo, placement: Placement): ContainerNetwork {
-  const asked = findNetworkParameter(container.docker?.parameters ?? []);
-  if (asked !== undefined) return byName(asked, placement);
+export function selectDockerNetwork(container: ContainerInfo, placement: NodePlacement): ContainerNetwork {
+  const parameter = findNetworkParameter(container.docker?.parameters ?? []);
+  if (parameter !== undefined) return resolveNetworkName(parameter, placement);
   switch (container.docker?.network ?? 'HOST') {
     case 'HOST':
-      return byName('host', placement);
+      return resolveNetworkName('host', placement);
     case 'BRIDGE':
-      return byName('bridge', placement);
+      return resolveNetworkName('bridge', placement);
     case 'NONE':
-      return byName('none', placement);
+      return resolveNetworkName('none', placement);
     case 'USER': {
       const [info, ...others] = container.network_infos ?? [];
-      if (!info) throw new RequestError('No network info found in container info');
-      if (others.length > 0) throw new RequestError('Only a single network can be defined in Docker run');
-      if (!info.name) throw new RequestError('No network name found in network info');
-      return byName(info.name, placement);
+      if (!info) throw new ContainerRequestError('No network info found in container info');
+      if (others.length > 0) throw new ContainerRequestError('Only a single network can be defined in Docker run');
+      if (!info.name) throw new ContainerRequestError('No network name found in network info');
+      return resolveNetworkName(info.name, placement);
     }
   }
 }
@@ -60,15 +60,16 @@ export function isNodeNetwork({ kind, mode }: ContainerNetwork): boolean {
   return kind === 'HOST' && mode !== 'host';
 }
 
-function byName(name: string, { network, nodeContainer }: Placement): ContainerNetwork {
-  const as = (kind: ContainerNetwork['kind'], mode: string, shared: boolean, reachedIn = mode) => {
+function resolveNetworkName(name: string, { network, nodeContainer }: NodePlacement): ContainerNetwork {
+  const createNetwork = (kind: ContainerNetwork['kind'], mode: string, shared: boolean, reachedIn = mode) => {
     return { kind, mode, shared, others: [], reachedIn };
   };
-  if (name === 'host') return as('HOST', nodeContainer === undefined ? 'host' : `container:${nodeContainer}`, true);
-  if (name === 'bridge' || name === 'default') return as('BRIDGE', network ?? 'bridge', false);
-  if (name === 'none') return as('NONE', 'none', true);
-  if (name.startsWith('container:')) return as('USER', name, true);
-  return as('USER', name, false, network);
+  if (name === 'host')
+    return createNetwork('HOST', nodeContainer === undefined ? 'host' : `container:${nodeContainer}`, true);
+  if (name === 'bridge' || name === 'default') return createNetwork('BRIDGE', network ?? 'bridge', false);
+  if (name === 'none') return createNetwork('NONE', 'none', true);
+  if (name.startsWith('container:')) return createNetwork('USER', name, true);
+  return createNetwork('USER', name, false, network);
 }
 
 /** Marathon's name for the network of containers on a bridge, unless `--mesos_bridge_name` is set. */
@@ -78,12 +79,12 @@ const bridgeName = 'mesos-bridge';
  * The network settings of a Mesos container: its node's own, or those that it names.
  * @throws RequestError
  */
-export function mesosNetwork(networks: readonly NetworkInfo[], placement: Placement): TaskNetwork {
+export function selectMesosNetwork(networks: readonly NetworkInfo[], placement: NodePlacement): TaskNetwork {
   const [first, ...others] = networks.map(({ name }) => {
-    if (!name) throw new RequestError('No network name found in network info');
-    return byName(name === bridgeName ? 'bridge' : name, placement);
+    if (!name) throw new ContainerRequestError('No network name found in network info');
+    return resolveNetworkName(name === bridgeName ? 'bridge' : name, placement);
   });
-  if (!first) return { network: byName('host', placement), forwards: [] };
+  if (!first) return { network: resolveNetworkName('host', placement), forwards: [] };
   const mappings = networks.flatMap(({ port_mappings = [] }) => port_mappings);
   const forwards = mappings.flatMap(({ host_port, container_port, protocol = 'tcp' }) =>
     protocol.split(',').map((each) => ({
@@ -96,7 +97,7 @@ export function mesosNetwork(networks: readonly NetworkInfo[], placement: Placem
 }
 
 /** Outside of a cluster the engine publishes the ports at the agent's address, where clients expect the task. */
-export function publish(request: ContainerRequest, forwards: readonly Forward[], ip: string): void {
+export function publishPorts(request: ContainerRequest, forwards: readonly Forward[], ip: string): void {
   if (forwards.length === 0) return;
   const bindings: NonNullable<ContainerRequest['HostConfig']['PortBindings']> = {};
   request.ExposedPorts = {};

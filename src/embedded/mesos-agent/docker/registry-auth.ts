@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { readRegular } from '../../../support/files.ts';
+import { readRegularFile } from '../../../support/files/file-io.ts';
 import type { RegistryAuth } from './engine.ts';
 
 interface DockerConfig {
@@ -22,7 +22,7 @@ const dockerHub = 'https://index.docker.io/v1/';
  * @param flag JSON, or the absolute path of a file
  * @returns undefined if there are none for the registry
  */
-export async function registryAuth(
+export async function findRegistryAuth(
   image: string,
   sandbox: string,
   flag: string | undefined,
@@ -31,8 +31,8 @@ export async function registryAuth(
     readConfig(join(sandbox, '.docker', 'config.json')),
     readConfig(join(sandbox, '.dockercfg')),
   ]);
-  const brought = own ?? (old && { auths: old as Record<string, AuthEntry> });
-  return authIn(brought ?? (await readFlag(flag)), image);
+  const fetchedConfig = own ?? (old && { auths: old as Record<string, AuthEntry> });
+  return findAuthInConfig(fetchedConfig ?? (await readFlag(flag)), image);
 }
 
 async function readFlag(flag: string | undefined): Promise<DockerConfig | undefined> {
@@ -43,7 +43,7 @@ async function readFlag(flag: string | undefined): Promise<DockerConfig | undefi
 }
 
 async function readConfig(path: string): Promise<DockerConfig | undefined> {
-  return readRegular(path).then(
+  return readRegularFile(path).then(
     (data) => parseConfig(data.toString('utf8')),
     () => undefined,
   );
@@ -59,8 +59,8 @@ function parseConfig(text: string): DockerConfig | undefined {
 }
 
 /** The entry for an image's registry, in whichever form its address is written. */
-export function authIn(config: DockerConfig | undefined, image: string): RegistryAuth | undefined {
-  const registry = registryOf(image);
+export function findAuthInConfig(config: DockerConfig | undefined, image: string): RegistryAuth | undefined {
+  const registry = getImageRegistry(image);
   const entries = Object.entries(config?.auths ?? {});
   const found =
     entries.find(([address]) => address === registry) ??
@@ -69,15 +69,15 @@ export function authIn(config: DockerConfig | undefined, image: string): Registr
   const [, { auth, username, password, identitytoken }] = found;
   const decoded = auth ? Buffer.from(auth, 'base64').toString('utf8') : undefined;
   const colon = decoded?.indexOf(':') ?? -1;
-  const both =
+  const credentials =
     decoded !== undefined && colon >= 0
       ? { username: decoded.slice(0, colon), password: decoded.slice(colon + 1).replace(/\0+$/, '') }
       : { username: username ?? '', password: password ?? '' };
-  return { ...both, serveraddress: registry, ...(identitytoken ? { identitytoken } : {}) };
+  return { ...credentials, serveraddress: registry, ...(identitytoken ? { identitytoken } : {}) };
 }
 
 /** The first part of an image's name is a registry if it could be a host; otherwise the image is on Docker Hub. */
-export function registryOf(image: string): string {
+export function getImageRegistry(image: string): string {
   const [first = '', ...rest] = image.split('/');
   return rest.length > 0 && (/[.:]/.test(first) || first === 'localhost') ? first : dockerHub;
 }

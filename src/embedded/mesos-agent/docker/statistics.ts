@@ -2,7 +2,7 @@ import type { ContainerStatistics } from '../http/statistics.ts';
 import type { EngineStats } from './engine.ts';
 
 /** A container's use of resources, as the engine measures it by control groups (version 1 or 2). */
-export function usageOf(stats: EngineStats): Partial<ContainerStatistics> {
+export function toContainerStatistics(stats: EngineStats): Partial<ContainerStatistics> {
   const cpu = stats.cpu_stats?.cpu_usage;
   const memory = stats.memory_stats;
   const rss = memory?.stats?.rss ?? memory?.stats?.anon ?? memory?.usage;

@@ -1,25 +1,32 @@
 import { isAbsolute, join } from 'node:path';
-import { applyParameters } from '../../../protocols/docker-parameters.ts';
-import { type ContainerRequest, type Mount, RequestError } from '../../../protocols/docker-request.ts';
+import { applyDockerParameters } from '../../../protocols/docker-parameters.ts';
+import { type ContainerRequest, ContainerRequestError, type Mount } from '../../../protocols/docker-request.ts';
 import { allocationRole, rangesOf } from '../../../protocols/mesos/resources.ts';
 import type { ContainerInfo, TaskInfo, Volume } from '../../../protocols/mesos/types.ts';
-import type { Environment } from '../tasks/environment.ts';
+import type { ProcessEnvironment } from '../tasks/environment.ts';
 import type { ContainerDns } from './dns.ts';
 import type { Forward } from './forward.ts';
-import { limitsOf } from './limits.ts';
-import { addDns, type ContainerNetwork, isNodeNetwork, networkOf, publish, type TaskNetwork } from './network.ts';
-import type { Placement } from './placement.ts';
+import { buildResourceLimits } from './limits.ts';
+import {
+  addDns,
+  type ContainerNetwork,
+  isNodeNetwork,
+  publishPorts,
+  selectDockerNetwork,
+  type TaskNetwork,
+} from './network.ts';
+import type { NodePlacement } from './placement.ts';
 
 export interface TaskContainerContext {
   /** The container's name. */
   name: string;
   sandbox: string;
   /** The command's own variables, with resolved secrets. */
-  variables: Environment;
+  variables: ProcessEnvironment;
   labels: Readonly<Record<string, string>>;
   /** Secrets and persistent volumes, which exist already. */
   mounts: readonly Mount[];
-  placement: Placement;
+  placement: NodePlacement;
   /** Where the engine publishes ports if there is no node. */
   ip: string;
   /** The flag `cgroups_enable_cfs`. */
@@ -38,14 +45,14 @@ export interface TaskContainer extends TaskNetwork {
  * src/docker/docker.cpp of Apache Mesos, its messages included.
  * @throws RequestError
  */
-export function taskContainer(task: TaskInfo, context: TaskContainerContext): TaskContainer {
-  const { container, docker } = infosOf(task);
-  const { network, forwards } = dockerNetwork(task, context.placement);
-  const { binds, driver } = volumesOf(container, context);
+export function buildDockerContainer(task: TaskInfo, context: TaskContainerContext): TaskContainer {
+  const { container, docker } = requireDockerInfo(task);
+  const { network, forwards } = buildDockerTaskNetwork(task, context.placement);
+  const { binds, driver } = buildBinds(container, context);
   const request: ContainerRequest = {
     Image: docker.image,
-    ...commandOf(task),
-    Env: Object.entries(environmentOf(task, context)).map(([name, value]) => `${name}=${value}`),
+    ...buildCommand(task),
+    Env: Object.entries(buildEnvironment(task, context)).map(([name, value]) => `${name}=${value}`),
     Labels: {},
     HostConfig: {
       NetworkMode: network.mode,
@@ -57,49 +64,51 @@ export function taskContainer(task: TaskInfo, context: TaskContainerContext): Ta
       ],
       Privileged: docker.privileged ?? false,
       ...(driver === undefined ? {} : { VolumeDriver: driver }),
-      ...limitsOf(task, context.limitCpus),
+      ...buildResourceLimits(task, context.limitCpus),
     },
   };
   if (container.hostname !== undefined) {
     if (network.kind === 'HOST' && declaredMode(container) === 'HOST')
-      throw new RequestError('Unable to set hostname with host network mode');
+      throw new ContainerRequestError('Unable to set hostname with host network mode');
     // Docker refuses a host name for a container that has another one's network.
     if (!network.mode.startsWith('container:')) request.Hostname = container.hostname;
   }
-  if (context.placement.nodeContainer === undefined) publish(request, forwards, context.ip);
-  const problems = applyParameters(request, docker.parameters ?? [], isNodeNetwork(network));
+  if (context.placement.nodeContainer === undefined) publishPorts(request, forwards, context.ip);
+  const problems = applyDockerParameters(request, docker.parameters ?? [], isNodeNetwork(network));
   const rejected = problems.find(({ effect }) => effect === 'rejected');
   if (rejected)
-    throw new RequestError(`Invalid Docker parameter '--${rejected.key}=${rejected.value}': ${rejected.reason}`);
+    throw new ContainerRequestError(
+      `Invalid Docker parameter '--${rejected.key}=${rejected.value}': ${rejected.reason}`,
+    );
   addDns(request, network, context.dns);
   Object.assign(request.Labels, context.labels);
   return { request, network, forwards };
 }
 
 /** The container's network settings. @throws RequestError */
-export function dockerNetwork(task: TaskInfo, placement: Placement): TaskNetwork {
-  const { container } = infosOf(task);
-  const network = networkOf(container, placement);
-  return { network, forwards: forwardsOf(task, container, network) };
+export function buildDockerTaskNetwork(task: TaskInfo, placement: NodePlacement): TaskNetwork {
+  const { container } = requireDockerInfo(task);
+  const network = selectDockerNetwork(container, placement);
+  return { network, forwards: buildPortForwards(task, container, network) };
 }
 
-function infosOf({ container }: TaskInfo) {
+function requireDockerInfo({ container }: TaskInfo) {
   const docker = container?.docker;
-  if (!docker) throw new RequestError('the task has no Docker container info');
+  if (!docker) throw new ContainerRequestError('the task has no Docker container info');
   return { container, docker };
 }
 
-function commandOf(task: TaskInfo): Pick<ContainerRequest, 'Cmd' | 'Entrypoint'> {
+function buildCommand(task: TaskInfo): Pick<ContainerRequest, 'Cmd' | 'Entrypoint'> {
   const { shell = true, value, arguments: args = [] } = task.command ?? {};
   if (shell) {
-    if (value === undefined) throw new RequestError('Shell specified but no command value provided');
+    if (value === undefined) throw new ContainerRequestError('Shell specified but no command value provided');
     return { Entrypoint: ['/bin/sh'], Cmd: ['-c', value] };
   }
   const all = [...(value === undefined ? [] : [value]), ...args];
   return all.length > 0 ? { Cmd: all } : {};
 }
 
-function environmentOf(task: TaskInfo, context: TaskContainerContext): Environment {
+function buildEnvironment(task: TaskInfo, context: TaskContainerContext): ProcessEnvironment {
   const role = allocationRole(task.resources);
   return {
     ...context.variables,
@@ -109,7 +118,7 @@ function environmentOf(task: TaskInfo, context: TaskContainerContext): Environme
   };
 }
 
-function volumesOf(container: ContainerInfo, context: TaskContainerContext): { binds: string[]; driver?: string } {
+function buildBinds(container: ContainerInfo, context: TaskContainerContext): { binds: string[]; driver?: string } {
   const binds: string[] = [];
   let driver: string | undefined;
   for (const volume of container.volumes ?? []) {
@@ -118,10 +127,10 @@ function volumesOf(container: ContainerInfo, context: TaskContainerContext): { b
       binds.push(formatBind(resolveHostPath(volume.host_path, volume, context), volume, context));
     } else if (named) {
       if (driver !== undefined && named.driver !== undefined && named.driver !== driver)
-        throw new RequestError('Only one volume driver is supported');
+        throw new ContainerRequestError('Only one volume driver is supported');
       driver = named.driver ?? driver;
       binds.push(formatBind(named.name, volume, context));
-    } else if (!volume.source) throw new RequestError('Host path or volume source is required');
+    } else if (!volume.source) throw new ContainerRequestError('Host path or volume source is required');
   }
   return { binds, ...(driver === undefined ? {} : { driver }) };
 }
@@ -135,8 +144,8 @@ function formatBind(source: string, { container_path: path, mode }: Volume, cont
 /** @throws RequestError */
 function resolveHostPath(hostPath: string, { container_path }: Volume, context: TaskContainerContext): string {
   if (isAbsolute(hostPath)) return hostPath;
-  if (isAbsolute(container_path)) return inSandbox(hostPath, context);
-  throw new RequestError(
+  if (isAbsolute(container_path)) return resolveSandboxPath(hostPath, context);
+  throw new ContainerRequestError(
     `Both host_path '${hostPath}' and container_path '${container_path}' of a volume are relative`,
   );
 }
@@ -146,7 +155,7 @@ function resolveHostPath(hostPath: string, { container_path }: Volume, context: 
  * the container, so the engine needs the folder with the volume's data. This is how such a volume can be mounted at an
  * absolute path.
  */
-function inSandbox(path: string, { sandbox, mappedSandbox: mapped, mounts }: TaskContainerContext): string {
+function resolveSandboxPath(path: string, { sandbox, mappedSandbox: mapped, mounts }: TaskContainerContext): string {
   return mounts.find(({ Target }) => Target === join(mapped, path))?.Source ?? join(sandbox, path);
 }
 
@@ -158,21 +167,21 @@ function dockerVolume({ source }: Volume): { name: string; driver?: string } | u
 /** Mesos checks a container against this mode, whatever network a parameter names. */
 const declaredMode = ({ docker }: ContainerInfo) => docker?.network ?? 'HOST';
 
-function forwardsOf(task: TaskInfo, container: ContainerInfo, network: ContainerNetwork): Forward[] {
+function buildPortForwards(task: TaskInfo, container: ContainerInfo, network: ContainerNetwork): Forward[] {
   const mappings = container.docker?.port_mappings ?? [];
   if (mappings.length === 0) return [];
   if (network.shared) {
     // `docker run` discards the published ports of such a container.
     if (['BRIDGE', 'USER'].includes(declaredMode(container))) return [];
-    throw new RequestError('Port mappings are only supported for bridge and user-defined networks');
+    throw new ContainerRequestError('Port mappings are only supported for bridge and user-defined networks');
   }
   const ranges = rangesOf(task.resources ?? [], 'ports');
-  if (ranges.length === 0) throw new RequestError('Port mappings require port resources');
+  if (ranges.length === 0) throw new ContainerRequestError('Port mappings require port resources');
   return mappings.map(({ host_port, container_port, protocol = 'tcp' }) => {
     if (!ranges.some(({ begin, end }) => host_port >= begin && host_port <= end))
-      throw new RequestError(`Port [${host_port}] not included in resources`);
+      throw new ContainerRequestError(`Port [${host_port}] not included in resources`);
     if (protocol !== 'tcp' && protocol !== 'udp')
-      throw new RequestError(`The protocol '${protocol}' of port ${host_port} is neither 'tcp' nor 'udp'`);
+      throw new ContainerRequestError(`The protocol '${protocol}' of port ${host_port} is neither 'tcp' nor 'udp'`);
     return { protocol, hostPort: host_port, containerPort: container_port };
   });
 }

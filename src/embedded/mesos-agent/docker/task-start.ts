@@ -4,26 +4,26 @@
  */
 import { isJobTask } from '../../../protocols/budgets.ts';
 import { taskLabels } from '../../../protocols/docker-labels.ts';
+import { untilAborted } from '../../../support/async/promises.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { untilAborted } from '../../../support/settle.ts';
-import { EngineError, whileAway } from '../../docker-engine.ts';
-import { noteInSandbox } from '../sandbox/folders.ts';
+import { EngineError, retryWhileEngineDown } from '../../docker-engine.ts';
+import { appendToSandboxStderr } from '../sandbox/folders.ts';
 import { readVariables } from '../tasks/environment.ts';
-import { imageOf, isDockers } from '../tasks/infos.ts';
+import { getContainerImage, usesDockerContainerizer } from '../tasks/infos.ts';
 import { ExecutorError } from '../tasks/lifecycle.ts';
 import { prepareSandbox } from '../tasks/prepare.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
-import { giveVolumes, readSecret } from '../tasks/volumes.ts';
-import { createContainer, exitCodeOf } from './create-container.ts';
-import { nodeContainer } from './group-network.ts';
+import { chownVolumes, readSecret } from '../tasks/volumes.ts';
+import { createTaskContainer, toDockerRunExitCode } from './create-container.ts';
+import { inspectNodeContainer } from './group-network.ts';
 import { copyJobOutput } from './job-output.ts';
-import { limitedLogs } from './log-limits.ts';
-import { type LogSizes, logSizes } from './logs.ts';
-import { mesosContainer } from './mesos-container.ts';
-import { prepareMounts, volumeMounts } from './mounts.ts';
+import { limitLogConfig } from './log-limits.ts';
+import { type LogSizes, readLogSizes } from './logs.ts';
+import { buildMesosContainer } from './mesos-container.ts';
+import { prepareMounts, prepareVolumeMounts } from './mounts.ts';
 import { mountNameFiles } from './name-files.ts';
-import { isNodeNetwork, mesosNetwork, type TaskNetwork } from './network.ts';
-import { dockerNetwork, type TaskContainer, taskContainer } from './task-container.ts';
+import { isNodeNetwork, selectMesosNetwork, type TaskNetwork } from './network.ts';
+import { buildDockerContainer, buildDockerTaskNetwork, type TaskContainer } from './task-container.ts';
 import type { DockerTask, OpenNetwork, RunningContainer } from './tools.ts';
 
 /**
@@ -31,38 +31,40 @@ import type { DockerTask, OpenNetwork, RunningContainer } from './tools.ts';
  * @param onPrepared called when the container exists, or can't be created
  * @throws Error with a message for the task's status
  */
-export async function startContainer(
+export async function startTaskContainer(
   task: DockerTask,
   killed: AbortSignal,
   onPrepared: () => void,
 ): Promise<RunningContainer> {
-  const { docker, spec, life, name } = task;
+  const { docker, spec, lifetime, name } = task;
   // The executor of a group starts before its containers.
   if (spec.parent) onPrepared();
-  const { joined, describe } = await (isDockers(spec.task) ? prepareDockers(task, killed) : prepareMesos(task, killed));
-  const sizes = await logSizes(spec.directory);
-  const described = describe(labelsOf(task, sizes));
+  const { joined, describe } = await (usesDockerContainerizer(spec.task)
+    ? prepareDockerContainer(task, killed)
+    : prepareMesosContainer(task, killed));
+  const sizes = await readLogSizes(spec.directory);
+  const described = describe(buildLabels(task, sizes));
   const { HostConfig } = described.request;
   HostConfig.LogConfig = isJobTask(spec.task)
     ? { Type: 'none', Config: {} }
-    : limitedLogs(HostConfig.LogConfig, spec.outputBytes);
+    : limitLogConfig(HostConfig.LogConfig, spec.outputBytes);
   if (isNodeNetwork(described.network)) await mountNameFiles(HostConfig, spec.secretsFolder);
-  const launched = launch(task, described, killed, onPrepared);
+  const launched = createAndStartContainer(task, described, killed, onPrepared);
   try {
     return { ...(await untilAborted(launched, killed)), at: described, joined, sizes };
   } catch (error) {
     // A hanging engine may still start the container, so remove it afterwards. If the agent is stopping, its next run
     // takes the container over.
-    if (!life.signal.aborted) void launched.catch(() => {}).then(() => docker.discard(name));
-    throw isDockers(spec.task) && !killed.aborted ? await inWordsOfDocker(spec, error) : error;
+    if (!lifetime.signal.aborted) void launched.catch(() => {}).then(() => docker.discard(name));
+    throw usesDockerContainerizer(spec.task) && !killed.aborted ? await toDockerRunError(spec, error) : error;
   }
 }
 
 /** The network of the task's container, whether this agent created it or an earlier one. @param joined its group's */
-export function networkOfTask({ docker, spec }: DockerTask, joined: OpenNetwork | undefined): TaskNetwork {
-  if (isDockers(spec.task)) return dockerNetwork(spec.task, docker.placement);
+export function selectTaskNetwork({ docker, spec }: DockerTask, joined: OpenNetwork | undefined): TaskNetwork {
+  if (usesDockerContainerizer(spec.task)) return buildDockerTaskNetwork(spec.task, docker.placement);
   // The ports of a group lead to the container that holds its network.
-  return mesosNetwork(joined ? [{ name: joined.mode }] : spec.networks, docker.placement);
+  return selectMesosNetwork(joined ? [{ name: joined.mode }] : spec.networks, docker.placement);
 }
 
 /** The result of preparing a task's sandbox and image, from which the request for its container is built. */
@@ -72,7 +74,7 @@ interface Prepared {
   describe(labels: Record<string, string>): TaskContainer;
 }
 
-async function prepareDockers(task: DockerTask, signal: AbortSignal): Promise<Prepared> {
+async function prepareDockerContainer(task: DockerTask, signal: AbortSignal): Promise<Prepared> {
   const { docker, spec, name } = task;
   const { common } = await prepareFiles(task, signal);
   const { image = '', force_pull_image: force = false } = spec.task.container?.docker ?? {};
@@ -80,7 +82,7 @@ async function prepareDockers(task: DockerTask, signal: AbortSignal): Promise<Pr
   return {
     describe(labels) {
       try {
-        return taskContainer(spec.task, { ...common, name, labels });
+        return buildDockerContainer(spec.task, { ...common, name, labels });
       } catch (error) {
         throw new ExecutorError(`Failed to create docker run options: ${messageOf(error)}`);
       }
@@ -88,24 +90,24 @@ async function prepareDockers(task: DockerTask, signal: AbortSignal): Promise<Pr
   };
 }
 
-async function prepareMesos(task: DockerTask, signal: AbortSignal): Promise<Prepared> {
+async function prepareMesosContainer(task: DockerTask, signal: AbortSignal): Promise<Prepared> {
   const { docker, spec } = task;
   const { common, user } = await prepareFiles(task, signal);
-  if (user) await giveVolumes(spec.task, user, task.tools, signal);
+  if (user) await chownVolumes(spec.task, user, task.tools, signal);
   const image = await fetchMesosImage(task, signal);
   const profile = spec.task.container?.linux_info?.seccomp?.profile_name;
   if (profile !== undefined)
-    await noteInSandbox(
+    await appendToSandboxStderr(
       spec.directory,
       `The seccomp profile '${profile}' doesn't exist here: the container uses the Docker engine's default`,
     );
-  const found = await whileAway(() => docker.engine.findImage(image), signal, docker.flags.launchTimeoutMs);
+  const found = await retryWhileEngineDown(() => docker.engine.findImage(image), signal, docker.flags.launchTimeoutMs);
   const joined = task.group && (await untilAborted(task.group.opened, signal));
-  const mounts = [...common.mounts, ...(await volumeMounts(task))];
+  const mounts = [...common.mounts, ...(await prepareVolumeMounts(task))];
   const environment = { ...spec.environment, ...(joined ? { MESOS_CONTAINER_IP: joined.reachedAt } : {}) };
   const container = { ...common, mounts, image, config: found?.Config ?? {}, environment, user };
-  const at = networkOfTask(task, joined);
-  return { joined, describe: (labels) => mesosContainer(spec.task, { ...container, labels, at }) };
+  const at = selectTaskNetwork(task, joined);
+  return { joined, describe: (labels) => buildMesosContainer(spec.task, { ...container, labels, at }) };
 }
 
 /** Creates the sandbox with the task's files, and collects the settings that both containerizers need. */
@@ -125,11 +127,11 @@ async function prepareFiles(task: DockerTask, signal: AbortSignal) {
 /** @returns the image's name. A task without an image gets the node's, since it expects the node's programs. */
 async function fetchMesosImage({ docker, spec, tools }: DockerTask, signal: AbortSignal): Promise<string> {
   const { container } = spec.task;
-  const name = imageOf(container);
-  if (name === undefined) return (await nodeContainer(docker, signal)).Image;
-  const { type, docker: wanted, cached = true } = container?.mesos?.image ?? {};
+  const name = getContainerImage(container);
+  if (name === undefined) return (await inspectNodeContainer(docker, signal)).Image;
+  const { type, docker: dockerImage, cached = true } = container?.mesos?.image ?? {};
   if (type === 'APPC') throw new Error(`the image '${name}' is of the type APPC; this agent only runs Docker images`);
-  const config = wanted?.config && (await readSecret(wanted.config, tools.resolveSecret)).toString('utf8');
+  const config = dockerImage?.config && (await readSecret(dockerImage.config, tools.resolveSecret)).toString('utf8');
   const sandbox = spec.directory;
   await docker.fetchImage(
     { image: name, force: !cached, sandbox, ...(config === undefined ? {} : { config }) },
@@ -138,35 +140,35 @@ async function fetchMesosImage({ docker, spec, tools }: DockerTask, signal: Abor
   return name;
 }
 
-async function launch(
+async function createAndStartContainer(
   task: DockerTask,
   described: TaskContainer,
   signal: AbortSignal,
   onPrepared: () => void,
 ): Promise<Pick<RunningContainer, 'id' | 'jobOutput'>> {
-  const { docker, spec, life } = task;
+  const { docker, spec, lifetime } = task;
   // Swarm looks for the container at the task's first status update, so that is only sent now. If the engine rejects
   // the request, the failure still follows that update.
-  const id = await createContainer(docker, spec.containerId, described, signal).finally(onPrepared);
+  const id = await createTaskContainer(docker, spec.containerId, described, signal).finally(onPrepared);
   signal.throwIfAborted();
   const { launchTimeoutMs } = docker.flags;
-  const attach = () => docker.engine.attach(id, life.signal);
+  const attach = () => docker.engine.attach(id, lifetime.signal);
   const job = isJobTask(spec.task) && {
-    jobOutput: copyJobOutput(await whileAway(attach, signal, launchTimeoutMs), spec.directory),
+    jobOutput: copyJobOutput(await retryWhileEngineDown(attach, signal, launchTimeoutMs), spec.directory),
   };
-  await whileAway(() => docker.engine.start(id), signal, launchTimeoutMs);
+  await retryWhileEngineDown(() => docker.engine.start(id), signal, launchTimeoutMs);
   return { id, ...job };
 }
 
 /** Converts an error to the message that upstream reports when `docker run` fails in this way. */
-async function inWordsOfDocker({ directory }: TaskSpec, error: unknown): Promise<ExecutorError> {
+async function toDockerRunError({ directory }: TaskSpec, error: unknown): Promise<ExecutorError> {
   const message = messageOf(error);
   if (!(error instanceof EngineError)) return new ExecutorError(`Failed to run docker container: ${message}`);
-  await noteInSandbox(directory, `docker: Error response from daemon: ${message}.`);
-  return new ExecutorError(`Container exited with status ${exitCodeOf(message)}: ${message}`);
+  await appendToSandboxStderr(directory, `docker: Error response from daemon: ${message}.`);
+  return new ExecutorError(`Container exited with status ${toDockerRunExitCode(message)}: ${message}`);
 }
 
-function labelsOf({ docker, spec }: DockerTask, sizes: LogSizes): Record<string, string> {
+function buildLabels({ docker, spec }: DockerTask, sizes: LogSizes): Record<string, string> {
   return {
     ...docker.ownLabels,
     [taskLabels.agent]: docker.agentId(),

@@ -1,28 +1,28 @@
 import type { NetworkInfo } from '../../../protocols/mesos/types.ts';
-import type { Cancel, Clock } from '../../../support/clock.ts';
-import type { Logger } from '../../../support/logger.ts';
-import type { Network } from '../../../support/network.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Network } from '../../../support/net/network.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
 import type { DockerFlags } from '../flags.ts';
 import type { TaskEnd } from '../tasks/lifecycle.ts';
 import type { TaskTools } from '../tasks/prepare.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
-import type { ContainerInspect, Engine } from './engine.ts';
+import type { AgentDockerClient, ContainerInspect } from './engine.ts';
 import type { Forwarder } from './forward.ts';
-import type { Images } from './images.ts';
+import type { ImagePuller } from './images.ts';
 import type { JobOutput } from './job-output.ts';
 import type { LogFollower, LogSizes } from './logs.ts';
 import type { TaskNetwork } from './network.ts';
-import type { Placement } from './placement.ts';
+import type { NodePlacement } from './placement.ts';
 import type { ContainerWatch } from './watch.ts';
 
 /** What an agent needs to run tasks as containers. */
 export interface DockerTools {
-  engine: Engine;
+  engine: AgentDockerClient;
   watch: ContainerWatch;
   clock: Clock;
   network: Network;
   log: Logger;
-  placement: Placement;
+  placement: NodePlacement;
   /** The address of the agent and its node. */
   ip: string;
   /** The id is known once the agent has registered. */
@@ -32,7 +32,7 @@ export interface DockerTools {
   ownLabels: Readonly<Record<string, string>>;
   nameOf(containerId: string): string;
   /** Pulls the image if it is missing. @throws Error with a message for the task's status */
-  fetchImage: Images['fetch'];
+  fetchImage: ImagePuller['fetch'];
   /** Networks of task groups, by the ids of their executors. */
   readonly groups: Map<string, GroupNetwork>;
   /** Removes an ended container after `docker_remove_delay`. */
@@ -48,7 +48,7 @@ export interface GroupNetwork {
   /** Resolves when containers can join it; rejects with an error whose message is for their statuses. */
   readonly opened: Promise<OpenNetwork>;
   /** This is aborted when the network is no longer needed, or the agent stops. */
-  readonly life: AbortController;
+  readonly lifetime: AbortController;
   /** This is aborted when the container that holds the network has ended unexpectedly. */
   readonly lost: AbortController;
   members: number;
@@ -73,7 +73,7 @@ export interface DockerTask {
   /** The container's name. */
   readonly name: string;
   /** This is aborted when the task has ended, or the agent stops. */
-  readonly life: AbortController;
+  readonly lifetime: AbortController;
   readonly onEnd: (end: TaskEnd) => void;
   /** Undefined unless its group has a network of its own. */
   group: GroupNetwork | undefined;

@@ -1,6 +1,6 @@
-import { createBackoff } from '../../../support/backoff.ts';
-import type { Cancel, Clock } from '../../../support/clock.ts';
-import type { Engine } from './engine.ts';
+import { createBackoff } from '../../../support/async/backoff.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
+import type { AgentDockerClient } from './engine.ts';
 
 /** Watches containers by the engine's stream of events. All containers of an agent share one connection. */
 export interface ContainerWatch {
@@ -18,7 +18,7 @@ const reconnectPolicy = { firstMs: 100, maxMs: 1000 };
 
 /** @param labels of all containers of this agent; the stream is only open while something is watched */
 export function createContainerWatch(
-  engine: Engine,
+  engine: AgentDockerClient,
   labels: Readonly<Record<string, string>>,
   clock: Clock,
 ): ContainerWatch {

@@ -1,29 +1,29 @@
 import type { ServerResponse } from 'node:http';
-import { acceptedEncoding, readCall, requireMethod } from '../../../protocols/mesos/api-content.ts';
+import { negotiateEncoding, readCall, requireMethod } from '../../../protocols/mesos/api-content.ts';
 import { openRecordStream } from '../../../protocols/mesos/record-stream.ts';
 import type { ExecutorCall, TaskStatus } from '../../../protocols/mesos/types.ts';
-import { uuidProblem } from '../../../protocols/mesos/uuid.ts';
-import { type HttpAnswer, HttpError, type HttpRequest, handled } from '../../../support/http-server.ts';
+import { validateStatusUuid } from '../../../protocols/mesos/uuid.ts';
+import { HttpError, type HttpRequest, type HttpResult, handled } from '../../../support/http/server.ts';
 import { type Agent, sendToMaster } from '../agent.ts';
 import type { AgentExecutor, AgentRecords } from '../records.ts';
-import { subscribe, takeUpdate } from './custom-executors.ts';
+import { handleExecutorUpdate, subscribeExecutor } from './custom-executors.ts';
 
 /**
  * POST /api/v1/executor. Source: include/mesos/v1/executor/executor.proto and src/slave/http.cpp of Apache Mesos.
  */
-export async function executorApi(
+export async function handleExecutorCall(
   request: HttpRequest,
   response: ServerResponse,
   agent: Agent,
-): Promise<HttpAnswer | typeof handled> {
+): Promise<HttpResult | typeof handled> {
   requireMethod(request, 'POST');
   const call = await readCall<ExecutorCall>(request, 'executor.Call');
-  if (call.type === undefined || call.type === 'UNKNOWN') throw invalid("Expecting 'type' to be present");
-  const encoding = call.type === 'SUBSCRIBE' ? acceptedEncoding(request, 'executor.Event') : undefined;
+  if (call.type === undefined || call.type === 'UNKNOWN') throw createValidationError("Expecting 'type' to be present");
+  const encoding = call.type === 'SUBSCRIBE' ? negotiateEncoding(request, 'executor.Event') : undefined;
   const executor = findCaller(agent.journal.records, call);
   if (encoding) {
-    if (!call.subscribe) throw invalid("Expecting 'subscribe' to be present");
-    subscribe(agent, executor, call.subscribe, {
+    if (!call.subscribe) throw createValidationError("Expecting 'subscribe' to be present");
+    subscribeExecutor(agent, executor, call.subscribe, {
       open: (onClose) => openRecordStream(response, encoding, {}, onClose),
     });
     return handled;
@@ -31,11 +31,11 @@ export async function executorApi(
   if (!agent.executors.get(executor)?.stream) throw new HttpError(403, 'Executor is not subscribed');
   switch (call.type) {
     case 'UPDATE':
-      if (!call.update) throw invalid("Expecting 'update' to be present");
-      takeUpdate(agent, executor, checkedStatus(call, call.update.status));
+      if (!call.update) throw createValidationError("Expecting 'update' to be present");
+      handleExecutorUpdate(agent, executor, validateStatus(call, call.update.status));
       return { status: 202, body: '' };
     case 'MESSAGE':
-      if (!call.message) throw invalid("Expecting 'message' to be present");
+      if (!call.message) throw createValidationError("Expecting 'message' to be present");
       sendToMaster(agent, {
         type: 'MESSAGE',
         framework_id: call.framework_id,
@@ -49,24 +49,27 @@ export async function executorApi(
 }
 
 /** Validates a status update, with the upstream agent's error messages. @throws HttpError */
-function checkedStatus(call: ExecutorCall, status: TaskStatus): TaskStatus {
+function validateStatus(call: ExecutorCall, status: TaskStatus): TaskStatus {
   const { uuid, executor_id, source, state } = status;
   const [own, sender] = [
     call.executor_id.value,
     `executor ${call.executor_id.value} of framework ${call.framework_id.value}`,
   ];
-  if (uuid === undefined) throw invalid("Expecting 'uuid' to be present");
-  const problem = uuidProblem(uuid);
-  if (problem !== undefined) throw invalid(problem);
+  if (uuid === undefined) throw createValidationError("Expecting 'uuid' to be present");
+  const problem = validateStatusUuid(uuid);
+  if (problem !== undefined) throw createValidationError(problem);
   if (executor_id && executor_id.value !== own)
-    throw invalid(`ExecutorID in Call: ${own} does not match ExecutorID in TaskStatus: ${executor_id.value}`);
+    throw createValidationError(
+      `ExecutorID in Call: ${own} does not match ExecutorID in TaskStatus: ${executor_id.value}`,
+    );
   if (source !== 'SOURCE_EXECUTOR')
-    throw invalid(`Received Call from ${sender} with invalid source, expecting 'SOURCE_EXECUTOR'`);
-  if (state === 'TASK_STAGING') throw invalid(`Received TASK_STAGING from ${sender} which is not allowed`);
+    throw createValidationError(`Received Call from ${sender} with invalid source, expecting 'SOURCE_EXECUTOR'`);
+  if (state === 'TASK_STAGING')
+    throw createValidationError(`Received TASK_STAGING from ${sender} which is not allowed`);
   return status;
 }
 
-function invalid(why: string): HttpError {
+function createValidationError(why: string): HttpError {
   return new HttpError(400, `Failed to validate executor::Call: ${why}`);
 }
 

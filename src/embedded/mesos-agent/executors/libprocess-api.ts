@@ -1,5 +1,10 @@
 import type { ServerResponse } from 'node:http';
-import { formatProcess, linkProcess, type Process, senderOf } from '../../../protocols/mesos/libprocess.ts';
+import {
+  acceptSender,
+  connectToProcess,
+  formatLibprocessPid,
+  type LibprocessPid,
+} from '../../../protocols/mesos/libprocess.ts';
 import { fromProtobuf, ProtobufError, toProtobuf } from '../../../protocols/mesos/protobuf-form.ts';
 import type { RecordStream } from '../../../protocols/mesos/record-stream.ts';
 import type {
@@ -18,27 +23,27 @@ import type {
   InternalStatusUpdateMessage,
   TaskStatus,
 } from '../../../protocols/mesos/types.ts';
-import type { HttpAnswer, HttpRequest } from '../../../support/http-server.ts';
-import { type Agent, agentPid, sendToMaster } from '../agent.ts';
+import type { HttpRequest, HttpResult } from '../../../support/http/server.ts';
+import { type Agent, getAgentPid, sendToMaster } from '../agent.ts';
 import { type AgentExecutor, type AgentRecords, findExecutor } from '../records.ts';
-import { subscribe, takeUpdate, tellCustom } from './custom-executors.ts';
+import { handleExecutorUpdate, sendToCustomExecutor, subscribeExecutor } from './custom-executors.ts';
 
 /**
  * The API for executors with libmesos' driver, or another that uses libprocess: the same as the HTTP API, but with
  * messages in both directions, each over a connection of its own. Invalid messages are ignored. Source:
  * src/exec/exec.cpp, src/messages/messages.proto and src/slave/slave.cpp of Apache Mesos.
  */
-export async function executorMessage(
+export async function handleExecutorMessage(
   request: HttpRequest,
   response: ServerResponse,
   agent: Agent,
-): Promise<HttpAnswer> {
-  const sender = senderOf(request, response);
+): Promise<HttpResult> {
+  const sender = acceptSender(request, response);
   const { name = '' } = request.params;
-  const take = Object.hasOwn(takers, name) ? takers[name] : undefined;
+  const handle = Object.hasOwn(handlers, name) ? handlers[name] : undefined;
   const body = await request.body();
   try {
-    if (sender) take?.(body, { agent, sender });
+    if (sender) handle?.(body, { agent, sender });
   } catch (error) {
     if (!(error instanceof ProtobufError)) throw error;
   }
@@ -47,39 +52,39 @@ export async function executorMessage(
 
 interface Received {
   agent: Agent;
-  sender: Process;
+  sender: LibprocessPid;
 }
 
-const takers: Readonly<Record<string, (body: Buffer, received: Received) => void>> = {
-  ...taker<InternalRegisterExecutorMessage>('RegisterExecutorMessage', (message, received) =>
+const handlers: Readonly<Record<string, (body: Buffer, received: Received) => void>> = {
+  ...defineHandler<InternalRegisterExecutorMessage>('RegisterExecutorMessage', (message, received) =>
     register(received, message, false),
   ),
-  ...taker<InternalReregisterExecutorMessage>('ReregisterExecutorMessage', (message, received) =>
+  ...defineHandler<InternalReregisterExecutorMessage>('ReregisterExecutorMessage', (message, received) =>
     register(received, message, true, message.updates),
   ),
-  ...taker<InternalStatusUpdateMessage>('StatusUpdateMessage', ({ update }, { agent }) => {
+  ...defineHandler<InternalStatusUpdateMessage>('StatusUpdateMessage', ({ update }, { agent }) => {
     const { framework_id, executor_id } = update;
-    const executor = executor_id && find(agent.journal.records, { framework_id, executor_id });
-    if (executor) takeUpdate(agent, executor, statusOf(update));
+    const executor = executor_id && findCustomExecutor(agent.journal.records, { framework_id, executor_id });
+    if (executor) handleExecutorUpdate(agent, executor, statusOf(update));
   }),
-  ...taker<InternalExecutorToFrameworkMessage>(
+  ...defineHandler<InternalExecutorToFrameworkMessage>(
     'ExecutorToFrameworkMessage',
     ({ framework_id, executor_id, data }, { agent }) =>
       sendToMaster(agent, { type: 'MESSAGE', framework_id, executor_id, data }),
   ),
   // Schedulers' drivers send this directly to the agent, once they know its address.
-  ...taker<InternalFrameworkToExecutorMessage>('FrameworkToExecutorMessage', (message, { agent }) => {
-    const executor = find(agent.journal.records, message);
-    if (executor) tellCustom(agent, executor, { type: 'MESSAGE', message: { data: message.data } });
+  ...defineHandler<InternalFrameworkToExecutorMessage>('FrameworkToExecutorMessage', (message, { agent }) => {
+    const executor = findCustomExecutor(agent.journal.records, message);
+    if (executor) sendToCustomExecutor(agent, executor, { type: 'MESSAGE', message: { data: message.data } });
   }),
 };
 
-function taker<T>(name: string, take: (message: T, received: Received) => void) {
-  const read = (body: Buffer, received: Received) => take(fromProtobuf<T>(`internal.${name}`, body), received);
+function defineHandler<T>(name: string, handle: (message: T, received: Received) => void) {
+  const read = (body: Buffer, received: Received) => handle(fromProtobuf<T>(`internal.${name}`, body), received);
   return { [name]: read };
 }
 
-function find(
+function findCustomExecutor(
   records: AgentRecords,
   { framework_id, executor_id }: InternalRegisterExecutorMessage,
 ): AgentExecutor | undefined {
@@ -94,27 +99,31 @@ function statusOf({ status, uuid, timestamp }: InternalStatusUpdate): TaskStatus
 function register(
   { agent, sender }: Received,
   message: InternalRegisterExecutorMessage,
-  again: boolean,
+  isReregistration: boolean,
   updates: readonly InternalStatusUpdate[] = [],
 ): void {
   const { records } = agent.journal;
   const { network } = agent.context;
-  const from = agentPid(agent);
-  const executor = find(records, message);
+  const from = getAgentPid(agent);
+  const executor = findCustomExecutor(records, message);
   const agent_id = records.agent?.id;
   if (!executor || !agent_id) {
     // An unknown executor is shut down, since it would wait for a task forever.
-    const link = linkProcess(network, sender, from, () => {});
-    link.send(...write<InternalShutdownExecutorMessage>('ShutdownExecutorMessage', {}));
+    const link = connectToProcess(network, sender, from, () => {});
+    link.send(...encodeMessage<InternalShutdownExecutorMessage>('ShutdownExecutorMessage', {}));
     link.end();
     return;
   }
   const unacknowledged_updates = updates.map((update) => ({ status: statusOf(update) }));
   const open = (onClose: () => void): RecordStream => {
-    const link = linkProcess(network, sender, from, onClose);
+    const link = connectToProcess(network, sender, from, onClose);
     return {
       send(event) {
-        const converted = toMessage(event as ExecutorEvent, { executor, agentId: agent_id.value, again });
+        const converted = toMessage(event as ExecutorEvent, {
+          executor,
+          agentId: agent_id.value,
+          again: isReregistration,
+        });
         if (converted) link.send(...converted);
       },
       end: link.end,
@@ -124,35 +133,38 @@ function register(
       },
     };
   };
-  subscribe(agent, executor, { unacknowledged_updates }, { open, driver: formatProcess(sender) });
+  subscribeExecutor(agent, executor, { unacknowledged_updates }, { open, driver: formatLibprocessPid(sender) });
 }
 
-type Written = [name: string, body: Buffer];
+type EncodedMessage = [name: string, body: Buffer];
 
-function write<T extends object>(name: string, message: T): Written {
+function encodeMessage<T extends object>(name: string, message: T): EncodedMessage {
   return [`mesos.internal.${name}`, toProtobuf(`internal.${name}`, message)];
 }
 
 /** Converts an event of the HTTP API to a libprocess message. Returns undefined for events that drivers don't know. */
 function toMessage(
   event: ExecutorEvent,
-  { executor, agentId, again }: { executor: AgentExecutor; agentId: string; again: boolean },
-): Written | undefined {
+  { executor, agentId, again: isReregistration }: { executor: AgentExecutor; agentId: string; again: boolean },
+): EncodedMessage | undefined {
   const agent_id = { value: agentId };
   const framework_id = { value: executor.frameworkId };
   const { executor_id } = executor.info;
   switch (event.type) {
     case 'SUBSCRIBED': {
       const { executor_info, framework_info, agent_info } = event.subscribed;
-      if (again)
-        return write<InternalExecutorReregisteredMessage>('ExecutorReregisteredMessage', { agent_id, agent_info });
+      if (isReregistration)
+        return encodeMessage<InternalExecutorReregisteredMessage>('ExecutorReregisteredMessage', {
+          agent_id,
+          agent_info,
+        });
       const registered = { executor_info, framework_id, framework_info, agent_id, agent_info };
-      return write<InternalExecutorRegisteredMessage>('ExecutorRegisteredMessage', registered);
+      return encodeMessage<InternalExecutorRegisteredMessage>('ExecutorRegisteredMessage', registered);
     }
     case 'LAUNCH': {
       // Old drivers require all fields, but only use the task.
       const framework = { user: '', name: '' };
-      return write<InternalRunTaskMessage>('RunTaskMessage', {
+      return encodeMessage<InternalRunTaskMessage>('RunTaskMessage', {
         framework_id,
         framework,
         pid: '',
@@ -160,22 +172,22 @@ function toMessage(
       });
     }
     case 'KILL':
-      return write<InternalKillTaskMessage>('KillTaskMessage', { framework_id, ...event.kill });
+      return encodeMessage<InternalKillTaskMessage>('KillTaskMessage', { framework_id, ...event.kill });
     case 'ACKNOWLEDGED':
-      return write<InternalStatusUpdateAcknowledgementMessage>('StatusUpdateAcknowledgementMessage', {
+      return encodeMessage<InternalStatusUpdateAcknowledgementMessage>('StatusUpdateAcknowledgementMessage', {
         agent_id,
         framework_id,
         ...event.acknowledged,
       });
     case 'MESSAGE':
-      return write<InternalFrameworkToExecutorMessage>('FrameworkToExecutorMessage', {
+      return encodeMessage<InternalFrameworkToExecutorMessage>('FrameworkToExecutorMessage', {
         agent_id,
         framework_id,
         executor_id,
         ...event.message,
       });
     case 'SHUTDOWN':
-      return write<InternalShutdownExecutorMessage>('ShutdownExecutorMessage', { executor_id, framework_id });
+      return encodeMessage<InternalShutdownExecutorMessage>('ShutdownExecutorMessage', { executor_id, framework_id });
     default:
       return undefined;
   }

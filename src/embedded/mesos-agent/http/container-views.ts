@@ -1,8 +1,8 @@
 import type { ContainerStatus } from '../../../protocols/mesos/types.ts';
 import type { Agent } from '../agent.ts';
-import { type AgentExecutor, executorsOf, isDone } from '../records.ts';
+import { type AgentExecutor, isTaskTerminal, iterateExecutors } from '../records.ts';
 import { runsInDocker } from '../tasks/tasks.ts';
-import { type ContainerStatistics, statisticsOf } from './statistics.ts';
+import { type ContainerStatistics, measureExecutorUsage } from './statistics.ts';
 
 /** A container as /containers shows it. */
 export interface ContainerView {
@@ -16,13 +16,13 @@ export interface ContainerView {
 }
 
 /** The containers of all running executors, with their use of resources. */
-export async function containerViews(agent: Agent): Promise<ContainerView[]> {
+export async function listContainerViews(agent: Agent): Promise<ContainerView[]> {
   const { tools, journal, context } = agent;
   const processes = await tools.scans.scan();
-  const living = [...executorsOf(journal.records)].filter((executor) => executor.endedAt === undefined);
+  const running = [...iterateExecutors(journal.records)].filter((executor) => executor.endedAt === undefined);
   return Promise.all(
-    living.map(async (executor) => {
-      const own = statisticsOf(executor, processes, context.clock.now());
+    running.map(async (executor) => {
+      const own = measureExecutorUsage(executor, processes, context.clock.now());
       const pid = [...executor.tasks.values()].at(-1)?.statuses.at(-1)?.container_status?.executor_pid;
       return {
         container_id: executor.containerId,
@@ -30,7 +30,7 @@ export async function containerViews(agent: Agent): Promise<ContainerView[]> {
         executor_name: executor.info.name ?? '',
         framework_id: executor.frameworkId,
         source: executor.info.source ?? '',
-        statistics: (await usageInDocker(agent, executor)).reduce(addUsage, own),
+        statistics: (await fetchDockerUsage(agent, executor)).reduce(addUsage, own),
         status: {
           container_id: { value: executor.containerId },
           ...(pid === undefined ? {} : { executor_pid: pid }),
@@ -41,8 +41,8 @@ export async function containerViews(agent: Agent): Promise<ContainerView[]> {
 }
 
 /** The use of resources by tasks that run in Docker. */
-async function usageInDocker(agent: Agent, executor: AgentExecutor) {
-  const inDocker = [...executor.tasks.values()].filter((task) => runsInDocker(agent, task) && !isDone(task));
+async function fetchDockerUsage(agent: Agent, executor: AgentExecutor) {
+  const inDocker = [...executor.tasks.values()].filter((task) => runsInDocker(agent, task) && !isTaskTerminal(task));
   return Promise.all(inDocker.map(async (task) => (await agent.docker?.usage(task.containerId)) ?? {}));
 }
 

@@ -2,14 +2,14 @@
 import { constants, type Stats } from 'node:fs';
 import { type FileHandle, lstat, opendir, readFile } from 'node:fs/promises';
 import { dirname, join, normalize, relative } from 'node:path';
-import { maxReadBytes, wholeCharacters } from '../../../protocols/mesos/files.ts';
+import { lengthOfCompleteUtf8, maxReadBytes } from '../../../protocols/mesos/files.ts';
 import { taskRecordFile } from '../../../protocols/mesos/task-record.ts';
-import type { Clock } from '../../../support/clock.ts';
-import { openRegular } from '../../../support/files.ts';
-import { createLimiter } from '../../../support/limiter.ts';
+import { createLimiter } from '../../../support/async/limiter.ts';
+import { openRegularFile } from '../../../support/files/file-io.ts';
+import type { Clock } from '../../../support/time/clock.ts';
 import type { AgentExecutor, AgentFramework, AgentRecords } from '../records.ts';
 import { resolveInside } from '../sandbox/resolve-inside.ts';
-import { rewriteCount, startOf } from '../sandbox/trim.ts';
+import { getFirstKeptOffset, rewriteCount } from '../sandbox/trim.ts';
 
 /** An entry of a folder; `path` is below the requested path. */
 interface FileInfo {
@@ -37,7 +37,7 @@ export class FilesError extends Error {
 }
 
 /** Serves files below certain roots, under the same names as the upstream agent. */
-export interface Files {
+export interface SandboxFiles {
   /** The real folder or file for each virtual path. */
   roots(): Map<string, string>;
   /** Lists a folder, or only some entries if there are very many. A link out of the root is shown as a link. */
@@ -71,31 +71,31 @@ interface OpenFile {
 }
 
 /** A listing is limited, since it is built in memory and sent as one response. */
-const mostEntries = 10_000;
+const maxEntries = 10_000;
 /**
  * Node.js has four threads for file access, and ZooKeeper's log needs one. A task may have a hanging file system in its
  * sandbox, which blocks each thread that accesses it.
  */
-const mostThreads = 2;
+const maxThreads = 2;
 /** Requests that wait longer than this for a thread fail with 503. */
-const patienceMs = 5000;
+const queueTimeoutMs = 5000;
 
 /**
  * The files that the agent serves: the sandboxes of all executors it remembers, each under its real path, the same with
  * `latest`, and a short virtual one; and the agent's own log. Nothing outside of a root is ever shown, whatever links a
  * task puts into its sandbox. Source: src/files/files.cpp and slave.cpp of Apache Mesos.
  */
-export function createFiles(
+export function createSandboxFiles(
   records: AgentRecords,
   logFile: string | undefined,
-  clock: Pick<Clock, 'after' | 'patience'>,
-  limiter = createLimiter(mostThreads),
-): Files {
+  clock: Pick<Clock, 'after' | 'lagAllowanceMs'>,
+  limiter = createLimiter(maxThreads),
+): SandboxFiles {
   /** All file access goes through here; calls must not be nested. */
-  const inTurn = <T>(job: () => Promise<T>) =>
+  const withFileThread = <T>(job: () => Promise<T>) =>
     limiter(job, {
       clock,
-      ms: patienceMs + clock.patience(),
+      ms: queueTimeoutMs + clock.lagAllowanceMs(),
       error: () => new FilesError(503, 'Files cannot be read now: the file system of a sandbox does not answer.\n'),
     });
 
@@ -104,37 +104,37 @@ export function createFiles(
     if (logFile !== undefined) for (const name of ['/slave/log', '/agent/log']) map.set(name, logFile);
     for (const framework of [...records.completedFrameworks, ...records.frameworks.values()])
       for (const executor of executorsIn(framework))
-        for (const name of namesOf(executor)) map.set(name, executor.directory);
+        for (const name of listVirtualPaths(executor)) map.set(name, executor.directory);
     return map;
   };
 
   /** Finds the root by the path's prefixes, longest first, so that the cost doesn't grow with the number of roots. */
-  const resolve = async (path: string): Promise<Place> => {
+  const resolve = async (path: string): Promise<ResolvedPath> => {
     if (path === '' || path.includes('\0')) throw new FilesError(404, '');
-    const wanted = normalize(path).replace(/(.)\/+$/, '$1');
+    const requested = normalize(path).replace(/(.)\/+$/, '$1');
     const known = roots();
-    for (let at = wanted; at !== '/' && at !== '.'; at = dirname(at)) {
+    for (let at = requested; at !== '/' && at !== '.'; at = dirname(at)) {
       const root = known.get(at);
       if (root === undefined) continue;
-      const inside = relative(at, wanted);
-      return { root, inside, real: (await resolveInside(root, inside).catch(notFound)) ?? notFound() };
+      const inside = relative(at, requested);
+      return { root, inside, realPath: (await resolveInside(root, inside).catch(notFound)) ?? notFound() };
     }
     throw new FilesError(404, '');
   };
 
-  const open = async (path: string, whatFor: string) => {
-    const { real } = await resolve(path);
-    const stats = await lstat(real).catch(notFound);
-    if (stats.isDirectory()) throw new FilesError(400, `Cannot ${whatFor} a directory.\n`);
+  const open = async (path: string, operation: string) => {
+    const { realPath } = await resolve(path);
+    const stats = await lstat(realPath).catch(notFound);
+    if (stats.isDirectory()) throw new FilesError(400, `Cannot ${operation} a directory.\n`);
     // Pipes, devices and such have no content to show.
-    return { file: await openRegular(real).catch(notFound), real, size: stats.size };
+    return { file: await openRegularFile(realPath).catch(notFound), realPath, size: stats.size };
   };
 
   const read = async (path: string, offset: number | undefined, length: number) => {
-    const { file, real, size } = await open(path, 'read');
+    const { file, realPath, size } = await open(path, 'read');
     try {
       if (offset === undefined || offset >= size) return { data: Buffer.alloc(0), offset: offset ?? size, size };
-      return await readKept(file, real, offset, Math.min(length, Math.max(maxReadBytes, size - offset)));
+      return await readUntrimmed(file, realPath, offset, Math.min(length, Math.max(maxReadBytes, size - offset)));
     } finally {
       await file.close();
     }
@@ -142,18 +142,18 @@ export function createFiles(
 
   return {
     roots,
-    browse: (path) => inTurn(async () => list(await resolve(path), path)),
-    read: (path, offset, length, most = maxReadBytes) =>
-      inTurn(() => read(path, offset, Math.min(length ?? most, most))),
+    browse: (path) => withFileThread(async () => listFolder(await resolve(path), path)),
+    read: (path, offset, length, maxBytes = maxReadBytes) =>
+      withFileThread(() => read(path, offset, Math.min(length ?? maxBytes, maxBytes))),
     async open(path) {
-      const { file, real, size } = await inTurn(() => open(path, 'download'));
-      const start = startOf(real, size);
+      const { file, realPath, size } = await withFileThread(() => open(path, 'download'));
+      const start = getFirstKeptOffset(realPath, size);
       return {
         size: size - start,
         async *pages() {
           for (let at = start; at < size; ) {
-            const { data: page, offset } = await inTurn(() =>
-              readKept(file, real, at, Math.min(maxReadBytes, size - at)),
+            const { data: page, offset } = await withFileThread(() =>
+              readUntrimmed(file, realPath, at, Math.min(maxReadBytes, size - at)),
             );
             if (page.length === 0 || offset !== at) throw new Error(`${path} was truncated`);
             yield page;
@@ -167,27 +167,27 @@ export function createFiles(
 }
 
 /** @param path the requested path of the folder */
-async function list(place: Place, path: string): Promise<FileInfo[]> {
-  if (!(await lstat(place.real).catch(notFound)).isDirectory()) return [];
+async function listFolder(resolved: ResolvedPath, path: string): Promise<FileInfo[]> {
+  if (!(await lstat(resolved.realPath).catch(notFound)).isDirectory()) return [];
   const users = await readNames();
   const infos: FileInfo[] = [];
-  for await (const { name } of await opendir(place.real).catch(notFound)) {
-    if (infos.length === mostEntries) break;
+  for await (const { name } of await opendir(resolved.realPath).catch(notFound)) {
+    if (infos.length === maxEntries) break;
     if (name === taskRecordFile) continue;
     // Entries that disappear meanwhile, or are broken links, are left out.
-    const entry = await look(place, name).catch(() => undefined);
+    const entry = await statEntry(resolved, name).catch(() => undefined);
     if (entry) infos.push(toInfo(join(path, name), entry, users));
   }
   return infos.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 /** Reads from the offset on, or from the oldest output that is left. The file may be trimmed at any time. */
-async function readKept(file: FileHandle, path: string, from: number, length: number) {
+async function readUntrimmed(file: FileHandle, path: string, from: number, length: number) {
   for (let offset = from; ; ) {
     const rewrites = rewriteCount();
     const data = await readPage(file, offset, length);
     const { size } = await file.stat();
-    const start = startOf(path, size);
+    const start = getFirstKeptOffset(path, size);
     if (start <= offset && rewrites === rewriteCount()) return { data, offset, size };
     offset = Math.max(offset, start);
   }
@@ -203,24 +203,24 @@ function* executorsIn(framework: AgentFramework): Iterable<AgentExecutor> {
   yield* framework.executors.values();
 }
 
-function namesOf({ directory, frameworkId, info }: AgentExecutor): string[] {
+function listVirtualPaths({ directory, frameworkId, info }: AgentExecutor): string[] {
   const latest = join(dirname(directory), 'latest');
   const virtual = `/frameworks/${frameworkId}/executors/${info.executor_id.value}/runs/latest`;
   return [directory, latest, virtual];
 }
 
 /** A requested path, resolved to a file or folder below one of the served roots. */
-interface Place {
+interface ResolvedPath {
   root: string;
   /** The requested path, relative to the root. */
   inside: string;
   /** The real path, with resolved links. */
-  real: string;
+  realPath: string;
 }
 
 /** Returns the stats of a folder's entry. A link is only followed if it stays inside the root. */
-async function look({ root, inside, real }: Place, name: string): Promise<Stats> {
-  const stats = await lstat(join(real, name));
+async function statEntry({ root, inside, realPath }: ResolvedPath, name: string): Promise<Stats> {
+  const stats = await lstat(join(realPath, name));
   if (!stats.isSymbolicLink()) return stats;
   const target = await resolveInside(root, join(inside, name));
   return target === undefined ? stats : lstat(target);
@@ -265,7 +265,7 @@ function readNames(): Promise<Names> {
 }
 
 /** `-rw-r--r--`, `drwxr-x---`. */
-export function modeText(mode: number): string {
+export function formatFileMode(mode: number): string {
   const kinds = new Map([
     [constants.S_IFDIR, 'd'],
     [constants.S_IFLNK, 'l'],
@@ -286,6 +286,6 @@ export function modeText(mode: number): string {
  * Decodes file content as text for JSON. A character that is cut at the end of a page is left for the next page, so a
  * client that continues at the offset plus the text's length in bytes reads every byte once.
  */
-export function pageText(data: Buffer, more: boolean): string {
-  return data.toString('utf8', 0, (more && wholeCharacters(data)) || data.length);
+export function decodePage(data: Buffer, more: boolean): string {
+  return data.toString('utf8', 0, (more && lengthOfCompleteUtf8(data)) || data.length);
 }

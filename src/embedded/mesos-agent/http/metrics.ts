@@ -1,18 +1,18 @@
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
 import { scalarOf } from '../../../protocols/mesos/resources.ts';
 import type { Resource } from '../../../protocols/mesos/types.ts';
-import { type Agent, resourcesOf } from '../agent.ts';
-import { type AgentRecords, allocatedResources, executorsOf, stateOf, tasksOf } from '../records.ts';
+import { type Agent, getTotalResources } from '../agent.ts';
+import { type AgentRecords, getTaskState, iterateExecutors, iterateTasks, sumAllocatedResources } from '../records.ts';
 import { fetcherCacheBytes } from '../sandbox/fetcher.ts';
 
 /** Builds the body of GET /metrics/snapshot. Source: docs/monitoring.md of Apache Mesos, and a recorded response. */
-export function metricsView(agent: Agent): Record<string, number> {
+export function buildAgentMetrics(agent: Agent): Record<string, number> {
   const { counters, gc, context, tools } = agent;
   const { records } = agent.journal;
   const fetched = tools.fetcher.counts;
-  const executors = [...executorsOf(records)];
+  const executors = [...iterateExecutors(records)];
   const completed = [...records.frameworks.values(), ...records.completedFrameworks];
-  const inState = (state: string) => [...tasksOf(records)].filter((task) => stateOf(task) === state).length;
+  const inState = (state: string) => [...iterateTasks(records)].filter((task) => getTaskState(task) === state).length;
   const [load1 = 0, load5 = 0, load15 = 0] = loadavg();
   return {
     'containerizer/fetcher/cache_size_total_bytes': fetcherCacheBytes,
@@ -25,7 +25,7 @@ export function metricsView(agent: Agent): Record<string, number> {
     'gc/path_removals_succeeded': gc.counts.succeeded,
     'resource_provider_manager/subscribed': 0,
     'slave/container_launch_errors': counters.launchErrors,
-    ...resourceMetrics(records, resourcesOf(agent)),
+    ...resourceMetrics(records, getTotalResources(agent)),
     'slave/executor_directory_max_allowed_age_secs': gc.maxAgeMs / 1000,
     'slave/executors_preempted': 0,
     'slave/executors_registering': executors.filter((e) => e.endedAt === undefined && e.tasks.size === 0).length,
@@ -61,7 +61,7 @@ export function metricsView(agent: Agent): Record<string, number> {
 
 function resourceMetrics(records: AgentRecords, resources: readonly Resource[]): Record<string, number> {
   const metrics: Record<string, number> = {};
-  const used = allocatedResources(records);
+  const used = sumAllocatedResources(records);
   for (const name of ['cpus', 'disk', 'gpus', 'mem']) {
     for (const [suffix, revocable] of [
       ['', false],

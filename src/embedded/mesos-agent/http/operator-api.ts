@@ -1,49 +1,60 @@
 import type { ServerResponse } from 'node:http';
-import { acceptedEncoding, encodedAnswer, readCall, requireMethod } from '../../../protocols/mesos/api-content.ts';
+import {
+  buildEncodedResponse,
+  negotiateEncoding,
+  readCall,
+  requireMethod,
+} from '../../../protocols/mesos/api-content.ts';
 import { maxReadBytes } from '../../../protocols/mesos/files.ts';
 import { type AgentCall, type AgentCallType, type ExecutorInfo, isTerminal } from '../../../protocols/mesos/types.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
-import { type HttpAnswer, HttpError, type HttpRequest, type handled } from '../../../support/http-server.ts';
-import { type Agent, registeredInfo } from '../agent.ts';
-import { type AgentExecutor, type AgentFramework, type AgentRecords, type AgentTask, stateOf } from '../records.ts';
-import { containerViews } from './container-views.ts';
-import { type Files, FilesError } from './files.ts';
-import { metricsView } from './metrics.ts';
+import { HttpError, type HttpRequest, type HttpResult, type handled } from '../../../support/http/server.ts';
+import { type Agent, getRegisteredAgentInfo } from '../agent.ts';
+import {
+  type AgentExecutor,
+  type AgentFramework,
+  type AgentRecords,
+  type AgentTask,
+  getTaskState,
+} from '../records.ts';
+import { listContainerViews } from './container-views.ts';
+import { FilesError, type SandboxFiles } from './files.ts';
+import { buildAgentMetrics } from './metrics.ts';
 import type { Sessions } from './sessions.ts';
 
 interface OperatorContext {
   agent: Agent;
-  files: Files;
+  files: SandboxFiles;
   sessions: Sessions;
 }
 
 /** POST /api/v1. Source: include/mesos/v1/agent/agent.proto and src/slave/http.cpp of Apache Mesos. */
-export async function operatorApi(
+export async function handleAgentOperatorCall(
   request: HttpRequest,
   response: ServerResponse,
   context: OperatorContext,
-): Promise<HttpAnswer | typeof handled> {
+): Promise<HttpResult | typeof handled> {
   requireMethod(request, 'POST');
   const { sessions } = context;
   if (/^application\/recordio\b/i.test(request.headers['content-type'] ?? '')) return sessions.attachInput(request);
   const call = await readCall<AgentCall>(request, 'agent.Call');
   const { type } = call;
-  if (type === undefined || type === 'UNKNOWN') throw missing('type');
+  if (type === undefined || type === 'UNKNOWN') throw createMissingFieldError('type');
   const payload = type.toLowerCase() as Exclude<keyof AgentCall, 'type'>;
-  if (needPayload.has(type) && !call[payload]) throw missing(payload);
-  const listener = () => ({ response, encoding: acceptedEncoding(request, 'agent.ProcessIO', 'Message-Accept') });
+  if (needPayload.has(type) && !call[payload]) throw createMissingFieldError(payload);
+  const listener = () => ({ response, encoding: negotiateEncoding(request, 'agent.ProcessIO', 'Message-Accept') });
   if (type === 'LAUNCH_NESTED_CONTAINER_SESSION')
     return sessions.launch(call.launch_nested_container_session!, listener());
   if (type === 'ATTACH_CONTAINER_OUTPUT') return sessions.attachOutput(call.attach_container_output!, listener());
   if (type === 'ATTACH_CONTAINER_INPUT')
     throw new HttpError(415, "Expecting 'Content-Type' to be application/recordio");
-  const answer = answers[type];
-  const encoding = acceptedEncoding(request, 'agent.Response');
-  if (!answer) throw new HttpError(501, `The call ${type} is not implemented by this agent`);
-  return encodedAnswer(encoding, { type, [payload]: await answer(call, context) });
+  const handler = handlers[type];
+  const encoding = negotiateEncoding(request, 'agent.Response');
+  if (!handler) throw new HttpError(501, `The call ${type} is not implemented by this agent`);
+  return buildEncodedResponse(encoding, { type, [payload]: await handler(call, context) });
 }
 
-type Answer = (call: AgentCall, context: OperatorContext) => object | Promise<object>;
+type CallHandler = (call: AgentCall, context: OperatorContext) => object | Promise<object>;
 
 const needPayload: ReadonlySet<AgentCallType> = new Set([
   'GET_METRICS',
@@ -59,32 +70,32 @@ const needPayload: ReadonlySet<AgentCallType> = new Set([
  * The handlers of calls with a single response. Calls without a handler need containers of their own, and get status
  * 501.
  */
-const answers: Readonly<Partial<Record<AgentCallType, Answer>>> = {
+const handlers: Readonly<Partial<Record<AgentCallType, CallHandler>>> = {
   WAIT_NESTED_CONTAINER: (call, { sessions }) => sessions.wait(call.wait_nested_container!),
   WAIT_CONTAINER: (call, { sessions }) => sessions.wait(call.wait_container!),
   GET_HEALTH: () => ({ healthy: true }),
   GET_VERSION: () => ({ version_info: versionInfo }),
   GET_FLAGS: (_call, { agent }) => ({
-    flags: Object.entries(agent.flags.shown).map(([name, value]) => ({ name, value })),
+    flags: Object.entries(agent.flags.formatted).map(([name, value]) => ({ name, value })),
   }),
   GET_METRICS: (_call, { agent }) => ({
-    metrics: Object.entries(metricsView(agent)).map(([name, value]) => ({ name, value })),
+    metrics: Object.entries(buildAgentMetrics(agent)).map(([name, value]) => ({ name, value })),
   }),
   GET_LOGGING_LEVEL: () => ({ level: 0 }),
   GET_OPERATIONS: () => ({}),
   GET_RESOURCE_PROVIDERS: () => ({}),
-  GET_AGENT: (_call, { agent }) => ({ agent_info: registeredInfo(agent) }),
-  GET_FRAMEWORKS: (_call, { agent }) => frameworks(agent.journal.records),
-  GET_EXECUTORS: (_call, { agent }) => executors(agent.journal.records),
-  GET_TASKS: (_call, { agent }) => tasks(agent.journal.records),
+  GET_AGENT: (_call, { agent }) => ({ agent_info: getRegisteredAgentInfo(agent) }),
+  GET_FRAMEWORKS: (_call, { agent }) => listFrameworks(agent.journal.records),
+  GET_EXECUTORS: (_call, { agent }) => listExecutors(agent.journal.records),
+  GET_TASKS: (_call, { agent }) => listTasks(agent.journal.records),
   GET_STATE: (_call, { agent }) => ({
-    get_tasks: tasks(agent.journal.records),
-    get_executors: executors(agent.journal.records),
-    get_frameworks: frameworks(agent.journal.records),
+    get_tasks: listTasks(agent.journal.records),
+    get_executors: listExecutors(agent.journal.records),
+    get_frameworks: listFrameworks(agent.journal.records),
   }),
   async GET_CONTAINERS(_call, { agent }) {
     return {
-      containers: (await containerViews(agent)).map((container) => ({
+      containers: (await listContainerViews(agent)).map((container) => ({
         framework_id: { value: container.framework_id },
         executor_id: { value: container.executor_id },
         executor_name: container.executor_name,
@@ -95,7 +106,7 @@ const answers: Readonly<Partial<Record<AgentCallType, Answer>>> = {
     };
   },
   async LIST_FILES({ list_files }, { files }) {
-    const infos = await files.browse(list_files!.path).catch(refused);
+    const infos = await files.browse(list_files!.path).catch(rethrowAsHttpError);
     return {
       file_infos: infos.map(({ mtime, ...info }) => ({ ...info, mtime: { nanoseconds: mtime * 1e9 } })),
     };
@@ -103,7 +114,7 @@ const answers: Readonly<Partial<Record<AgentCallType, Answer>>> = {
   async READ_FILE({ read_file }, { files }) {
     const { path, offset, length } = read_file!;
     if (offset < 0 || (length ?? 0) < 0) throw new HttpError(400, 'Negative offset or length');
-    const { size, ...page } = await files.read(path, offset, length).catch(refused);
+    const { size, ...page } = await files.read(path, offset, length).catch(rethrowAsHttpError);
     // This response can't name another offset, so trimmed output is sent as zeros, as it is in the file.
     const dropped = Math.min(page.offset - offset, length ?? maxReadBytes, maxReadBytes);
     const data = page.offset > offset ? Buffer.alloc(dropped) : page.data;
@@ -111,69 +122,69 @@ const answers: Readonly<Partial<Record<AgentCallType, Answer>>> = {
   },
 };
 
-function missing(name: string): HttpError {
+function createMissingFieldError(name: string): HttpError {
   return new HttpError(400, `Failed to validate agent::Call: Expecting '${name}' to be present`);
 }
 
-function refused(error: unknown): never {
+function rethrowAsHttpError(error: unknown): never {
   if (error instanceof FilesError) throw new HttpError(error.status, error.message);
   throw error;
 }
 
-function frameworks(records: AgentRecords): object {
+function listFrameworks(records: AgentRecords): object {
   const info = (framework: AgentFramework) => ({ framework_info: framework.info });
-  return lists({
+  return omitEmptyLists({
     frameworks: [...records.frameworks.values()].map(info),
     completed_frameworks: records.completedFrameworks.map(info),
   });
 }
 
-function executors(records: AgentRecords): object {
+function listExecutors(records: AgentRecords): object {
   const all = [...records.frameworks.values(), ...records.completedFrameworks];
   const info = (executor: AgentExecutor) => ({ executor_info: withoutSecrets(executor.info) });
-  return lists({
+  return omitEmptyLists({
     executors: all.flatMap((framework) => [...framework.executors.values()].map(info)),
     completed_executors: all.flatMap((framework) => framework.completedExecutors.map(info)),
   });
 }
 
 /** Protobuf's JSON omits empty lists of messages, and so do the recorded responses. */
-function lists(all: Record<string, object[]>): object {
+function omitEmptyLists(all: Record<string, object[]>): object {
   return Object.fromEntries(Object.entries(all).filter(([, list]) => list.length > 0));
 }
 
 function withoutSecrets(info: ExecutorInfo): ExecutorInfo {
   const variables = info.command?.environment?.variables;
   if (!variables?.some((variable) => variable.secret?.value)) return info;
-  const shown = variables.map((variable) => {
+  const redacted = variables.map((variable) => {
     if (!variable.secret?.value) return variable;
     const { value: _hidden, ...secret } = variable.secret;
     return { ...variable, secret };
   });
-  return { ...info, command: { ...info.command, environment: { variables: shown } } };
+  return { ...info, command: { ...info.command, environment: { variables: redacted } } };
 }
 
-function tasks(records: AgentRecords): object {
+function listTasks(records: AgentRecords): object {
   const all = [...records.frameworks.values(), ...records.completedFrameworks].flatMap((framework) => [
     ...framework.completedExecutors,
     ...framework.executors.values(),
   ]);
   const known = all.flatMap((executor) => [...executor.tasks.values()].map((task) => ({ task, executor })));
   const of = (fits: (task: AgentTask) => boolean) =>
-    known.filter(({ task }) => fits(task)).map(({ task, executor }) => taskMessage(task, executor, records));
+    known.filter(({ task }) => fits(task)).map(({ task, executor }) => toTaskMessage(task, executor, records));
   return {
     pending_tasks: [],
-    queued_tasks: of((task) => stateOf(task) === 'TASK_STAGING'),
-    launched_tasks: of((task) => stateOf(task) !== 'TASK_STAGING' && !isTerminal(stateOf(task))),
-    terminated_tasks: of((task) => isTerminal(stateOf(task))),
+    queued_tasks: of((task) => getTaskState(task) === 'TASK_STAGING'),
+    launched_tasks: of((task) => getTaskState(task) !== 'TASK_STAGING' && !isTerminal(getTaskState(task))),
+    terminated_tasks: of((task) => isTerminal(getTaskState(task))),
     completed_tasks: all.flatMap((executor) =>
-      executor.completedTasks.map((task) => taskMessage(task, executor, records)),
+      executor.completedTasks.map((task) => toTaskMessage(task, executor, records)),
     ),
   };
 }
 
 /** A task as the protobuf message `Task`, which doesn't have its command. */
-function taskMessage(task: AgentTask, executor: AgentExecutor, records: AgentRecords): object {
+function toTaskMessage(task: AgentTask, executor: AgentExecutor, records: AgentRecords): object {
   const { info, statuses } = task;
   const { labels, discovery, container, health_check, check, kill_policy, max_completion_time } = info;
   const last = statuses.at(-1);
@@ -184,16 +195,16 @@ function taskMessage(task: AgentTask, executor: AgentExecutor, records: AgentRec
     framework_id: { value: task.frameworkId },
     ...(executor.kind === 'command' ? {} : { executor_id: { value: task.executorId } }),
     agent_id: { value: records.agent?.id.value ?? '' },
-    state: stateOf(task),
+    state: getTaskState(task),
     resources: info.resources ?? [],
     statuses,
     ...(last ? { status_update_state: last.state } : {}),
     ...(pending?.uuid === undefined ? {} : { status_update_uuid: pending.uuid }),
-    ...present({ labels, discovery, container, health_check, check, kill_policy, max_completion_time }),
+    ...omitUndefined({ labels, discovery, container, health_check, check, kill_policy, max_completion_time }),
     ...(info.command?.user === undefined ? {} : { user: info.command.user }),
   };
 }
 
-function present(members: Record<string, unknown>): Record<string, unknown> {
+function omitUndefined(members: Record<string, unknown>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined));
 }

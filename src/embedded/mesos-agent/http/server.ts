@@ -4,123 +4,142 @@ import { pipeline } from 'node:stream/promises';
 import { endedSandboxesPath } from '../../../protocols/budgets.ts';
 import { maxRawReadBytes, rawRead } from '../../../protocols/mesos/files.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
-import { readSettings } from '../../../protocols/server-settings.ts';
+import { readServerSettings } from '../../../protocols/server-settings.ts';
 import {
   createHttpServer,
-  type HttpAnswer,
   type HttpHandler,
   type HttpRequest,
+  type HttpResult,
   type HttpServer,
   handled,
   type Route,
-} from '../../../support/http-server.ts';
+} from '../../../support/http/server.ts';
 import type { Agent } from '../agent.ts';
-import { executorApi } from '../executors/http-api.ts';
-import { executorMessage } from '../executors/libprocess-api.ts';
+import { handleExecutorCall } from '../executors/http-api.ts';
+import { handleExecutorMessage } from '../executors/libprocess-api.ts';
 import type { AgentFlags } from '../flags.ts';
 import { runsInDocker } from '../tasks/tasks.ts';
 import { trashRoutes } from '../trash/routes.ts';
-import { type ContainerView, containerViews } from './container-views.ts';
-import { createFiles, type Files, FilesError, modeText, pageText } from './files.ts';
+import { type ContainerView, listContainerViews } from './container-views.ts';
+import { createSandboxFiles, decodePage, FilesError, formatFileMode, type SandboxFiles } from './files.ts';
 import { lastLineRoute } from './last-line.ts';
-import { metricsView } from './metrics.ts';
-import { operatorApi } from './operator-api.ts';
+import { buildAgentMetrics } from './metrics.ts';
+import { handleAgentOperatorCall } from './operator-api.ts';
 import { createSessions, type Sessions } from './sessions.ts';
-import { stateView } from './state-view.ts';
+import { buildAgentState } from './state-view.ts';
+
+/** Routes of the process `slave(1)`, whose name may be omitted. */
+const agentPath = (path: string) => new RegExp(`^(?:/slave(?:\\(|%28)1(?:\\)|%29))?${path}/?$`, 'i');
+/** Routes of other processes. */
+const plainPath = (path: string) => new RegExp(`^${path}/?$`);
+const anyMethod = (path: RegExp, handler: HttpHandler): Route => ({ method: '*', path, handler });
 
 /** The agent's HTTP server, before it listens. Sources: src/slave/http.cpp and src/files/files.cpp of Apache Mesos. */
 export function createAgentHttp(agent: Agent): HttpServer {
   const { flags, journal } = agent;
   const { log, env, clock } = agent.context;
-  const files = createFiles(journal.records, logFileOf(flags), clock);
+  const files = createSandboxFiles(journal.records, logFileOf(flags), clock);
   const sessions = openSessions(agent);
-  /** Routes of the process `slave(1)`, whose name may be omitted. */
-  const own = (path: string) => new RegExp(`^(?:/slave(?:\\(|%28)1(?:\\)|%29))?${path}/?$`, 'i');
-  /** Routes of other processes. */
-  const plain = (path: string) => new RegExp(`^${path}/?$`);
-  const any = (path: RegExp, handler: HttpHandler): Route => ({ method: '*', path, handler });
-  const ready =
+  const afterRecovery =
     (handler: HttpHandler): HttpHandler =>
     (request, response) =>
       agent.recoveryMs !== undefined
         ? handler(request, response)
         : { status: 503, body: 'Agent has not finished recovery' };
-  const shown = (make: (request: HttpRequest) => object | Promise<object>): HttpHandler => {
+  const respondWithJson = (make: (request: HttpRequest) => object | Promise<object>): HttpHandler => {
     return async (request) => ({ status: 200, body: await make(request) });
   };
 
   return createHttpServer({
     log,
     allowedHosts: { names: [flags.hostname], domain: 'mesos' },
-    jsonpPages: readSettings(env).jsonpPages ?? [],
+    jsonpPages: readServerSettings(env).jsonpPages ?? [],
     // Executors of frameworks have no credentials.
-    openPaths: own('/(?:api/v1/executor|mesos\\.internal\\.\\w+)'),
+    openPaths: agentPath('/(?:api/v1/executor|mesos\\.internal\\.\\w+)'),
     notFound: () => ({ status: 404, body: '404 Not Found.' }),
     routes: [
-      any(own('/health'), () => ({ status: 200, body: '' })),
-      any(
-        plain('/version'),
-        shown(() => versionInfo),
+      anyMethod(agentPath('/health'), () => ({ status: 200, body: '' })),
+      anyMethod(
+        plainPath('/version'),
+        respondWithJson(() => versionInfo),
       ),
-      any(
-        plain('/metrics/snapshot'),
-        shown(() => metricsView(agent)),
+      anyMethod(
+        plainPath('/metrics/snapshot'),
+        respondWithJson(() => buildAgentMetrics(agent)),
       ),
-      any(
-        own('/flags'),
-        shown(() => ({ flags: flags.shown })),
+      anyMethod(
+        agentPath('/flags'),
+        respondWithJson(() => ({ flags: flags.formatted })),
       ),
-      any(own('/state'), ready(shown(() => stateView(agent)))),
-      any(own('/containers'), ready(shown(async ({ query }) => selected(await containerViews(agent), query)))),
-      any(
-        own('/monitor/statistics'),
-        ready(shown(async () => (await containerViews(agent)).map(({ container_id: _, status: __, ...rest }) => rest))),
+      anyMethod(agentPath('/state'), afterRecovery(respondWithJson(() => buildAgentState(agent)))),
+      anyMethod(
+        agentPath('/containers'),
+        afterRecovery(respondWithJson(async ({ query }) => filterContainers(await listContainerViews(agent), query))),
       ),
-      any(
-        own('/api/v1'),
-        ready((request, response) => operatorApi(request, response, { agent, files, sessions })),
+      anyMethod(
+        agentPath('/monitor/statistics'),
+        afterRecovery(
+          respondWithJson(async () =>
+            (await listContainerViews(agent)).map(({ container_id: _, status: __, ...rest }) => rest),
+          ),
+        ),
       ),
-      any(
-        own('/api/v1/executor'),
-        ready((request, response) => executorApi(request, response, agent)),
+      anyMethod(
+        agentPath('/api/v1'),
+        afterRecovery((request, response) => handleAgentOperatorCall(request, response, { agent, files, sessions })),
+      ),
+      anyMethod(
+        agentPath('/api/v1/executor'),
+        afterRecovery((request, response) => handleExecutorCall(request, response, agent)),
       ),
       // This route works during recovery, since the drivers that the agent contacts then respond at once.
-      any(own('/mesos\\.internal\\.(?<name>\\w+)'), (request, response) => executorMessage(request, response, agent)),
-      any(
-        plain('/files/browse'),
-        withPath(async (_request, _response, path) => {
-          const infos = await files.browse(path);
-          return {
-            status: 200,
-            body: infos.map(({ path: name, nlink, size, mtime, mode, uid, gid }) => ({
-              gid,
-              mode: modeText(mode),
-              mtime,
-              nlink,
-              path: name,
-              size,
-              uid,
-            })),
-          };
-        }),
+      anyMethod(agentPath('/mesos\\.internal\\.(?<name>\\w+)'), (request, response) =>
+        handleExecutorMessage(request, response, agent),
       ),
-      any(
-        plain('/files/read'),
-        withPath((request, _response, path) => readFile(request, files, path)),
-      ),
-      any(
-        plain('/files/download'),
-        withPath((_request, response, path) => download(response, files, path)),
-      ),
-      any(plain('/files/debug'), () => ({ status: 200, body: Object.fromEntries([...files.roots()].sort()) })),
+      ...fileRoutes(files),
       lastLineRoute(agent, files),
-      ...endedSandboxRoutes(agent, ready),
+      ...endedSandboxRoutes(agent, afterRecovery),
       ...trashRoutes(agent),
     ],
   });
 }
 
-function endedSandboxRoutes({ gc }: Agent, ready: (handler: HttpHandler) => HttpHandler): Route[] {
+function fileRoutes(files: ReturnType<typeof createSandboxFiles>): Route[] {
+  return [
+    anyMethod(
+      plainPath('/files/browse'),
+      withPath(async (_request, _response, path) => {
+        const infos = await files.browse(path);
+        return {
+          status: 200,
+          body: infos.map(({ path: name, nlink, size, mtime, mode, uid, gid }) => ({
+            gid,
+            mode: formatFileMode(mode),
+            mtime,
+            nlink,
+            path: name,
+            size,
+            uid,
+          })),
+        };
+      }),
+    ),
+    anyMethod(
+      plainPath('/files/read'),
+      withPath((request, _response, path) => readFile(request, files, path)),
+    ),
+    anyMethod(
+      plainPath('/files/download'),
+      withPath((_request, response, path) => download(response, files, path)),
+    ),
+    anyMethod(plainPath('/files/debug'), () => ({
+      status: 200,
+      body: Object.fromEntries([...files.roots()].sort()),
+    })),
+  ];
+}
+
+function endedSandboxRoutes({ gc }: Agent, afterRecovery: (handler: HttpHandler) => HttpHandler): Route[] {
   const path = new RegExp(`^${endedSandboxesPath}$`);
   const prune: HttpHandler = async ({ query }) => {
     const until = query.get('until');
@@ -129,8 +148,8 @@ function endedSandboxRoutes({ gc }: Agent, ready: (handler: HttpHandler) => Http
     return { status: 200, body: await gc.prune(until === null ? undefined : Number(until)) };
   };
   return [
-    { method: 'GET', path, handler: ready(async () => ({ status: 200, body: await gc.survey() })) },
-    { method: 'DELETE', path, handler: ready(prune) },
+    { method: 'GET', path, handler: afterRecovery(async () => ({ status: 200, body: await gc.previewPrune() })) },
+    { method: 'DELETE', path, handler: afterRecovery(prune) },
   ];
 }
 
@@ -149,7 +168,7 @@ function logFileOf(flags: AgentFlags): string | undefined {
   return flags.externalLogFile ?? (flags.logDir === undefined ? undefined : join(flags.logDir, 'mesos-agent.INFO'));
 }
 
-function selected(containers: ContainerView[], query: URLSearchParams): ContainerView[] {
+function filterContainers(containers: ContainerView[], query: URLSearchParams): ContainerView[] {
   const names = ['container_id', 'framework_id', 'executor_id'] as const;
   return containers.filter((container) =>
     names.every((name) => query.get(name) === null || query.get(name) === container[name]),
@@ -176,7 +195,7 @@ function withPath(
   };
 }
 
-async function readFile(request: HttpRequest, files: Files, path: string): Promise<HttpAnswer> {
+async function readFile(request: HttpRequest, files: SandboxFiles, path: string): Promise<HttpResult> {
   const number = (name: string): number | undefined => {
     const text = request.query.get(name);
     if (text === null || text === '' || text === '-1') return undefined;
@@ -191,11 +210,15 @@ async function readFile(request: HttpRequest, files: Files, path: string): Promi
   }
   const { data, offset, size } = await files.read(path, number('offset'), number('length'));
   // For a request without an offset, the response has the file's size as its offset, from where a reader can go on.
-  const body = { data: pageText(data, offset + data.length < size), offset };
+  const body = { data: decodePage(data, offset + data.length < size), offset };
   return { status: 200, body };
 }
 
-async function download(response: ServerResponse, files: Files, path: string): Promise<HttpAnswer | typeof handled> {
+async function download(
+  response: ServerResponse,
+  files: SandboxFiles,
+  path: string,
+): Promise<HttpResult | typeof handled> {
   const file = await files.open(path);
   const name = basename(path).replace(/["\\\r\n]/g, '_');
   response.writeHead(200, {

@@ -2,21 +2,27 @@ import type { ServerResponse } from 'node:http';
 import { type Encoding, protobufType } from '../../../protocols/mesos/api-content.ts';
 import { fromJson, JsonFormError } from '../../../protocols/mesos/json-form.ts';
 import { fromProtobuf, ProtobufError } from '../../../protocols/mesos/protobuf-form.ts';
+import { readTaskExecContext } from '../../../protocols/mesos/task-exec-context.ts';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
-import { surroundingsOf } from '../../../protocols/mesos/task-surroundings.ts';
 import type { AgentCall, AgentProcessIO, CommandInfo, ContainerID } from '../../../protocols/mesos/types.ts';
 import { createRecordDecoder, encodeRecord, RecordError } from '../../../protocols/recordio.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { type HttpAnswer, HttpError, type HttpRequest, handled } from '../../../support/http-server.ts';
-import { isAlive } from '../../../support/process.ts';
-import { type Session, sizeIn, startProcessSession, usualSize, type WindowSize } from '../processes/terminals.ts';
-import { type AgentRecords, type AgentTask, executorsOf, isDone } from '../records.ts';
+import { HttpError, type HttpRequest, type HttpResult, handled } from '../../../support/http/server.ts';
+import { isAlive } from '../../../support/processes/process.ts';
+import {
+  defaultWindowSize,
+  type ExecSession,
+  readWindowSize,
+  startProcessSession,
+  type WindowSize,
+} from '../processes/terminals.ts';
+import { type AgentRecords, type AgentTask, isTaskTerminal, iterateExecutors } from '../records.ts';
 import { nestedDirectory } from '../sandbox/folders.ts';
-import { commandLine } from '../tasks/probe.ts';
+import { toCommandLine } from '../tasks/probe.ts';
 import { attachTerminal, hasTerminal } from '../tasks/task-terminal.ts';
 
 /** The payload of a type of call. */
-type Of<Payload extends keyof AgentCall> = NonNullable<AgentCall[Payload]>;
+type PayloadOf<Payload extends keyof AgentCall> = NonNullable<AgentCall[Payload]>;
 
 /** The client that receives the output, with the format of its records. */
 interface Listener {
@@ -30,16 +36,16 @@ interface Listener {
  */
 export interface Sessions {
   /** LAUNCH_NESTED_CONTAINER_SESSION: streams all output, and ends the command when the client disconnects. */
-  launch(call: Of<'launch_nested_container_session'>, listener: Listener): Promise<typeof handled>;
+  launch(call: PayloadOf<'launch_nested_container_session'>, listener: Listener): Promise<typeof handled>;
   /** ATTACH_CONTAINER_OUTPUT */
-  attachOutput(call: Of<'attach_container_output'>, listener: Listener): Promise<typeof handled>;
+  attachOutput(call: PayloadOf<'attach_container_output'>, listener: Listener): Promise<typeof handled>;
   /**
    * ATTACH_CONTAINER_INPUT: reads a stream of calls, the first of which names the container. Responds at the end of the
    * stream.
    */
-  attachInput(request: HttpRequest): Promise<HttpAnswer>;
+  attachInput(request: HttpRequest): Promise<HttpResult>;
   /** WAIT_NESTED_CONTAINER and WAIT_CONTAINER: the exit status of the command, in the format of wait(2). */
-  wait(call: Of<'wait_nested_container'>): Promise<object>;
+  wait(call: PayloadOf<'wait_nested_container'>): Promise<object>;
   close(): void;
 }
 
@@ -50,43 +56,43 @@ export interface SessionsOptions {
     containerId: string,
     command: readonly [string, ...string[]],
     size: WindowSize | undefined,
-  ) => Promise<Session>;
+  ) => Promise<ExecSession>;
   runsInDocker: (task: AgentTask) => boolean;
 }
 
 /** How many ended sessions to remember, since clients may still ask for their exit status. */
-const mostEnded = 100;
+const maxEndedSessions = 100;
 
 export function createSessions({ records, openInDocker, runsInDocker }: SessionsOptions): Sessions {
-  const sessions = new Map<string, Session>();
+  const sessions = new Map<string, ExecSession>();
   const ended = new Map<string, number>();
 
-  const find = async (id: ContainerID): Promise<Session> => {
+  const find = async (id: ContainerID): Promise<ExecSession> => {
     const session = sessions.get(id.value);
     if (session) return session;
-    const place = placeOf(records, id.value);
-    if (!place) throw new HttpError(404, `Container ${textOf(id)} cannot be found`);
-    const { task } = place;
+    const found = findContainerSandbox(records, id.value);
+    if (!found) throw new HttpError(404, `Container ${formatContainerId(id)} cannot be found`);
+    const { task } = found;
     // The upstream agent only attaches to commands that were started for this purpose, or that have a terminal.
     if (!task || !hasTerminal(task.info) || runsInDocker(task))
       throw new HttpError(500, 'I/O switchboard server was disabled for this container');
-    return attachTerminal(place.directory).catch((error: unknown) => {
+    return attachTerminal(found.directory).catch((error: unknown) => {
       throw new HttpError(500, `The terminal of the task can't be reached: ${messageOf(error)}`);
     });
   };
   /**
    * Closes a client's attachment to a task's terminal. A launched session stays open, since other clients use it too.
    */
-  const leave = (id: ContainerID, session: Session) => {
+  const detach = (id: ContainerID, session: ExecSession) => {
     if (session !== sessions.get(id.value)) session.close();
   };
 
-  const start = (parent: ContainerID, command: CommandInfo, size: WindowSize | undefined): Promise<Session> => {
-    const place = placeOf(records, parent.value);
-    if (!place) throw new HttpError(404, `Container ${textOf(parent)} cannot be found`);
-    const line = commandLine(command);
-    const { task } = place;
-    if (!task || !runsInDocker(task)) return startBeside(place.directory, line, size);
+  const start = (parent: ContainerID, command: CommandInfo, size: WindowSize | undefined): Promise<ExecSession> => {
+    const found = findContainerSandbox(records, parent.value);
+    if (!found) throw new HttpError(404, `Container ${formatContainerId(parent)} cannot be found`);
+    const line = toCommandLine(command);
+    const { task } = found;
+    if (!task || !runsInDocker(task)) return startInTaskEnvironment(found.directory, line, size);
     if (!openInDocker) throw new HttpError(501, 'The containers of this agent cannot be entered');
     return openInDocker(parent.value, line, size);
   };
@@ -94,9 +100,9 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
   return {
     async launch({ container_id: id, command, container }, listener) {
       const { response } = listener;
-      if (!id.parent) throw invalid("Expecting 'container_id.parent' to be present");
+      if (!id.parent) throw createValidationError("Expecting 'container_id.parent' to be present");
       const tty = container?.tty_info;
-      const size = tty && (sizeIn(tty) ?? usualSize);
+      const size = tty && (readWindowSize(tty) ?? defaultWindowSize);
       const session = await start(id.parent, command ?? {}, size).catch((error: unknown) => {
         throw error instanceof HttpError ? error : new HttpError(500, messageOf(error));
       });
@@ -105,7 +111,7 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
         sessions.delete(id.value);
         ended.set(id.value, code);
         const [first] = ended.keys();
-        if (ended.size > mostEnded && first !== undefined) ended.delete(first);
+        if (ended.size > maxEndedSessions && first !== undefined) ended.delete(first);
       });
       // The client may have disconnected during the start.
       if (response.destroyed) session.close();
@@ -115,13 +121,13 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
 
     async attachOutput({ container_id: id }, listener) {
       const session = await find(id);
-      listener.response.once('close', () => leave(id, session));
+      listener.response.once('close', () => detach(id, session));
       return streamOutput(session, listener);
     },
 
     async attachInput({ raw, headers }) {
       const inProtobuf = headers['message-content-type'] === protobufType;
-      let attached: { id: ContainerID; session: Session } | undefined;
+      let attached: { id: ContainerID; session: ExecSession } | undefined;
       const calls: AgentCall[] = [];
       const decode = createRecordDecoder((record) =>
         calls.push(
@@ -130,17 +136,18 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
             : fromJson<AgentCall>('agent.Call', JSON.parse(record.toString('utf8'))),
         ),
       );
-      const take = async ({ attach_container_input: input }: AgentCall) => {
-        if (!input) throw invalid("Expecting 'attach_container_input' to be present");
+      const handleCall = async ({ attach_container_input: input }: AgentCall) => {
+        if (!input) throw createValidationError("Expecting 'attach_container_input' to be present");
         const { type, container_id: id } = input;
         if (type === 'CONTAINER_ID' && id) attached = { id, session: await find(id) };
-        else if (!attached) throw invalid("Expecting 'attach_container_input.container_id' to be present");
-        else if (input.process_io) takeInput(attached.session, input.process_io);
+        else if (!attached)
+          throw createValidationError("Expecting 'attach_container_input.container_id' to be present");
+        else if (input.process_io) applyInput(attached.session, input.process_io);
       };
       try {
         for await (const chunk of raw) {
           decode(chunk as Buffer);
-          for (const call of calls.splice(0)) await take(call);
+          for (const call of calls.splice(0)) await handleCall(call);
         }
       } catch (error) {
         if (error instanceof HttpError) throw error;
@@ -148,7 +155,7 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
           throw new HttpError(400, messageOf(error));
         // The client disconnected without ending its stream.
       } finally {
-        if (attached) leave(attached.id, attached.session);
+        if (attached) detach(attached.id, attached.session);
       }
       return { status: 200, body: '' };
     },
@@ -164,18 +171,18 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
   };
 }
 
-function takeInput(session: Session, { data, control }: AgentProcessIO): void {
+function applyInput(session: ExecSession, { data, control }: AgentProcessIO): void {
   if (data) {
     const bytes = Buffer.from(data.data ?? '', 'base64');
     // An empty chunk marks the end of the input.
     if (bytes.length > 0) session.write(bytes);
     else session.end();
   }
-  const size = sizeIn(control?.tty_info);
+  const size = readWindowSize(control?.tty_info);
   if (size) session.resize(size);
 }
 
-function streamOutput(session: Session, { response, encoding }: Listener): typeof handled {
+function streamOutput(session: ExecSession, { response, encoding }: Listener): typeof handled {
   const { contentType, encode } = encoding;
   response.writeHead(200, { 'Content-Type': 'application/recordio', 'Message-Content-Type': contentType });
   response.flushHeaders();
@@ -188,35 +195,35 @@ function streamOutput(session: Session, { response, encoding }: Listener): typeo
 }
 
 /** Runs a command like the task itself: in its sandbox, as its user, with its environment. */
-async function startBeside(
+async function startInTaskEnvironment(
   directory: string,
   command: readonly [string, ...string[]],
   terminal: WindowSize | undefined,
-): Promise<Session> {
+): Promise<ExecSession> {
   const leader = (await readTaskRecord(directory))?.leader;
   if (!leader || !isAlive(leader)) throw new HttpError(404, 'The task is no longer running');
-  const { environment, uid, gid } = await surroundingsOf(directory, leader);
+  const { environment, uid, gid } = await readTaskExecContext(directory, leader);
   const user = uid === process.getuid?.() ? {} : { user: { uid, gid } };
   return startProcessSession({ command, environment, directory, terminal, ...user });
 }
 
 /** The sandbox of a task's or an executor's container, and the task, if the container belongs to one. */
-function placeOf(
+function findContainerSandbox(
   records: AgentRecords,
   containerId: string,
 ): { directory: string; task: AgentTask | undefined } | undefined {
-  for (const { containerId: own, directory, tasks } of executorsOf(records)) {
+  for (const { containerId: own, directory, tasks } of iterateExecutors(records)) {
     const task = [...tasks.values()].find((each) => each.containerId === containerId);
     if (own === containerId) return { directory, task };
-    if (task && !isDone(task)) return { directory: nestedDirectory(directory, containerId), task };
+    if (task && !isTaskTerminal(task)) return { directory: nestedDirectory(directory, containerId), task };
   }
   return undefined;
 }
 
-function textOf({ value, parent }: ContainerID): string {
-  return parent ? `${textOf(parent)}.${value}` : value;
+function formatContainerId({ value, parent }: ContainerID): string {
+  return parent ? `${formatContainerId(parent)}.${value}` : value;
 }
 
-function invalid(problem: string): HttpError {
+function createValidationError(problem: string): HttpError {
   return new HttpError(400, `Failed to validate agent::Call: ${problem}`);
 }

@@ -10,14 +10,14 @@ import {
 } from '../../../protocols/mesos/resources.ts';
 import { isTerminal, type TaskStatus } from '../../../protocols/mesos/types.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
-import { type Agent, agentIdOf, agentPid, resourcesOf } from '../agent.ts';
+import { type Agent, getAgentId, getAgentPid, getTotalResources } from '../agent.ts';
 import {
   type AgentExecutor,
   type AgentFramework,
   type AgentTask,
-  allocatedResources,
-  executorResources,
-  stateOf,
+  getTaskState,
+  sumAllocatedResources,
+  sumExecutorResources,
 } from '../records.ts';
 
 /** Capabilities of this agent, as /state lists them. */
@@ -35,16 +35,16 @@ export const agentCapabilities = [
 /**
  * Builds the body of GET /state. Source: Http::state in src/slave/http.cpp of Apache Mesos, and a recorded response.
  */
-export function stateView(agent: Agent): object {
+export function buildAgentState(agent: Agent): object {
   const { flags, masterHostname } = agent;
   const { records } = agent.journal;
-  const resources = resourcesOf(agent);
-  const allocated = unallocate(allocatedResources(records));
+  const resources = getTotalResources(agent);
+  const allocated = unallocate(sumAllocatedResources(records));
   return {
     ...versionInfo,
     start_time: agent.startedAt / 1000,
-    id: agentIdOf(agent),
-    pid: agentPid(agent),
+    id: getAgentId(agent),
+    pid: getAgentPid(agent),
     hostname: flags.hostname,
     capabilities: agentCapabilities,
     ...(flags.domain ? { domain: flags.domain } : {}),
@@ -62,7 +62,7 @@ export function stateView(agent: Agent): object {
     ...(masterHostname === undefined ? {} : { master_hostname: masterHostname }),
     ...(flags.logDir === undefined ? {} : { log_dir: flags.logDir }),
     ...(flags.externalLogFile === undefined ? {} : { external_log_file: flags.externalLogFile }),
-    flags: flags.shown,
+    flags: flags.formatted,
     frameworks: [...records.frameworks.values()].map((framework) => frameworkView(framework, agent)),
     completed_frameworks: records.completedFrameworks.map((framework) => frameworkView(framework, agent)),
   };
@@ -88,8 +88,8 @@ function frameworkView(framework: AgentFramework, agent: Agent): object {
 function executorView(executor: AgentExecutor, agent: Agent): object {
   const { info } = executor;
   const tasks = [...executor.tasks.values()];
-  const running = tasks.filter((task) => stateOf(task) !== 'TASK_STAGING' && !isTerminal(stateOf(task)));
-  const ended = tasks.filter((task) => isTerminal(stateOf(task)));
+  const running = tasks.filter((task) => getTaskState(task) !== 'TASK_STAGING' && !isTerminal(getTaskState(task)));
+  const ended = tasks.filter((task) => isTerminal(getTaskState(task)));
   const role = allocationRole(info.resources);
   return {
     id: info.executor_id.value,
@@ -97,13 +97,13 @@ function executorView(executor: AgentExecutor, agent: Agent): object {
     source: info.source ?? '',
     container: executor.containerId,
     directory: executor.directory,
-    resources: resourcesToState(executorResources(executor)),
+    resources: resourcesToState(sumExecutorResources(executor)),
     ...(role === undefined ? {} : { role }),
     ...(info.labels ? { labels: info.labels.labels } : {}),
     ...(executor.kind === 'command' ? {} : { type: executor.kind === 'default' ? 'DEFAULT' : 'CUSTOM' }),
     tasks: running.map((task) => taskView(task, executor, agent)),
     queued_tasks: tasks
-      .filter((task) => stateOf(task) === 'TASK_STAGING')
+      .filter((task) => getTaskState(task) === 'TASK_STAGING')
       .map((task) => queuedTaskView(task, executor, agent)),
     completed_tasks: [...executor.completedTasks, ...ended].map((task) => taskView(task, executor, agent)),
   };
@@ -117,7 +117,7 @@ function queuedTaskView(task: AgentTask, executor: AgentExecutor, agent: Agent):
     name: info.name,
     framework_id: task.frameworkId,
     executor_id: executor.kind === 'command' ? '' : task.executorId,
-    slave_id: agentIdOf(agent),
+    slave_id: getAgentId(agent),
     resources: resourcesToState(info.resources),
     ...(role === undefined ? {} : { role }),
     ...(info.command?.user === undefined ? {} : { user: info.command.user }),
@@ -140,7 +140,7 @@ function taskView(task: AgentTask, executor: AgentExecutor, agent: Agent): objec
     framework_id,
     executor_id,
     slave_id,
-    state: stateOf(task),
+    state: getTaskState(task),
     resources,
     ...(role === undefined ? {} : { role }),
     statuses: task.statuses.map(statusView),

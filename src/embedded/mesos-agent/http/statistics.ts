@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { scalarOf } from '../../../protocols/mesos/resources.ts';
-import { membersOf, type TaggedProcess } from '../../../support/process-tree.ts';
-import { inSandbox } from '../processes/scans.ts';
-import { type AgentExecutor, executorResources } from '../records.ts';
+import { findTreeMembers, type TaggedProcess } from '../../../support/processes/process-tree.ts';
+import { matchSandboxTag } from '../processes/scans.ts';
+import { type AgentExecutor, sumExecutorResources } from '../records.ts';
 
 /** The resource use and limits of an executor's processes. Limits are reported, but not enforced. */
 export interface ContainerStatistics {
@@ -20,19 +20,19 @@ export interface ContainerStatistics {
 const ticksPerSecond = 100;
 
 /** @param proc where the system describes its processes */
-export function statisticsOf(
+export function measureExecutorUsage(
   executor: AgentExecutor,
   processes: readonly TaggedProcess[],
   nowMs: number,
   proc = '/proc',
 ): ContainerStatistics {
-  const resources = executorResources(executor);
-  const members = membersOf(processes, { tagged: inSandbox(executor.directory) });
+  const resources = sumExecutorResources(executor);
+  const members = findTreeMembers(processes, { tagged: matchSandboxTag(executor.directory) });
   let user = 0;
   let system = 0;
   let memoryKb = 0;
   for (const { pid } of members) {
-    const use = readUse(join(proc, String(pid)));
+    const use = readProcessUsage(join(proc, String(pid)));
     user += use.user;
     system += use.system;
     memoryKb += use.memoryKb;
@@ -50,7 +50,7 @@ export function statisticsOf(
 }
 
 /** utime and stime, and VmRSS, which doesn't depend on the size of memory pages; zero on systems without /proc. */
-function readUse(folder: string): { user: number; system: number; memoryKb: number } {
+function readProcessUsage(folder: string): { user: number; system: number; memoryKb: number } {
   try {
     const text = readFileSync(join(folder, 'stat'), 'latin1');
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import {
   addResources,
   containsResources,
-  refineAll,
+  refineResources,
   subtractResources,
   unallocate,
 } from '../../../protocols/mesos/resources.ts';
@@ -14,11 +14,15 @@ import type { AgentInfo, Attribute, Resource } from '../../../protocols/mesos/ty
  * src/slave/compatibility.cpp of Apache Mesos. Unlike upstream, a host name that is an IP address may change, since
  * devcluster may give a node another address.
  */
-export function refuseChange(old: AgentInfo, now: AgentInfo, policy: 'equal' | 'additive'): string | undefined {
+export function findIncompatibleChange(
+  old: AgentInfo,
+  now: AgentInfo,
+  policy: 'equal' | 'additive',
+): string | undefined {
   const moved = isIP(old.hostname) !== 0 && isIP(now.hostname) !== 0;
   if (old.hostname !== now.hostname && !moved) return `hostname changed from '${old.hostname}' to '${now.hostname}'`;
-  const before = plain(old.resources);
-  const after = plain(now.resources);
+  const before = withoutAllocations(old.resources);
+  const after = withoutAllocations(now.resources);
   if (!containsResources(after, before)) return 'there are fewer resources';
   if (policy === 'equal' && !containsResources(before, after)) return 'there are more resources';
   const attributes = new Set((now.attributes ?? []).map(attributeKey));
@@ -33,8 +37,11 @@ export function refuseChange(old: AgentInfo, now: AgentInfo, policy: 'equal' | '
  * Computes an agent's total resources when more may have been configured since the last checkpoint. Dynamic
  * reservations and their volumes are kept from the checkpoint, and the rest is what is configured now.
  */
-export function totalWith(changed: readonly Resource[], configured: readonly Resource[]): Resource[] {
-  const reserved = changed.filter(({ reservations = [] }) => reservations.some(({ type }) => type === 'DYNAMIC'));
+export function mergeCheckpointedResources(
+  checkpointed: readonly Resource[],
+  configured: readonly Resource[],
+): Resource[] {
+  const reserved = checkpointed.filter(({ reservations = [] }) => reservations.some(({ type }) => type === 'DYNAMIC'));
   const free = reserved.map(({ reservations = [], disk, ...resource }): Resource => {
     const fixed = reservations.filter(({ type }) => type !== 'DYNAMIC');
     return {
@@ -43,10 +50,10 @@ export function totalWith(changed: readonly Resource[], configured: readonly Res
       ...(disk?.source && { disk: { source: disk.source } }),
     };
   });
-  return addResources(subtractResources(refineAll(configured), free), reserved);
+  return addResources(subtractResources(refineResources(configured), free), reserved);
 }
 
-function plain(resources: readonly Resource[] | undefined): Resource[] {
+function withoutAllocations(resources: readonly Resource[] | undefined): Resource[] {
   return unallocate(resources ?? []);
 }
 

@@ -4,18 +4,18 @@ import {
   agentStreamHeader,
   type MasterMessage,
 } from '../../../protocols/mesos/agent-link.ts';
-import type { MasterAddress, Masters } from '../../../protocols/mesos/masters.ts';
+import type { MasterAddress, MasterLocator } from '../../../protocols/mesos/masters.ts';
 import { keepSubscribed, type MasterStream, type Subscription } from '../../../protocols/mesos/subscription.ts';
-import type { Clock } from '../../../support/clock.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { httpCall } from '../../../support/http-client.ts';
-import type { Logger } from '../../../support/logger.ts';
-import type { Network } from '../../../support/network.ts';
+import { httpCall } from '../../../support/http/client.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Network } from '../../../support/net/network.ts';
+import type { Clock } from '../../../support/time/clock.ts';
 
 type Subscribed = MasterMessage & { type: 'SUBSCRIBED' };
 
 export interface MasterLinkOptions {
-  masters: Masters;
+  masters: MasterLocator;
   /** Creates the registration message for every attempt. */
   registration: () => AgentMessage & { type: 'SUBSCRIBE' };
   /** The flag `registration_backoff_factor`. The longest pause between attempts is 16 times this value. */
@@ -63,7 +63,7 @@ export function openMasterLink(options: MasterLinkOptions): MasterLink {
         return options.registration();
       },
       maxRetryMs: options.backoffMs * 16,
-      onMessage: (message, stream) => take(link, message, stream),
+      onMessage: (message, stream) => handleMessage(link, message, stream),
       onLost() {
         link.outbox = [];
         options.onLost();
@@ -75,7 +75,7 @@ export function openMasterLink(options: MasterLinkOptions): MasterLink {
   return {
     send(message) {
       if (link.subscription.stream || link.subscription.isOpening) link.outbox.push(message);
-      void drain(link);
+      void sendQueuedMessages(link);
     },
     close() {
       link.outbox = [];
@@ -84,14 +84,14 @@ export function openMasterLink(options: MasterLinkOptions): MasterLink {
   };
 }
 
-function take(link: Link, message: MasterMessage, stream: MasterStream): void {
+function handleMessage(link: Link, message: MasterMessage, stream: MasterStream): void {
   const { options } = link;
   // A pong bypasses the queue, which may be waiting for a slow response.
   if (message.type === 'PING') void post(link, stream, { type: 'PONG' }).catch(() => {});
   else if (message.type === 'SUBSCRIBED') {
     stream.accepted(message.ping_timeout_ms * message.max_missed_pings);
     options.onSubscribed(message, stream.master);
-    void drain(link);
+    void sendQueuedMessages(link);
   } else options.onMessage(message);
 }
 
@@ -106,7 +106,7 @@ function post({ options }: Link, to: MasterStream, message: AgentMessage) {
 }
 
 /** Sends queued messages one after the other. */
-async function drain(link: Link): Promise<void> {
+async function sendQueuedMessages(link: Link): Promise<void> {
   if (link.sending) return;
   link.sending = true;
   const { subscription } = link;
@@ -118,7 +118,7 @@ async function drain(link: Link): Promise<void> {
         ({ status }) => (status === 202 ? undefined : `the master answered ${message.type} with status ${status}`),
         messageOf,
       );
-      if (failure !== undefined) subscription.renew(to, failure);
+      if (failure !== undefined) subscription.resubscribe(to, failure);
     }
   } finally {
     link.sending = false;

@@ -1,5 +1,5 @@
 import type { TaskStatus } from '../../../protocols/mesos/types.ts';
-import type { Cancel, Clock } from '../../../support/clock.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
 import type { AgentTask } from '../records.ts';
 
 /**
@@ -7,7 +7,7 @@ import type { AgentTask } from '../records.ts';
  * after 10 s and then at doubling intervals up to 10 min, until it is acknowledged. The journal stores the pending
  * updates; the manager only decides when to send them. Source: src/status_update_manager of Apache Mesos.
  */
-export interface StatusUpdates {
+export interface StatusUpdateManager {
   /** Call it when the task has a new pending status. */
   added(task: AgentTask): void;
   /** Call it when the first pending status was acknowledged and removed. */
@@ -21,9 +21,12 @@ export interface StatusUpdates {
 }
 
 const firstRetryMs = 10_000;
-const longestRetryMs = 600_000;
+const maxRetryMs = 600_000;
 
-export function createStatusUpdates(clock: Clock, send: (task: AgentTask, status: TaskStatus) => void): StatusUpdates {
+export function createStatusUpdateManager(
+  clock: Clock,
+  send: (task: AgentTask, status: TaskStatus) => void,
+): StatusUpdateManager {
   const timers = new Map<AgentTask, Cancel>();
   let paused = true;
 
@@ -36,7 +39,7 @@ export function createStatusUpdates(clock: Clock, send: (task: AgentTask, status
     if (paused || !status) return;
     timers.set(
       task,
-      clock.after(retryMs, () => sendFirst(task, Math.min(2 * retryMs, longestRetryMs))),
+      clock.after(retryMs, () => sendFirst(task, Math.min(2 * retryMs, maxRetryMs))),
     );
     send(task, status);
   };

@@ -5,15 +5,15 @@
  */
 import { type FSWatcher, lstatSync, watch } from 'node:fs';
 import { join } from 'node:path';
-import { noteForeignTask } from '../../../protocols/mesos/foreign-tasks.ts';
+import { registerForeignTask } from '../../../protocols/mesos/foreign-tasks.ts';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
 import { type CommandEnd, taskRecordFile } from '../../../protocols/mesos/task-record.ts';
-import type { Cancel, Clock } from '../../../support/clock.ts';
-import { identify, isAlive, type ProcessIdentity, signalPid } from '../../../support/process.ts';
-import { membersOf } from '../../../support/process-tree.ts';
-import { withResolvers } from '../../../support/settle.ts';
-import { inSandbox, type ProcessScans } from './scans.ts';
-import { endOfWrapped, type LaunchSpec, spawnWrapped, type Wrapper, writeWrapper } from './wrapper.ts';
+import { withResolvers } from '../../../support/async/promises.ts';
+import { identifyProcess, isAlive, type ProcessIdentity, signalPid } from '../../../support/processes/process.ts';
+import { findTreeMembers } from '../../../support/processes/process-tree.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
+import { matchSandboxTag, type ProcessScans } from './scans.ts';
+import { type LaunchSpec, readWrappedCommandEnd, spawnWrapped, type Wrapper, writeWrapper } from './wrapper.ts';
 
 /** A command that runs in its sandbox, in a session of its own. */
 export interface RunningCommand {
@@ -29,13 +29,13 @@ export interface RunningCommand {
   release(): void;
 }
 
-export interface Commands {
+export interface CommandLauncher {
   /** @throws system errors when the process can't be started */
   launch(spec: LaunchSpec): Promise<RunningCommand>;
   /** Takes over a running command that an earlier agent launched. */
   adopt(directory: string, leader: ProcessIdentity): RunningCommand;
   /** Kills all processes of a sandbox, and below it, without waiting for a command. */
-  sweep(directory: string): Promise<void>;
+  killSandboxProcesses(directory: string): Promise<void>;
 }
 
 /** How often to check whether an adopted command still runs; its normal end is noticed at once by its record. */
@@ -44,11 +44,11 @@ const adoptedPollMs = 1000;
  * A SIGTERM that comes while the wrapper forks is lost: the wrapper catches it, and the child isn't the command yet. So
  * a command that started less than this long ago gets the signal twice.
  */
-const youngMs = 500;
-const askAgainMs = 200;
+const justStartedMs = 500;
+const repeatSigtermMs = 200;
 const sweepTimeoutMs = 5000;
 
-export interface CommandsOptions {
+export interface CommandLauncherOptions {
   clock: Clock;
   scans: ProcessScans;
   /** The folder for the wrapper. */
@@ -59,7 +59,7 @@ export interface CommandsOptions {
 }
 
 /** What all commands of an agent share. */
-interface Launcher extends CommandsOptions {
+interface Launcher extends CommandLauncherOptions {
   readonly wrapper: Wrapper;
   /** Callbacks that check adopted commands, called by one timer. */
   readonly polled: Set<() => void>;
@@ -67,7 +67,7 @@ interface Launcher extends CommandsOptions {
 }
 
 /** A running command, launched or adopted. */
-interface Running {
+interface CommandState {
   readonly launcher: Launcher;
   readonly directory: string;
   readonly pid: number;
@@ -79,8 +79,8 @@ interface Running {
    * The processes that were sent a signal. They are remembered so that they are still found after leaving the session,
    * the process group and the tagged environment.
    */
-  readonly asked: ProcessIdentity[];
-  readonly onExit: (end: CommandEnd | undefined) => void;
+  readonly signalled: ProcessIdentity[];
+  readonly onExit: (handleCommandEnd: CommandEnd | undefined) => void;
   cancelKill: Cancel | undefined;
   cancelAgain: Cancel | undefined;
   /** Whether the command has ended or is no longer watched. */
@@ -89,27 +89,27 @@ interface Running {
 }
 
 /** @throws system errors when the wrapper can't be written */
-export function createCommands(options: CommandsOptions): Commands {
+export function createCommandLauncher(options: CommandLauncherOptions): CommandLauncher {
   const wrapper = writeWrapper(options.folder, options.shell);
   const launcher: Launcher = { ...options, wrapper, polled: new Set(), cancelPoll: undefined };
   return {
     launch: (spec) => launch(launcher, spec),
     adopt: (directory, leader) => adopt(launcher, directory, leader),
-    sweep: (directory) => sweep(launcher, directory, []),
+    killSandboxProcesses: (directory) => killSandboxProcesses(launcher, directory, []),
   };
 }
 
 async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningCommand> {
   const { directory, user } = spec;
-  const within = spec.namesOfHost ? [] : ((await launcher.enterNames?.(directory)) ?? []);
-  const child = await spawnWrapped(launcher.wrapper, spec, within);
+  const prefix = spec.namesOfHost ? [] : ((await launcher.enterNames?.(directory)) ?? []);
+  const child = await spawnWrapped(launcher.wrapper, spec, prefix);
   const pid = child.pid!;
-  const leader = user && identify(pid);
-  if (leader) noteForeignTask(launcher.folder, leader);
+  const leader = user && identifyProcess(pid);
+  if (leader) registerForeignTask(launcher.folder, leader);
   let alive = true;
   // Until its exit is handled, no other process can have the pid.
-  const identity = () => (alive ? identify(pid) : undefined);
-  const { running, command } = control({
+  const identity = () => (alive ? identifyProcess(pid) : undefined);
+  const { running, command } = createCommandHandle({
     launcher,
     directory,
     pid,
@@ -118,7 +118,7 @@ async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningComm
   });
   child.once('exit', (code, signal) => {
     alive = false;
-    void end(running, endOfWrapped(directory, code, signal));
+    void handleCommandEnd(running, readWrappedCommandEnd(directory, code, signal));
   });
   child.unref();
   return command;
@@ -127,26 +127,26 @@ async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningComm
 function adopt(launcher: Launcher, directory: string, leader: ProcessIdentity): RunningCommand {
   const identity = () => (isAlive(leader) ? leader : undefined);
   const startedAt = Number.NEGATIVE_INFINITY;
-  const { running, command } = control({ launcher, directory, pid: leader.pid, identity, startedAt });
+  const { running, command } = createCommandHandle({ launcher, directory, pid: leader.pid, identity, startedAt });
   let done = false;
-  const look = async () => {
+  const checkForEnd = async () => {
     // The process is checked before its record is read: if it is gone by now, the record is final.
     const gone = !isAlive(leader);
     const how = (await readTaskRecord(directory))?.end;
     if (done || !(how || gone)) return;
     stop();
-    void end(running, how);
+    void handleCommandEnd(running, how);
   };
   const cancel = poll(launcher, () => {
-    if (!isAlive(leader)) void look();
+    if (!isAlive(leader)) void checkForEnd();
   });
-  const watcher = watchRecord(directory, () => void look());
+  const watcher = watchRecord(directory, () => void checkForEnd());
   const stop = () => {
     done = true;
     cancel();
     watcher?.close();
   };
-  void look();
+  void checkForEnd();
   return {
     ...command,
     release() {
@@ -182,11 +182,11 @@ function poll(launcher: Launcher, check: () => void): Cancel {
 }
 
 /** Creates the state and the handle of a command, whether it was launched or adopted. */
-function control(known: Pick<Running, 'launcher' | 'directory' | 'pid' | 'identity' | 'startedAt'>) {
+function createCommandHandle(known: Pick<CommandState, 'launcher' | 'directory' | 'pid' | 'identity' | 'startedAt'>) {
   const exited = withResolvers<CommandEnd | undefined>();
-  const running: Running = {
+  const running: CommandState = {
     ...known,
-    asked: [],
+    signalled: [],
     onExit: exited.resolve,
     cancelKill: undefined,
     cancelAgain: undefined,
@@ -199,66 +199,76 @@ function control(known: Pick<Running, 'launcher' | 'directory' | 'pid' | 'identi
     kill: (graceMs) => kill(running, graceMs),
     release() {
       running.released = true;
-      finish(running);
+      stopWatching(running);
     },
   };
   return { running, command };
 }
 
-function kill(running: Running, graceMs: number): void {
+function kill(running: CommandState, graceMs: number): void {
   const { clock } = running.launcher;
   if (running.over) return;
   const first = !running.cancelKill;
   running.cancelKill?.();
   running.cancelKill = clock.after(graceMs, () => void signalAll(running, 'SIGKILL'));
   if (!first) return;
-  const ask = () => void signalAll(running, 'SIGTERM');
-  ask();
-  if (clock.monotonic() - running.startedAt < youngMs)
-    running.cancelAgain = clock.after(Math.min(askAgainMs, graceMs / 2), ask);
+  const sendSigterm = () => void signalAll(running, 'SIGTERM');
+  sendSigterm();
+  if (clock.monotonic() - running.startedAt < justStartedMs)
+    running.cancelAgain = clock.after(Math.min(repeatSigtermMs, graceMs / 2), sendSigterm);
 }
 
-async function signalAll(running: Running, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-  const { launcher, directory, pid, asked } = running;
-  const both = (target: number) => {
+async function signalAll(running: CommandState, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+  const { launcher, directory, pid, signalled } = running;
+  const sendSignal = (target: number) => {
     trySignal(target, signal);
     // A stopped process only gets the signal when it continues.
     if (signal === 'SIGTERM') trySignal(target, 'SIGCONT');
   };
   const leader = running.identity();
-  if (leader) both(-pid);
-  const members = await find(launcher, directory, [...asked, ...(leader ? [leader] : [])]);
+  if (leader) sendSignal(-pid);
+  const members = await findSandboxProcesses(launcher, directory, [...signalled, ...(leader ? [leader] : [])]);
   if (running.over) return;
-  for (const member of members) if (member.group !== pid) both(member.pid);
-  asked.push(...members.map((member) => ({ pid: member.pid, startTime: member.startTime })));
+  for (const member of members) if (member.group !== pid) sendSignal(member.pid);
+  signalled.push(...members.map((member) => ({ pid: member.pid, startTime: member.startTime })));
 }
 
 /** Kills remaining processes when the command has ended. */
-async function end(running: Running, how: CommandEnd | undefined | Promise<CommandEnd | undefined>): Promise<void> {
+async function handleCommandEnd(
+  running: CommandState,
+  how: CommandEnd | undefined | Promise<CommandEnd | undefined>,
+): Promise<void> {
   if (running.over) return;
-  finish(running);
-  const { launcher, directory, pid, asked } = running;
+  stopWatching(running);
+  const { launcher, directory, pid, signalled } = running;
   // The empty start time matches no process: the pid only identifies the group, unless a new process has it.
-  const [known] = await Promise.all([how, sweep(launcher, directory, [{ pid, startTime: '' }, ...asked])]);
+  const [known] = await Promise.all([
+    how,
+    killSandboxProcesses(launcher, directory, [{ pid, startTime: '' }, ...signalled]),
+  ]);
   if (!running.released) running.onExit(known);
 }
 
-function finish(running: Running): void {
+function stopWatching(running: CommandState): void {
   running.over = true;
   running.cancelKill?.();
   running.cancelAgain?.();
 }
 
 /** Returns no processes if the system is too busy to list them: then only the groups get signals. */
-async function find({ scans }: Launcher, directory: string, leaders: readonly ProcessIdentity[]) {
-  return membersOf(await scans.scan().catch(() => []), { leaders, tagged: inSandbox(directory) });
+async function findSandboxProcesses({ scans }: Launcher, directory: string, leaders: readonly ProcessIdentity[]) {
+  return findTreeMembers(await scans.scan().catch(() => []), { leaders, tagged: matchSandboxTag(directory) });
 }
 
 /** Kills all processes of a sandbox until none is found. */
-async function sweep(launcher: Launcher, directory: string, leaders: readonly ProcessIdentity[]): Promise<void> {
+async function killSandboxProcesses(
+  launcher: Launcher,
+  directory: string,
+  leaders: readonly ProcessIdentity[],
+): Promise<void> {
   const deadline = launcher.clock.monotonic() + sweepTimeoutMs;
   for (;;) {
-    const members = await find(launcher, directory, leaders);
+    const members = await findSandboxProcesses(launcher, directory, leaders);
     if (members.length === 0 || launcher.clock.monotonic() > deadline) return;
     for (const { pid } of members) trySignal(pid, 'SIGKILL');
   }

@@ -1,31 +1,31 @@
-import { wantsNamesOfHost } from '../../../protocols/mesos/task-names.ts';
+import { saveTaskEnvironment } from '../../../protocols/mesos/task-exec-context.ts';
+import { usesHostNameResolution } from '../../../protocols/mesos/task-name-resolution.ts';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
 import type { CommandEnd, TaskRecord } from '../../../protocols/mesos/task-record.ts';
-import { keepEnvironment } from '../../../protocols/mesos/task-surroundings.ts';
-import { isAlive } from '../../../support/process.ts';
-import { sleep } from '../../../support/retry.ts';
-import { withResolvers } from '../../../support/settle.ts';
-import { type Environment, mergeVariables, readVariables } from '../tasks/environment.ts';
-import { causeWhileAway, type Started, type TaskBody, type TaskEnd } from '../tasks/lifecycle.ts';
+import { withResolvers } from '../../../support/async/promises.ts';
+import { sleep } from '../../../support/async/retry.ts';
+import { isAlive } from '../../../support/processes/process.ts';
+import { addCommandVariables, type ProcessEnvironment, readVariables } from '../tasks/environment.ts';
+import { inferKillCause, type StartedTask, type TaskEnd, type TaskRunner } from '../tasks/lifecycle.ts';
 import { prepareSandbox, type TaskTools } from '../tasks/prepare.ts';
-import { commandLine } from '../tasks/probe.ts';
+import { toCommandLine } from '../tasks/probe.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
 import { withTerminal } from '../tasks/task-terminal.ts';
-import { giveVolumes, hasSecretFiles, prepareVolumes } from '../tasks/volumes.ts';
+import { chownVolumes, hasSecretFiles, prepareVolumes } from '../tasks/volumes.ts';
 import type { RunningCommand } from './commands.ts';
 
 /**
  * Runs a task's command as a process of the agent. Source: src/launcher/executor.cpp and slave.cpp of Apache Mesos.
  */
-export function processTask(tools: TaskTools, spec: TaskSpec): TaskBody {
+export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskRunner {
   const { task, directory, command, parent, secretsFolder } = spec;
   const ended = withResolvers<TaskEnd>();
   let running: RunningCommand | undefined;
 
-  const follow = (started: RunningCommand, variables: Environment): Started => {
+  const follow = (started: RunningCommand, variables: ProcessEnvironment): StartedTask => {
     running = started;
     void started.exited.then((how) => ended.resolve({ how }));
-    const environment = mergeVariables(spec.environment, variables);
+    const environment = addCommandVariables(spec.environment, variables);
     return { checks: { prober: tools.prober, environment, directory, pid: started.pid } };
   };
 
@@ -35,34 +35,34 @@ export function processTask(tools: TaskTools, spec: TaskSpec): TaskBody {
       const volumes = { sandbox: directory, workDir, secretsFolder, resolveSecret, signal: killed, parent };
       const user = await prepareSandbox(tools, spec, killed, () => prepareVolumes(task, volumes));
       if (user) {
-        await giveVolumes(task, user, tools, killed);
-        if (hasSecretFiles(task)) await tools.giveTo(secretsFolder, user, killed);
+        await chownVolumes(task, user, tools, killed);
+        if (hasSecretFiles(task)) await tools.chownTree(secretsFolder, user, killed);
       }
       const variables = await readVariables(command, resolveSecret);
-      const environment = mergeVariables(spec.environment, variables);
-      if (user || process.platform !== 'linux') await keepEnvironment(secretsFolder, environment);
+      const environment = addCommandVariables(spec.environment, variables);
+      if (user || process.platform !== 'linux') await saveTaskEnvironment(secretsFolder, environment);
       killed.throwIfAborted();
       const launched = await tools.commands.launch({
         directory,
-        command: withTerminal(task, commandLine(command)),
+        command: withTerminal(task, toCommandLine(command)),
         environment,
         ...(user ? { user } : {}),
-        namesOfHost: wantsNamesOfHost(task),
+        namesOfHost: usesHostNameResolution(task),
       });
       return follow(launched, variables);
     },
 
     async resume({ rebooted, stopped }) {
-      const found = await findCommand(tools, directory, rebooted);
+      const found = await recoverCommandRecord(tools, directory, rebooted);
       if (found && !found.end) {
         const variables = await readVariables(command, tools.resolveSecret).catch(() => ({}));
         return follow(tools.commands.adopt(directory, found.leader), variables);
       }
-      await tools.commands.sweep(directory);
+      await tools.commands.killSandboxProcesses(directory);
       const end = found?.end ?? (stopped ? killedOutright : undefined);
       if (!end) return undefined;
       ended.resolve({ how: end });
-      return { endedBy: stopped ? 'node-stopped' : causeWhileAway(end) };
+      return { endedBy: stopped ? 'node-stopped' : inferKillCause(end) };
     },
 
     ended: ended.promise,
@@ -79,7 +79,7 @@ const killedOutright: CommandEnd = { signal: 'SIGKILL', coreDumped: false };
  * waits up to the executor reregistration timeout.
  * @returns undefined if the command's outcome is unknown
  */
-export async function findCommand(
+export async function recoverCommandRecord(
   { scans, clock, reregistrationTimeoutMs }: Pick<TaskTools, 'scans' | 'clock' | 'reregistrationTimeoutMs'>,
   directory: string,
   rebooted: boolean,
@@ -93,8 +93,8 @@ export async function findCommand(
       const last = await readTaskRecord(directory);
       return last?.end ? last : undefined;
     }
-    const coming = !rebooted && (await scans.scan().catch(() => [])).some((process) => process.tag === directory);
-    if (!coming || clock.monotonic() > deadline) return undefined;
+    const isStarting = !rebooted && (await scans.scan().catch(() => [])).some((process) => process.tag === directory);
+    if (!isStarting || clock.monotonic() > deadline) return undefined;
     await sleep(20);
   }
 }

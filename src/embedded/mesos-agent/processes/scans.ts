@@ -1,8 +1,8 @@
 import { sep } from 'node:path';
 import { sandboxVariable } from '../../../protocols/mesos/task-record.ts';
-import type { Clock } from '../../../support/clock.ts';
-import { type KnownTags, listProcesses, type TaggedProcess } from '../../../support/process-tree.ts';
-import { retry } from '../../../support/retry.ts';
+import { retry } from '../../../support/async/retry.ts';
+import { type KnownTags, listProcesses, type TaggedProcess } from '../../../support/processes/process-tree.ts';
+import type { Clock } from '../../../support/time/clock.ts';
 
 /** Lists the system's processes. Callers that come at about the same time share one scan. */
 export interface ProcessScans {
@@ -11,7 +11,7 @@ export interface ProcessScans {
 }
 
 /** Returns a test for whether a process's tag, the sandbox in its environment, is this sandbox or one below it. */
-export function inSandbox(directory: string): (tag: string) => boolean {
+export function matchSandboxTag(directory: string): (tag: string) => boolean {
   const below = directory + sep;
   return (tag) => tag === directory || tag.startsWith(below);
 }
@@ -20,29 +20,29 @@ export function inSandbox(directory: string): (tag: string) => boolean {
  * A scan takes some 30 µs per process. Spending at most this share of the time on scans keeps ending a thousand tasks
  * cheap.
  */
-const share = 0.2;
-const leastGapMs = 10;
+const maxTimeShare = 0.2;
+const minGapMs = 10;
 /** On a busy machine every scan seems long, but callers shouldn't have to wait for that. */
-const mostGapMs = 200;
+const maxGapMs = 200;
 
 export function createProcessScans(clock: Clock): ProcessScans {
   let next: Promise<TaggedProcess[]> | undefined;
   let notBefore = 0;
   const known: KnownTags = new Map();
 
-  const look = async () => {
+  const runScan = async () => {
     next = undefined;
     const started = clock.monotonic();
     const processes = await retry(() => listProcesses(sandboxVariable, known), { delayMs: 50, timeoutMs: 2000 });
     const now = clock.monotonic();
-    notBefore = now + Math.min(mostGapMs, Math.max(leastGapMs, (now - started) / share));
+    notBefore = now + Math.min(maxGapMs, Math.max(minGapMs, (now - started) / maxTimeShare));
     return processes;
   };
   return {
     scan() {
       // Deferred to the end of this turn of the event loop, so that all callers in it share the scan.
       next ??= new Promise((resolve, reject) => {
-        clock.after(Math.max(0, notBefore - clock.monotonic()), () => look().then(resolve, reject));
+        clock.after(Math.max(0, notBefore - clock.monotonic()), () => runScan().then(resolve, reject));
       });
       return next;
     },

@@ -3,11 +3,11 @@ import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import type { TTYInfo } from '../../../protocols/mesos/types.ts';
 import { systemCode } from '../../../support/errors.ts';
-import { shellWord } from '../../../support/shell-word.ts';
-import type { Environment } from '../tasks/environment.ts';
+import { quoteShellWord } from '../../../support/processes/shell-quoting.ts';
+import type { ProcessEnvironment } from '../tasks/environment.ts';
 
 /** An additional command in a running task, with its input and output attached. */
-export interface Session {
+export interface ExecSession {
   /**
    * Adds a listener for each chunk of output. The first listener also gets the output that came before it was added.
    */
@@ -28,10 +28,10 @@ export interface WindowSize {
   columns: number;
 }
 
-export const usualSize: WindowSize = { rows: 24, columns: 80 };
+export const defaultWindowSize: WindowSize = { rows: 24, columns: 80 };
 
 /** The size in a `TTYInfo`, if it is valid. */
-export function sizeIn(tty: TTYInfo | undefined): WindowSize | undefined {
+export function readWindowSize(tty: TTYInfo | undefined): WindowSize | undefined {
   const { rows, columns } = tty?.window_size ?? {};
   const fits = [rows, columns].every((value) => Number.isInteger(value) && Number(value) > 0 && Number(value) < 10_000);
   return fits ? { rows: Number(rows), columns: Number(columns) } : undefined;
@@ -39,7 +39,7 @@ export function sizeIn(tty: TTYInfo | undefined): WindowSize | undefined {
 
 export interface ProcessSessionSpec {
   command: readonly [string, ...string[]];
-  environment: Environment;
+  environment: ProcessEnvironment;
   directory: string;
   user?: { uid: number; gid: number };
   /** The size of the command's terminal, or undefined if it has none. */
@@ -47,17 +47,17 @@ export interface ProcessSessionSpec {
 }
 
 /** Sets the terminal's size, and then prints its device, by which it can be resized later. */
-const intoTerminal = ({ rows, columns }: WindowSize) => `stty rows ${rows} cols ${columns}; tty >&3; exec 3>&-; `;
+const buildTerminalSetup = ({ rows, columns }: WindowSize) => `stty rows ${rows} cols ${columns}; tty >&3; exec 3>&-; `;
 
 /**
  * Runs a command as a process of this machine. Node.js can't create terminals; `script` can, which every Linux has, and
  * `stty` changes their size.
  * @throws system errors when it can't be started, ENOENT without `script`
  */
-export async function startProcessSession(spec: ProcessSessionSpec): Promise<Session> {
+export async function startProcessSession(spec: ProcessSessionSpec): Promise<ExecSession> {
   const { command, terminal, directory, user, environment } = spec;
   const [file, ...args] = terminal
-    ? scriptLine(`${intoTerminal(terminal)}exec ${command.map(shellWord).join(' ')}`)
+    ? buildScriptCommand(`${buildTerminalSetup(terminal)}exec ${command.map(quoteShellWord).join(' ')}`)
     : command;
   const child = spawn(file, args, {
     cwd: directory,
@@ -71,7 +71,7 @@ export async function startProcessSession(spec: ProcessSessionSpec): Promise<Ses
     child.once('spawn', resolve);
     child.once('error', reject);
   });
-  return sessionOf(child, spec);
+  return createSession(child, spec);
 }
 
 /**
@@ -79,9 +79,9 @@ export async function startProcessSession(spec: ProcessSessionSpec): Promise<Ses
  * rejects sockets and named pipes as its input, so `cat` gives it an anonymous pipe. The final SIGPIPE to the process
  * group ends `cat`, which would wait for more input. The shells catch that signal, and don't report it.
  */
-export function scriptLine(line: string): [string, ...string[]] {
+export function buildScriptCommand(line: string): [string, ...string[]] {
   if (process.platform === 'linux') return ['script', '-qefc', line, '/dev/null'];
-  const script = `script -q /dev/null /bin/sh -c ${shellWord(line)}`;
+  const script = `script -q /dev/null /bin/sh -c ${quoteShellWord(line)}`;
   return [
     '/bin/sh',
     '-c',
@@ -89,14 +89,14 @@ export function scriptLine(line: string): [string, ...string[]] {
   ];
 }
 
-function sessionOf(child: ChildProcess, { environment, terminal }: ProcessSessionSpec): Session {
-  const [stdin, stdout, stderr, third] = child.stdio as unknown as [Writable, Readable, Readable, Readable];
-  const output = createOutput();
+function createSession(child: ChildProcess, { environment, terminal }: ProcessSessionSpec): ExecSession {
+  const [stdin, stdout, stderr, devicePipe] = child.stdio as unknown as [Writable, Readable, Readable, Readable];
+  const output = createOutputBuffer();
   stdout.on('data', (data: Buffer) => output.add('STDOUT', data));
   stderr.on('data', (data: Buffer) => output.add('STDERR', data));
   stdin.on('error', () => {});
   const device = new Promise<string>((resolve) => {
-    third.setEncoding('utf8').once('data', (text: string) => resolve(text.trim()));
+    devicePipe.setEncoding('utf8').once('data', (text: string) => resolve(text.trim()));
   });
   const exited = new Promise<number>((resolve) => {
     child.once('close', (code, signal) => resolve(code ?? 128 + (signal ? constants.signals[signal] : 0)));
@@ -123,7 +123,7 @@ function sessionOf(child: ChildProcess, { environment, terminal }: ProcessSessio
 }
 
 /** Does nothing if the device isn't a terminal. */
-export function resizeTerminal(device: string, { rows, columns }: WindowSize, environment: Environment): void {
+export function resizeTerminal(device: string, { rows, columns }: WindowSize, environment: ProcessEnvironment): void {
   if (!/^\/dev\/(pts\/\d+|ttys\d+)$/.test(device)) return;
   const flag = process.platform === 'linux' ? '-F' : '-f';
   const args = [flag, device, 'rows', String(rows), 'cols', String(columns)];
@@ -131,18 +131,18 @@ export function resizeTerminal(device: string, { rows, columns }: WindowSize, en
 }
 
 /** Buffers output until there is a listener. */
-export function createOutput() {
-  type Listener = Parameters<Session['onOutput']>[0];
+export function createOutputBuffer() {
+  type Listener = Parameters<ExecSession['onOutput']>[0];
   const listeners = new Set<Listener>();
   const early: Parameters<Listener>[] = [];
   return {
-    add(...piece: Parameters<Listener>) {
-      if (listeners.size === 0) early.push(piece);
-      for (const listener of listeners) listener(...piece);
+    add(...chunk: Parameters<Listener>) {
+      if (listeners.size === 0) early.push(chunk);
+      for (const listener of listeners) listener(...chunk);
     },
     listen(listener: Listener) {
       listeners.add(listener);
-      for (const piece of early.splice(0)) listener(...piece);
+      for (const chunk of early.splice(0)) listener(...chunk);
     },
   };
 }

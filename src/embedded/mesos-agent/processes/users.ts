@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
+import { untilAborted } from '../../../support/async/promises.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { untilAborted } from '../../../support/settle.ts';
-import { runProgram } from './programs.ts';
+import { runHelperProgram } from './helper-programs.ts';
 
 export interface UserIds {
   uid: number;
@@ -32,11 +32,11 @@ export function createUserResolver(switchUser: boolean): ResolveUser {
 
 async function lookUp(user: string): Promise<UserIds | undefined> {
   if (user.startsWith('-')) throw new Error(`'${user}' is not a valid user name`);
-  const [uid, gid] = await Promise.all([ask('-u', user), ask('-g', user)]);
+  const [uid, gid] = await Promise.all([queryId('-u', user), queryId('-g', user)]);
   return uid === 0 ? undefined : { uid, gid };
 }
 
-function ask(option: string, user: string): Promise<number> {
+function queryId(option: string, user: string): Promise<number> {
   return new Promise((resolve, reject) => {
     execFile('/usr/bin/id', [option, user], (error, stdout) => {
       const id = Number.parseInt(stdout, 10);
@@ -52,9 +52,9 @@ function ask(option: string, user: string): Promise<number> {
  * Makes a user the owner of a folder and everything in it. @throws Error with a message for the task's status, or the
  * signal's reason
  */
-export async function giveTo(directory: string, { uid, gid }: UserIds, signal: AbortSignal): Promise<void> {
+export async function chownTree(directory: string, { uid, gid }: UserIds, signal: AbortSignal): Promise<void> {
   try {
-    await runProgram(['chown', '-R', '-P', '--', `${uid}:${gid}`, directory], signal);
+    await runHelperProgram(['chown', '-R', '-P', '--', `${uid}:${gid}`, directory], signal);
   } catch (error) {
     throw signal.aborted ? error : new Error(`Failed to chown the sandbox: ${messageOf(error)}`);
   }

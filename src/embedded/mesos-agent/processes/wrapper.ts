@@ -3,11 +3,11 @@ import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
 import { type CommandEnd, taskRecordFile } from '../../../protocols/mesos/task-record.ts';
+import { retry } from '../../../support/async/retry.ts';
 import { systemCode } from '../../../support/errors.ts';
-import { writeFileAtomicSync } from '../../../support/files.ts';
-import { steadyPs } from '../../../support/ps.ts';
-import { retry } from '../../../support/retry.ts';
-import type { Environment } from '../tasks/environment.ts';
+import { writeFileAtomicSync } from '../../../support/files/file-io.ts';
+import { fixedLocalePs } from '../../../support/processes/ps.ts';
+import type { ProcessEnvironment } from '../tasks/environment.ts';
 import { describeTooLong } from '../tasks/size-limits.ts';
 
 /** The command of a task or an executor. */
@@ -17,7 +17,7 @@ export interface LaunchSpec {
   /** Program and arguments; without a slash it is searched in PATH. */
   command: readonly [string, ...string[]];
   /** The whole environment; it must include the sandbox variable. */
-  environment: Environment;
+  environment: ProcessEnvironment;
   user?: { uid: number; gid: number };
   /** Whether it resolves names like the machine, not like the cluster's tasks. */
   namesOfHost?: boolean;
@@ -30,13 +30,13 @@ export interface LaunchSpec {
  * error is the record, since shells write there which signal ended a command. The command is run by `exec` in a
  * subshell, so that it is always a program and never a builtin of the shell.
  */
-const text = () => `# The wrapper around each task's command; a devcluster agent wrote it.
+const buildWrapperScript = () => `# The wrapper around each task's command; a devcluster agent wrote it.
 [ -n "$BASH_VERSION" ] && set +o posix
 exec 3>>stderr >>stdout 2>>${taskRecordFile}
 ${
   process.platform === 'linux'
     ? 'read -r s </proc/$$/stat; echo "started $s" >&2'
-    : `echo "started $$ UTC $(${steadyPs} -o lstart= -p $$)" >&2`
+    : `echo "started $$ UTC $(${fixedLocalePs} -o lstart= -p $$)" >&2`
 }
 command -v "$1" >/dev/null || { echo "Failed to execute '$1': no such program" >&3; echo 'ended 1' >&2; exit 1; }
 trap : HUP INT QUIT USR1 USR2 PIPE ALRM TERM
@@ -59,29 +59,29 @@ export interface Wrapper {
  */
 export function writeWrapper(folder: string, shell = '/bin/sh'): Wrapper {
   const path = join(folder, 'run-task');
-  writeFileAtomicSync(path, text(), { mode: 0o644 });
+  writeFileAtomicSync(path, buildWrapperScript(), { mode: 0o644 });
   return { shell, script: path };
 }
 
 /**
  * Starts a command in its wrapper, retrying if the system has no free process for a moment (EAGAIN). If the command
  * runs as another user, who may not be able to read the wrapper's file, the wrapper is passed as an open file.
- * @param within a prefix for the command; only the agent's own user may run it, so the change of users comes after it
+ * @param prefix a prefix for the command; only the agent's own user may run it, so the change of users comes after it
  * @throws system errors when the process can't be started
  */
 export function spawnWrapped(
   { shell, script }: Wrapper,
   { directory, command, environment, user }: LaunchSpec,
-  within: readonly string[],
+  prefix: readonly string[],
 ): Promise<ChildProcess> {
   const wrapped = [shell, user ? '/dev/fd/3' : script, ...command];
-  const become = user ? ['/usr/bin/setpriv', `--reuid=${user.uid}`, `--regid=${user.gid}`, '--clear-groups'] : [];
-  const [file = shell, ...args] = within.length > 0 ? [...within, ...become, ...wrapped] : wrapped;
-  const once = async (): Promise<ChildProcess> => {
+  const switchUser = user ? ['/usr/bin/setpriv', `--reuid=${user.uid}`, `--regid=${user.gid}`, '--clear-groups'] : [];
+  const [file = shell, ...args] = prefix.length > 0 ? [...prefix, ...switchUser, ...wrapped] : wrapped;
+  const trySpawn = async (): Promise<ChildProcess> => {
     const open = user && openSync(script, 'r');
     try {
       const child = spawn(file, args, {
-        ...(within.length > 0 ? {} : { argv0: 'sh', ...user }),
+        ...(prefix.length > 0 ? {} : { argv0: 'sh', ...user }),
         cwd: directory,
         env: environment,
         detached: true,
@@ -96,11 +96,11 @@ export function spawnWrapped(
     }
   };
   const retryable = (error: unknown) => systemCode(error) === 'EAGAIN';
-  return retry(once, { delayMs: 50, timeoutMs: 2000, retryable });
+  return retry(trySpawn, { delayMs: 50, timeoutMs: 2000, retryable });
 }
 
 /** How a command ended, after its wrapper has exited. */
-export async function endOfWrapped(
+export async function readWrappedCommandEnd(
   directory: string,
   code: number | null,
   signal: NodeJS.Signals | null,

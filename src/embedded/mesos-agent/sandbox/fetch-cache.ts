@@ -1,7 +1,7 @@
 import { mkdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Clock } from '../../../support/clock.ts';
-import { untilAborted } from '../../../support/settle.ts';
+import { untilAborted } from '../../../support/async/promises.ts';
+import type { Clock } from '../../../support/time/clock.ts';
 
 /** Downloads that several tasks share. */
 export interface FetchCache {
@@ -9,7 +9,7 @@ export interface FetchCache {
    * Calls `use` with the file of this key, which isn't removed before `use` has ended. Calls during a download share
    * it; the download is cancelled when none of them waits any more.
    */
-  use(wanted: CachedFile, signal: AbortSignal, use: (file: string) => Promise<void>): Promise<void>;
+  use(cachedFile: CachedFile, signal: AbortSignal, use: (file: string) => Promise<void>): Promise<void>;
   readonly bytes: number;
 }
 
@@ -18,12 +18,12 @@ export interface CachedFile {
   /** Returns the file's path in the cache's folder, for a number that is unique in the cache. */
   path: (number: number) => string;
   /** Downloads the file; leaves nothing behind on failure. */
-  bring: (file: string, signal: AbortSignal) => Promise<void>;
+  download: (file: string, signal: AbortSignal) => Promise<void>;
 }
 
 interface Entry {
   path: string;
-  brought: Promise<void>;
+  downloaded: Promise<void>;
   /** undefined until the download is complete. */
   bytes: number | undefined;
   usedAt: number;
@@ -31,7 +31,7 @@ interface Entry {
   unwanted: AbortController;
 }
 
-export function createFetchCache(folder: string, mostBytes: number, clock: Clock): FetchCache {
+export function createFetchCache(folder: string, maxBytes: number, clock: Clock): FetchCache {
   const entries = new Map<string, Entry>();
   let number = 0;
   let bytes = 0;
@@ -42,14 +42,14 @@ export function createFetchCache(folder: string, mostBytes: number, clock: Clock
     if (entries.get(key) === entry) entries.delete(key);
   };
 
-  const begin = ({ key, path, bring }: CachedFile): Entry => {
+  const startDownload = ({ key, path, download }: CachedFile): Entry => {
     const unwanted = new AbortController();
     const file = join(folder, path(++number));
     prepared ??= rm(folder, { recursive: true, force: true });
-    const entry: Entry = { path: file, brought: Promise.resolve(), bytes: undefined, usedAt: 0, users: 0, unwanted };
-    entry.brought = prepared
+    const entry: Entry = { path: file, downloaded: Promise.resolve(), bytes: undefined, usedAt: 0, users: 0, unwanted };
+    entry.downloaded = prepared
       .then(() => mkdir(dirname(file), { recursive: true }))
-      .then(() => bring(file, unwanted.signal))
+      .then(() => download(file, unwanted.signal))
       .then(async () => {
         const { size } = await stat(file);
         if (unwanted.signal.aborted) await rm(file, { force: true });
@@ -57,15 +57,15 @@ export function createFetchCache(folder: string, mostBytes: number, clock: Clock
         entry.bytes = size;
         bytes += size;
       });
-    entry.brought.catch(() => forget(key, entry));
+    entry.downloaded.catch(() => forget(key, entry));
     entries.set(key, entry);
     return entry;
   };
 
-  const shrink = async () => {
+  const evictIdleFiles = async () => {
     const idle = [...entries].filter(([, { users }]) => users === 0).sort(([, a], [, b]) => a.usedAt - b.usedAt);
     for (const [key, entry] of idle) {
-      if (bytes <= mostBytes) return;
+      if (bytes <= maxBytes) return;
       entries.delete(key);
       bytes -= entry.bytes ?? 0;
       await rm(entry.path, { force: true });
@@ -76,20 +76,20 @@ export function createFetchCache(folder: string, mostBytes: number, clock: Clock
     get bytes() {
       return bytes;
     },
-    async use(wanted, signal, use) {
-      const entry = entries.get(wanted.key) ?? begin(wanted);
+    async use(cachedFile, signal, use) {
+      const entry = entries.get(cachedFile.key) ?? startDownload(cachedFile);
       entry.usedAt = clock.monotonic();
       entry.users++;
       try {
-        await untilAborted(entry.brought, signal);
+        await untilAborted(entry.downloaded, signal);
         await use(entry.path);
       } finally {
         entry.users--;
         if (entry.users === 0 && entry.bytes === undefined) {
-          forget(wanted.key, entry);
+          forget(cachedFile.key, entry);
           entry.unwanted.abort(new Error('no task needs it any more'));
         }
-        await shrink();
+        await evictIdleFiles();
       }
     },
   };

@@ -28,7 +28,7 @@ export function planFetch(uri: CommandUri, frameworksHome = ''): FetchStep {
   const source = readSource(value, frameworksHome);
   const output =
     uri.output_file === undefined || uri.output_file === '' ? baseName(value) : checkOutput(uri.output_file);
-  return { uri: value, source, output, finish: whatFollows(uri, output), cache: uri.cache === true };
+  return { uri: value, source, output, finish: selectFinishStep(uri, output), cache: uri.cache === true };
 }
 
 function readSource(value: string, frameworksHome: string): FetchStep['source'] {
@@ -69,7 +69,7 @@ function checkOutput(output: string): string {
   return path;
 }
 
-function whatFollows(uri: CommandUri, output: string): FetchStep['finish'] {
+function selectFinishStep(uri: CommandUri, output: string): FetchStep['finish'] {
   if (uri.executable) return 'executable';
   if (uri.extract === false) return 'nothing';
   if (/\.(tar|tgz|tar\.gz|tbz2|tar\.bz2|txz|tar\.xz)$/.test(output)) return 'tar';

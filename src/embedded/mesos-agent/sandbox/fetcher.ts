@@ -3,15 +3,15 @@ import { basename, dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { sandboxVariable } from '../../../protocols/mesos/task-record.ts';
 import type { CommandUri } from '../../../protocols/mesos/types.ts';
-import type { Clock } from '../../../support/clock.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { httpStream, redirection } from '../../../support/http-client.ts';
-import type { Network } from '../../../support/network.ts';
-import { hideUriCredentials } from '../../../support/uri-credentials.ts';
-import { type ProgramLimits, type ProgramSeries, programSeries } from '../processes/programs.ts';
+import { getRedirectLocation, httpStream } from '../../../support/http/client.ts';
+import type { Network } from '../../../support/net/network.ts';
+import { hideUriCredentials } from '../../../support/secrets/uri-credentials.ts';
+import type { Clock } from '../../../support/time/clock.ts';
+import { createProgramSeries, type ProgramLimits, type ProgramSeries } from '../processes/helper-programs.ts';
 import { type CachedFile, createFetchCache } from './fetch-cache.ts';
 import { FetchError, type FetchStep, planFetch } from './fetch-plan.ts';
-import { noteInSandbox } from './folders.ts';
+import { appendToSandboxStderr } from './folders.ts';
 import { guardUnpacking, type Unpacking } from './unpack.ts';
 
 interface FetchJob {
@@ -53,9 +53,9 @@ export const fetcherCacheBytes = 2 * 1024 ** 3;
 const maxRedirects = 30;
 
 /** These arguments of `find` match everything in a sandbox except the task's output. */
-const besideOutput = '-mindepth 1 -maxdepth 1 ! ( -type f ( -name stdout -o -name stderr ) )'.split(' ');
+const allExceptOutput = '-mindepth 1 -maxdepth 1 ! ( -type f ( -name stdout -o -name stderr ) )'.split(' ');
 
-/** This process only downloads. System programs access the files (see `../processes/programs.ts`). */
+/** This process only downloads. System programs access the files (see `../processes/helper-programs.ts`). */
 export function createFetcher(options: FetcherOptions): Fetcher {
   const { clock, mostBytes, stallTimeoutMs: stallMs } = options;
   const limits: ProgramLimits = { clock, mostBytes, stallMs };
@@ -66,7 +66,7 @@ export function createFetcher(options: FetcherOptions): Fetcher {
     // The programs are tagged with a subfolder of the sandbox. So they are killed with the task's processes, but aren't
     // mistaken for its command.
     const environment = { PATH: options.path, [sandboxVariable]: join(sandbox, 'fetch') };
-    return programSeries({ environment, signal, limits });
+    return createProgramSeries({ environment, signal, limits });
   };
 
   const open = async (url: string, signal: AbortSignal): Promise<Readable> => {
@@ -74,38 +74,38 @@ export function createFetcher(options: FetcherOptions): Fetcher {
     const response = await httpStream(url, { signal, agent, maxRedirects, timeoutMs: stallMs });
     if (response.statusCode === 200) return response;
     response.destroy();
-    if (redirection(response) !== undefined) throw new FetchError(`more than ${maxRedirects} redirects`);
+    if (getRedirectLocation(response) !== undefined) throw new FetchError(`more than ${maxRedirects} redirects`);
     throw new FetchError(`unexpected HTTP response ${response.statusCode}`);
   };
 
-  const bring = async ({ source }: FetchStep, output: string, programs: ProgramSeries): Promise<void> => {
+  const download = async ({ source }: FetchStep, output: string, programs: ProgramSeries): Promise<void> => {
     if (source.kind === 'file') await programs.run(['cp', '--', source.path, output]);
     else await programs.run(['cat'], { input: await open(source.url, programs.signal), output });
   };
 
-  const cached = (step: FetchStep, { sandbox, user }: FetchJob): CachedFile => ({
+  const toCachedFile = (step: FetchStep, { sandbox, user }: FetchJob): CachedFile => ({
     key: `${user} ${step.uri}`,
     path: (number) => join(user, `c${number}-${basename(step.output)}`),
-    async bring(file, signal) {
+    async download(file, signal) {
       const programs = programsFor(sandbox, signal);
       try {
-        await bring(step, file, programs);
+        await download(step, file, programs);
       } catch (error) {
-        programs.tidy(['rm', '-f', '--', file]);
+        programs.cleanUp(['rm', '-f', '--', file]);
         throw error;
       }
     },
   });
 
-  const run = async (step: FetchStep, job: FetchJob, programs: ProgramSeries): Promise<void> => {
+  const fetchUri = async (step: FetchStep, job: FetchJob, programs: ProgramSeries): Promise<void> => {
     const { sandbox } = job;
     const target = join(sandbox, step.output);
     if (dirname(step.output) !== '.') await programs.run(['mkdir', '-p', '--', dirname(target)]);
     if (!step.cache) {
-      await bring(step, target, programs);
+      await download(step, target, programs);
       return finish(step, target, sandbox, programs);
     }
-    await cache.use(cached(step, job), job.signal, async (file) => {
+    await cache.use(toCachedFile(step, job), job.signal, async (file) => {
       const extracts = step.finish !== 'nothing' && step.finish !== 'executable';
       if (extracts) return finish(step, file, sandbox, programs);
       await programs.run(['cp', '--', file, target]);
@@ -113,25 +113,25 @@ export function createFetcher(options: FetcherOptions): Fetcher {
     });
   };
 
-  const runAll = async (job: FetchJob, programs: ProgramSeries): Promise<void> => {
+  const fetchAllUris = async (job: FetchJob, programs: ProgramSeries): Promise<void> => {
     const { uris, sandbox } = job;
     let unpacking: Unpacking | undefined;
     for (const uri of uris) {
       try {
         const step = planFetch(uri, options.frameworksHome);
-        await noteInSandbox(
+        await appendToSandboxStderr(
           sandbox,
           hideUriCredentials(`Fetching URI '${step.uri}' to '${join(sandbox, step.output)}'`),
         );
         const unpacks = step.finish === 'tar' || step.finish === 'zip';
         if (unpacks) unpacking ??= await guardUnpacking(sandbox, uris.length > 1, programs);
-        await run(step, job, programs);
+        await fetchUri(step, job, programs);
         if (unpacks) await unpacking?.check();
       } catch (error) {
         if (job.signal.aborted) throw job.signal.reason;
-        const [shown, why] = [uri.value, messageOf(error)].map(hideUriCredentials);
-        await noteInSandbox(sandbox, `Failed to fetch '${shown}': ${why}`);
-        throw new FetchError(`${shown}: ${why}`);
+        const [redactedUri, reason] = [uri.value, messageOf(error)].map(hideUriCredentials);
+        await appendToSandboxStderr(sandbox, `Failed to fetch '${redactedUri}': ${reason}`);
+        throw new FetchError(`${redactedUri}: ${reason}`);
       }
     }
     await unpacking?.finish();
@@ -145,13 +145,13 @@ export function createFetcher(options: FetcherOptions): Fetcher {
       if (job.uris.length === 0) return;
       const programs = programsFor(job.sandbox, job.signal);
       try {
-        await runAll(job, programs);
+        await fetchAllUris(job, programs);
         counts.succeeded++;
       } catch (error) {
         if (!job.signal.aborted) counts.failed++;
         // Unlike upstream, the fetched files are removed: a task that keeps restarting would fill the disk before its
         // sandboxes are collected.
-        programs.tidy(['find', job.sandbox, ...besideOutput, '-exec', 'rm', '-rf', '--', '{}', '+']);
+        programs.cleanUp(['find', job.sandbox, ...allExceptOutput, '-exec', 'rm', '-rf', '--', '{}', '+']);
         throw error;
       }
     },

@@ -3,7 +3,7 @@ import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemCode } from '../../../support/errors.ts';
-import { makeFolder as makeWithParents } from '../../../support/files.ts';
+import { makeFolder as makeWithParents } from '../../../support/files/file-io.ts';
 
 /**
  * The parts of a sandbox's path. As in the upstream agent, the path is
@@ -34,7 +34,7 @@ export function nestedDirectory(executorDirectory: string, containerId: string):
  * Returns why an id can't be the name of a folder, or undefined if it can. The master rejects such ids already. Source:
  * src/common/validation.cpp of Apache Mesos.
  */
-export function refuseId(id: unknown): string | undefined {
+export function validateMesosId(id: unknown): string | undefined {
   if (typeof id !== 'string' || id === '') return 'ID must not be empty';
   if (Buffer.byteLength(id) > 255) return 'ID must not be greater than 255 characters';
   if (id === '.' || id === '..') return `'${id}' is disallowed`;
@@ -44,7 +44,7 @@ export function refuseId(id: unknown): string | undefined {
 }
 
 /** Creates the folder of a run, and makes `latest` link to it. @throws system errors */
-export async function createRun(workDir: string, run: RunPath): Promise<string> {
+export async function createRunDirectory(workDir: string, run: RunPath): Promise<string> {
   const runs = runsDirectory(workDir, run);
   const directory = join(runs, run.containerId);
   await makeFolder(runs, directory);
@@ -53,7 +53,11 @@ export async function createRun(workDir: string, run: RunPath): Promise<string> 
 }
 
 /** Creates the folder of a nested container, and a link with its task's id. @throws system errors */
-export async function createNested(executorDirectory: string, containerId: string, taskId: string): Promise<string> {
+export async function createNestedDirectory(
+  executorDirectory: string,
+  containerId: string,
+  taskId: string,
+): Promise<string> {
   const directory = nestedDirectory(executorDirectory, containerId);
   await makeFolder(join(executorDirectory, 'containers'), directory);
   await mkdir(join(executorDirectory, 'tasks'), { recursive: true });
@@ -87,9 +91,9 @@ export async function replaceLink(target: string, link: string): Promise<void> {
 }
 
 /** Adds a line to the sandbox's `stderr`, where users look for the reason. */
-export async function noteInSandbox(sandbox: string, line: string): Promise<void> {
+export async function appendToSandboxStderr(sandbox: string, line: string): Promise<void> {
   try {
-    const file = await openOutput(sandbox, 'stderr');
+    const file = await openSandboxOutput(sandbox, 'stderr');
     await file.write(`${line}\n`).finally(() => file.close());
   } catch {
     // The task's status has the reason too.
@@ -100,7 +104,7 @@ export async function noteInSandbox(sandbox: string, line: string): Promise<void
  * A task may put anything into its sandbox, so no link is followed out of it, and opening a pipe doesn't wait for a
  * reader.
  */
-export function openOutput(sandbox: string, name: 'stdout' | 'stderr'): Promise<FileHandle> {
+export function openSandboxOutput(sandbox: string, name: 'stdout' | 'stderr'): Promise<FileHandle> {
   const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants;
   return open(join(sandbox, name), O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_WRONLY, 0o644);
 }

@@ -3,17 +3,17 @@ import { lutimes, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Budgets, type EndedSandboxes, megabyte } from '../../../protocols/budgets.ts';
 import {
-  batchesOf,
   findSandboxes,
-  measure,
+  measureFolders,
   removeEmptyParents,
-  removeSandboxes,
+  removeFoldersWithoutMounts,
+  splitIntoBatches,
 } from '../../../protocols/mesos/ended-sandboxes.ts';
-import type { Cancel, Clock } from '../../../support/clock.ts';
+import { createLimiter, type Limiter } from '../../../support/async/limiter.ts';
 import { valueOr } from '../../../support/errors.ts';
-import { createLimiter, type Limiter } from '../../../support/limiter.ts';
-import type { Logger } from '../../../support/logger.ts';
-import { bytesOf, type EndedSandbox, graceMs, surplusOf } from './retention.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
+import { type EndedSandbox, sandboxGraceMs, selectSandboxesToRemove, sumSandboxBytes } from './retention.ts';
 
 /** Removes the sandboxes of ended executors after a time, or earlier when they exceed a budget or the disk fills up. */
 export interface SandboxGc {
@@ -25,7 +25,7 @@ export interface SandboxGc {
    */
   recover(known: readonly EndedSandbox[]): void;
   /** Returns what `prune` would remove now. */
-  survey(): Promise<EndedSandboxes>;
+  previewPrune(): Promise<EndedSandboxes>;
   /** Removes all sandboxes whose executors had ended by `until`, which defaults to now. */
   prune(until?: number): Promise<EndedSandboxes>;
   readonly counts: { pending: number; succeeded: number; failed: number };
@@ -53,7 +53,7 @@ interface Collector extends SandboxGcOptions {
   readonly counts: { succeeded: number; failed: number };
   readonly closing: AbortController;
   /** The limiter lets one pass run at a time. */
-  readonly inTurn: Limiter;
+  readonly runExclusively: Limiter;
   maxAgeMs: number;
   /** Whether the disk may have sandboxes that `ended` lacks. */
   needsScan: boolean;
@@ -68,7 +68,7 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
     ended: new Map(),
     counts: { succeeded: 0, failed: 0 },
     closing: new AbortController(),
-    inTurn: createLimiter(1),
+    runExclusively: createLimiter(1),
     maxAgeMs: options.delayMs,
     needsScan: true,
     next: undefined,
@@ -86,14 +86,14 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
       // The folder's modification time stores the end for the agent's next run, since the journal only keeps the newest
       // executors.
       lutimes(directory, endedAt / 1000, endedAt / 1000).catch(() => {});
-      collectAt(gc, endedAt + Math.min(graceMs, gc.maxAgeMs));
+      collectAt(gc, endedAt + Math.min(sandboxGraceMs, gc.maxAgeMs));
     },
     recover(known) {
       for (const sandbox of known) gc.ended.set(sandbox.directory, sandbox);
-      collectAt(gc, clock.now() + Math.min(graceMs, gc.maxAgeMs));
+      collectAt(gc, clock.now() + Math.min(sandboxGraceMs, gc.maxAgeMs));
     },
-    survey: () => gc.inTurn(() => survey(gc)),
-    prune: (until = clock.now()) => gc.inTurn(() => prune(gc, until)),
+    previewPrune: () => gc.runExclusively(() => previewPrune(gc)),
+    prune: (until = clock.now()) => gc.runExclusively(() => prune(gc, until)),
     close() {
       gc.closing.abort(new Error('the agent stops'));
       gc.next?.cancel();
@@ -103,7 +103,7 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
 }
 
 /** @param usage share of the disk in use, from 0 to 1 */
-export function maxAge(delayMs: number, headroom: number, usage: number): number {
+export function computeMaxSandboxAge(delayMs: number, headroom: number, usage: number): number {
   return delayMs * Math.max(0, 1 - headroom - usage);
 }
 
@@ -115,7 +115,7 @@ async function watchDisk(gc: Collector): Promise<void> {
   const isNeeded = gc.ended.size > 0 || gc.maxAgeMs < gc.delayMs;
   const disk = isNeeded && (await statfs(gc.workDir).catch(() => undefined));
   if (!disk) return;
-  gc.maxAgeMs = maxAge(gc.delayMs, gc.headroom, disk.blocks === 0 ? 0 : 1 - disk.bavail / disk.blocks);
+  gc.maxAgeMs = computeMaxSandboxAge(gc.delayMs, gc.headroom, disk.blocks === 0 ? 0 : 1 - disk.bavail / disk.blocks);
   await collect(gc);
 }
 
@@ -134,7 +134,7 @@ function collect(gc: Collector): Promise<void> {
   const surplus = () => {
     const { endedSandboxCount: maxCount, endedSandboxes } = gc.budgets;
     const limits = { maxAgeMs: gc.maxAgeMs, maxCount, maxBytes: endedSandboxes * megabyte };
-    return surplusOf(gc.ended.values(), limits, gc.clock.now());
+    return selectSandboxesToRemove(gc.ended.values(), limits, gc.clock.now());
   };
   const pass = async () => {
     if (gc.needsScan) await scan(gc);
@@ -146,7 +146,7 @@ function collect(gc: Collector): Promise<void> {
     await remove(gc, surplus());
     scheduleNext(gc, now);
   };
-  return gc.inTurn(pass).catch((error: unknown) => {
+  return gc.runExclusively(pass).catch((error: unknown) => {
     if (!gc.closing.signal.aborted) gc.log.warn('collecting ended sandboxes failed', { error });
   });
 }
@@ -155,8 +155,8 @@ function collect(gc: Collector): Promise<void> {
 function scheduleNext(gc: Collector, decidedAt: number): void {
   let at = Number.POSITIVE_INFINITY;
   for (const { endedAt } of gc.ended.values()) {
-    const wasSpared = endedAt + graceMs > decidedAt;
-    at = Math.min(at, endedAt + gc.maxAgeMs, wasSpared ? decidedAt + graceMs : at);
+    const wasSpared = endedAt + sandboxGraceMs > decidedAt;
+    at = Math.min(at, endedAt + gc.maxAgeMs, wasSpared ? decidedAt + sandboxGraceMs : at);
   }
   if (Number.isFinite(at)) collectAt(gc, at);
 }
@@ -176,8 +176,8 @@ async function scan(gc: Collector): Promise<void> {
 
 /** Sandboxes that somebody else has removed are forgotten. */
 async function measureAll(gc: Collector, sandboxes: readonly EndedSandbox[]): Promise<void> {
-  for (const batch of batchesOf(sandboxes, gc.closing.signal)) {
-    const sizes = await measure(batch.map(directoryOf), gc.closing.signal);
+  for (const batch of splitIntoBatches(sandboxes, gc.closing.signal)) {
+    const sizes = await measureFolders(batch.map(directoryOf), gc.closing.signal);
     gc.closing.signal.throwIfAborted();
     for (const sandbox of batch) sandbox.bytes = sizes.get(sandbox.directory) ?? 0;
     const gone = batch.filter(({ directory }) => !sizes.has(directory));
@@ -188,10 +188,10 @@ async function measureAll(gc: Collector, sandboxes: readonly EndedSandbox[]): Pr
 /** Removes sandboxes. One that can't be removed is only tried again by `prune`, or by the agent's next run. */
 async function remove(gc: Collector, sandboxes: readonly EndedSandbox[]) {
   const result: { removed: EndedSandbox[]; failure?: string } = { removed: [] };
-  for (const all of batchesOf(sandboxes, gc.closing.signal)) {
+  for (const all of splitIntoBatches(sandboxes, gc.closing.signal)) {
     const inUse = gc.inUse();
     const batch = all.filter(({ directory }) => !inUse.has(directory));
-    const left = await removeSandboxes(gc.workDir, batch.map(directoryOf), gc.closing.signal);
+    const left = await removeFoldersWithoutMounts(gc.workDir, batch.map(directoryOf), gc.closing.signal);
     gc.closing.signal.throwIfAborted();
     for (const [directory, reason] of left) {
       gc.log.warn('a sandbox could not be removed', { directory, reason });
@@ -218,23 +218,23 @@ function forget(gc: Collector, gone: readonly EndedSandbox[]): void {
   gc.onRemoved(new Set(gone.map(directoryOf)));
 }
 
-async function survey(gc: Collector): Promise<EndedSandboxes> {
+async function previewPrune(gc: Collector): Promise<EndedSandboxes> {
   await scan(gc);
   const until = gc.clock.now();
-  await measureAll(gc, endedBy(gc, until));
-  const found = endedBy(gc, until);
-  return { count: found.length, bytes: bytesOf(found), until };
+  await measureAll(gc, listEndedBefore(gc, until));
+  const found = listEndedBefore(gc, until);
+  return { count: found.length, bytes: sumSandboxBytes(found), until };
 }
 
 async function prune(gc: Collector, until: number): Promise<EndedSandboxes> {
   await scan(gc);
-  const unmeasured = endedBy(gc, until).filter(({ bytes }) => bytes === undefined);
+  const unmeasured = listEndedBefore(gc, until).filter(({ bytes }) => bytes === undefined);
   await measureAll(gc, unmeasured);
-  const { removed, ...failure } = await remove(gc, endedBy(gc, until));
-  return { count: removed.length, bytes: bytesOf(removed), until, ...failure };
+  const { removed, ...failure } = await remove(gc, listEndedBefore(gc, until));
+  return { count: removed.length, bytes: sumSandboxBytes(removed), until, ...failure };
 }
 
-function endedBy(gc: Collector, time: number): EndedSandbox[] {
+function listEndedBefore(gc: Collector, time: number): EndedSandbox[] {
   return [...gc.ended.values()].filter(({ endedAt }) => endedAt <= time);
 }
 

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { taskPath } from '../tasks/environment.ts';
+import { buildTaskPath } from '../tasks/environment.ts';
 
 /** File systems free whole blocks, and APFS refuses other ranges. This is a multiple of all usual block sizes. */
 const blockBytes = 64 << 10;
@@ -13,11 +13,11 @@ const blockBytes = 64 << 10;
 export function punchHole(fd: number, bytes: number): Promise<boolean> {
   const length = bytes - (bytes % blockBytes);
   if (length === 0) return Promise.resolve(true);
-  const [program, ...args] = commandFor(String(length));
+  const [program, ...args] = buildPunchCommand(String(length));
   return new Promise<boolean>((resolve) => {
     const child = spawn(program, args, {
       cwd: '/',
-      env: { PATH: taskPath(undefined) },
+      env: { PATH: buildTaskPath(undefined) },
       stdio: [fd, 'ignore', 'ignore'],
     });
     child.once('error', () => resolve(false));
@@ -29,7 +29,7 @@ export function punchHole(fd: number, bytes: number): Promise<boolean> {
  * Node.js can't punch holes, so a system program does. It gets the open file as its standard input, since a task may
  * replace the path. Sources: fallocate(1) of util-linux; F_PUNCHHOLE (99) and `fpunchhole_t` in sys/fcntl.h of macOS.
  */
-function commandFor(length: string): [string, ...string[]] {
+function buildPunchCommand(length: string): [string, ...string[]] {
   if (process.platform !== 'darwin') return ['fallocate', '--punch-hole', '--length', length, '/proc/self/fd/0'];
   const script = 'my $range = pack("LLqq", 0, 0, 0, $ARGV[0]); fcntl(STDIN, 99, $range) or exit 1';
   return ['/usr/bin/perl', '-e', script, length];

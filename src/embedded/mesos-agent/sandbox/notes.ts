@@ -8,12 +8,12 @@ import { systemCode, valueOr } from '../../../support/errors.ts';
 
 const pathOf = (sandbox: string, name: string) => join(sandbox, `.devcluster-${name}`);
 
-export function readNote(sandbox: string, name: string): string | undefined {
+export function readSandboxNote(sandbox: string, name: string): string | undefined {
   return valueOr(() => readlinkSync(pathOf(sandbox, name)), undefined);
 }
 
 /** Replaces the value atomically. @returns whether it could be stored */
-export function writeNote(sandbox: string, name: string, value: string): boolean {
+export function writeSandboxNote(sandbox: string, name: string, value: string): boolean {
   const path = pathOf(sandbox, name);
   const temporary = `${path}.tmp`;
   try {
@@ -23,6 +23,6 @@ export function writeNote(sandbox: string, name: string, value: string): boolean
   } catch (error) {
     const removed = valueOr(() => unlinkSync(temporary) === undefined, false);
     // An existing temporary link was left by an agent that was killed, so try again without it.
-    return removed && systemCode(error) === 'EEXIST' && writeNote(sandbox, name, value);
+    return removed && systemCode(error) === 'EEXIST' && writeSandboxNote(sandbox, name, value);
   }
 }

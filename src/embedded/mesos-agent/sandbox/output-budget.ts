@@ -1,8 +1,8 @@
 import { type FSWatcher, lstatSync, watch } from 'node:fs';
 import { join } from 'node:path';
-import type { Cancel, Clock } from '../../../support/clock.ts';
 import { messageOf, valueOr } from '../../../support/errors.ts';
-import type { Logger } from '../../../support/logger.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
 import { outputNames, trimOutput } from './trim.ts';
 
 /** Keeps the `stdout` and `stderr` of running tasks within their budget. Tasks that write nothing cost no CPU time. */
@@ -24,7 +24,7 @@ interface Options {
   log: Logger;
 }
 
-interface Output {
+interface WatchedFile {
   readonly options: Options;
   readonly path: string;
   /** The offset of the first byte that is left, as far as it is known. */
@@ -42,18 +42,18 @@ interface Output {
 }
 
 /** A file that changes more often than this is polled at this interval, instead of causing an event for each write. */
-const busyMs = 100;
+const busyPollMs = 100;
 /** Files that don't exist yet, or can't be watched or trimmed, are checked again after this time. */
 const retryMs = 1000;
 
 export function createOutputBudget(options: Options): OutputBudget {
-  const sandboxes = new Map<string, Output[]>();
+  const sandboxes = new Map<string, WatchedFile[]>();
   return {
     watch(sandbox, bytes = options.bytes) {
       if (sandboxes.has(sandbox)) return;
       const outputs = outputNames.map((name) => newOutput({ ...options, bytes }, join(sandbox, name)));
       sandboxes.set(sandbox, outputs);
-      for (const output of outputs) checkAfter(output, busyMs);
+      for (const output of outputs) checkAfter(output, busyPollMs);
     },
     finish(sandbox) {
       for (const output of sandboxes.get(sandbox) ?? []) {
@@ -72,7 +72,7 @@ export function createOutputBudget(options: Options): OutputBudget {
   };
 }
 
-function newOutput(options: Options, path: string): Output {
+function newOutput(options: Options, path: string): WatchedFile {
   return {
     options,
     path,
@@ -87,59 +87,59 @@ function newOutput(options: Options, path: string): Output {
   };
 }
 
-function stopWaiting(output: Output): void {
+function stopWaiting(output: WatchedFile): void {
   output.cancelCheck?.();
   output.watcher?.close();
   output.watcher = undefined;
 }
 
-function checkAfter(output: Output, ms: number): void {
+function checkAfter(output: WatchedFile, ms: number): void {
   stopWaiting(output);
   if (output.state === 'running') output.cancelCheck = output.options.clock.after(ms, () => check(output));
 }
 
 /** Returns undefined unless the path is a regular file. */
-function sizeOf({ path }: Output): number | undefined {
+function sizeOf({ path }: WatchedFile): number | undefined {
   const stats = valueOr(() => lstatSync(path, { throwIfNoEntry: false }), undefined);
   return stats?.isFile() ? stats.size : undefined;
 }
 
-function needsTrim({ start, options }: Output, size: number): boolean {
+function needsTrim({ start, options }: WatchedFile, size: number): boolean {
   return size - start > options.bytes || size < start;
 }
 
 /** Trims the file if needed, and waits for its next change. */
-function check(output: Output): void {
+function check(output: WatchedFile): void {
   stopWaiting(output);
   const before = output.size;
   const size = sizeOf(output);
   output.size = size ?? 0;
   if (size === undefined) checkAfter(output, retryMs);
   else if (needsTrim(output, size)) void trim(output);
-  else if (size - before > output.options.bytes / 1000) checkAfter(output, busyMs);
+  else if (size - before > output.options.bytes / 1000) checkAfter(output, busyPollMs);
   else if (output.state === 'running') awaitChange(output);
 }
 
 /** Watches the file itself: on macOS, a watched folder reports no writes to a file that stays open. */
-function awaitChange(output: Output): void {
+function awaitChange(output: WatchedFile): void {
   try {
     output.watcher = watch(output.path, (event) => onChange(output, event));
     output.watcher.on('error', () => checkAfter(output, retryMs));
-    if (sizeOf(output) !== output.size) checkAfter(output, busyMs);
+    if (sizeOf(output) !== output.size) checkAfter(output, busyPollMs);
   } catch {
     checkAfter(output, retryMs);
   }
 }
 
-function onChange(output: Output, event: string): void {
+function onChange(output: WatchedFile, event: string): void {
   const now = output.options.clock.monotonic();
-  const isBusy = now - output.changedAt < busyMs;
+  const isBusy = now - output.changedAt < busyPollMs;
   output.changedAt = now;
-  if (isBusy || event === 'rename') checkAfter(output, busyMs);
+  if (isBusy || event === 'rename') checkAfter(output, busyPollMs);
   else if (needsTrim(output, sizeOf(output) ?? 0)) check(output);
 }
 
-async function trim(output: Output): Promise<void> {
+async function trim(output: WatchedFile): Promise<void> {
   const { path, options } = output;
   const isLast = output.state === 'ended';
   let waitMs = 0;

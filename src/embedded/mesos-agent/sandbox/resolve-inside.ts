@@ -2,7 +2,7 @@ import { lstat, readlink, realpath } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 
 /** The system also follows at most this many links in one path. */
-const mostLinks = 40;
+const maxLinks = 40;
 
 /**
  * The real path of something in an untrusted folder. Nothing outside is accessed: a link may lead to a hanging network
@@ -13,32 +13,32 @@ const mostLinks = 40;
  */
 export async function resolveInside(folder: string, path: string): Promise<string | undefined> {
   const root = await realpath(folder);
-  const left = stepsOf(path);
-  let at = root;
+  const remaining = splitReversed(path);
+  let current = root;
   let links = 0;
-  for (let step = left.pop(); step !== undefined; step = left.pop()) {
-    if (step === '..' && at === root) return undefined;
-    const next = join(at, step);
+  for (let step = remaining.pop(); step !== undefined; step = remaining.pop()) {
+    if (step === '..' && current === root) return undefined;
+    const next = join(current, step);
     if (step === '..' || !(await lstat(next)).isSymbolicLink()) {
-      at = next;
+      current = next;
       continue;
     }
-    if (++links > mostLinks) return undefined;
+    if (++links > maxLinks) return undefined;
     const target = await readlink(next);
     if (!isAbsolute(target)) {
-      left.push(...stepsOf(target));
+      remaining.push(...splitReversed(target));
       continue;
     }
     const above = [root, folder].find((known) => target === known || target.startsWith(`${known}/`));
     if (above === undefined) return undefined;
-    at = root;
-    left.push(...stepsOf(target.slice(above.length)));
+    current = root;
+    remaining.push(...splitReversed(target.slice(above.length)));
   }
-  return at;
+  return current;
 }
 
 /** Splits a path into its segments, in reverse order for use as a stack. */
-function stepsOf(path: string): string[] {
+function splitReversed(path: string): string[] {
   return path
     .split('/')
     .filter((step) => step !== '' && step !== '.')

@@ -7,14 +7,14 @@ import { constants, fstatSync, ftruncateSync, readSync, writeSync } from 'node:f
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { punchHole } from './holes.ts';
-import { readNote, writeNote } from './notes.ts';
+import { readSandboxNote, writeSandboxNote } from './notes.ts';
 
 export const outputNames = ['stdout', 'stderr'] as const;
 
 /** How far to search for the beginning of a line. */
 const searchBytes = 64 << 10;
 /** A rewrite keeps at most this much output, since it blocks the process and holds that output in memory. */
-const mostRewrittenBytes = 32 << 20;
+const maxRewrittenBytes = 32 << 20;
 
 let rewrites = 0;
 
@@ -24,20 +24,20 @@ export function rewriteCount(): number {
 }
 
 /** The offset of the first byte that a file still has; 0 if nothing was dropped, and for all other files. */
-export function startOf(path: string, size: number): number {
+export function getFirstKeptOffset(path: string, size: number): number {
   if (!outputNames.some((name) => name === basename(path))) return 0;
-  const start = notedStart(path);
+  const start = readStoredStart(path);
   // A start beyond the file's end means that the task has truncated the file, as `>/dev/stdout` does on Linux.
   return start <= size ? start : 0;
 }
 
-function notedStart(path: string): number {
-  const start = Number(readNote(dirname(path), `${basename(path)}-start`));
+function readStoredStart(path: string): number {
+  const start = Number(readSandboxNote(dirname(path), `${basename(path)}-start`));
   return Number.isSafeInteger(start) && start > 0 ? start : 0;
 }
 
-function noteStart(path: string, start: number): boolean {
-  return writeNote(dirname(path), `${basename(path)}-start`, String(start));
+function storeStart(path: string, start: number): boolean {
+  return writeSandboxNote(dirname(path), `${basename(path)}-start`, String(start));
 }
 
 /**
@@ -51,27 +51,27 @@ export async function trimOutput(path: string, budget: number, punch = punchHole
   try {
     const stats = await file.stat();
     if (!stats.isFile() || stats.nlink > 1) return stats.size;
-    const before = startOf(path, stats.size);
-    if (before !== notedStart(path)) noteStart(path, before);
+    const before = getFirstKeptOffset(path, stats.size);
+    if (before !== readStoredStart(path)) storeStart(path, before);
     const wasInterrupted = before > 0 && stats.blocks * 512 > 2 * budget;
     if (stats.size - before <= budget && !wasInterrupted) return before;
     const half = Math.ceil(budget / 2);
-    const start = await lineStart(file, Math.max(before, stats.size - half), half);
+    const start = await findLineStart(file, Math.max(before, stats.size - half), half);
     // The note comes first, so that no reader gets zeros. On a full disk it may only succeed afterwards.
-    const isNoted = noteStart(path, start);
+    const isNoted = storeStart(path, start);
     if (await punch(file.fd, start)) {
-      if (!isNoted) noteStart(path, start);
+      if (!isNoted) storeStart(path, start);
       return start;
     }
-    const rewritten = rewrite(file.fd, start, Math.min(half, mostRewrittenBytes));
-    noteStart(path, rewritten);
+    const rewritten = rewrite(file.fd, start, Math.min(half, maxRewrittenBytes));
+    storeStart(path, rewritten);
     return rewritten;
   } finally {
     await file.close();
   }
 }
 
-async function lineStart(file: FileHandle, from: number, kept: number): Promise<number> {
+async function findLineStart(file: FileHandle, from: number, kept: number): Promise<number> {
   const length = Math.min(searchBytes, Math.ceil(kept / 2));
   const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, from);
   return from + firstBoundary(buffer.subarray(0, bytesRead));
@@ -90,9 +90,9 @@ function firstBoundary(data: Buffer): number {
  * task writes between the last read and the truncation is lost, so all steps are synchronous.
  * @returns the offset of the first byte that is left
  */
-function rewrite(fd: number, start: number, most: number): number {
-  const from = Math.max(start, fstatSync(fd).size - most);
-  const buffer = Buffer.allocUnsafe(2 * most);
+function rewrite(fd: number, start: number, maxBytes: number): number {
+  const from = Math.max(start, fstatSync(fd).size - maxBytes);
+  const buffer = Buffer.allocUnsafe(2 * maxBytes);
   let length = 0;
   for (let read = 1; read > 0 && length < buffer.length; length += read)
     read = readSync(fd, buffer, length, buffer.length - length, from + length);

@@ -1,7 +1,7 @@
 import { lstat, readlink, rm, symlink } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { taskRecordFile } from '../../../protocols/mesos/task-record.ts';
-import type { ProgramSeries } from '../processes/programs.ts';
+import type { ProgramSeries } from '../processes/helper-programs.ts';
 import { FetchError } from './fetch-plan.ts';
 
 /**
@@ -18,13 +18,17 @@ export interface Unpacking {
 }
 
 /** The list of links is kept in memory. This limit is above what any legitimate archive needs. */
-const mostListedBytes = 16 << 20;
+const maxListedBytes = 16 << 20;
 
-/** @param several whether the task has more than one URI */
-export async function guardUnpacking(sandbox: string, several: boolean, programs: ProgramSeries): Promise<Unpacking> {
+/** @param hasSeveralUris whether the task has more than one URI */
+export async function guardUnpacking(
+  sandbox: string,
+  hasSeveralUris: boolean,
+  programs: ProgramSeries,
+): Promise<Unpacking> {
   // The task's volumes are links too.
-  const volumes = new Set(several ? await findSpecial(sandbox, programs) : []);
-  const away = new Map<string, string>();
+  const volumes = new Set(hasSeveralUris ? await findSpecialFiles(sandbox, programs) : []);
+  const removedLinks = new Map<string, string>();
 
   const check = async (path: string): Promise<void> => {
     const name = relative(sandbox, path);
@@ -33,36 +37,37 @@ export async function guardUnpacking(sandbox: string, several: boolean, programs
       throw new FetchError(`the archive contains the device file '${name}'`);
     if (name === 'stdout' || name === 'stderr')
       throw new FetchError(`the archive's '${name}' is not a file, but the task's output needs one there`);
-    if (!several || !stats.isSymbolicLink()) return;
+    if (!hasSeveralUris || !stats.isSymbolicLink()) return;
     const target = await readlink(path);
     if (!target.startsWith('/') && !target.split('/').includes('..')) return;
-    away.set(path, target);
+    removedLinks.set(path, target);
     await rm(path);
   };
 
   return {
     async check() {
-      for (const path of await findSpecial(sandbox, programs)) if (!volumes.has(path)) await check(path);
+      for (const path of await findSpecialFiles(sandbox, programs)) if (!volumes.has(path)) await check(path);
       // The agent identifies the task's processes by this file.
       await rm(join(sandbox, taskRecordFile), { recursive: true, force: true });
     },
     async finish() {
       // The deepest links are restored first, so that none is created through another link.
-      for (const path of [...away.keys()].sort().reverse()) await symlink(away.get(path)!, path).catch(() => {});
+      for (const path of [...removedLinks.keys()].sort().reverse())
+        await symlink(removedLinks.get(path)!, path).catch(() => {});
     },
   };
 }
 
 /** Everything except files and folders, without following links. */
-async function findSpecial(folder: string, programs: ProgramSeries): Promise<string[]> {
+async function findSpecialFiles(folder: string, programs: ProgramSeries): Promise<string[]> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   await programs.run(['find', folder, '!', '-type', 'f', '!', '-type', 'd', '-print0'], {
     onPrinted(chunk) {
       bytes += chunk.length;
-      if (bytes <= mostListedBytes) chunks.push(chunk);
+      if (bytes <= maxListedBytes) chunks.push(chunk);
     },
   });
-  if (bytes > mostListedBytes) throw new FetchError('the archive contains too many links');
+  if (bytes > maxListedBytes) throw new FetchError('the archive contains too many links');
   return Buffer.concat(chunks).toString('utf8').split('\0').slice(0, -1);
 }

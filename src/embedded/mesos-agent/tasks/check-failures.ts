@@ -1,20 +1,20 @@
 /**
  * Explains why a health check has failed. Like an upstream executor, the agent only writes this to the task's `stderr`.
  */
-import { checkFailureNote } from '../../../protocols/mesos/files.ts';
-import { informativeLine } from '../../../support/informative-line.ts';
-import { noteInSandbox } from '../sandbox/folders.ts';
-import type { ProbeResult } from './probe.ts';
+import { checkFailurePrefix } from '../../../protocols/mesos/files.ts';
+import { findErrorLine } from '../../../support/text/error-line.ts';
+import { appendToSandboxStderr } from '../sandbox/folders.ts';
+import type { TaskProbeResult } from './probe.ts';
 
-const longestLine = 200;
+const maxLineLength = 200;
 
 /** Returns the rest of a sentence that begins with "the health check", or undefined for a healthy result. */
-export function describeFailure(result: ProbeResult): string | undefined {
+export function describeProbeFailure(result: TaskProbeResult): string | undefined {
   switch (result.kind) {
     case 'command': {
       if (result.exitCode === 0) return undefined;
-      const line = informativeLine(result.output.split(/[\r\n]/).filter((each) => each.trim() !== ''));
-      return `exited with ${result.exitCode}${line ? `: ${line.slice(0, longestLine)}` : ''}`;
+      const line = findErrorLine(result.output.split(/[\r\n]/).filter((each) => each.trim() !== ''));
+      return `exited with ${result.exitCode}${line ? `: ${line.slice(0, maxLineLength)}` : ''}`;
     }
     case 'http':
       return result.statusCode >= 200 && result.statusCode < 400 ? undefined : `got HTTP status ${result.statusCode}`;
@@ -24,11 +24,11 @@ export function describeFailure(result: ProbeResult): string | undefined {
 }
 
 /** @returns a function that writes a failure to the task's `stderr`, unless it repeats the last one */
-export function createFailureNotes(sandbox: string): (failure: string | undefined) => void {
+export function createFailureLogger(sandbox: string): (failure: string | undefined) => void {
   let last: string | undefined;
   return (failure) => {
     if (failure === undefined || failure === last) return;
     last = failure;
-    void noteInSandbox(sandbox, checkFailureNote + failure);
+    void appendToSandboxStderr(sandbox, checkFailurePrefix + failure);
   };
 }

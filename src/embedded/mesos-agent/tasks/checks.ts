@@ -1,12 +1,12 @@
 /** Schedules a task's health check and its generic check. probe.ts runs single probes, and health.ts evaluates them. */
 import type { CheckInfo, HealthCheck } from '../../../protocols/mesos/types.ts';
-import type { Cancel, Clock } from '../../../support/clock.ts';
+import { firstProbeDelayMs, nextProbeDelay } from '../../../support/async/probe-delays.ts';
 import { messageOf, systemCode } from '../../../support/errors.ts';
-import { firstPauseMs, longerPause } from '../../../support/first-pauses.ts';
-import { createFailureNotes, describeFailure } from './check-failures.ts';
-import type { Environment } from './environment.ts';
-import { defaultDelayMs, type Health, healthSettings, judge } from './health.ts';
-import { offNetwork, type ProbeResult, type Prober, type ProbeTarget } from './probe.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
+import { createFailureLogger, describeProbeFailure } from './check-failures.ts';
+import type { ProcessEnvironment } from './environment.ts';
+import { defaultDelayMs, evaluateProbeResult, type HealthCheckState, readHealthSettings } from './health.ts';
+import { networkUnreachableCode, type TaskProbeResult, type TaskProber, type TaskProbeTarget } from './probe.ts';
 
 /** A probe that fails more than this long after its timeout isn't counted. */
 const lateProbeMs = 500;
@@ -17,10 +17,10 @@ export interface RunningCheck {
 }
 
 export interface CheckContext {
-  prober: Prober;
+  prober: TaskProber;
   clock: Clock;
   /** The environment of COMMAND checks. */
-  environment: Environment;
+  environment: ProcessEnvironment;
   directory: string;
   /** A process of the task, whose mount namespace COMMAND checks use. */
   pid?: number;
@@ -39,22 +39,22 @@ export function startHealthCheck(
   start: { last: boolean | undefined; runningForMs: number },
   report: (healthy: boolean, kill: boolean) => void,
 ): RunningCheck | undefined {
-  const target = healthTarget(check, context);
+  const target = toHealthCheckTarget(check, context);
   if (!target) return undefined;
   const { clock, prober } = context;
-  const settings = healthSettings(check);
-  let health: Health = {
+  const settings = readHealthSettings(check);
+  let health: HealthCheckState = {
     graceUntil: clock.monotonic() - start.runningForMs + settings.graceMs,
     initializing: start.last === undefined,
     failures: start.last === false ? 1 : 0,
   };
-  const noteFailure = createFailureNotes(context.directory);
+  const noteFailure = createFailureLogger(context.directory);
   let failure: string | undefined;
   const probe = async (signal: AbortSignal): Promise<boolean | undefined> => {
     try {
-      failure = describeFailure(await prober.probe(target, settings.timeoutMs, signal));
+      failure = describeProbeFailure(await prober.probe(target, settings.timeoutMs, signal));
     } catch (error) {
-      if (systemCode(error) === offNetwork) return undefined;
+      if (systemCode(error) === networkUnreachableCode) return undefined;
       failure = `failed: ${messageOf(error)}`;
       // Except after a timeout, the command hasn't run at all, mostly because its container has just ended.
       if (systemCode(error) !== 'ETIMEDOUT') return false;
@@ -64,8 +64,8 @@ export function startHealthCheck(
     if (target.kind === 'command' && !signal.aborted) noteFailure(failure);
     return failure === undefined;
   };
-  const count = (success: boolean) => {
-    const verdict = judge(health, success, clock.monotonic(), settings.maxFailures);
+  const recordResult = (success: boolean) => {
+    const verdict = evaluateProbeResult(health, success, clock.monotonic(), settings.maxFailures);
     health = verdict.health;
     if (verdict.healthy === false) noteFailure(failure);
     if (verdict.healthy !== undefined) report(verdict.healthy, verdict.kill === true);
@@ -74,16 +74,16 @@ export function startHealthCheck(
   const delayMs = start.runningForMs > 0 && !isEarly ? 0 : Math.max(0, settings.delayMs - start.runningForMs);
   const early =
     isEarly && delayMs > 0 && start.last === undefined
-      ? untilFirstSuccess(clock, settings.intervalMs, probe, () => count(true))
+      ? probeUntilFirstSuccess(clock, settings.intervalMs, probe, () => recordResult(true))
       : undefined;
   const regular = repeat(clock, delayMs, settings.intervalMs, async (signal) => {
     early?.stop();
-    const began = clock.monotonic();
+    const startedAt = clock.monotonic();
     const success = await probe(signal);
     if (signal.aborted || success === undefined) return;
     // This process was blocked or the host machine was suspended, so the task isn't to blame.
-    if (!success && clock.monotonic() - began > settings.timeoutMs + lateProbeMs) return;
-    count(success);
+    if (!success && clock.monotonic() - startedAt > settings.timeoutMs + lateProbeMs) return;
+    recordResult(success);
   });
   return {
     stop() {
@@ -94,15 +94,15 @@ export function startHealthCheck(
 }
 
 /** Probes with growing pauses, and ignores failures. */
-function untilFirstSuccess(
+function probeUntilFirstSuccess(
   clock: Clock,
   longestPauseMs: number,
   probe: (signal: AbortSignal) => Promise<boolean | undefined>,
   onSuccess: () => void,
 ): RunningCheck {
-  let pauseMs = firstPauseMs;
-  const nextPause = () => (pauseMs = Math.max(firstPauseMs, Math.min(longerPause(pauseMs), longestPauseMs)));
-  const running = repeat(clock, firstPauseMs, nextPause, async (signal) => {
+  let pauseMs = firstProbeDelayMs;
+  const nextPause = () => (pauseMs = Math.max(firstProbeDelayMs, Math.min(nextProbeDelay(pauseMs), longestPauseMs)));
+  const running = repeat(clock, firstProbeDelayMs, nextPause, async (signal) => {
     if (!(await probe(signal)) || signal.aborted) return;
     running.stop();
     onSuccess();
@@ -115,7 +115,7 @@ function inferHealthCheckType(check: HealthCheck): 'HTTP' | 'TCP' | 'COMMAND' {
   return check.tcp ? 'TCP' : 'COMMAND';
 }
 
-function healthTarget(check: HealthCheck, context: CheckContext): ProbeTarget | undefined {
+function toHealthCheckTarget(check: HealthCheck, context: CheckContext): TaskProbeTarget | undefined {
   const type = check.type ?? inferHealthCheckType(check);
   if (type === 'HTTP' && check.http)
     return {
@@ -144,23 +144,23 @@ export function startCheck(
   last: CheckStatus | undefined,
   report: (status: CheckStatus) => void,
 ): RunningCheck | undefined {
-  const target = checkTarget(check, context);
+  const target = toCheckTarget(check, context);
   if (!target) return undefined;
   const { clock, prober } = context;
   const seconds = (value: number | undefined, otherwise: number) => (value ?? otherwise) * 1000;
-  let shown = JSON.stringify(last ?? emptyCheckStatus(check));
+  let lastReported = JSON.stringify(last ?? emptyCheckStatus(check));
   return repeat(clock, seconds(check.delay_seconds, 15), seconds(check.interval_seconds, 10), async (signal) => {
     const status = await prober.probe(target, seconds(check.timeout_seconds, 20), signal).then(
       (result) => toCheckStatus(result),
-      (error) => (systemCode(error) === offNetwork ? undefined : emptyCheckStatus(check)),
+      (error) => (systemCode(error) === networkUnreachableCode ? undefined : emptyCheckStatus(check)),
     );
-    if (signal.aborted || !status || JSON.stringify(status) === shown) return;
-    shown = JSON.stringify(status);
+    if (signal.aborted || !status || JSON.stringify(status) === lastReported) return;
+    lastReported = JSON.stringify(status);
     report(status);
   });
 }
 
-function checkTarget(check: CheckInfo, context: CheckContext): ProbeTarget | undefined {
+function toCheckTarget(check: CheckInfo, context: CheckContext): TaskProbeTarget | undefined {
   if (check.type === 'HTTP' && check.http)
     return { kind: 'http', scheme: 'http', port: check.http.port, path: check.http.path ?? '/' };
   if (check.type === 'TCP' && check.tcp) return { kind: 'tcp', port: check.tcp.port };
@@ -168,7 +168,7 @@ function checkTarget(check: CheckInfo, context: CheckContext): ProbeTarget | und
   return undefined;
 }
 
-function toCheckStatus(result: ProbeResult): CheckStatus {
+function toCheckStatus(result: TaskProbeResult): CheckStatus {
   switch (result.kind) {
     case 'command':
       return { type: 'COMMAND', command: { exit_code: result.exitCode } };

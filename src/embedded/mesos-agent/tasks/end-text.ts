@@ -1,7 +1,7 @@
 import type { CommandEnd } from '../../../protocols/mesos/task-record.ts';
 
 /** `exited with status 3`, `terminated with signal Killed (core dumped)`. */
-export function describeEnd(end: CommandEnd): string {
+export function describeCommandEnd(end: CommandEnd): string {
   if ('status' in end) return `exited with status ${end.status}`;
   return `terminated with signal ${signalTexts[end.signal] ?? end.signal}${end.coreDumped ? ' (core dumped)' : ''}`;
 }

@@ -2,10 +2,10 @@ import { dirname } from 'node:path';
 import { allocationRole } from '../../../protocols/mesos/resources.ts';
 import { sandboxVariable } from '../../../protocols/mesos/task-record.ts';
 import type { CommandInfo, Resource } from '../../../protocols/mesos/types.ts';
-import { isUnsearchable } from '../../../support/program-path.ts';
-import { refuseLongVariable } from './size-limits.ts';
+import { isUnsearchable } from '../../../support/processes/program-path.ts';
+import { assertVariableFits } from './size-limits.ts';
 
-export type Environment = Record<string, string>;
+export type ProcessEnvironment = Record<string, string>;
 
 /** What the environments of all of an agent's executors have in common. */
 export interface AgentEnvironment {
@@ -21,7 +21,7 @@ export interface AgentEnvironment {
   /** The location of libmesos, which executors in Java need. */
   libmesos: string | undefined;
   /** The flag `executor_environment_variables`. */
-  extra: Environment | undefined;
+  extra: ProcessEnvironment | undefined;
 }
 
 export interface ExecutorIdentity {
@@ -39,13 +39,13 @@ const standardPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/b
  * so that a task finds common tools however the cluster was started. Folders that this user may not search are left out:
  * with them, shells report a program that doesn't exist as "Permission denied".
  */
-export function taskPath(given: string | undefined): string {
+export function buildTaskPath(given: string | undefined): string {
   const folders = [...(given ?? '').split(':'), ...standardPath.split(':'), dirname(process.execPath)];
   return [...new Set(folders.filter((folder) => folder.startsWith('/') && !isUnsearchable(folder)))].join(':');
 }
 
 /** The agent's libprocess id. */
-export function pidOf({ ip, port }: Pick<AgentEnvironment, 'ip' | 'port'>): string {
+export function formatAgentPid({ ip, port }: Pick<AgentEnvironment, 'ip' | 'port'>): string {
   return `slave(1)@${ip}:${port}`;
 }
 
@@ -55,7 +55,7 @@ export function pidOf({ ip, port }: Pick<AgentEnvironment, 'ip' | 'port'>): stri
  * values would fail in production. Source: executorEnvironment in src/slave/slave.cpp of Apache Mesos, and a recorded
  * environment.
  */
-export function executorEnvironment(agent: AgentEnvironment, executor: ExecutorIdentity): Environment {
+export function buildExecutorEnvironment(agent: AgentEnvironment, executor: ExecutorIdentity): ProcessEnvironment {
   return {
     PATH: agent.path,
     ...(agent.libmesos ? { MESOS_NATIVE_JAVA_LIBRARY: agent.libmesos, MESOS_NATIVE_LIBRARY: agent.libmesos } : {}),
@@ -74,21 +74,24 @@ export function executorEnvironment(agent: AgentEnvironment, executor: ExecutorI
       : {}),
     [sandboxVariable]: executor.directory,
     MESOS_SLAVE_ID: agent.agentId,
-    MESOS_SLAVE_PID: pidOf(agent),
+    MESOS_SLAVE_PID: formatAgentPid(agent),
   };
 }
 
 /** The environment of a command task: its executor's, then its own variables. */
-export function commandEnvironment(
-  executor: Environment,
-  options: { resources: readonly Resource[] | undefined; variables: Environment },
-): Environment {
+export function buildCommandEnvironment(
+  executor: ProcessEnvironment,
+  options: { resources: readonly Resource[] | undefined; variables: ProcessEnvironment },
+): ProcessEnvironment {
   const role = allocationRole(options.resources);
-  return mergeVariables({ ...executor, ...(role ? { MESOS_ALLOCATION_ROLE: role } : {}) }, options.variables);
+  return addCommandVariables({ ...executor, ...(role ? { MESOS_ALLOCATION_ROLE: role } : {}) }, options.variables);
 }
 
 /** Adds a command's own variables. The sandbox variable can't be overridden, since it identifies a task's processes. */
-export function mergeVariables(environment: Environment, variables: Environment): Environment {
+export function addCommandVariables(
+  environment: ProcessEnvironment,
+  variables: ProcessEnvironment,
+): ProcessEnvironment {
   const sandbox = environment[sandboxVariable];
   return { ...environment, ...variables, ...(sandbox === undefined ? {} : { [sandboxVariable]: sandbox }) };
 }
@@ -100,8 +103,11 @@ export type ResolveSecret = (reference: { name: string; key?: string }) => Promi
  * The variables of a command, with resolved secrets. Invalid names and values are refused.
  * @throws Error with a message for the task's status
  */
-export async function readVariables(command: CommandInfo | undefined, resolve: ResolveSecret): Promise<Environment> {
-  const variables: Environment = {};
+export async function readVariables(
+  command: CommandInfo | undefined,
+  resolve: ResolveSecret,
+): Promise<ProcessEnvironment> {
+  const variables: ProcessEnvironment = {};
   for (const { name, type, value, secret } of command?.environment?.variables ?? []) {
     let text = value ?? '';
     if (type === 'SECRET') {
@@ -111,7 +117,7 @@ export async function readVariables(command: CommandInfo | undefined, resolve: R
     }
     if (name === '' || /[=\0]/.test(name)) throw new Error(`'${name}' can't be the name of an environment variable`);
     if (text.includes('\0')) throw new Error(`Environment variable '${name}' contains a null byte`);
-    refuseLongVariable(name, text);
+    assertVariableFits(name, text);
     variables[name] = text;
   }
   return variables;

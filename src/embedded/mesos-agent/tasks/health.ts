@@ -1,7 +1,7 @@
 import type { HealthCheck } from '../../../protocols/mesos/types.ts';
 
 /** The state of a health check between two probes. Times are milliseconds of the monotonic clock. */
-export interface Health {
+export interface HealthCheckState {
   /** Failures before this time don't count, unless the check has already succeeded once. */
   graceUntil: number;
   /** Whether there was no success yet. */
@@ -10,7 +10,7 @@ export interface Health {
 }
 
 export interface HealthVerdict {
-  health: Health;
+  health: HealthCheckState;
   /** The result to report to the framework; absent if there is nothing new. */
   healthy?: boolean;
   /** Whether to kill the task. */
@@ -28,7 +28,7 @@ export interface HealthSettings {
 export const defaultDelayMs = 15_000;
 
 /** The settings of a check, with the defaults of its protobuf. */
-export function healthSettings(check: HealthCheck): HealthSettings {
+export function readHealthSettings(check: HealthCheck): HealthSettings {
   return {
     delayMs: check.delay_seconds === undefined ? defaultDelayMs : check.delay_seconds * 1000,
     intervalMs: (check.interval_seconds ?? 10) * 1000,
@@ -43,12 +43,17 @@ export function healthSettings(check: HealthCheck): HealthSettings {
  * failure, except before the first success and within the grace period. Source: src/checks/health_checker.cpp of Apache
  * Mesos.
  */
-export function judge(health: Health, success: boolean, now: number, maxFailures: number): HealthVerdict {
+export function evaluateProbeResult(
+  health: HealthCheckState,
+  success: boolean,
+  now: number,
+  maxFailures: number,
+): HealthVerdict {
   if (success) {
-    const news = health.initializing || health.failures > 0;
+    const hasBecomeHealthy = health.initializing || health.failures > 0;
     return {
       health: { ...health, initializing: false, failures: 0 },
-      ...(news ? { healthy: true } : {}),
+      ...(hasBecomeHealthy ? { healthy: true } : {}),
     };
   }
   if (health.initializing && now <= health.graceUntil) return { health };

@@ -12,7 +12,7 @@ import type {
 /**
  * The resources that the upstream agent reserves for the executor of each command task, in addition to the task's own.
  */
-function overhead(role: string | undefined): Resource[] {
+function buildExecutorOverhead(role: string | undefined): Resource[] {
   const allocated = role === undefined ? {} : { allocation_info: { role } };
   return [
     { name: 'cpus', type: 'SCALAR', scalar: { value: 0.1 }, ...allocated },
@@ -23,11 +23,11 @@ function overhead(role: string | undefined): Resource[] {
 /** `Command Executor (Task: id) (Command: sh -c 'first 12 ch...')`. */
 export function commandExecutorName(task: TaskInfo): string {
   const { shell, value = '', arguments: args = [] } = task.command ?? {};
-  const shown =
+  const formatted =
     shell === false
       ? `[${[value, ...args].join(', ')}]`
       : `sh -c '${value.length > 15 ? `${value.slice(0, 12)}...` : value}'`;
-  return `Command Executor (Task: ${task.task_id.value}) (Command: ${shown})`;
+  return `Command Executor (Task: ${task.task_id.value}) (Command: ${formatted})`;
 }
 
 /** The executor that stands for a command task. Source: Slave::getExecutorInfo of Apache Mesos. */
@@ -41,7 +41,7 @@ export function commandExecutorInfo(task: TaskInfo, framework: FrameworkInfo, la
       arguments: ['mesos-executor', `--launcher_dir=${launcherDir}`],
     },
     ...(task.container ? { container: task.container } : {}),
-    resources: overhead(allocationRole(task.resources)),
+    resources: buildExecutorOverhead(allocationRole(task.resources)),
     name: commandExecutorName(task),
     source: task.task_id.value,
     ...(task.discovery ? { discovery: task.discovery } : {}),
@@ -50,7 +50,7 @@ export function commandExecutorInfo(task: TaskInfo, framework: FrameworkInfo, la
 }
 
 /** The container's status, which is a part of every status of its task. */
-export function containerStatusOf(ip: string, containerId: string, parent?: string): ContainerStatus {
+export function buildContainerStatus(ip: string, containerId: string, parent?: string): ContainerStatus {
   return {
     container_id: { value: containerId, ...(parent === undefined ? {} : { parent: { value: parent } }) },
     network_infos: [{ ip_addresses: [{ protocol: 'IPv4', ip_address: ip }] }],
@@ -58,12 +58,12 @@ export function containerStatusOf(ip: string, containerId: string, parent?: stri
 }
 
 /** The image of a container, if it has one. */
-export function imageOf(container: ContainerInfo | undefined): string | undefined {
+export function getContainerImage(container: ContainerInfo | undefined): string | undefined {
   const image = container?.mesos?.image;
   return container?.docker?.image ?? (image && (image.docker?.name ?? image.appc?.name ?? ''));
 }
 
 /** Whether the task requests the Docker containerizer, not Mesos' own; they behave differently. */
-export function isDockers({ container }: Pick<TaskInfo, 'container'>): boolean {
+export function usesDockerContainerizer({ container }: Pick<TaskInfo, 'container'>): boolean {
   return container?.type === 'DOCKER';
 }

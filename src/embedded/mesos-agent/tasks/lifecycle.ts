@@ -1,7 +1,7 @@
 /**
  * The lifecycle of a task, from its launch to its last status update. These rules are the same for all tasks: in which
  * order their states are reported, when they are checked, how they are killed, and what their last status says. Only
- * the way they run differs, and is behind `TaskBody`: as processes of the agent, or as Docker containers.
+ * the way they run differs, and is behind `TaskRunner`: as processes of the agent, or as Docker containers.
  */
 import { rm } from 'node:fs/promises';
 import type { CommandEnd } from '../../../protocols/mesos/task-record.ts';
@@ -12,26 +12,26 @@ import type {
   TaskStatus,
   TaskStatusReason,
 } from '../../../protocols/mesos/types.ts';
-import type { Clock } from '../../../support/clock.ts';
 import { messageOf } from '../../../support/errors.ts';
+import type { Clock } from '../../../support/time/clock.ts';
 import type { AgentTask, Kill, KillCause } from '../records.ts';
 import type { CheckContext } from './checks.ts';
-import { describeEnd } from './end-text.ts';
-import { isDockers } from './infos.ts';
+import { describeCommandEnd } from './end-text.ts';
+import { usesDockerContainerizer } from './infos.ts';
 import { createTaskChecks, type TaskChecks } from './task-checks.ts';
 import type { TaskSpec } from './task-spec.ts';
 
 /** Runs one task, either as a process (processes/process-task.ts) or as a Docker container (docker/task.ts). */
-export interface TaskBody {
+export interface TaskRunner {
   /**
    * Prepares and starts the task.
    * @param killed is aborted if the task is killed before it has started
    * @param onStarting is called when the task's executor has started, if that comes before the task
    * @throws Error with a message for the task's status
    */
-  start(killed: AbortSignal, onStarting: () => void): Promise<Started>;
+  start(killed: AbortSignal, onStarting: () => void): Promise<StartedTask>;
   /** Takes over the task from the agent's previous run. Resolves with undefined if no trace of the task is left. */
-  resume(absence: Absence): Promise<Started | undefined>;
+  resume(downtime: AgentDowntime): Promise<StartedTask | undefined>;
   /** Resolves when all processes of the task have ended. */
   readonly ended: Promise<TaskEnd>;
   /** Asks the task to end, and kills it after the grace period. A second call only shortens that period. */
@@ -47,7 +47,7 @@ export interface TaskBody {
 export class ExecutorError extends Error {}
 
 /** What is known about a task once it has started or was recovered. */
-export interface Started {
+export interface StartedTask {
   /** What the task's checks need; undefined if the task ended while the agent was down. */
   checks?: Omit<CheckContext, 'clock'>;
   /** The task's networks, if it has its own. */
@@ -71,7 +71,7 @@ export interface TaskEnd {
 }
 
 /** What happened while the agent was down. */
-export interface Absence {
+export interface AgentDowntime {
   /** Whether the machine was restarted. */
   rebooted: boolean;
   /** Whether the node was stopped with its tasks. */
@@ -94,13 +94,13 @@ export interface TaskRun {
   /** Stops following the task, without ending it or reporting anything. */
   release(): void;
   /** Resolves when the task has started or was recovered, or has turned out to have ended. */
-  readonly begun: Promise<void>;
+  readonly launched: Promise<void>;
 }
 
-export interface LifeOptions {
+export interface TaskLifecycleOptions {
   task: AgentTask;
   spec: TaskSpec;
-  body: TaskBody;
+  runner: TaskRunner;
   clock: Clock;
   /** See `CheckContext`. */
   probesEarly?: boolean;
@@ -112,18 +112,18 @@ export interface LifeOptions {
   /** This is only set for a task that the agent's previous run started. */
   resumed?:
     | {
-        absence: Absence;
+        downtime: AgentDowntime;
         /** The status to report if no trace of the task is left. */
         gone: TaskUpdate;
       }
     | undefined;
 }
 
-interface TaskLife extends LifeOptions {
+interface TaskLifecycle extends TaskLifecycleOptions {
   readonly checks: TaskChecks;
   /** Aborted when the task is killed before it has started, or when the agent ends. */
-  readonly early: AbortController;
-  started: Started | undefined;
+  readonly startAbort: AbortController;
+  started: StartedTask | undefined;
   killed: Kill | undefined;
   /** When the grace period of the kill ends, in monotonic milliseconds. */
   killAt: number;
@@ -131,74 +131,78 @@ interface TaskLife extends LifeOptions {
   over: boolean;
 }
 
-export function followTask(options: LifeOptions): TaskRun {
+export function superviseTask(options: TaskLifecycleOptions): TaskRun {
   const { task, spec, clock } = options;
-  const life: TaskLife = {
+  const lifecycle: TaskLifecycle = {
     ...options,
     checks: createTaskChecks(spec.task, clock, {
-      report: (news) => report(life, 'TASK_RUNNING', news),
-      kill: (cause) => kill(life, undefined, cause),
+      report: (update) => report(lifecycle, 'TASK_RUNNING', update),
+      kill: (cause) => kill(lifecycle, undefined, cause),
     }),
-    early: new AbortController(),
+    startAbort: new AbortController(),
     started: undefined,
     killed: task.killed,
     killAt: Number.POSITIVE_INFINITY,
     over: false,
   };
-  life.checks.restore(task.statuses);
-  return { begun: begin(life), kill: (policy, cause) => kill(life, policy, cause), release: () => release(life) };
+  lifecycle.checks.restore(task.statuses);
+  return {
+    launched: startOrRecover(lifecycle),
+    kill: (policy, cause) => kill(lifecycle, policy, cause),
+    release: () => release(lifecycle),
+  };
 }
 
-async function begin(life: TaskLife): Promise<void> {
-  const { task, body, resumed, early } = life;
+async function startOrRecover(lifecycle: TaskLifecycle): Promise<void> {
+  const { task, runner, resumed, startAbort } = lifecycle;
   const killedBefore = task.killed?.cause;
-  let started: Started | undefined;
+  let started: StartedTask | undefined;
   try {
     const onStarting = () => {
-      if (!life.over) reportOnce(life, 'TASK_STARTING');
+      if (!lifecycle.over) reportOnce(lifecycle, 'TASK_STARTING');
     };
-    started = await (resumed ? body.resume(resumed.absence) : body.start(early.signal, onStarting));
+    started = await (resumed ? runner.resume(resumed.downtime) : runner.start(startAbort.signal, onStarting));
   } catch (error) {
-    if (!life.over) failStart(life, error);
+    if (!lifecycle.over) failStart(lifecycle, error);
     return;
   }
   // The task started while the agent was stopping. The agent's next run takes it over.
-  if (life.over) return body.release(false);
-  if (!started) return failStart(life);
-  life.started = started;
+  if (lifecycle.over) return runner.release(false);
+  if (!started) return failStart(lifecycle);
+  lifecycle.started = started;
   const { checks, data, endedBy } = started;
-  const end = awaitEnd(life, () => killedBefore ?? endedBy ?? life.killed?.cause);
+  const end = awaitEnd(lifecycle, () => killedBefore ?? endedBy ?? lifecycle.killed?.cause);
   // The task has already ended. Wait for its last status, on which the next steps of the recovery depend.
   if (!checks) return end;
   const known = task.statuses.findLast(({ state }) => state === 'TASK_RUNNING');
-  reportOnce(life, 'TASK_STARTING');
-  reportOnce(life, 'TASK_RUNNING', data === undefined ? {} : { data });
-  life.checks.start(
-    { ...checks, probesEarly: life.probesEarly },
+  reportOnce(lifecycle, 'TASK_STARTING');
+  reportOnce(lifecycle, 'TASK_RUNNING', data === undefined ? {} : { data });
+  lifecycle.checks.start(
+    { ...checks, probesEarly: lifecycle.probesEarly },
     known?.healthy,
-    resumed ? runningForMs(life, started) : 0,
+    resumed ? runningForMs(lifecycle, started) : 0,
   );
   // The kill came during the start, or an earlier agent began it.
-  if (life.killed) carryOut(life, life.killed);
+  if (lifecycle.killed) executeKill(lifecycle, lifecycle.killed);
 }
 
-function runningForMs({ task, clock }: TaskLife, started: Started): number {
+function runningForMs({ task, clock }: TaskLifecycle, started: StartedTask): number {
   const now = clock.now();
   return started.runningForMs ?? Math.max(0, now - (task.statuses[0]?.timestamp ?? now / 1000) * 1000);
 }
 
-async function awaitEnd(life: TaskLife, cause: () => KillCause | undefined): Promise<void> {
-  const end = await life.body.ended;
-  life.checks.stop();
+async function awaitEnd(lifecycle: TaskLifecycle, cause: () => KillCause | undefined): Promise<void> {
+  const end = await lifecycle.runner.ended;
+  lifecycle.checks.stop();
   await end.settled;
-  if (life.over) return;
-  const ending = endingOf(end, cause(), isDockers(life.spec.task) ? 'Container' : 'Command');
-  report(life, ending.state, ending);
-  finish(life);
+  if (lifecycle.over) return;
+  const ending = toFinalStatus(end, cause(), usesDockerContainerizer(lifecycle.spec.task) ? 'Container' : 'Command');
+  report(lifecycle, ending.state, ending);
+  finish(lifecycle);
 }
 
-function report(life: TaskLife, state: TaskState, rest: Partial<TaskUpdate> = {}): void {
-  const { spec, started, checks, sendUpdate } = life;
+function report(lifecycle: TaskLifecycle, state: TaskState, rest: Partial<TaskUpdate> = {}): void {
+  const { spec, started, checks, sendUpdate } = lifecycle;
   const { networkInfos = [], checks: { pid } = {} } = started ?? {};
   sendUpdate({
     state,
@@ -214,72 +218,73 @@ function report(life: TaskLife, state: TaskState, rest: Partial<TaskUpdate> = {}
 }
 
 /** Reports a state unless this agent or an earlier one has done that already. */
-function reportOnce(life: TaskLife, state: TaskState, rest?: Partial<TaskUpdate>): void {
-  if (!life.task.statuses.some((status) => status.state === state)) report(life, state, rest);
+function reportOnce(lifecycle: TaskLifecycle, state: TaskState, rest?: Partial<TaskUpdate>): void {
+  if (!lifecycle.task.statuses.some((status) => status.state === state)) report(lifecycle, state, rest);
 }
 
 /**
  * Kills a task. A repeated kill can only shorten the grace period, and changes nothing if it has no policy. Upstream
  * would apply the default period then, but frameworks repeat kills, and the agent itself kills the rest of a pod.
  */
-function kill(life: TaskLife, policy?: KillPolicy, cause: KillCause = 'asked'): void {
-  const { spec, killed: before } = life;
+function kill(lifecycle: TaskLifecycle, policy?: KillPolicy, cause: KillCause = 'asked'): void {
+  const { spec, killed: before } = lifecycle;
   const given = spec.ignoresPolicy ? undefined : policy;
-  if (life.over || (before && !given?.grace_period)) return;
-  const graceMs = cause === 'completion-time' ? 0 : graceOf([given, spec.task.kill_policy], spec.usualGraceMs);
+  if (lifecycle.over || (before && !given?.grace_period)) return;
+  const graceMs =
+    cause === 'completion-time' ? 0 : selectGracePeriodMs([given, spec.task.kill_policy], spec.defaultGraceMs);
   const killed = before ? { ...before, graceMs: Math.min(graceMs, before.graceMs ?? graceMs) } : { cause, graceMs };
-  life.killed = killed;
-  life.noteKill(killed);
-  if (life.started) carryOut(life, killed);
-  else life.early.abort();
+  lifecycle.killed = killed;
+  lifecycle.noteKill(killed);
+  if (lifecycle.started) executeKill(lifecycle, killed);
+  else lifecycle.startAbort.abort();
 }
 
-function carryOut(life: TaskLife, killed: Kill): void {
-  const { spec, body, checks, clock } = life;
-  const { graceMs = graceOf([spec.task.kill_policy], spec.usualGraceMs) } = killed;
+function executeKill(lifecycle: TaskLifecycle, killed: Kill): void {
+  const { spec, runner, checks, clock } = lifecycle;
+  const { graceMs = selectGracePeriodMs([spec.task.kill_policy], spec.defaultGraceMs) } = killed;
   checks.stop();
-  if (spec.tellsKilling) reportOnce(life, 'TASK_KILLING');
+  if (spec.reportsKilling) reportOnce(lifecycle, 'TASK_KILLING');
   const at = clock.monotonic() + graceMs;
-  if (at >= life.killAt) return;
-  life.killAt = at;
-  body.kill(graceMs);
+  if (at >= lifecycle.killAt) return;
+  lifecycle.killAt = at;
+  runner.kill(graceMs);
 }
 
-function release(life: TaskLife, isOver = false): void {
-  life.over = true;
-  life.early.abort();
-  life.checks.stop();
-  life.body.release(isOver);
+function release(lifecycle: TaskLifecycle, isOver = false): void {
+  lifecycle.over = true;
+  lifecycle.startAbort.abort();
+  lifecycle.checks.stop();
+  lifecycle.runner.release(isOver);
 }
 
 /** Ends a task whose last status was reported. */
-function finish(life: TaskLife): void {
-  release(life, true);
-  void rm(life.spec.secretsFolder, { recursive: true, force: true }).catch(() => {});
-  life.onOver();
+function finish(lifecycle: TaskLifecycle): void {
+  release(lifecycle, true);
+  void rm(lifecycle.spec.secretsFolder, { recursive: true, force: true }).catch(() => {});
+  lifecycle.onOver();
 }
 
 /** @param error undefined if nothing is left of a task that an earlier agent started */
-function failStart(life: TaskLife, error?: unknown): void {
-  const { spec, resumed, early, sendUpdate } = life;
+function failStart(lifecycle: TaskLifecycle, error?: unknown): void {
+  const { spec, resumed, startAbort, sendUpdate } = lifecycle;
   const message = `Failed to launch container: ${messageOf(error)}`;
   const launchFailed = { message, reason: 'REASON_CONTAINER_LAUNCH_FAILED', source: 'SOURCE_AGENT' } as const;
   if (resumed && error === undefined) sendUpdate(resumed.gone);
-  else if (early.signal.aborted)
-    report(life, 'TASK_KILLED', {
+  else if (startAbort.signal.aborted)
+    report(lifecycle, 'TASK_KILLED', {
       message: 'Killed before delivery to the executor',
       reason: 'REASON_TASK_KILLED_DURING_LAUNCH',
       source: 'SOURCE_AGENT',
     });
-  else if (error instanceof ExecutorError) report(life, 'TASK_FAILED', { message: error.message });
+  else if (error instanceof ExecutorError) report(lifecycle, 'TASK_FAILED', { message: error.message });
   // In upstream's recorded updates, this failure has no container status.
   else if (spec.inDocker) sendUpdate({ state: 'TASK_FAILED', ...launchFailed });
-  else report(life, 'TASK_FAILED', launchFailed);
-  finish(life);
+  else report(lifecycle, 'TASK_FAILED', launchFailed);
+  finish(lifecycle);
 }
 
 /** The parts of a task's last status that say how it ended. */
-export interface Ending {
+export interface FinalStatus {
   state: TaskState;
   message: string;
   reason?: TaskStatusReason;
@@ -291,7 +296,7 @@ export interface Ending {
  * The final state of a command or a container. Sources: src/launcher/executor.cpp and src/docker/executor.cpp of Apache
  * Mesos, and recorded updates.
  */
-export function endingOf(end: TaskEnd, killed: KillCause | undefined, what = 'Command'): Ending {
+export function toFinalStatus(end: TaskEnd, killed: KillCause | undefined, what = 'Command'): FinalStatus {
   const { how, failure, outOfMemory } = end;
   if (failure !== undefined) return { state: killed ? 'TASK_KILLED' : 'TASK_FAILED', message: failure };
   if (!how && !killed)
@@ -301,7 +306,7 @@ export function endingOf(end: TaskEnd, killed: KillCause | undefined, what = 'Co
       reason: 'REASON_EXECUTOR_TERMINATED',
       source: 'SOURCE_AGENT',
     };
-  const message = `${what} ${how ? describeEnd(how) : 'terminated while the agent was down'}`;
+  const message = `${what} ${how ? describeCommandEnd(how) : 'terminated while the agent was down'}`;
   if (outOfMemory && !killed)
     return {
       state: 'TASK_FAILED',
@@ -327,16 +332,16 @@ export function endingOf(end: TaskEnd, killed: KillCause | undefined, what = 'Co
  * Infers why a task ended while its agent was down. Only stopping a node sends SIGTERM to such tasks, or makes Docker
  * kill their containers. A command that ran out of memory got SIGKILL instead.
  */
-export function causeWhileAway(end: CommandEnd): KillCause | undefined {
-  const withNode = 'signal' in end ? end.signal === 'SIGTERM' : end.status === 143 || end.status === 137;
-  return withNode ? 'node-stopped' : undefined;
+export function inferKillCause(end: CommandEnd): KillCause | undefined {
+  const endedWithNode = 'signal' in end ? end.signal === 'SIGTERM' : end.status === 143 || end.status === 137;
+  return endedWithNode ? 'node-stopped' : undefined;
 }
 
 /** The time between SIGTERM and SIGKILL: that of the first policy that has one. */
-export function graceOf(policies: readonly (KillPolicy | undefined)[], usualMs = 3000): number {
+export function selectGracePeriodMs(policies: readonly (KillPolicy | undefined)[], defaultMs = 3000): number {
   for (const policy of policies) {
     const nanoseconds = policy?.grace_period?.nanoseconds;
     if (nanoseconds !== undefined) return Math.max(0, Number(nanoseconds) / 1e6);
   }
-  return usualMs;
+  return defaultMs;
 }

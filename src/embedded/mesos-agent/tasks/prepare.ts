@@ -1,18 +1,18 @@
-import type { Clock } from '../../../support/clock.ts';
 import { messageOf } from '../../../support/errors.ts';
-import type { Commands } from '../processes/commands.ts';
+import type { Clock } from '../../../support/time/clock.ts';
+import type { CommandLauncher } from '../processes/commands.ts';
 import type { ProcessScans } from '../processes/scans.ts';
 import type { Fetcher } from '../sandbox/fetcher.ts';
 import type { ResolveSecret } from './environment.ts';
-import type { Prober } from './probe.ts';
+import type { TaskProber } from './probe.ts';
 import type { TaskSpec } from './task-spec.ts';
 
 /** What an agent needs to run tasks. */
 export interface TaskTools {
   clock: Clock;
   scans: ProcessScans;
-  commands: Commands;
-  prober: Prober;
+  commands: CommandLauncher;
+  prober: TaskProber;
   fetcher: Fetcher;
   resolveSecret: ResolveSecret;
   /** The secret values that tasks were given. A task keeps its value when the secret is changed or removed. */
@@ -23,7 +23,7 @@ export interface TaskTools {
   /** The uid and gid for a user's tasks; undefined: the agent's own. @throws for an unknown user */
   userIds(user: string, signal: AbortSignal): Promise<{ uid: number; gid: number } | undefined>;
   /** Makes the user the owner of a prepared sandbox. */
-  giveTo(directory: string, user: { uid: number; gid: number }, signal: AbortSignal): Promise<void>;
+  chownTree(directory: string, user: { uid: number; gid: number }, signal: AbortSignal): Promise<void>;
 }
 
 /**
@@ -51,6 +51,6 @@ export async function prepareSandbox(
     await tools.fetcher.fetch({ uris, sandbox: directory, user: spec.user, signal }).catch((error) => {
       throw new Error(`Failed to fetch all URIs for container '${spec.containerId}': ${messageOf(error)}`);
     });
-  if (user) await tools.giveTo(directory, user, signal);
+  if (user) await tools.chownTree(directory, user, signal);
   return user;
 }

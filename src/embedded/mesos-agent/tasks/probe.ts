@@ -1,18 +1,18 @@
 import { spawn } from 'node:child_process';
 import type { CommandInfo } from '../../../protocols/mesos/types.ts';
-import type { Clock } from '../../../support/clock.ts';
+import { retry } from '../../../support/async/retry.ts';
 import { systemCode } from '../../../support/errors.ts';
-import { enterView } from '../../../support/file-view.ts';
-import { httpStream, redirection } from '../../../support/http-client.ts';
-import type { Network } from '../../../support/network.ts';
-import { isOutOfFiles } from '../../../support/open-files.ts';
-import { signalPid } from '../../../support/process.ts';
-import { retry } from '../../../support/retry.ts';
-import type { Environment } from './environment.ts';
+import { buildEnterViewPrefix } from '../../../support/files/file-view.ts';
+import { isOutOfFiles } from '../../../support/files/open-files.ts';
+import { getRedirectLocation, httpStream } from '../../../support/http/client.ts';
+import type { Network } from '../../../support/net/network.ts';
+import { signalPid } from '../../../support/processes/process.ts';
+import type { Clock } from '../../../support/time/clock.ts';
+import type { ProcessEnvironment } from './environment.ts';
 
 /** What to probe. */
-export type ProbeTarget =
-  | { kind: 'command'; command: CommandInfo; environment: Environment; directory: string; pid?: number }
+export type TaskProbeTarget =
+  | { kind: 'command'; command: CommandInfo; environment: ProcessEnvironment; directory: string; pid?: number }
   | { kind: 'http'; scheme: string; port: number; path: string }
   | { kind: 'tcp'; port: number };
 
@@ -27,24 +27,24 @@ export function appendOutput(output: string, chunk: Buffer): string {
   return (output + chunk.toString('utf8')).slice(-2000);
 }
 
-export type ProbeResult =
+export type TaskProbeResult =
   | ({ kind: 'command' } & CommandResult)
   | { kind: 'http'; statusCode: number }
   | { kind: 'tcp'; connected: boolean };
 
-export interface Prober {
+export interface TaskProber {
   /**
    * Probes once. While the agent itself is out of file descriptors, the probe waits, since that says nothing about the
    * task.
    * @throws if there was no result: after a timeout, without a connection for HTTP, or when the signal aborts
    */
-  probe(target: ProbeTarget, timeoutMs: number, signal: AbortSignal): Promise<ProbeResult>;
+  probe(target: TaskProbeTarget, timeoutMs: number, signal: AbortSignal): Promise<TaskProbeResult>;
 }
 
 /** The code of an error that is this node's fault, not the task's: it is cut off from the network of its containers. */
-export const offNetwork = 'ENETUNREACH';
+export const networkUnreachableCode = 'ENETUNREACH';
 
-export interface ProberOptions {
+export interface TaskProberOptions {
   /** The addresses at which a task may listen; if nothing listens at one, the next is tried. */
   hosts: readonly string[];
   network: Network;
@@ -53,8 +53,8 @@ export interface ProberOptions {
   run?: (command: CommandInfo, signal: AbortSignal) => Promise<CommandResult>;
 }
 
-export function createProber({ hosts, network, clock, run }: ProberOptions): Prober {
-  const onHosts = async <T>(attempt: (host: string) => Promise<T>): Promise<T> => {
+export function createTaskProber({ hosts, network, clock, run }: TaskProberOptions): TaskProber {
+  const tryEachHost = async <T>(attempt: (host: string) => Promise<T>): Promise<T> => {
     const last = hosts.at(-1);
     if (last === undefined) throw new Error('the task has no address that its node can reach');
     for (const host of hosts.slice(0, -1)) {
@@ -67,8 +67,8 @@ export function createProber({ hosts, network, clock, run }: ProberOptions): Pro
     return attempt(last);
   };
 
-  const http = async (target: ProbeTarget & { kind: 'http' }, signal: AbortSignal): Promise<ProbeResult> =>
-    onHosts(async (host) => {
+  const http = async (target: TaskProbeTarget & { kind: 'http' }, signal: AbortSignal): Promise<TaskProbeResult> =>
+    tryEachHost(async (host) => {
       const path = target.path.startsWith('/') ? target.path : `/${target.path}`;
       const response = await httpStream(`${target.scheme}://${host}:${target.port}${path}`, {
         // A kept-alive connection could still get a response when the server no longer listens.
@@ -80,14 +80,14 @@ export function createProber({ hosts, network, clock, run }: ProberOptions): Pro
       });
       // Upstream's check uses curl, which also reads the whole body, and gives up after too many redirects.
       for await (const _ of response);
-      if (redirection(response) !== undefined) throw new Error('too many redirects');
+      if (getRedirectLocation(response) !== undefined) throw new Error('too many redirects');
       return { kind: 'http', statusCode: response.statusCode ?? 0 };
     });
 
-  const tcp = (port: number, signal: AbortSignal): Promise<ProbeResult> =>
-    onHosts(
+  const tcp = (port: number, signal: AbortSignal): Promise<TaskProbeResult> =>
+    tryEachHost(
       (host) =>
-        new Promise<ProbeResult>((resolve, reject) => {
+        new Promise<TaskProbeResult>((resolve, reject) => {
           const socket = network.connect(port, host);
           const abort = () => socket.destroy(signal.reason as Error);
           signal.addEventListener('abort', abort, { once: true });
@@ -99,23 +99,23 @@ export function createProber({ hosts, network, clock, run }: ProberOptions): Pro
           socket.once('close', () => signal.removeEventListener('abort', abort));
         }),
     ).catch((error) => {
-      if (signal.aborted || systemCode(error) === offNetwork || isOutOfFiles(error)) throw error;
+      if (signal.aborted || systemCode(error) === networkUnreachableCode || isOutOfFiles(error)) throw error;
       return { kind: 'tcp', connected: false };
     });
 
-  const once: Prober['probe'] = async (target, timeoutMs, signal) => {
-    const late = new AbortController();
+  const probeOnce: TaskProber['probe'] = async (target, timeoutMs, signal) => {
+    const timeout = new AbortController();
     const cancel = clock.after(timeoutMs, () =>
-      late.abort(Object.assign(new Error(`no result in ${timeoutMs} ms`), { code: 'ETIMEDOUT' })),
+      timeout.abort(Object.assign(new Error(`no result in ${timeoutMs} ms`), { code: 'ETIMEDOUT' })),
     );
-    const both = AbortSignal.any([signal, late.signal]);
+    const combined = AbortSignal.any([signal, timeout.signal]);
     try {
-      if (target.kind === 'http') return await http(target, both);
-      if (target.kind === 'tcp') return await tcp(target.port, both);
-      if (run) return { kind: 'command', ...(await run(target.command, both)) };
-      return await runCommand(target, both);
+      if (target.kind === 'http') return await http(target, combined);
+      if (target.kind === 'tcp') return await tcp(target.port, combined);
+      if (run) return { kind: 'command', ...(await run(target.command, combined)) };
+      return await runCommand(target, combined);
     } catch (error) {
-      throw both.aborted ? both.reason : error;
+      throw combined.aborted ? combined.reason : error;
     } finally {
       cancel();
     }
@@ -123,7 +123,7 @@ export function createProber({ hosts, network, clock, run }: ProberOptions): Pro
 
   return {
     probe: (target, timeoutMs, signal) =>
-      retry(() => once(target, timeoutMs, signal), { delayMs: 100, signal, retryable: isOutOfFiles }),
+      retry(() => probeOnce(target, timeoutMs, signal), { delayMs: 100, signal, retryable: isOutOfFiles }),
   };
 }
 
@@ -132,10 +132,10 @@ const lastOutputMs = 100;
 /**
  * Runs a check's command in the task's sandbox and environment; after the time limit all of its processes are killed.
  */
-function runCommand(target: ProbeTarget & { kind: 'command' }, signal: AbortSignal): Promise<ProbeResult> {
+function runCommand(target: TaskProbeTarget & { kind: 'command' }, signal: AbortSignal): Promise<TaskProbeResult> {
   const { command, environment, directory, pid } = target;
-  const within = pid === undefined ? [] : enterView(pid, directory);
-  const [file = '', ...args] = [...within, ...commandLine(command)];
+  const prefix = pid === undefined ? [] : buildEnterViewPrefix(pid, directory);
+  const [file = '', ...args] = [...prefix, ...toCommandLine(command)];
   return new Promise((resolve, reject) => {
     if (signal.aborted) return reject(signal.reason);
     const child = spawn(file, args, {
@@ -171,7 +171,7 @@ function runCommand(target: ProbeTarget & { kind: 'command' }, signal: AbortSign
 }
 
 /** Program and arguments of a command, which the shell runs by default. */
-export function commandLine(command: CommandInfo): [string, ...string[]] {
+export function toCommandLine(command: CommandInfo): [string, ...string[]] {
   if (command.shell !== false) return ['/bin/sh', '-c', command.value ?? ''];
   // The first of `arguments` is the program's own name, argv[0].
   return [command.value ?? '', ...(command.arguments ?? []).slice(1)];

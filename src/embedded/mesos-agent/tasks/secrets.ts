@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { systemCode } from '../../../support/errors.ts';
-import { readRegular } from '../../../support/files.ts';
+import { readRegularFile } from '../../../support/files/file-io.ts';
 import type { ResolveSecret } from './environment.ts';
 
 /**
@@ -10,21 +10,21 @@ import type { ResolveSecret } from './environment.ts';
  */
 export function createSecretResolver(folder: string | undefined, resolved: Set<string>): ResolveSecret {
   return async ({ name, key }) => {
-    const shown = key === undefined ? `'${name}'` : `'${name}' (key '${key}')`;
+    const label = key === undefined ? `'${name}'` : `'${name}' (key '${key}')`;
     if (folder === undefined)
-      throw new Error(`The secret ${shown} can't be resolved: this agent has no secrets (flag --secrets_dir)`);
+      throw new Error(`The secret ${label} can't be resolved: this agent has no secrets (flag --secrets_dir)`);
     const steps = [...String(name).split('/'), ...(key === undefined ? [] : [key])].filter((step) => step !== '');
     if (steps.length === 0 || steps.some((step) => step === '.' || step === '..' || step.includes('\0')))
-      throw new Error(`The secret ${shown} can't be resolved: that is not a valid secret name`);
+      throw new Error(`The secret ${label} can't be resolved: that is not a valid secret name`);
     try {
-      const value = await readRegular(join(folder, ...steps));
+      const value = await readRegularFile(join(folder, ...steps));
       resolved.add(value.toString('utf8'));
       return value;
     } catch (error) {
       const why = ['ENOENT', 'ENOTDIR', 'EINVAL'].includes(systemCode(error) ?? '')
         ? 'it does not exist'
         : systemCode(error);
-      throw new Error(`The secret ${shown} can't be resolved: ${why}`);
+      throw new Error(`The secret ${label} can't be resolved: ${why}`);
     }
   };
 }

@@ -12,7 +12,7 @@ const pagesEach = 32;
 const smallestPage = 4096;
 
 /** Returns the limit for one variable or argument, in bytes. Systems other than Linux only limit the total. */
-function limitOfOne(): number {
+function readMaxArgumentBytes(): number {
   if (process.platform !== 'linux') return Number.POSITIVE_INFINITY;
   const maps = valueOr(() => readFileSync('/proc/self/smaps', 'latin1'), '');
   const [, page] = /^KernelPageSize:\s*(\d+) kB/m.exec(maps) ?? [];
@@ -20,13 +20,13 @@ function limitOfOne(): number {
 }
 
 function describeExcess(what: string, size: number): string | undefined {
-  const limit = limitOfOne();
+  const limit = readMaxArgumentBytes();
   if (size <= limit) return undefined;
   return `${what} is too long for the system: it has ${kilobytes(size)}, and Linux allows ${kilobytes(limit)}`;
 }
 
 /** @throws Error with a message for the task's status, if no program can start with this variable */
-export function refuseLongVariable(name: string, value: string): void {
+export function assertVariableFits(name: string, value: string): void {
   const size = sizeOf(`${name}=${value}`);
   if (size <= pagesEach * smallestPage) return;
   const excess = describeExcess(`the variable ${name}`, size);

@@ -1,24 +1,24 @@
 import { randomUUID } from 'node:crypto';
 import type { TaskStatus } from '../../../protocols/mesos/types.ts';
-import { type Agent, agentIdOf, type TaskCounters } from '../agent.ts';
-import { type AgentTask, findTask, isDone } from '../records.ts';
+import { type Agent, getAgentId, type TaskCounters } from '../agent.ts';
+import { type AgentTask, findAgentTask, isTaskTerminal } from '../records.ts';
 import type { TaskUpdate } from './lifecycle.ts';
 
 /** Records a status and delivers it. @param uuid from the executor, if it set one */
-export function sendUpdate(agent: Agent, task: AgentTask, update: TaskUpdate, uuid = newUuid()): void {
-  const { journal, updates, silenced, counters, context } = agent;
-  if (silenced.has(task.frameworkId) || isDone(task) || !isKnown(agent, task)) return;
+export function sendStatusUpdate(agent: Agent, task: AgentTask, update: TaskUpdate, uuid = newUuid()): void {
+  const { journal, updates, terminatingFrameworks, counters, context } = agent;
+  if (terminatingFrameworks.has(task.frameworkId) || isTaskTerminal(task) || !isInJournal(agent, task)) return;
   const status = toStatus(agent, task, update, uuid);
   journal.record({ k: 'status', fid: task.frameworkId, status });
-  count(counters, status);
-  if (isDone(task))
+  countUpdate(counters, status);
+  if (isTaskTerminal(task))
     context.log.info('task ended', { task: status.task_id.value, state: status.state, message: status.message });
   updates.added(task);
 }
 
 /** Whether this very task is still in the journal, which may have another task with the same id by now. */
-export function isKnown({ journal }: Agent, task: AgentTask): boolean {
-  return findTask(journal.records, task.frameworkId, task.info.task_id.value) === task;
+export function isInJournal({ journal }: Agent, task: AgentTask): boolean {
+  return findAgentTask(journal.records, task.frameworkId, task.info.task_id.value) === task;
 }
 
 function newUuid(): string {
@@ -34,7 +34,7 @@ function toStatus(agent: Agent, task: AgentTask, update: TaskUpdate, uuid: strin
     ...(message === undefined ? {} : { message }),
     source,
     ...(reason === undefined ? {} : { reason }),
-    agent_id: { value: agentIdOf(agent) },
+    agent_id: { value: getAgentId(agent) },
     executor_id: { value: task.executorId },
     timestamp: agent.context.appClock.now() / 1000,
     uuid,
@@ -43,7 +43,9 @@ function toStatus(agent: Agent, task: AgentTask, update: TaskUpdate, uuid: strin
 }
 
 /** The counters of final states. */
-const ends: Readonly<Partial<Record<TaskStatus['state'], 'finished' | 'failed' | 'killed' | 'lost' | 'gone'>>> = {
+const counterByState: Readonly<
+  Partial<Record<TaskStatus['state'], 'finished' | 'failed' | 'killed' | 'lost' | 'gone'>>
+> = {
   TASK_FINISHED: 'finished',
   TASK_FAILED: 'failed',
   TASK_KILLED: 'killed',
@@ -51,9 +53,9 @@ const ends: Readonly<Partial<Record<TaskStatus['state'], 'finished' | 'failed' |
   TASK_GONE: 'gone',
 };
 
-function count(counters: TaskCounters, status: TaskStatus): void {
+function countUpdate(counters: TaskCounters, status: TaskStatus): void {
   counters.updates++;
   if (status.reason === 'REASON_CONTAINER_LAUNCH_FAILED') counters.launchErrors++;
-  const end = ends[status.state];
+  const end = counterByState[status.state];
   if (end) counters[end]++;
 }

@@ -1,5 +1,5 @@
 import type { TaskInfo, TaskStatus, TaskStatusReason } from '../../../protocols/mesos/types.ts';
-import type { Cancel, Clock } from '../../../support/clock.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
 import type { KillCause } from '../records.ts';
 import {
   type CheckContext,
@@ -16,15 +16,15 @@ export interface TaskChecks {
   readonly attached: { check_status?: CheckStatus };
   /** Takes over the last results of an earlier agent's check. */
   restore(statuses: readonly TaskStatus[]): void;
-  /** Starts the checks. @param since for how many milliseconds the task has been running already */
-  start(context: Omit<CheckContext, 'clock'>, lastHealth: boolean | undefined, since: number): void;
+  /** Starts the checks. @param runningForMs for how many milliseconds the task has been running already */
+  start(context: Omit<CheckContext, 'clock'>, lastHealth: boolean | undefined, runningForMs: number): void;
   stop(): void;
 }
 
 export function createTaskChecks(
   task: TaskInfo,
   clock: Clock,
-  on: { report: (news: { reason: TaskStatusReason; healthy?: boolean }) => void; kill: (cause: KillCause) => void },
+  on: { report: (update: { reason: TaskStatusReason; healthy?: boolean }) => void; kill: (cause: KillCause) => void },
 ): TaskChecks {
   let status: CheckStatus | undefined = task.check ? emptyCheckStatus(task.check) : undefined;
   let running: RunningCheck[] = [];
@@ -38,11 +38,11 @@ export function createTaskChecks(
     },
     start(given, last, runningForMs) {
       const context = { ...given, clock };
-      const begun = [
+      const started = [
         task.health_check &&
-          startHealthCheck(task.health_check, context, { last, runningForMs }, (healthy, unhealthyForGood) => {
+          startHealthCheck(task.health_check, context, { last, runningForMs }, (healthy, shouldKill) => {
             on.report({ reason: 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED', healthy });
-            if (unhealthyForGood) on.kill('unhealthy');
+            if (shouldKill) on.kill('unhealthy');
           }),
         task.check &&
           startCheck(task.check, context, status, (seen) => {
@@ -50,7 +50,7 @@ export function createTaskChecks(
             on.report({ reason: 'REASON_TASK_CHECK_STATUS_UPDATED' });
           }),
       ];
-      running = begun.filter((check) => check !== undefined);
+      running = started.filter((check) => check !== undefined);
       if (task.max_completion_time) {
         const left = Number(task.max_completion_time.nanoseconds) / 1e6 - runningForMs;
         cancelCompletion = clock.after(Math.max(0, left), () => on.kill('completion-time'));

@@ -1,7 +1,7 @@
 import type { CommandInfo, ContainerStatus, NetworkInfo, TaskInfo } from '../../../protocols/mesos/types.ts';
 import type { AgentExecutor, AgentTask } from '../records.ts';
 import { nestedDirectory } from '../sandbox/folders.ts';
-import type { Environment } from './environment.ts';
+import type { ProcessEnvironment } from './environment.ts';
 import type { VolumeParent } from './volumes.ts';
 
 /** Everything needed to run a task. */
@@ -20,7 +20,7 @@ export interface TaskSpec {
   /** The executor of the group that the task belongs to. */
   parent: (VolumeParent & { containerId: string }) | undefined;
   /** The environment, without the command's own variables. */
-  environment: Environment;
+  environment: ProcessEnvironment;
   user: string;
   /** A part of every status, without the pid. */
   containerStatus: ContainerStatus;
@@ -29,19 +29,19 @@ export interface TaskSpec {
   /** Whether the task ignores the kill policy of a KILL call. */
   ignoresPolicy: boolean;
   /** The grace period if neither the kill nor the task has a policy. Undefined means Mesos' default. */
-  usualGraceMs: number | undefined;
+  defaultGraceMs: number | undefined;
   /** The budget for each of `stdout` and `stderr`, and for Docker's copy of both. */
   outputBytes: number;
   /** Whether the framework accepts TASK_KILLING. */
-  tellsKilling: boolean;
+  reportsKilling: boolean;
 }
 
 /** The sandbox of a task: its executor's or, in a group, a subfolder of that. */
-export function sandboxOf(task: AgentTask, executor: AgentExecutor): string {
+export function getTaskSandbox(task: AgentTask, executor: AgentExecutor): string {
   return executor.kind === 'command' ? executor.directory : nestedDirectory(executor.directory, task.containerId);
 }
 
 /** The networks of an executor and its tasks; empty if they use the agent's. */
-export function networksOf(executor: AgentExecutor): readonly NetworkInfo[] {
+export function getExecutorNetworks(executor: AgentExecutor): readonly NetworkInfo[] {
   return executor.info.container?.network_infos ?? [];
 }

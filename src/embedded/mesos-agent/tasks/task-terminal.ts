@@ -10,16 +10,23 @@ import { constants as system } from 'node:os';
 import { join } from 'node:path';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
 import type { TaskInfo } from '../../../protocols/mesos/types.ts';
-import { coalesce } from '../../../support/coalesce.ts';
+import { coalesce } from '../../../support/async/coalesce.ts';
+import { retry } from '../../../support/async/retry.ts';
 import { systemCode } from '../../../support/errors.ts';
-import { retry } from '../../../support/retry.ts';
-import { shellWord } from '../../../support/shell-word.ts';
-import { createOutput, resizeTerminal, type Session, scriptLine, sizeIn, usualSize } from '../processes/terminals.ts';
+import { quoteShellWord } from '../../../support/processes/shell-quoting.ts';
+import {
+  buildScriptCommand,
+  createOutputBuffer,
+  defaultWindowSize,
+  type ExecSession,
+  readWindowSize,
+  resizeTerminal,
+} from '../processes/terminals.ts';
 import { resolveInside } from '../sandbox/resolve-inside.ts';
 
 /** In the sandbox: `input`, the pipe, and `name`, the terminal's device. */
-const folder = '.terminal';
-const pieceBytes = 64 << 10;
+const terminalFolder = '.terminal';
+const chunkBytes = 64 << 10;
 
 type Command = readonly [string, ...string[]];
 
@@ -30,11 +37,15 @@ export function hasTerminal({ container }: TaskInfo): boolean {
 /** The command that runs the task's command in a terminal, if the task wants one. */
 export function withTerminal(task: TaskInfo, command: Command): Command {
   if (!hasTerminal(task)) return command;
-  const { rows, columns } = sizeIn(task.container?.tty_info) ?? usualSize;
-  const inside = `stty rows ${rows} cols ${columns}; tty >${folder}/name; exec ${command.map(shellWord).join(' ')}`;
-  const terminal = scriptLine(inside).map(shellWord).join(' ');
+  const { rows, columns } = readWindowSize(task.container?.tty_info) ?? defaultWindowSize;
+  const inside = `stty rows ${rows} cols ${columns}; tty >${terminalFolder}/name; exec ${command.map(quoteShellWord).join(' ')}`;
+  const terminal = buildScriptCommand(inside).map(quoteShellWord).join(' ');
   // Opened for reading and writing, so that the input doesn't end when a client disconnects.
-  return ['/bin/sh', '-c', `mkdir -p ${folder} && mkfifo -m 600 ${folder}/input; exec ${terminal} <>${folder}/input`];
+  return [
+    '/bin/sh',
+    '-c',
+    `mkdir -p ${terminalFolder} && mkfifo -m 600 ${terminalFolder}/input; exec ${terminal} <>${terminalFolder}/input`,
+  ];
 }
 
 /**
@@ -42,7 +53,7 @@ export function withTerminal(task: TaskInfo, command: Command): Command {
  * @param directory the task's sandbox, whose files the task may have replaced
  * @throws system errors
  */
-export async function attachTerminal(directory: string): Promise<Session> {
+export async function attachTerminal(directory: string): Promise<ExecSession> {
   const find = async (path: string) => {
     const found = await resolveInside(directory, path);
     if (found === undefined) throw new Error(`'${path}' leads out of the sandbox`);
@@ -50,7 +61,7 @@ export async function attachTerminal(directory: string): Promise<Session> {
   };
   const { O_RDONLY, O_WRONLY, O_NONBLOCK, O_NOFOLLOW } = constants;
   // Opening a pipe without a reader fails instead of waiting.
-  const openInput = async () => openSync(await find(join(folder, 'input')), O_WRONLY | O_NOFOLLOW | O_NONBLOCK);
+  const openInput = async () => openSync(await find(join(terminalFolder, 'input')), O_WRONLY | O_NOFOLLOW | O_NONBLOCK);
   const retryable = (error: unknown) => ['ENOENT', 'ENXIO'].includes(systemCode(error) ?? '');
   // A client may come as soon as the task is running, before its terminal exists.
   const fd = await retry(openInput, { delayMs: 20, timeoutMs: 5000, retryable });
@@ -59,7 +70,7 @@ export async function attachTerminal(directory: string): Promise<Session> {
     input.destroy();
     throw error;
   });
-  const output = createOutput();
+  const output = createOutputBuffer();
   let at = (await stdout.stat()).size;
   let watcher: FSWatcher | undefined;
   const close = () => {
@@ -68,18 +79,18 @@ export async function attachTerminal(directory: string): Promise<Session> {
     stdout.close().catch(() => {});
   };
   const exited = new Promise<number>((resolve) => {
-    const look = coalesce(async () => {
+    const readNewOutput = coalesce(async () => {
       const end = (await readTaskRecord(directory))?.end;
       for (;;) {
-        const { bytesRead, buffer } = await stdout.read(Buffer.alloc(pieceBytes), 0, pieceBytes, at);
+        const { bytesRead, buffer } = await stdout.read(Buffer.alloc(chunkBytes), 0, chunkBytes, at);
         if (bytesRead === 0) break;
         at += bytesRead;
         output.add('STDOUT', buffer.subarray(0, bytesRead));
       }
       if (end) resolve('status' in end ? end.status : 128 + system.signals[end.signal as NodeJS.Signals]);
     });
-    watcher = watch(directory, () => void look().catch(() => {})).on('error', () => {});
-    void look().catch(() => {});
+    watcher = watch(directory, () => void readNewOutput().catch(() => {})).on('error', () => {});
+    void readNewOutput().catch(() => {});
   });
   void exited.then(close);
   return {
@@ -88,7 +99,7 @@ export async function attachTerminal(directory: string): Promise<Session> {
     // Other clients may still send input.
     end() {},
     async resize(size) {
-      const name = await readFile(await find(join(folder, 'name')), 'utf8').catch(() => '');
+      const name = await readFile(await find(join(terminalFolder, 'name')), 'utf8').catch(() => '');
       resizeTerminal(name.trim(), size, { PATH: process.env.PATH ?? '' });
     },
     exited,

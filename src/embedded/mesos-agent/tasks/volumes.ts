@@ -3,9 +3,9 @@ import { chmod, mkdir, readdir, realpath, stat, writeFile } from 'node:fs/promis
 import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Resource, Secret, TaskInfo, Volume } from '../../../protocols/mesos/types.ts';
 import { systemCode, valueOr } from '../../../support/errors.ts';
-import { removeTree } from '../../../support/remove-tree.ts';
-import { runProgram } from '../processes/programs.ts';
-import type { giveTo as giveFolder, UserIds } from '../processes/users.ts';
+import { removeTree } from '../../../support/files/remove-tree.ts';
+import { runHelperProgram } from '../processes/helper-programs.ts';
+import type { chownTree as giveFolder, UserIds } from '../processes/users.ts';
 import { replaceLink } from '../sandbox/folders.ts';
 import { resolveInside } from '../sandbox/resolve-inside.ts';
 import type { ResolveSecret } from './environment.ts';
@@ -32,18 +32,18 @@ export async function prepareVolumes(
 ): Promise<void> {
   let secrets = 0;
   for (const volume of task.container?.volumes ?? []) {
-    const target = await placeIn(context.sandbox, volume.container_path);
+    const target = await prepareSandboxPath(context.sandbox, volume.container_path);
     const secret = secretOf(volume);
-    const lent = await lentFolder(volume, context);
+    const sandboxVolume = await prepareSandboxPathVolume(volume, context);
     if (secret) {
       // The secret's file is outside of the sandbox, since the agent serves the sandbox's files.
       const file = join(context.secretsFolder, String(secrets++));
       await writeSecret(file, secret, context.resolveSecret);
-      await linkToOwn(file, target, volume.container_path);
-    } else if (lent !== undefined) {
-      if (lent !== target) await linkToOwn(lent, target, volume.container_path);
+      await linkRelative(file, target, volume.container_path);
+    } else if (sandboxVolume !== undefined) {
+      if (sandboxVolume !== target) await linkRelative(sandboxVolume, target, volume.container_path);
     } else if (volume.host_path) await linkHostPath(target, volume.host_path, context.signal);
-    else throw unknownSource(volume);
+    else throw createUnknownSourceError(volume);
   }
   await linkPersistent(task.resources ?? [], context.sandbox, context.workDir);
 }
@@ -58,14 +58,14 @@ export interface VolumeParent {
 async function linkPersistent(resources: readonly Resource[], sandbox: string, workDir: string): Promise<void> {
   for (const resource of resources) {
     const volume = resource.disk?.volume;
-    const path = persistentPath(workDir, resource);
+    const path = getPersistentVolumePath(workDir, resource);
     if (!path || !volume) continue;
     await mkdir(path, { recursive: true, mode: 0o755 });
-    await linkToOwn(path, await placeIn(sandbox, volume.container_path), volume.container_path);
+    await linkRelative(path, await prepareSandboxPath(sandbox, volume.container_path), volume.container_path);
   }
 }
 
-export function unknownSource({ container_path }: Volume): VolumeError {
+export function createUnknownSourceError({ container_path }: Volume): VolumeError {
   return new VolumeError(`The volume at '${container_path}' has a source that this agent doesn't support`);
 }
 
@@ -74,14 +74,17 @@ export function unknownSource({ container_path }: Volume): VolumeError {
  * group, in the executor's. Returns undefined for volumes of other kinds.
  * @throws VolumeError
  */
-export async function lentFolder(
+export async function prepareSandboxPathVolume(
   volume: Volume,
   { sandbox, workDir, parent }: { sandbox: string; workDir: string; parent: VolumeParent | undefined },
 ): Promise<string | undefined> {
-  const lent = sandboxPathOf(volume);
-  if (!lent || (lent.isParents && !parent)) return undefined;
+  const sandboxVolume = sandboxPathOf(volume);
+  if (!sandboxVolume || (sandboxVolume.isParents && !parent)) return undefined;
   if (parent) await linkPersistent(parent.resources, parent.directory, workDir);
-  const folder = await placeIn(lent.isParents && parent ? parent.directory : sandbox, lent.path);
+  const folder = await prepareSandboxPath(
+    sandboxVolume.isParents && parent ? parent.directory : sandbox,
+    sandboxVolume.path,
+  );
   await mkdir(folder, { recursive: true });
   return folder;
 }
@@ -100,7 +103,7 @@ interface DiskSource {
 }
 
 /** The folder with the data of a persistent volume; undefined for other resources. */
-export function persistentPath(workDir: string, resource: Resource): string | undefined {
+export function getPersistentVolumePath(workDir: string, resource: Resource): string | undefined {
   const id = resource.disk?.persistence?.id;
   if (id === undefined) return undefined;
   const role = resource.reservations?.at(-1)?.role ?? resource.role ?? '*';
@@ -114,38 +117,42 @@ export function persistentPath(workDir: string, resource: Resource): string | un
   return join(root, 'volumes', 'roles', role, id);
 }
 
-/** Gives a task's persistent volumes to its user, whoever had them before. @throws Error like `giveTo` */
-export async function giveVolumes(
+/** Gives a task's persistent volumes to its user, whoever had them before. @throws Error like `chownTree` */
+export async function chownVolumes(
   { resources = [] }: Pick<TaskInfo, 'resources'>,
   user: UserIds,
-  { workDir, giveTo }: { workDir: string; giveTo: typeof giveFolder },
+  { workDir, chownTree }: { workDir: string; chownTree: typeof giveFolder },
   signal: AbortSignal,
 ): Promise<void> {
   for (const resource of resources) {
-    const path = persistentPath(workDir, resource);
-    if (path !== undefined && (await stat(path)).uid !== user.uid) await giveTo(path, user, signal);
+    const path = getPersistentVolumePath(workDir, resource);
+    if (path !== undefined && (await stat(path)).uid !== user.uid) await chownTree(path, user, signal);
   }
 }
 
 /** The volumes that are in `before` but not in `after`. One with an invalid id never had a folder. */
-export function destroyedVolumes(workDir: string, before: readonly Resource[], after: readonly Resource[]): Resource[] {
+export function listDestroyedVolumes(
+  workDir: string,
+  before: readonly Resource[],
+  after: readonly Resource[],
+): Resource[] {
   const pathsOf = (resources: readonly Resource[]) =>
-    new Map(resources.map((one) => [valueOr(() => persistentPath(workDir, one), undefined), one] as const));
+    new Map(resources.map((one) => [valueOr(() => getPersistentVolumePath(workDir, one), undefined), one] as const));
   const kept = pathsOf(after);
   return [...pathsOf(before)].flatMap(([path, volume]) => (path === undefined || kept.has(path) ? [] : [volume]));
 }
 
 /** Deletes the data of a volume; the root folder of a mounted disk stays. */
 export async function deleteVolume(workDir: string, volume: Resource): Promise<void> {
-  const path = persistentPath(workDir, volume);
+  const path = getPersistentVolumePath(workDir, volume);
   if (path === undefined) return;
   const isMount = (volume.disk?.source as DiskSource | undefined)?.type === 'MOUNT';
-  const doomed = isMount ? (await readdir(path).catch(() => [])).map((name) => join(path, name)) : [path];
-  for (const each of doomed) await removeTree(each);
+  const paths = isMount ? (await readdir(path).catch(() => [])).map((name) => join(path, name)) : [path];
+  for (const each of paths) await removeTree(each);
 }
 
 /** The absolute path for a relative container path, with its parent folders created; never outside of the sandbox. */
-async function placeIn(sandbox: string, containerPath: string): Promise<string> {
+async function prepareSandboxPath(sandbox: string, containerPath: string): Promise<string> {
   const path = normalize(containerPath).replace(/\/+$/, '');
   if (path === '' || path === '.' || isAbsolute(path) || path === '..' || path.startsWith('../'))
     throw new VolumeError(
@@ -165,7 +172,7 @@ async function placeIn(sandbox: string, containerPath: string): Promise<string> 
 
 async function linkHostPath(target: string, hostPath: string, signal: AbortSignal): Promise<void> {
   // Another process checks the path, since it may be on a hanging network drive.
-  await runProgram(['test', '-e', hostPath], signal).catch((error) => {
+  await runHelperProgram(['test', '-e', hostPath], signal).catch((error) => {
     throw signal.aborted ? error : new VolumeError(`Path '${hostPath}' in HOST_PATH volume does not exist`);
   });
   await linkTo(hostPath, target, hostPath);
@@ -175,15 +182,15 @@ async function linkHostPath(target: string, hostPath: string, signal: AbortSigna
  * Links to a folder or file in the agent's work folder. The link is relative, since the task's user may not be able to
  * traverse all folders above it.
  */
-async function linkToOwn(source: string, target: string, shown: string): Promise<void> {
-  await linkTo(relative(await realpath(dirname(target)), await realpath(source)), target, shown);
+async function linkRelative(source: string, target: string, displayName: string): Promise<void> {
+  await linkTo(relative(await realpath(dirname(target)), await realpath(source)), target, displayName);
 }
 
-async function linkTo(source: string, target: string, shown: string): Promise<void> {
+async function linkTo(source: string, target: string, displayName: string): Promise<void> {
   try {
     await replaceLink(source, target);
   } catch (error) {
-    throw new VolumeError(`The volume '${shown}' can't be added to the sandbox: ${(error as Error).message}`);
+    throw new VolumeError(`The volume '${displayName}' can't be added to the sandbox: ${(error as Error).message}`);
   }
 }
 

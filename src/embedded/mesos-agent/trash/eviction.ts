@@ -1,14 +1,14 @@
 import type { TrashEntry } from '../../../protocols/trash.ts';
 
 /** Apps that are removed within this time count as one removal, as those of a group do. */
-const togetherMs = 60_000;
+const sameRemovalMs = 60_000;
 
 /**
  * Selects the trash entries to delete: those that are too old, then the oldest until the rest fits. The size limit
  * spares the newest removal with data, and the newest volumes that a restore replaced. Entries of an unfinished restore
  * always stay, and so do entries whose `keptUntil` hasn't passed.
  */
-export function surplusOf(
+export function selectEntriesToEvict(
   entries: readonly TrashEntry[],
   { maxAgeMs, maxBytes }: { maxAgeMs: number; maxBytes: number },
   now: number,
@@ -17,7 +17,7 @@ export function surplusOf(
   const surplus = entries.filter((entry) => !isKept(entry) && now - entry.trashedAt >= maxAgeMs);
   const left = entries.filter((entry) => !surplus.includes(entry)).sort((a, b) => a.removedAt - b.removedAt);
   const isLast = (entry: TrashEntry, by: 'removedAt' | 'trashedAt') =>
-    !left.some((other) => other.reason === entry.reason && other.bytes !== 0 && other[by] > entry[by] + togetherMs);
+    !left.some((other) => other.reason === entry.reason && other.bytes !== 0 && other[by] > entry[by] + sameRemovalMs);
   // `removedAt` is by Marathon's clock, which a test may have advanced for an earlier removal.
   const isNewest = (entry: TrashEntry) => isLast(entry, 'removedAt') || isLast(entry, 'trashedAt');
   let total = left.reduce((sum, { bytes = 0 }) => sum + bytes, 0);

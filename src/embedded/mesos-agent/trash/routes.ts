@@ -4,17 +4,23 @@ import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { dataFolder, deleteEntry, readEntry, storedEntry, writeEntry } from '../../../protocols/mesos/trash-folder.ts';
+import {
+  dataFolder,
+  deleteEntry,
+  readEntry,
+  readStoredEntry,
+  writeEntry,
+} from '../../../protocols/mesos/trash-folder.ts';
 import type { Resource } from '../../../protocols/mesos/types.ts';
-import { type Swap, type TrashContent, type TrashEntry, trashPath } from '../../../protocols/trash.ts';
+import { type SwapRequest, type TrashContent, type TrashEntry, trashPath } from '../../../protocols/trash.ts';
 import { valueOr } from '../../../support/errors.ts';
-import { HttpError, type HttpHandler, type HttpRequest, handled, type Route } from '../../../support/http-server.ts';
-import { removeTree } from '../../../support/remove-tree.ts';
-import { type Agent, resourcesOf } from '../agent.ts';
-import { startProgram } from '../processes/programs.ts';
-import { allocatedResources } from '../records.ts';
-import { taskPath } from '../tasks/environment.ts';
-import { goesToTrash, listEntries, setPaused, swap, type Trash } from './trash.ts';
+import { removeTree } from '../../../support/files/remove-tree.ts';
+import { HttpError, type HttpHandler, type HttpRequest, handled, type Route } from '../../../support/http/server.ts';
+import { type Agent, getTotalResources } from '../agent.ts';
+import { startHelperProgram } from '../processes/helper-programs.ts';
+import { sumAllocatedResources } from '../records.ts';
+import { buildTaskPath } from '../tasks/environment.ts';
+import { goesToTrash, listEntries, setEvictionPaused, swapVolumeData, type Trash } from './trash.ts';
 
 /** The routes that `protocols/trash.ts` describes. */
 export function trashRoutes(agent: Agent): Route[] {
@@ -30,35 +36,35 @@ export function trashRoutes(agent: Agent): Route[] {
       return { status: 200, body: {} };
     });
   return [
-    route('GET', '', async () => ({ status: 200, body: await contentOf(agent) })),
-    change('PUT', '/pause', () => setPaused(trash, true)),
-    change('DELETE', '/pause', () => setPaused(trash, false)),
-    change('PUT', '/ID', async (id, request) => storeEntry(trash, id, await bodyOf(request))),
+    route('GET', '', async () => ({ status: 200, body: await listTrashContent(agent) })),
+    change('PUT', '/pause', () => setEvictionPaused(trash, true)),
+    change('DELETE', '/pause', () => setEvictionPaused(trash, false)),
+    change('PUT', '/ID', async (id, request) => storeEntry(trash, id, await readJsonBody(request))),
     change('DELETE', '/ID', (id) => deleteEntry(trash.workDir, id, trash.closing.signal)),
     change('DELETE', '/ID/mark', async (id) => {
       if (readEntry(trash.workDir, id)?.restore?.into) await deleteEntry(trash.workDir, id, trash.closing.signal);
     }),
     route('GET', '/ID/data', ({ params }, response) => sendData(trash, params.id ?? '', response)),
-    change('PUT', '/ID/data', (id, { raw }) => trash.inTurn(() => receiveData(trash, id, raw))),
-    change('POST', '/ID/swap', async (id, request) => swapInto(agent, id, await bodyOf(request))),
+    change('PUT', '/ID/data', (id, { raw }) => trash.runExclusively(() => receiveData(trash, id, raw))),
+    change('POST', '/ID/swap', async (id, request) => swapInto(agent, id, await readJsonBody(request))),
   ];
 }
 
 const idOf = ({ disk }: Resource) => disk?.persistence?.id ?? '';
-const noEntry = (id: string) => new HttpError(404, `The trash has no entry ${id}`);
+const createNotFoundError = (id: string) => new HttpError(404, `The trash has no entry ${id}`);
 /** GNU tar needs these options to keep holes, exact times and extended attributes. Other tars ignore the variable. */
 const tarOptions = '--sparse --format=posix --xattrs --xattrs-include=*';
-const tarEnvironment = () => ({ PATH: taskPath(undefined), TAR_OPTIONS: tarOptions });
+const tarEnvironment = () => ({ PATH: buildTaskPath(undefined), TAR_OPTIONS: tarOptions });
 
-async function bodyOf<T>(request: HttpRequest): Promise<Partial<T>> {
+async function readJsonBody<T>(request: HttpRequest): Promise<Partial<T>> {
   const text = (await request.body()).toString('utf8');
   return valueOr(() => ({ ...JSON.parse(text) }), {});
 }
 
 /** The volumes are read first: one that is destroyed meanwhile is then in both lists rather than in none. */
-async function contentOf(agent: Agent): Promise<TrashContent> {
+async function listTrashContent(agent: Agent): Promise<TrashContent> {
   const pending = [...agent.trash.pending.values()].map(({ volume }) => volume);
-  const volumes = [...resourcesOf(agent).filter(goesToTrash), ...pending].map(idOf);
+  const volumes = [...getTotalResources(agent).filter(goesToTrash), ...pending].map(idOf);
   return { volumes, entries: await listEntries(agent.trash) };
 }
 
@@ -69,37 +75,37 @@ function storeEntry({ workDir }: Trash, id: string, entry: Partial<TrashEntry>):
   writeEntry(workDir, entry as TrashEntry);
 }
 
-function swapInto(agent: Agent, id: string, { volume, replaced }: Partial<Swap>): void {
+function swapInto(agent: Agent, id: string, { volume, replaced }: Partial<SwapRequest>): void {
   const entry = readEntry(agent.trash.workDir, id);
-  if (!entry) throw noEntry(id);
+  if (!entry) throw createNotFoundError(id);
   const { restore } = entry;
   if (!restore || typeof replaced?.removedAt !== 'number') throw new HttpError(400, 'Expecting a step of a restore');
   if (restore.into === volume) return;
-  const resource = resourcesOf(agent).find((each) => goesToTrash(each) && idOf(each) === volume);
+  const resource = getTotalResources(agent).find((each) => goesToTrash(each) && idOf(each) === volume);
   if (!resource || restore.into !== undefined) throw new HttpError(404, `${id} can't be moved into '${volume}'`);
-  if (allocatedResources(agent.journal.records).some((each) => idOf(each) === volume))
+  if (sumAllocatedResources(agent.journal.records).some((each) => idOf(each) === volume))
     throw new HttpError(409, `A task uses the volume '${volume}'`);
-  swap(agent.trash, { ...entry, restore }, resource, replaced);
+  swapVolumeData(agent.trash, { ...entry, restore }, resource, replaced);
 }
 
 /** Sends an entry's data as a tar archive. The response only ends properly if the archive is complete. */
 async function sendData(trash: Trash, id: string, response: ServerResponse): Promise<typeof handled> {
   const { workDir, closing, log } = trash;
   const data = dataFolder(workDir, id);
-  if (!existsSync(data)) throw noEntry(id);
+  if (!existsSync(data)) throw createNotFoundError(id);
   const tar = spawn('tar', ['--numeric-owner', '-C', data, '-cf', '-', '.'], {
     env: tarEnvironment(),
     signal: closing.signal,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  let complaints = '';
+  let stderr = '';
   tar.stderr.setEncoding('utf8').on('data', (text: string) => {
-    complaints ||= text;
+    stderr ||= text;
   });
   try {
     response.writeHead(200, { 'Content-Type': 'application/x-tar' });
     const [[code]] = await Promise.all([once(tar, 'close'), pipeline(tar.stdout, response, { end: false })]);
-    if (code !== 0 || !readEntry(workDir, id)) throw new Error(complaints || 'it was deleted');
+    if (code !== 0 || !readEntry(workDir, id)) throw new Error(stderr || 'it was deleted');
     response.end();
   } catch (error) {
     log.warn('sending an entry of the trash failed', { id, error });
@@ -111,7 +117,7 @@ async function sendData(trash: Trash, id: string, response: ServerResponse): Pro
 
 /** Unpacks a tar archive as an entry's data. The entry only gets the data once the whole archive has arrived. */
 export async function receiveData({ workDir, closing }: Trash, id: string, input: Readable): Promise<void> {
-  if (!storedEntry(workDir, id)) throw noEntry(id);
+  if (!readStoredEntry(workDir, id)) throw createNotFoundError(id);
   if (readEntry(workDir, id)) throw new HttpError(400, `The entry ${id} has its data already`);
   const data = dataFolder(workDir, id);
   const incoming = `${data}.incoming`;
@@ -119,7 +125,7 @@ export async function receiveData({ workDir, closing }: Trash, id: string, input
   mkdirSync(incoming);
   // tar exits at the archive's end marker, but only the request's end says that the archive is complete.
   const command = ['sh', '-c', 'tar --numeric-owner -C "$0" -xpf - && cat >/dev/null', incoming] as const;
-  const tar = startProgram({ command, input, environment: tarEnvironment(), signal: closing.signal });
+  const tar = startHelperProgram({ command, input, environment: tarEnvironment(), signal: closing.signal });
   try {
     await tar.done;
     renameSync(incoming, data);

@@ -9,7 +9,7 @@ import { type Budgets, megabyte } from '../../../protocols/budgets.ts';
 import {
   dataFolder,
   deleteEntry,
-  leftovers,
+  listLeftoverIds,
   measureEntry,
   readEntries,
   readEntry,
@@ -18,13 +18,13 @@ import {
 } from '../../../protocols/mesos/trash-folder.ts';
 import type { Resource } from '../../../protocols/mesos/types.ts';
 import type { RemovalNote, RestoreMark, TrashEntry } from '../../../protocols/trash.ts';
-import type { Cancel, Clock } from '../../../support/clock.ts';
+import { createLimiter, type Limiter } from '../../../support/async/limiter.ts';
 import { valueOr } from '../../../support/errors.ts';
-import { createLimiter, type Limiter } from '../../../support/limiter.ts';
-import type { Logger } from '../../../support/logger.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
 import type { DestroyedVolume } from '../records.ts';
-import { persistentPath } from '../tasks/volumes.ts';
-import { surplusOf } from './eviction.ts';
+import { getPersistentVolumePath } from '../tasks/volumes.ts';
+import { selectEntriesToEvict } from './eviction.ts';
 
 interface TrashOptions {
   workDir: string;
@@ -37,7 +37,7 @@ interface TrashOptions {
 export interface Trash extends TrashOptions {
   readonly closing: AbortController;
   /** The limiter lets one eviction pass or upload run at a time. */
-  readonly inTurn: Limiter;
+  readonly runExclusively: Limiter;
   /** Destroyed volumes that couldn't be moved yet, as on a full disk, by their folders. */
   readonly pending: Map<string, DestroyedVolume>;
   pausedUntil: number;
@@ -46,23 +46,23 @@ export interface Trash extends TrashOptions {
 
 const hourMs = 3_600_000;
 /** The first pass waits, so that it doesn't slow down the node's start or a deployment. */
-const soonMs = 5000;
+const passDelayMs = 5000;
 
 /** @param destroyed what was pending when the agent last stored its resources */
 export function openTrash(options: TrashOptions, destroyed: readonly DestroyedVolume[] = []): Trash {
   const trash: Trash = {
     ...options,
     closing: new AbortController(),
-    inTurn: createLimiter(1),
+    runExclusively: createLimiter(1),
     pending: new Map(),
     pausedUntil: 0,
     cancelPass: () => {},
   };
   for (const each of destroyed) {
-    const path = persistentPath(options.workDir, each.volume) ?? '';
+    const path = getPersistentVolumePath(options.workDir, each.volume) ?? '';
     if (existsSync(path)) trash.pending.set(path, each);
   }
-  if (trash.pending.size > 0 || existsSync(trashFolder(options.workDir))) schedulePass(trash, soonMs);
+  if (trash.pending.size > 0 || existsSync(trashFolder(options.workDir))) schedulePass(trash, passDelayMs);
   return trash;
 }
 
@@ -77,11 +77,11 @@ export function goesToTrash({ disk }: Resource): boolean {
 }
 
 /** Moves a destroyed volume to the trash. If that fails, it stays where it is until a later try succeeds. */
-export function discard(trash: Trash, volume: Resource, note: RemovalNote | undefined): void {
-  const path = persistentPath(trash.workDir, volume) ?? '';
+export function trashVolume(trash: Trash, volume: Resource, note: RemovalNote | undefined): void {
+  const path = getPersistentVolumePath(trash.workDir, volume) ?? '';
   trash.pending.set(path, { volume, note: { removedAt: trash.clock.now(), ...note } });
   movePending(trash);
-  schedulePass(trash, soonMs);
+  schedulePass(trash, passDelayMs);
 }
 
 function movePending(trash: Trash): void {
@@ -103,7 +103,7 @@ function moveToTrash(
   note: DestroyedVolume['note'],
 ): void {
   const volume = resource.disk?.persistence?.id ?? '';
-  const path = persistentPath(workDir, resource) ?? '';
+  const path = getPersistentVolumePath(workDir, resource) ?? '';
   const labels = (resource.reservations?.at(-1) ?? resource.reservation)?.labels?.labels ?? [];
   const instance = labels.find(({ key }) => key === 'marathon_task_id')?.value ?? volume;
   const origin = readEntries(workDir).find(({ restore }) => restore?.into === volume);
@@ -120,9 +120,14 @@ function moveToTrash(
  * Moves an entry's data into a volume, after moving the volume's own to the trash. If the agent is killed between the
  * two, both are in the trash.
  */
-export function swap(trash: Trash, entry: TrashEntry & { restore: RestoreMark }, volume: Resource, note: RemovalNote) {
+export function swapVolumeData(
+  trash: Trash,
+  entry: TrashEntry & { restore: RestoreMark },
+  volume: Resource,
+  note: RemovalNote,
+) {
   const { workDir } = trash;
-  const path = persistentPath(workDir, volume) ?? '';
+  const path = getPersistentVolumePath(workDir, volume) ?? '';
   if (existsSync(path)) moveToTrash(trash, volume, 'replaced', note);
   writeEntry(workDir, { ...entry, restore: { ...entry.restore, into: volume.disk?.persistence?.id } });
   mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
@@ -154,9 +159,9 @@ export async function listEntries(trash: Trash): Promise<TrashEntry[]> {
 }
 
 /** A restore pauses eviction. The pause ends by itself, since the command may be killed. */
-export function setPaused(trash: Trash, isPaused: boolean): void {
+export function setEvictionPaused(trash: Trash, isPaused: boolean): void {
   trash.pausedUntil = isPaused ? trash.clock.now() + hourMs : 0;
-  schedulePass(trash, isPaused ? hourMs : soonMs);
+  schedulePass(trash, isPaused ? hourMs : passDelayMs);
 }
 
 function schedulePass(trash: Trash, ms: number): void {
@@ -165,19 +170,19 @@ function schedulePass(trash: Trash, ms: number): void {
   trash.cancelPass = trash.clock.after(ms, () => {
     // Timers stand still while the host machine sleeps, so the ages are checked every hour.
     if (trash.pending.size > 0 || readEntries(trash.workDir).length > 0) schedulePass(trash, hourMs);
-    evict(trash).catch((error: unknown) => {
+    evictFromTrash(trash).catch((error: unknown) => {
       if (!trash.closing.signal.aborted) trash.log.warn('evicting from the trash failed', { error });
     });
   });
 }
 
 /** Deletes what is past the limits, and the leftovers of interrupted changes. */
-export function evict(trash: Trash): Promise<void> {
+export function evictFromTrash(trash: Trash): Promise<void> {
   const { workDir, budgets, clock, closing, log } = trash;
   const limits = { maxAgeMs: budgets.trashDays * 24 * hourMs, maxBytes: budgets.trash * megabyte };
-  return trash.inTurn(async () => {
-    const surplus = surplusOf(await listEntries(trash), limits, clock.now());
-    for (const { id, volume } of [...surplus, ...leftovers(workDir).map((id) => ({ id, volume: undefined }))]) {
+  return trash.runExclusively(async () => {
+    const surplus = selectEntriesToEvict(await listEntries(trash), limits, clock.now());
+    for (const { id, volume } of [...surplus, ...listLeftoverIds(workDir).map((id) => ({ id, volume: undefined }))]) {
       if (clock.now() < trash.pausedUntil || readEntry(workDir, id)?.restore) continue;
       if (volume) log.info('evicting a volume from the trash', { volume });
       await deleteEntry(workDir, id, closing.signal).catch((error) => log.warn('files stay in the trash', { error }));

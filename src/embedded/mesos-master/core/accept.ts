@@ -12,13 +12,13 @@ import type {
   TaskInfo,
   TaskStatus,
 } from '../../../protocols/mesos/types.ts';
-import { type Agent, type Cluster, count, type Framework, type Offer } from './model.ts';
-import { discardOffer, dropOffer, refuse, release, requestAllocation } from './offers.ts';
-import { type Conversion, convert, isConversion } from './operations.ts';
-import { addExecutor, addTask, countEnd, createTask, masterStatus, sendUpdate } from './tasks.ts';
+import { type Agent, type Framework, incrementCounter, type MesosCluster, type Offer } from './model.ts';
+import { addOfferFilter, discardOffer, recoverResources, removeOffer, requestAllocation } from './offers.ts';
+import { type Conversion, computeConversion, isConversion } from './operations.ts';
+import { addExecutor, addTask, countTaskEnd, createMasterStatus, createTask, sendUpdate } from './tasks.ts';
 import { checkTask, checkTaskGroup } from './validation.ts';
 
-export interface Acceptance {
+export interface AcceptCall {
   offerIds: readonly string[];
   operations: readonly OfferOperation[];
   filters: Filters;
@@ -29,22 +29,26 @@ export interface Acceptance {
  * that can't be launched gets a status; other invalid operations are only logged. Source: Master::accept and
  * Master::_accept of Apache Mesos.
  */
-export function accept(cluster: Cluster, framework: Framework, { offerIds, operations, filters }: Acceptance): void {
+export function acceptOffers(
+  cluster: MesosCluster,
+  framework: Framework,
+  { offerIds, operations, filters }: AcceptCall,
+): void {
   for (const operation of operations)
     if (operation.type === 'LAUNCH')
-      count(
+      incrementCounter(
         cluster,
         (operation.launch?.task_infos.length ?? 0) > 0
           ? 'master/messages_launch_tasks'
           : 'master/messages_decline_offers',
       );
-  const problem = offersProblem(cluster, framework, offerIds);
+  const problem = validateOffers(cluster, framework, offerIds);
   if (problem !== undefined) {
     for (const id of offerIds) {
       const offer = cluster.offers.get(id);
       if (offer) discardOffer(cluster, offer);
     }
-    refuseTasks(cluster, framework, operations.flatMap(tasksOf), {
+    rejectTasks(cluster, framework, operations.flatMap(tasksOf), {
       state: framework.capabilities.has('PARTITION_AWARE') ? 'TASK_DROPPED' : 'TASK_LOST',
       message: `Task launched with invalid offers: ${problem}`,
       reason: 'REASON_INVALID_OFFERS',
@@ -55,22 +59,22 @@ export function accept(cluster: Cluster, framework: Framework, { offerIds, opera
   const offers = offerIds.map((id) => cluster.offers.get(id)!);
   const first = offers[0]!;
   const agent = cluster.agents.get(first.agentId)!;
-  for (const offer of offers) dropOffer(cluster, offer);
+  for (const offer of offers) removeOffer(cluster, offer);
   const offered = addResources(...offers.map((offer) => offer.resources));
-  const work: Work = { cluster, framework, agent, role: first.role, remaining: offered, launched: false };
-  for (const operation of operations) apply(work, operation);
+  const context: AcceptContext = { cluster, framework, agent, role: first.role, remaining: offered, launched: false };
+  for (const operation of operations) applyOperation(context, operation);
 
   // Resources that an operation created (reservations, volumes) were never offered; only the untouched ones are
   // declined.
-  const converted = subtractResources(work.remaining, offered);
-  const untouched = subtractResources(work.remaining, converted);
-  release(agent, work.remaining);
-  refuse(cluster, framework, { ...first, resources: untouched }, filters);
-  requestAllocation(cluster, work.launched || converted.length > 0 ? 'now' : 'interval');
+  const converted = subtractResources(context.remaining, offered);
+  const untouched = subtractResources(context.remaining, converted);
+  recoverResources(agent, context.remaining);
+  addOfferFilter(cluster, framework, { ...first, resources: untouched }, filters);
+  requestAllocation(cluster, context.launched || converted.length > 0 ? 'now' : 'interval');
 }
 
-interface Work {
-  readonly cluster: Cluster;
+interface AcceptContext {
+  readonly cluster: MesosCluster;
   readonly framework: Framework;
   readonly agent: Agent;
   readonly role: string;
@@ -79,7 +83,7 @@ interface Work {
   launched: boolean;
 }
 
-function offersProblem(cluster: Cluster, framework: Framework, ids: readonly string[]): string | undefined {
+function validateOffers(cluster: MesosCluster, framework: Framework, ids: readonly string[]): string | undefined {
   if (ids.length === 0) return 'No offers specified';
   const seen = new Set<string>();
   for (const id of ids) {
@@ -108,53 +112,53 @@ function tasksOf(operation: OfferOperation): readonly TaskInfo[] {
 }
 
 /** Sends the framework a terminal status for each task that isn't launched. */
-function refuseTasks(
-  cluster: Cluster,
+function rejectTasks(
+  cluster: MesosCluster,
   framework: Framework,
   tasks: readonly TaskInfo[],
-  answer: Pick<TaskStatus, 'state' | 'message' | 'reason'>,
+  fields: Pick<TaskStatus, 'state' | 'message' | 'reason'>,
 ): void {
   for (const task of tasks) {
-    const status = masterStatus(cluster, { taskId: task.task_id.value, agentId: task.agent_id.value, ...answer });
-    countEnd(cluster, status);
+    const status = createMasterStatus(cluster, { taskId: task.task_id.value, agentId: task.agent_id.value, ...fields });
+    countTaskEnd(cluster, status);
     sendUpdate(cluster, framework, status);
   }
 }
 
-function apply(work: Work, operation: OfferOperation): void {
-  const { cluster, framework, agent } = work;
+function applyOperation(context: AcceptContext, operation: OfferOperation): void {
+  const { cluster, framework, agent } = context;
   const tasks = tasksOf(operation);
   const launches = operation.type === 'LAUNCH' || operation.type === 'LAUNCH_GROUP';
   const invalid = operation.type === 'LAUNCH_GROUP' ? 'REASON_TASK_GROUP_INVALID' : 'REASON_TASK_INVALID';
   if (launches && !agent.connected) {
-    refuseTasks(cluster, framework, tasks, {
+    rejectTasks(cluster, framework, tasks, {
       state: framework.capabilities.has('PARTITION_AWARE') ? 'TASK_DROPPED' : 'TASK_LOST',
       message: 'Agent disconnected',
       reason: 'REASON_AGENT_DISCONNECTED',
     });
   } else if (launches && operation.id) {
-    refuseTasks(cluster, framework, tasks, {
+    rejectTasks(cluster, framework, tasks, {
       state: 'TASK_ERROR',
       message: `The \`id\` field cannot be set on ${operation.type} operations`,
       reason: invalid,
     });
   } else if (operation.type === 'LAUNCH') {
-    for (const task of tasks) launch(work, task);
+    for (const task of tasks) launchTask(context, task);
   } else if (operation.type === 'LAUNCH_GROUP') {
-    launchGroup(work, operation);
+    launchGroup(context, operation);
   } else if (isConversion(operation)) {
-    applyConversion(work, operation, convert(operation, work.role));
+    applyConversion(context, operation, computeConversion(operation, context.role));
   } else {
-    drop(work, operation, 'the operation is not supported');
+    dropOperation(context, operation, 'the operation is not supported');
   }
 }
 
-function launch(work: Work, given: TaskInfo): void {
-  const { cluster, framework, agent, role } = work;
+function launchTask(context: AcceptContext, given: TaskInfo): void {
+  const { cluster, framework, agent, role } = context;
   const info = withFrameworkId(given, framework.id);
-  const checked = checkTask(info, { framework, agent, role, available: work.remaining });
+  const checked = checkTask(info, { framework, agent, role, available: context.remaining });
   if (checked.problem !== undefined) {
-    refuseTasks(cluster, framework, [info], {
+    rejectTasks(cluster, framework, [info], {
       state: 'TASK_ERROR',
       message: checked.problem,
       reason: 'REASON_TASK_INVALID',
@@ -163,11 +167,11 @@ function launch(work: Work, given: TaskInfo): void {
   }
   const task: TaskInfo = { ...info, resources: checked.task };
   if (info.executor && checked.executor) {
-    work.remaining = subtractResources(work.remaining, checked.executor);
+    context.remaining = subtractResources(context.remaining, checked.executor);
     addExecutor(agent, framework, info.executor, checked.executor);
   }
-  work.remaining = subtractResources(work.remaining, checked.task);
-  work.launched = true;
+  context.remaining = subtractResources(context.remaining, checked.task);
+  context.launched = true;
   addTask(cluster, agent, framework, createTask(framework, task, checked.task, info.executor?.executor_id.value));
   cluster.effects.toAgent(agent.id, {
     type: 'LAUNCH',
@@ -177,8 +181,8 @@ function launch(work: Work, given: TaskInfo): void {
   });
 }
 
-function launchGroup(work: Work, operation: OfferOperation): void {
-  const { cluster, framework, agent, role } = work;
+function launchGroup(context: AcceptContext, operation: OfferOperation): void {
+  const { cluster, framework, agent, role } = context;
   const group = operation.launch_group;
   if (!group) return;
   const executor = { ...group.executor, framework_id: group.executor.framework_id ?? { value: framework.id } };
@@ -186,10 +190,10 @@ function launchGroup(work: Work, operation: OfferOperation): void {
     framework,
     agent,
     role,
-    available: work.remaining,
+    available: context.remaining,
   });
   if (checked.problem !== undefined) {
-    refuseTasks(cluster, framework, group.task_group.tasks, {
+    rejectTasks(cluster, framework, group.task_group.tasks, {
       state: 'TASK_ERROR',
       message: checked.problem,
       reason: 'REASON_TASK_GROUP_INVALID',
@@ -197,14 +201,14 @@ function launchGroup(work: Work, operation: OfferOperation): void {
     return;
   }
   if (checked.executor) {
-    work.remaining = subtractResources(work.remaining, checked.executor);
+    context.remaining = subtractResources(context.remaining, checked.executor);
     addExecutor(agent, framework, executor, checked.executor);
   }
-  work.launched = true;
+  context.launched = true;
   const tasks = group.task_group.tasks.map((info, index) => {
     const resources = checked.tasks[index]!;
     const task: TaskInfo = { ...info, executor, resources };
-    work.remaining = subtractResources(work.remaining, resources);
+    context.remaining = subtractResources(context.remaining, resources);
     addTask(cluster, agent, framework, createTask(framework, task, resources, executor.executor_id.value));
     return task;
   });
@@ -216,21 +220,25 @@ function withFrameworkId(task: TaskInfo, frameworkId: string): TaskInfo {
   return { ...task, executor: { ...task.executor, framework_id: { value: frameworkId } } };
 }
 
-function applyConversion(work: Work, operation: OfferOperation, conversion: Conversion | { problem: string }): void {
+function applyConversion(
+  context: AcceptContext,
+  operation: OfferOperation,
+  conversion: Conversion | { problem: string },
+): void {
   if ('problem' in conversion) {
-    drop(work, operation, conversion.problem);
+    dropOperation(context, operation, conversion.problem);
     return;
   }
-  if (!containsResources(work.remaining, conversion.consumed)) {
-    drop(
-      work,
+  if (!containsResources(context.remaining, conversion.consumed)) {
+    dropOperation(
+      context,
       operation,
-      `${formatResources(work.remaining)} does not contain ${formatResources(conversion.consumed)}`,
+      `${formatResources(context.remaining)} does not contain ${formatResources(conversion.consumed)}`,
     );
     return;
   }
-  const { cluster, agent } = work;
-  work.remaining = addResources(subtractResources(work.remaining, conversion.consumed), conversion.made);
+  const { cluster, agent } = context;
+  context.remaining = addResources(subtractResources(context.remaining, conversion.consumed), conversion.made);
   agent.total = addResources(subtractResources(agent.total, conversion.consumedTotal), conversion.madeTotal);
   const removal = operation.destroy?.devcluster_removal;
   cluster.effects.toAgent(agent.id, {
@@ -238,16 +246,20 @@ function applyConversion(work: Work, operation: OfferOperation, conversion: Conv
     resources: agent.total,
     ...(removal && { removal }),
   });
-  feedback(work, operation, { state: 'OPERATION_FINISHED', agent_id: { value: agent.id } });
+  sendOperationFeedback(context, operation, { state: 'OPERATION_FINISHED', agent_id: { value: agent.id } });
 }
 
-function drop(work: Work, operation: OfferOperation, why: string): void {
-  work.cluster.effects.log(`Dropping ${operation.type} operation of framework ${work.framework.id}: ${why}`);
-  feedback(work, operation, { state: 'OPERATION_ERROR', message: why });
+function dropOperation(context: AcceptContext, operation: OfferOperation, why: string): void {
+  context.cluster.effects.log(`Dropping ${operation.type} operation of framework ${context.framework.id}: ${why}`);
+  sendOperationFeedback(context, operation, { state: 'OPERATION_ERROR', message: why });
 }
 
 /** Reports the outcome of an operation that has an id. The status has no uuid, since it is never repeated. */
-function feedback({ cluster, framework }: Work, operation: OfferOperation, status: OperationStatus): void {
+function sendOperationFeedback(
+  { cluster, framework }: AcceptContext,
+  operation: OfferOperation,
+  status: OperationStatus,
+): void {
   if (!operation.id) return;
   cluster.effects.toFramework(framework.id, {
     type: 'UPDATE_OPERATION_STATUS',

@@ -1,12 +1,28 @@
 import type { AgentMessage, ExecutorReport, TaskReport } from '../../../protocols/mesos/agent-link.ts';
-import { allocateRest, refineAll, subtractResources, unallocate } from '../../../protocols/mesos/resources.ts';
+import { allocateRest, refineResources, subtractResources, unallocate } from '../../../protocols/mesos/resources.ts';
 import { type FrameworkInfo, isTerminal, type Resource } from '../../../protocols/mesos/types.ts';
-import { removeAgent } from './agent-departures.ts';
+import { removeAgent } from './agent-removal.ts';
 import { nextPing } from './deadlines.ts';
 import { recoverFramework, rolesOf } from './frameworks.ts';
-import { type Agent, type Cluster, count, type Framework, seconds, type Task, taskKey } from './model.ts';
+import {
+  type Agent,
+  type Framework,
+  incrementCounter,
+  type MesosCluster,
+  nowInSeconds,
+  type Task,
+  taskKey,
+} from './model.ts';
 import { requestAllocation, rescindOffer } from './offers.ts';
-import { addExecutor, addTask, createTask, lastKnown, masterStatus, removeExecutor, sendUpdate } from './tasks.ts';
+import {
+  addExecutor,
+  addTask,
+  createMasterStatus,
+  createTask,
+  lastStatusFields,
+  removeExecutor,
+  sendUpdate,
+} from './tasks.ts';
 
 export type AgentSubscription = Extract<AgentMessage, { type: 'SUBSCRIBE' }>;
 
@@ -17,15 +33,15 @@ export type AgentSubscription = Extract<AgentMessage, { type: 'SUBSCRIBE' }>;
  * @returns the agent, or why it must shut down
  */
 export function subscribeAgent(
-  cluster: Cluster,
+  cluster: MesosCluster,
   subscription: AgentSubscription,
   connect: (agentId: string) => void,
-): Agent | { refused: string } {
+): Agent | { shutdownReason: string } {
   const id = subscription.agent.id?.value;
-  if (id !== undefined && cluster.goneAgents.has(id)) return { refused: 'Agent has been marked gone' };
+  if (id !== undefined && cluster.goneAgents.has(id)) return { shutdownReason: 'Agent has been marked gone' };
   const known = id === undefined ? undefined : cluster.agents.get(id);
   removeOtherAgentsAt(cluster, subscription.pid, id);
-  const agent = known ?? enter(cluster, subscription, id);
+  const agent = known ?? addAgent(cluster, subscription, id);
   if (known?.connected) cluster.effects.closeAgent(known.id);
   connect(agent.id);
   const { settings, effects } = cluster;
@@ -35,14 +51,14 @@ export function subscribeAgent(
     ping_timeout_ms: settings.agentPingTimeoutMs,
     max_missed_pings: settings.maxAgentPingTimeouts,
   });
-  if (known) takeIn(cluster, known, subscription);
+  if (known) reregisterAgent(cluster, known, subscription);
   resumeKills(cluster, agent);
   agent.connected = true;
   agent.active = !agent.deactivated;
   agent.reregisterBy = undefined;
   agent.ping = {
     nextAt: nextPing(cluster.sources.monotonic(), settings.agentPingTimeoutMs),
-    answered: true,
+    responded: true,
     missed: 0,
   };
   sendFrameworkUpdates(cluster, agent, subscription.frameworks);
@@ -52,18 +68,18 @@ export function subscribeAgent(
 }
 
 /** Only one agent can listen on an address, so any agent with this `pid` and another id no longer exists. */
-function removeOtherAgentsAt(cluster: Cluster, pid: string, id: string | undefined): void {
+function removeOtherAgentsAt(cluster: MesosCluster, pid: string, id: string | undefined): void {
   const isOther = (other: { id: string; pid: string }) => other.pid === pid && other.id !== id;
   for (const other of [...cluster.agents.values()].filter(isOther))
     removeAgent(cluster, other, `Agent ${other.info.hostname} removed: a new agent registered at the same address`);
-  for (const other of [...cluster.awaitedAgents.values()].filter(isOther)) {
-    cluster.awaitedAgents.delete(other.id);
+  for (const other of [...cluster.recoveredAgents.values()].filter(isOther)) {
+    cluster.recoveredAgents.delete(other.id);
     cluster.effects.registryChanged(other.id);
   }
 }
 
 /** Tells an agent which of the frameworks in its report were removed, and the current info of the connected ones. */
-function sendFrameworkUpdates(cluster: Cluster, agent: Agent, reported: readonly FrameworkInfo[]): void {
+function sendFrameworkUpdates(cluster: MesosCluster, agent: Agent, reported: readonly FrameworkInfo[]): void {
   for (const info of reported)
     if (info.id && cluster.completedFrameworks.has(info.id.value))
       cluster.effects.toAgent(agent.id, { type: 'SHUTDOWN_FRAMEWORK', framework_id: info.id });
@@ -75,11 +91,11 @@ function sendFrameworkUpdates(cluster: Cluster, agent: Agent, reported: readonly
 /**
  * Adds an agent that isn't registered with this master: it is new, was unreachable, or comes from the previous leader.
  */
-function enter(cluster: Cluster, subscription: AgentSubscription, givenId: string | undefined): Agent {
-  const now = seconds(cluster);
+function addAgent(cluster: MesosCluster, subscription: AgentSubscription, givenId: string | undefined): Agent {
+  const now = nowInSeconds(cluster);
   const id = givenId ?? `${cluster.master.id}-S${cluster.next.agent++}`;
-  const total = unallocate(refineAll(subscription.resources));
-  const recovered = cluster.awaitedAgents.get(id);
+  const total = unallocate(refineResources(subscription.resources));
+  const recovered = cluster.recoveredAgents.get(id);
   const wasUnreachable = cluster.unreachableAgents.has(id);
   const agent: Agent = {
     id,
@@ -99,13 +115,13 @@ function enter(cluster: Cluster, subscription: AgentSubscription, givenId: strin
     executors: new Map(),
     offers: new Map(),
     pendingKills: new Set(),
-    ping: { nextAt: 0, answered: true, missed: 0 },
+    ping: { nextAt: 0, responded: true, missed: 0 },
     reregisterBy: undefined,
   };
-  count(cluster, givenId === undefined ? 'master/slave_registrations' : 'master/slave_reregistrations');
+  incrementCounter(cluster, givenId === undefined ? 'master/slave_registrations' : 'master/slave_reregistrations');
   cluster.effects.log(`Agent ${id} at ${agent.pid} (${agent.info.hostname}) registered`);
   cluster.agents.set(id, agent);
-  cluster.awaitedAgents.delete(id);
+  cluster.recoveredAgents.delete(id);
   cluster.unreachableAgents.delete(id);
   cluster.effects.toOperators({ type: 'AGENT_ADDED', agent });
   for (const report of subscription.executors) restoreExecutor(cluster, agent, report, subscription.frameworks);
@@ -113,7 +129,7 @@ function enter(cluster: Cluster, subscription: AgentSubscription, givenId: strin
     const task = restoreTask(cluster, agent, report, subscription.frameworks);
     if (!task || recovered) continue;
     const message = wasUnreachable ? 'Unreachable agent re-reregistered' : 'Unknown agent reregistered';
-    welcomeBack(cluster, agent, task, message);
+    reportTaskReturned(cluster, agent, task, message);
   }
   // The agent's unreachable tasks that it didn't report are gone.
   for (const framework of cluster.frameworks.values())
@@ -126,44 +142,44 @@ function enter(cluster: Cluster, subscription: AgentSubscription, givenId: strin
  * Tells a framework that a task which was reported lost is still running. As since Mesos 1.5, the task isn't killed even
  * if the framework isn't partition-aware.
  */
-function welcomeBack(cluster: Cluster, agent: Agent, task: Task, message: string): void {
+function reportTaskReturned(cluster: MesosCluster, agent: Agent, task: Task, message: string): void {
   const framework = cluster.frameworks.get(task.frameworkId);
   if (!framework?.connected) return;
   sendUpdate(
     cluster,
     framework,
-    masterStatus(cluster, {
+    createMasterStatus(cluster, {
       taskId: task.id,
       agentId: agent.id,
       state: task.state,
       message,
       reason: 'REASON_AGENT_REREGISTERED',
       ...(task.executorId === undefined ? {} : { executor_id: { value: task.executorId } }),
-      ...lastKnown(task),
+      ...lastStatusFields(task),
     }),
   );
 }
 
 /** Updates an agent that is still registered with this master from its new report. */
-function takeIn(cluster: Cluster, agent: Agent, subscription: AgentSubscription): void {
-  count(cluster, 'master/slave_reregistrations');
+function reregisterAgent(cluster: MesosCluster, agent: Agent, subscription: AgentSubscription): void {
+  incrementCounter(cluster, 'master/slave_reregistrations');
   cluster.effects.log(`Agent ${agent.id} at ${subscription.pid} re-registered`);
   for (const offer of [...agent.offers.values()]) rescindOffer(cluster, offer);
   agent.info = { ...subscription.agent, id: { value: agent.id } };
   agent.pid = subscription.pid;
   agent.version = subscription.version;
   agent.capabilities = subscription.capabilities;
-  agent.reregisteredTime = seconds(cluster);
+  agent.reregisteredTime = nowInSeconds(cluster);
   for (const report of subscription.executors) restoreExecutor(cluster, agent, report, subscription.frameworks);
   for (const report of subscription.tasks)
-    if (!killGivenUp(cluster, agent, report)) restoreTask(cluster, agent, report, subscription.frameworks);
+    if (!killIfReportedLost(cluster, agent, report)) restoreTask(cluster, agent, report, subscription.frameworks);
   const running = new Set(
     subscription.executors.map(({ framework_id, info }) => taskKey(framework_id.value, info.executor_id.value)),
   );
   for (const [key, executor] of [...agent.executors]) if (!running.has(key)) removeExecutor(cluster, agent, executor);
-  agent.total = unallocate(refineAll(subscription.resources));
+  agent.total = unallocate(refineResources(subscription.resources));
   agent.available = subtractResources(agent.total, unallocate(agent.used));
-  askBack(
+  reconcileMissingTasks(
     cluster,
     agent,
     new Set(subscription.tasks.map((task) => taskKey(task.framework_id.value, task.info.task_id.value))),
@@ -174,7 +190,7 @@ function takeIn(cluster: Cluster, agent: Agent, subscription: AgentSubscription)
  * Kills a task that the master has already reported as ended, as it does for frameworks that don't checkpoint.
  * @returns whether the task was killed
  */
-function killGivenUp(cluster: Cluster, agent: Agent, { framework_id, info }: TaskReport): boolean {
+function killIfReportedLost(cluster: MesosCluster, agent: Agent, { framework_id, info }: TaskReport): boolean {
   const framework = cluster.frameworks.get(framework_id.value);
   const taskId = info.task_id.value;
   if (framework?.tasks.has(taskId) || !framework?.completedTasks.some((task) => task.id === taskId)) return false;
@@ -183,7 +199,7 @@ function killGivenUp(cluster: Cluster, agent: Agent, { framework_id, info }: Tas
 }
 
 /** Queries the agent for each task that its report lacks, because the launch may have arrived after the report. */
-function askBack(cluster: Cluster, agent: Agent, reported: ReadonlySet<string>): void {
+function reconcileMissingTasks(cluster: MesosCluster, agent: Agent, reported: ReadonlySet<string>): void {
   const missing = new Map<string, { value: string }[]>();
   for (const [key, task] of agent.tasks) {
     if (reported.has(key)) continue;
@@ -196,7 +212,7 @@ function askBack(cluster: Cluster, agent: Agent, reported: ReadonlySet<string>):
 }
 
 /** Kills the tasks whose kill was requested while the agent was disconnected. */
-function resumeKills(cluster: Cluster, agent: Agent): void {
+function resumeKills(cluster: MesosCluster, agent: Agent): void {
   for (const key of agent.pendingKills) {
     const task = agent.tasks.get(key);
     if (!task || isTerminal(task.state)) agent.pendingKills.delete(key);
@@ -209,7 +225,11 @@ function resumeKills(cluster: Cluster, agent: Agent): void {
   }
 }
 
-function frameworkOf(cluster: Cluster, id: string, reported: readonly FrameworkInfo[]): Framework | undefined {
+function findOrRecoverFramework(
+  cluster: MesosCluster,
+  id: string,
+  reported: readonly FrameworkInfo[],
+): Framework | undefined {
   const known = cluster.frameworks.get(id);
   if (known || cluster.completedFrameworks.has(id)) return known;
   const info = reported.find((candidate) => candidate.id?.value === id);
@@ -217,21 +237,21 @@ function frameworkOf(cluster: Cluster, id: string, reported: readonly FrameworkI
 }
 
 function restoreExecutor(
-  cluster: Cluster,
+  cluster: MesosCluster,
   agent: Agent,
   { framework_id, info }: ExecutorReport,
   reported: readonly FrameworkInfo[],
 ): void {
   if (agent.executors.has(taskKey(framework_id.value, info.executor_id.value))) return;
-  const framework = frameworkOf(cluster, framework_id.value, reported);
+  const framework = findOrRecoverFramework(cluster, framework_id.value, reported);
   if (!framework) return;
   const resources = usedResources(info.resources, framework);
-  take(agent, resources);
+  subtractFromAvailable(agent, resources);
   addExecutor(agent, framework, info, resources);
 }
 
 function restoreTask(
-  cluster: Cluster,
+  cluster: MesosCluster,
   agent: Agent,
   report: TaskReport,
   reported: readonly FrameworkInfo[],
@@ -243,7 +263,7 @@ function restoreTask(
     // The agent repeats unacknowledged updates, so later states will follow.
     return known;
   }
-  const framework = frameworkOf(cluster, report.framework_id.value, reported);
+  const framework = findOrRecoverFramework(cluster, report.framework_id.value, reported);
   if (!framework) return undefined;
   const executorId = report.info.executor ? report.executor_id.value : undefined;
   const resources = usedResources(report.info.resources, framework);
@@ -256,15 +276,15 @@ function restoreTask(
   framework.unreachableTasks.delete(taskId);
   const completed = framework.completedTasks.findIndex((other) => other.id === taskId);
   if (completed >= 0) framework.completedTasks.splice(completed, 1);
-  if (!isTerminal(task.state)) take(agent, resources);
+  if (!isTerminal(task.state)) subtractFromAvailable(agent, resources);
   addTask(cluster, agent, framework, task);
   return task;
 }
 
 function usedResources(resources: readonly Resource[] | undefined, framework: Framework): Resource[] {
-  return refineAll(allocateRest(rolesOf(framework.info)[0] ?? '*', resources ?? []));
+  return refineResources(allocateRest(rolesOf(framework.info)[0] ?? '*', resources ?? []));
 }
 
-function take(agent: Agent, resources: readonly Resource[]): void {
+function subtractFromAvailable(agent: Agent, resources: readonly Resource[]): void {
   agent.available = subtractResources(agent.available, unallocate(resources));
 }

@@ -8,9 +8,9 @@ import {
   subtractResources,
 } from '../../../protocols/mesos/resources.ts';
 import type { Resource } from '../../../protocols/mesos/types.ts';
-import { meetsConstraints } from './constraints.ts';
-import type { Agent, Cluster, Framework, Offer } from './model.ts';
-import { offerMessage } from './offers.ts';
+import { meetsOfferConstraints } from './constraints.ts';
+import type { Agent, Framework, MesosCluster, Offer } from './model.ts';
+import { toOfferMessage } from './offers.ts';
 import { omitTakenPorts } from './shared-ports.ts';
 
 /**
@@ -19,9 +19,9 @@ import { omitTakenPorts } from './shared-ports.ts';
  * framework in turn gets all of the agent's remaining resources that it may use, and receives one OFFERS event at the
  * end. Source: src/master/allocator/mesos/hierarchical.cpp and sorter/drf of Apache Mesos.
  */
-export function allocate(cluster: Cluster): Offer[] {
+export function allocateOffers(cluster: MesosCluster): Offer[] {
   cluster.allocation = undefined;
-  count(cluster);
+  countAllocationRun(cluster);
   expireFilters(cluster);
   const candidates = candidatesByRole(cluster);
   if (candidates.size === 0) return [];
@@ -35,7 +35,7 @@ export function allocate(cluster: Cluster): Offer[] {
   for (const agent of free) {
     for (const role of shares.sortRoles([...candidates.keys()])) {
       for (const framework of shares.sortFrameworks(role, candidates.get(role)!)) {
-        const resources = offerable(cluster, agent, framework, role);
+        const resources = findOfferableResources(cluster, agent, framework, role);
         if (!isAllocatable(cluster, resources)) continue;
         const offer = makeOffer(cluster, { agent, framework, role }, resources);
         shares.add(role, framework.id, offer.resources);
@@ -47,19 +47,19 @@ export function allocate(cluster: Cluster): Offer[] {
   return offers;
 }
 
-function count(cluster: Cluster): void {
+function countAllocationRun(cluster: MesosCluster): void {
   const name = 'allocator/mesos/allocation_runs';
   cluster.counters.set(name, (cluster.counters.get(name) ?? 0) + 1);
 }
 
-function expireFilters(cluster: Cluster): void {
+function expireFilters(cluster: MesosCluster): void {
   const now = cluster.sources.appMonotonic();
   for (const framework of cluster.frameworks.values())
     if (framework.filters.some((filter) => filter.until <= now))
       framework.filters = framework.filters.filter((filter) => filter.until > now);
 }
 
-function candidatesByRole(cluster: Cluster): Map<string, Framework[]> {
+function candidatesByRole(cluster: MesosCluster): Map<string, Framework[]> {
   const byRole = new Map<string, Framework[]>();
   for (const framework of cluster.frameworks.values()) {
     if (!framework.active) continue;
@@ -74,22 +74,22 @@ function candidatesByRole(cluster: Cluster): Map<string, Framework[]> {
 }
 
 /** The free resources of an agent that can be offered to a framework now; empty if it must not see the agent. */
-function offerable(cluster: Cluster, agent: Agent, framework: Framework, role: string): Resource[] {
+function findOfferableResources(cluster: MesosCluster, agent: Agent, framework: Framework, role: string): Resource[] {
   const { capabilities } = framework;
   if (cluster.settings.filterGpuResources && !capabilities.has('GPU_RESOURCES') && scalarOf(agent.total, 'gpus') > 0)
     return [];
   if (!capabilities.has('REGION_AWARE') && isRemote(cluster, agent)) return [];
-  if (!meetsConstraints(framework.offerConstraints, role, agent.info)) return [];
+  if (!meetsOfferConstraints(framework.offerConstraints, role, agent.info)) return [];
   const resources = offerableTo(role, omitTakenPorts(agent)).filter(
     (resource) =>
       (capabilities.has('RESERVATION_REFINEMENT') || (resource.reservations?.length ?? 0) <= 1) &&
       (capabilities.has('REVOCABLE_RESOURCES') || !resource.revocable) &&
       (capabilities.has('SHARED_RESOURCES') || !resource.shared),
   );
-  const refused = framework.filters.some(
+  const isFiltered = framework.filters.some(
     (filter) => filter.agentId === agent.id && filter.role === role && containsResources(filter.resources, resources),
   );
-  return refused ? [] : inOfferOrder(resources);
+  return isFiltered ? [] : inOfferOrder(resources);
 }
 
 /** Sorts resources as in upstream's offers: ranges and sets first, then reserved scalars, then the other scalars. */
@@ -101,13 +101,13 @@ function inOfferOrder(resources: readonly Resource[]): Resource[] {
   return [...resources].sort((a, b) => rank(a) - rank(b));
 }
 
-function isRemote(cluster: Cluster, agent: Agent): boolean {
+function isRemote(cluster: MesosCluster, agent: Agent): boolean {
   const home = cluster.master.domain?.fault_domain?.region.name;
   const region = agent.info.domain?.fault_domain?.region.name;
   return region !== undefined && region !== home;
 }
 
-function isAllocatable(cluster: Cluster, resources: readonly Resource[]): boolean {
+function isAllocatable(cluster: MesosCluster, resources: readonly Resource[]): boolean {
   return cluster.settings.minAllocatable.some((amounts) => {
     for (const [name, amount] of amounts) if (scalarOf(resources, name) < amount) return false;
     return true;
@@ -115,7 +115,7 @@ function isAllocatable(cluster: Cluster, resources: readonly Resource[]): boolea
 }
 
 function makeOffer(
-  cluster: Cluster,
+  cluster: MesosCluster,
   { agent, framework, role }: { agent: Agent; framework: Framework; role: string },
   resources: readonly Resource[],
 ): Offer {
@@ -136,7 +136,7 @@ function makeOffer(
   return offer;
 }
 
-function sendOffers(cluster: Cluster, offers: readonly Offer[]): void {
+function sendOffers(cluster: MesosCluster, offers: readonly Offer[]): void {
   const byFramework = new Map<string, Offer[]>();
   for (const offer of offers) {
     const list = byFramework.get(offer.frameworkId);
@@ -147,13 +147,13 @@ function sendOffers(cluster: Cluster, offers: readonly Offer[]): void {
     const framework = cluster.frameworks.get(frameworkId)!;
     cluster.effects.toFramework(frameworkId, {
       type: 'OFFERS',
-      offers: { offers: list.map((offer) => offerMessage(cluster, framework, offer)) },
+      offers: { offers: list.map((offer) => toOfferMessage(cluster, framework, offer)) },
     });
   }
 }
 
 /** The dominant shares of roles, and of frameworks in a role, updated with each offer. */
-function createShares(cluster: Cluster) {
+function createShares(cluster: MesosCluster) {
   const totals = new Map<string, number>();
   for (const agent of cluster.agents.values())
     for (const resource of agent.total)
@@ -226,6 +226,6 @@ function shuffled<T>(items: T[], random: () => number): T[] {
 }
 
 /** Sums the outstanding offers of an agent or a framework. The resources have `allocation_info`. */
-export function offeredOf(holder: { offers: ReadonlyMap<string, Offer> }): Resource[] {
+export function offeredResourcesOf(holder: { offers: ReadonlyMap<string, Offer> }): Resource[] {
   return addResources(...[...holder.offers.values()].map((offer) => offer.resources));
 }

@@ -22,14 +22,14 @@ interface OfferConstraints {
  * constraints of at least one of the role's groups must hold. As in Mesos, text predicates hold for attributes of other
  * types. Source: src/master/allocator/mesos/offer_constraints_filter.cpp of Apache Mesos.
  */
-export function meetsConstraints(constraints: unknown, role: string, agent: AgentInfo): boolean {
+export function meetsOfferConstraints(constraints: unknown, role: string, agent: AgentInfo): boolean {
   const groups = (constraints as OfferConstraints | undefined)?.role_constraints?.[role]?.groups;
   if (!groups || groups.length === 0) return true;
   return groups.some((group) => (group.attribute_constraints ?? []).every((constraint) => holds(constraint, agent)));
 }
 
 function holds({ selector, predicate }: Constraint, agent: AgentInfo): boolean {
-  const found = select(selector, agent);
+  const found = selectAttribute(selector, agent);
   if (predicate.exists) return found !== undefined;
   if (predicate.not_exists) return found === undefined;
   const text = found?.text;
@@ -42,7 +42,7 @@ function holds({ selector, predicate }: Constraint, agent: AgentInfo): boolean {
 }
 
 /** Looks up the attribute that a constraint refers to. Its `text` is undefined if the attribute has another type. */
-function select(selector: Constraint['selector'], agent: AgentInfo): { text: string | undefined } | undefined {
+function selectAttribute(selector: Constraint['selector'], agent: AgentInfo): { text: string | undefined } | undefined {
   const domain = agent.domain?.fault_domain;
   switch (selector.pseudoattribute_type) {
     case 'HOSTNAME':

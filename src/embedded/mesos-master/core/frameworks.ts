@@ -1,23 +1,23 @@
 import { type FrameworkInfo, isTerminal } from '../../../protocols/mesos/types.ts';
-import { type Cluster, count, type Framework, seconds } from './model.ts';
+import { type Framework, incrementCounter, type MesosCluster, nowInSeconds } from './model.ts';
 import { discardOffer, requestAllocation, rescindOffer } from './offers.ts';
 import {
   addCompletedTask,
-  countEnd,
+  countTaskEnd,
+  createMasterStatus,
   dropOldest,
-  masterStatus,
-  recordStatus,
   removeExecutor,
   removeTask,
+  updateTaskStatus,
 } from './tasks.ts';
-import { idProblem, roleProblem } from './validation.ts';
+import { validateId, validateRoleName } from './validation.ts';
 
 /**
  * The lifecycle of frameworks: subscribing, failing over, updating, disconnecting and removal. Each `validate…` function
  * returns an error message, or undefined for valid input.
  */
 
-export interface Subscription {
+export interface FrameworkSubscription {
   info: FrameworkInfo;
   suppressedRoles: readonly string[];
   offerConstraints: unknown;
@@ -39,11 +39,11 @@ function capabilitiesOf(info: FrameworkInfo): ReadonlySet<string> {
 }
 
 /** Returns why the info is invalid for subscribing or updating a framework, or undefined if it is valid. */
-function frameworkProblem(cluster: Cluster, info: FrameworkInfo): string | undefined {
-  const problem = roleFieldsProblem(info);
+function validateFrameworkInfo(cluster: MesosCluster, info: FrameworkInfo): string | undefined {
+  const problem = validateRoleFields(info);
   if (problem !== undefined) return problem;
   const id = info.id?.value;
-  const badId = id ? idProblem(id) : undefined;
+  const badId = id ? validateId(id) : undefined;
   if (badId !== undefined) return badId;
   const timeout = info.failover_timeout ?? 0;
   // Mesos stores durations as a signed 64-bit number of nanoseconds.
@@ -58,7 +58,7 @@ function frameworkProblem(cluster: Cluster, info: FrameworkInfo): string | undef
   return undefined;
 }
 
-function roleFieldsProblem(info: FrameworkInfo): string | undefined {
+function validateRoleFields(info: FrameworkInfo): string | undefined {
   const multiRole = capabilitiesOf(info).has('MULTI_ROLE');
   if (multiRole) {
     if (info.role !== undefined) return "'FrameworkInfo.role' must not be set when the framework is MULTI_ROLE capable";
@@ -66,25 +66,25 @@ function roleFieldsProblem(info: FrameworkInfo): string | undefined {
     const duplicates = [...new Set(roles.filter((role, index) => roles.indexOf(role) !== index))];
     if (duplicates.length > 0) return `'FrameworkInfo.roles' contains duplicate items: { ${duplicates.join(', ')} }`;
     for (const role of roles) {
-      const problem = roleProblem(role);
+      const problem = validateRoleName(role);
       if (problem !== undefined) return `'FrameworkInfo.roles' contains invalid role: ${problem}`;
     }
     return undefined;
   }
   if ((info.roles?.length ?? 0) > 0)
     return "'FrameworkInfo.roles' must not be set when the framework is not MULTI_ROLE capable";
-  const problem = roleProblem(info.role ?? '*');
+  const problem = validateRoleName(info.role ?? '*');
   return problem === undefined ? undefined : `'FrameworkInfo.role' is not a valid role: ${problem}`;
 }
 
-function suppressedProblem(info: FrameworkInfo, suppressed: readonly string[]): string | undefined {
+function validateSuppressedRoles(info: FrameworkInfo, suppressed: readonly string[]): string | undefined {
   const roles = new Set(rolesOf(info));
   const foreign = suppressed.filter((role) => !roles.has(role));
   if (foreign.length === 0) return undefined;
   return `Suppressed roles { ${foreign.join(', ')} } are not contained in the set of roles`;
 }
 
-function updateProblem(old: FrameworkInfo, info: FrameworkInfo): string | undefined {
+function validateFrameworkUpdate(old: FrameworkInfo, info: FrameworkInfo): string | undefined {
   if (old.principal !== info.principal) return "Changing framework's principal is not allowed.";
   if (old.user !== info.user)
     return `Updating 'FrameworkInfo.user' is unsupported; attempted to update from '${old.user}' to '${info.user}'`;
@@ -99,23 +99,23 @@ function updateProblem(old: FrameworkInfo, info: FrameworkInfo): string | undefi
  * @param connect assigns the new stream to the framework's id; called after the old stream, if any, was closed
  * @returns the framework, or the message for an ERROR event
  */
-export function subscribe(
-  cluster: Cluster,
-  subscription: Subscription,
+export function registerFramework(
+  cluster: MesosCluster,
+  subscription: FrameworkSubscription,
   connect: (frameworkId: string) => void,
 ): Framework | { error: string } {
   const { info } = subscription;
   const id = info.id?.value;
-  count(cluster, id ? 'master/messages_reregister_framework' : 'master/messages_register_framework');
-  const problem = frameworkProblem(cluster, info) ?? suppressedProblem(info, subscription.suppressedRoles);
+  incrementCounter(cluster, id ? 'master/messages_reregister_framework' : 'master/messages_register_framework');
+  const problem = validateFrameworkInfo(cluster, info) ?? validateSuppressedRoles(info, subscription.suppressedRoles);
   if (problem !== undefined) return { error: problem };
   const known = id ? cluster.frameworks.get(id) : undefined;
-  if (!known) return subscribeNew(cluster, subscription, id || nextFrameworkId(cluster), connect);
+  if (!known) return registerNewFramework(cluster, subscription, id || nextFrameworkId(cluster), connect);
 
   // `user` and `checkpoint` can't change. A subscription's new values are ignored, whereas UPDATE_FRAMEWORK fails.
   const kept = { ...info, user: known.info.user, checkpoint: known.info.checkpoint ?? false };
-  const refused = updateProblem(known.info, kept);
-  if (refused !== undefined) return { error: refused };
+  const updateError = validateFrameworkUpdate(known.info, kept);
+  if (updateError !== undefined) return { error: updateError };
   const { driver } = subscription;
   if (driver && !driver.force && !known.recovered && known.pid !== driver.pid)
     return { error: 'Framework failed over' };
@@ -126,14 +126,14 @@ export function subscribe(
     cluster.effects.toFramework(known.id, { type: 'ERROR', error: { message: 'Framework failed over' } });
     cluster.effects.closeFramework(known.id);
   }
-  if (known.recovered) known.registeredTime = seconds(cluster);
-  known.reregisteredTime = seconds(cluster);
+  if (known.recovered) known.registeredTime = nowInSeconds(cluster);
+  known.reregisteredTime = nowInSeconds(cluster);
   known.recovered = false;
   connect(known.id);
   known.connected = true;
   known.active = true;
   applyInfo(cluster, known, { ...subscription, info: kept });
-  announce(cluster, known);
+  sendSubscribed(cluster, known);
   for (const offer of [...known.offers.values()]) discardOffer(cluster, offer);
   cluster.effects.toOperators({ type: 'FRAMEWORK_UPDATED', framework: known });
   notifyAgents(cluster, known);
@@ -141,9 +141,9 @@ export function subscribe(
   return known;
 }
 
-function subscribeNew(
-  cluster: Cluster,
-  subscription: Subscription,
+function registerNewFramework(
+  cluster: MesosCluster,
+  subscription: FrameworkSubscription,
   id: string,
   connect: (id: string) => void,
 ): Framework {
@@ -155,14 +155,14 @@ function subscribeNew(
   connect(id);
   framework.connected = true;
   framework.active = true;
-  announce(cluster, framework);
+  sendSubscribed(cluster, framework);
   cluster.effects.toOperators({ type: 'FRAMEWORK_ADDED', framework });
   requestAllocation(cluster, 'now');
   return framework;
 }
 
 /** Adds a framework that has tasks on an agent but hasn't subscribed to this master yet. */
-export function recoverFramework(cluster: Cluster, info: FrameworkInfo): Framework {
+export function recoverFramework(cluster: MesosCluster, info: FrameworkInfo): Framework {
   const framework = createFramework(cluster, info);
   framework.recovered = true;
   cluster.frameworks.set(framework.id, framework);
@@ -170,8 +170,8 @@ export function recoverFramework(cluster: Cluster, info: FrameworkInfo): Framewo
   return framework;
 }
 
-function createFramework(cluster: Cluster, info: FrameworkInfo): Framework {
-  const now = seconds(cluster);
+function createFramework(cluster: MesosCluster, info: FrameworkInfo): Framework {
+  const now = nowInSeconds(cluster);
   return {
     id: info.id!.value,
     info,
@@ -197,7 +197,7 @@ function createFramework(cluster: Cluster, info: FrameworkInfo): Framework {
   };
 }
 
-function announce(cluster: Cluster, framework: Framework): void {
+function sendSubscribed(cluster: MesosCluster, framework: Framework): void {
   cluster.effects.toFramework(framework.id, {
     type: 'SUBSCRIBED',
     subscribed: {
@@ -214,7 +214,11 @@ function suppressedSet(roles: readonly string[], suppressed: readonly string[]):
   return new Set(suppressed.filter((role) => roles.includes(role)));
 }
 
-function applyInfo(cluster: Cluster, framework: Framework, { info, suppressedRoles, offerConstraints }: Subscription) {
+function applyInfo(
+  cluster: MesosCluster,
+  framework: Framework,
+  { info, suppressedRoles, offerConstraints }: FrameworkSubscription,
+) {
   framework.info = { ...info, id: { value: framework.id } };
   framework.roles = rolesOf(info);
   framework.capabilities = capabilitiesOf(info);
@@ -233,15 +237,15 @@ function applyInfo(cluster: Cluster, framework: Framework, { info, suppressedRol
  * @returns the error message for a response with status 400, or undefined on success
  */
 export function updateFramework(
-  cluster: Cluster,
+  cluster: MesosCluster,
   framework: Framework,
-  subscription: Subscription,
+  subscription: FrameworkSubscription,
 ): string | undefined {
-  const invalid = frameworkProblem(cluster, subscription.info);
+  const invalid = validateFrameworkInfo(cluster, subscription.info);
   if (invalid !== undefined) return `Supplied FrameworkInfo is not valid: ${invalid}`;
-  const refused = updateProblem(framework.info, subscription.info);
-  if (refused !== undefined) return `FrameworkInfo update is not valid: ${refused}`;
-  const suppressed = suppressedProblem(subscription.info, subscription.suppressedRoles);
+  const updateError = validateFrameworkUpdate(framework.info, subscription.info);
+  if (updateError !== undefined) return `FrameworkInfo update is not valid: ${updateError}`;
+  const suppressed = validateSuppressedRoles(subscription.info, subscription.suppressedRoles);
   if (suppressed !== undefined) return `'UpdateFramework' call is not valid: ${suppressed}`;
   applyInfo(cluster, framework, subscription);
   cluster.effects.toOperators({ type: 'FRAMEWORK_UPDATED', framework });
@@ -250,37 +254,37 @@ export function updateFramework(
   return undefined;
 }
 
-function notifyAgents(cluster: Cluster, framework: Framework): void {
+function notifyAgents(cluster: MesosCluster, framework: Framework): void {
   for (const agent of cluster.agents.values())
     if (agent.connected) cluster.effects.toAgent(agent.id, { type: 'UPDATE_FRAMEWORK', framework: framework.info });
 }
 
 /** Handles the end of a framework's stream: it gets no offers, and is removed after its failover_timeout. */
-export function disconnectFramework(cluster: Cluster, framework: Framework): void {
+export function disconnectFramework(cluster: MesosCluster, framework: Framework): void {
   if (!framework.connected) return;
   const timeoutMs = Math.max(0, framework.info.failover_timeout ?? 0) * 1000;
   cluster.effects.log(
     `Framework ${framework.id} (${framework.info.name}) disconnected; ${timeoutMs / 1000}s to fail over`,
   );
-  deactivate(cluster, framework);
+  deactivateFramework(cluster, framework);
   framework.connected = false;
   framework.failoverAt = cluster.sources.appMonotonic() + timeoutMs;
   cluster.effects.toOperators({ type: 'FRAMEWORK_UPDATED', framework });
 }
 
 /** Stops offers until the framework subscribes again. */
-export function deactivate(cluster: Cluster, framework: Framework): void {
+export function deactivateFramework(cluster: MesosCluster, framework: Framework): void {
   framework.active = false;
   framework.filters = [];
   for (const offer of [...framework.offers.values()]) discardOffer(cluster, offer);
 }
 
 /** Removes a framework for good: its tasks are killed and its id can't be used again. */
-export function removeFramework(cluster: Cluster, framework: Framework): void {
+export function removeFramework(cluster: MesosCluster, framework: Framework): void {
   cluster.effects.log(`Removing framework ${framework.id} (${framework.info.name})`);
-  deactivate(cluster, framework);
+  deactivateFramework(cluster, framework);
   const killed = (taskId: string, agentId: string, executorId: string | undefined) =>
-    masterStatus(cluster, {
+    createMasterStatus(cluster, {
       taskId,
       agentId,
       state: 'TASK_KILLED',
@@ -292,13 +296,13 @@ export function removeFramework(cluster: Cluster, framework: Framework): void {
     if (agent.connected)
       cluster.effects.toAgent(agent.id, { type: 'SHUTDOWN_FRAMEWORK', framework_id: { value: framework.id } });
   for (const task of [...framework.tasks.values()]) {
-    if (!isTerminal(task.state)) recordStatus(cluster, task, killed(task.id, task.agentId, task.executorId));
+    if (!isTerminal(task.state)) updateTaskStatus(cluster, task, killed(task.id, task.agentId, task.executorId));
     removeTask(cluster, task);
   }
   for (const task of framework.unreachableTasks.values()) {
     const status = killed(task.id, task.agentId, task.executorId);
-    recordStatus(cluster, task, status);
-    countEnd(cluster, status);
+    updateTaskStatus(cluster, task, status);
+    countTaskEnd(cluster, status);
     addCompletedTask(cluster, framework, task);
   }
   framework.unreachableTasks.clear();
@@ -309,7 +313,7 @@ export function removeFramework(cluster: Cluster, framework: Framework): void {
   const wasConnected = framework.connected;
   framework.connected = false;
   framework.failoverAt = undefined;
-  framework.unregisteredTime = seconds(cluster);
+  framework.unregisteredTime = nowInSeconds(cluster);
   cluster.frameworks.delete(framework.id);
   cluster.completedFrameworks.set(framework.id, framework);
   dropOldest(cluster.completedFrameworks, cluster.settings.maxCompletedFrameworks);
@@ -322,8 +326,8 @@ export function removeFramework(cluster: Cluster, framework: Framework): void {
  * Handles REVIVE: removes the offer filters and the suppression of these roles, by default of all.
  * @returns an error message, or undefined on success
  */
-export function revive(cluster: Cluster, framework: Framework, roles: readonly string[]): string | undefined {
-  const problem = rolesProblem(framework, roles, 'revive');
+export function reviveRoles(cluster: MesosCluster, framework: Framework, roles: readonly string[]): string | undefined {
+  const problem = validateCallRoles(framework, roles, 'revive');
   if (problem !== undefined) return problem;
   const revived = new Set(roles.length === 0 ? framework.roles : roles);
   framework.filters = framework.filters.filter(({ role }) => !revived.has(role));
@@ -336,16 +340,16 @@ export function revive(cluster: Cluster, framework: Framework, roles: readonly s
  * Handles SUPPRESS: stops offers for these roles, by default for all.
  * @returns an error message, or undefined on success
  */
-export function suppress(framework: Framework, roles: readonly string[]): string | undefined {
-  const problem = rolesProblem(framework, roles, 'suppression');
+export function suppressRoles(framework: Framework, roles: readonly string[]): string | undefined {
+  const problem = validateCallRoles(framework, roles, 'suppression');
   if (problem !== undefined) return problem;
   for (const role of roles.length === 0 ? framework.roles : roles) framework.suppressed.add(role);
   return undefined;
 }
 
-function rolesProblem(framework: Framework, roles: readonly string[], word: string): string | undefined {
+function validateCallRoles(framework: Framework, roles: readonly string[], word: string): string | undefined {
   for (const role of roles) {
-    const problem = roleProblem(role);
+    const problem = validateRoleName(role);
     if (problem !== undefined) return `${word} role '${role}' is invalid: ${problem}`;
     if (!framework.roles.includes(role))
       return `${word} role '${role}' is not one of the frameworks's subscribed roles`;
@@ -353,6 +357,6 @@ function rolesProblem(framework: Framework, roles: readonly string[], word: stri
   return undefined;
 }
 
-function nextFrameworkId(cluster: Cluster): string {
+function nextFrameworkId(cluster: MesosCluster): string {
   return `${cluster.master.id}-${String(cluster.next.framework++).padStart(4, '0')}`;
 }

@@ -19,7 +19,7 @@ import type {
  */
 
 /** The flags that determine the cluster's behaviour. Times are in milliseconds. */
-export interface ClusterSettings {
+export interface MasterSettings {
   allocationIntervalMs: number;
   /** If undefined, an offer is valid until the framework accepts or declines it. */
   offerTimeoutMs: number | undefined;
@@ -143,13 +143,13 @@ export interface Agent {
   readonly offers: Map<string, Offer>;
   /** `taskKey`s of tasks to kill when it reconnects. */
   readonly pendingKills: Set<string>;
-  ping: { nextAt: number; answered: boolean; missed: number };
+  ping: { nextAt: number; responded: boolean; missed: number };
   /** When the agent becomes unreachable unless it reregisters, in monotonic milliseconds. */
   reregisterBy: number | undefined;
 }
 
 /** An agent that is in the previous leader's registry, and hasn't reregistered with this leader yet. */
-export interface AwaitedAgent {
+export interface RecoveredAgent {
   readonly id: string;
   readonly info: AgentInfo;
   readonly pid: string;
@@ -159,7 +159,7 @@ export interface AwaitedAgent {
 }
 
 /** The side effects of the core, which waits for none of them. */
-export interface Effects {
+export interface MasterEffects {
   /** Sends an event to a framework, if it is connected. */
   toFramework(frameworkId: string, event: SchedulerEvent): void;
   /** Ends a framework's stream. */
@@ -183,7 +183,7 @@ export type ClusterEvent =
   | { type: 'FRAMEWORK_REMOVED'; framework: Framework };
 
 /** Time and randomness for the core. */
-export interface Sources {
+export interface MasterSources {
   /** Milliseconds since 1970. */
   now(): number;
   /** Milliseconds; for deadlines. */
@@ -194,18 +194,18 @@ export interface Sources {
 }
 
 /** The next deadline on each clock: `at` by `monotonic`, and `appAt` by `appMonotonic`. Undefined if there is none. */
-export interface Wakes {
+export interface NextDeadlines {
   at: number | undefined;
   appAt: number | undefined;
 }
 
-export interface Cluster {
-  readonly settings: ClusterSettings;
+export interface MesosCluster {
+  readonly settings: MasterSettings;
   readonly master: MasterInfo;
-  readonly effects: Effects;
-  readonly sources: Sources;
+  readonly effects: MasterEffects;
+  readonly sources: MasterSources;
   readonly agents: Map<string, Agent>;
-  readonly awaitedAgents: Map<string, AwaitedAgent>;
+  readonly recoveredAgents: Map<string, RecoveredAgent>;
   /** Agent id → seconds since 1970. */
   readonly unreachableAgents: Map<string, number>;
   readonly goneAgents: Map<string, number>;
@@ -219,22 +219,22 @@ export interface Cluster {
   /** When the next allocation is due: `now`, at a time in monotonic milliseconds, or not at all. */
   allocation: 'now' | number | undefined;
   /** The deadlines that the timers are set for. A timer that fires much later shows that the process was suspended. */
-  expected: Wakes;
+  expected: NextDeadlines;
 }
 
-export function createCluster(
-  settings: ClusterSettings,
+export function createMesosCluster(
+  settings: MasterSettings,
   master: MasterInfo,
-  effects: Effects,
-  sources: Sources,
-): Cluster {
+  effects: MasterEffects,
+  sources: MasterSources,
+): MesosCluster {
   return {
     settings,
     master,
     effects,
     sources,
     agents: new Map(),
-    awaitedAgents: new Map(),
+    recoveredAgents: new Map(),
     unreachableAgents: new Map(),
     goneAgents: new Map(),
     deactivatedAgents: new Set(),
@@ -254,11 +254,11 @@ export function taskKey(frameworkId: string, id: string): string {
 }
 
 /** Increases a counter of /metrics/snapshot. */
-export function count(cluster: Cluster, name: string, by = 1): void {
+export function incrementCounter(cluster: MesosCluster, name: string, by = 1): void {
   cluster.counters.set(name, (cluster.counters.get(name) ?? 0) + by);
 }
 
 /** Returns the seconds since 1970, which is the API's unit of time. */
-export function seconds(cluster: Cluster): number {
+export function nowInSeconds(cluster: MesosCluster): number {
   return cluster.sources.now() / 1000;
 }

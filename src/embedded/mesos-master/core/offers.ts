@@ -1,6 +1,6 @@
-import { addResources, toOldForm, unallocate } from '../../../protocols/mesos/resources.ts';
+import { addResources, toPreRefinementForm, unallocate } from '../../../protocols/mesos/resources.ts';
 import type { Filters, Offer as OfferMessage, Resource } from '../../../protocols/mesos/types.ts';
-import type { Agent, Cluster, Framework, Offer } from './model.ts';
+import type { Agent, Framework, MesosCluster, Offer } from './model.ts';
 
 const defaultRefuseSeconds = 5;
 const maxRefuseSeconds = 365 * 24 * 3600;
@@ -9,18 +9,18 @@ const maxRefuseSeconds = 365 * 24 * 3600;
  * Requests a run of the allocator: `now` at the end of this turn of the event loop, or after the allocation `interval`,
  * so that declined offers can't cause a busy loop.
  */
-export function requestAllocation(cluster: Cluster, when: 'now' | 'interval'): void {
+export function requestAllocation(cluster: MesosCluster, when: 'now' | 'interval'): void {
   if (when === 'now') cluster.allocation = 'now';
   else cluster.allocation ??= cluster.sources.monotonic() + cluster.settings.allocationIntervalMs;
 }
 
 /** Makes resources of an agent (allocated or not) available again. */
-export function release(agent: Agent, resources: readonly Resource[]): void {
+export function recoverResources(agent: Agent, resources: readonly Resource[]): void {
   agent.available = addResources(agent.available, unallocate(resources));
 }
 
 /** Removes an offer; the caller must still release or use its resources. */
-export function dropOffer(cluster: Cluster, offer: Offer): void {
+export function removeOffer(cluster: MesosCluster, offer: Offer): void {
   cluster.offers.delete(offer.id);
   cluster.agents.get(offer.agentId)?.offers.delete(offer.id);
   cluster.frameworks.get(offer.frameworkId)?.offers.delete(offer.id);
@@ -30,18 +30,18 @@ export function dropOffer(cluster: Cluster, offer: Offer): void {
  * Withdraws an offer without telling its framework. With `filters`, its resources aren't offered to it again for a
  * while.
  */
-export function discardOffer(cluster: Cluster, offer: Offer, filters?: Filters): void {
-  dropOffer(cluster, offer);
+export function discardOffer(cluster: MesosCluster, offer: Offer, filters?: Filters): void {
+  removeOffer(cluster, offer);
   const agent = cluster.agents.get(offer.agentId);
   if (!agent) return;
-  release(agent, offer.resources);
+  recoverResources(agent, offer.resources);
   const framework = cluster.frameworks.get(offer.frameworkId);
-  if (framework && filters) refuse(cluster, framework, offer, filters);
+  if (framework && filters) addOfferFilter(cluster, framework, offer, filters);
   requestAllocation(cluster, 'interval');
 }
 
 /** Withdraws an offer and tells its framework. */
-export function rescindOffer(cluster: Cluster, offer: Offer): void {
+export function rescindOffer(cluster: MesosCluster, offer: Offer): void {
   cluster.effects.toFramework(offer.frameworkId, { type: 'RESCIND', rescind: { offer_id: { value: offer.id } } });
   discardOffer(cluster, offer);
 }
@@ -49,13 +49,13 @@ export function rescindOffer(cluster: Cluster, offer: Offer): void {
 /**
  * Keeps these resources of an agent, and any subset of them, from being offered to the framework for `refuse_seconds`.
  */
-export function refuse(
-  cluster: Cluster,
+export function addOfferFilter(
+  cluster: MesosCluster,
   framework: Framework,
   { agentId, role, resources }: Pick<Offer, 'agentId' | 'role' | 'resources'>,
   filters: Filters,
 ): void {
-  const ms = refuseMs(filters);
+  const ms = filterDurationMs(filters);
   if (ms === 0 || resources.length === 0) return;
   framework.filters.push({
     agentId,
@@ -65,13 +65,13 @@ export function refuse(
   });
 }
 
-function refuseMs({ refuse_seconds: given }: Filters): number {
-  const wanted = given === undefined || !Number.isFinite(given) || given < 0 ? defaultRefuseSeconds : given;
-  return Math.min(wanted, maxRefuseSeconds) * 1000;
+function filterDurationMs({ refuse_seconds: given }: Filters): number {
+  const requestedSeconds = given === undefined || !Number.isFinite(given) || given < 0 ? defaultRefuseSeconds : given;
+  return Math.min(requestedSeconds, maxRefuseSeconds) * 1000;
 }
 
 /** Converts an offer to its message, with the resources in the format that the framework's capabilities require. */
-export function offerMessage(cluster: Cluster, framework: Framework, offer: Offer): OfferMessage {
+export function toOfferMessage(cluster: MesosCluster, framework: Framework, offer: Offer): OfferMessage {
   const agent = cluster.agents.get(offer.agentId)!;
   const executors = [...agent.executors.values()].filter((executor) => executor.frameworkId === framework.id);
   const { attributes, domain } = agent.info;
@@ -95,7 +95,9 @@ export function offerMessage(cluster: Cluster, framework: Framework, offer: Offe
 }
 
 function resourceFor(framework: Framework, resource: Resource): Resource {
-  const formed = framework.capabilities.has('RESERVATION_REFINEMENT') ? resource : (toOldForm(resource) ?? resource);
+  const formed = framework.capabilities.has('RESERVATION_REFINEMENT')
+    ? resource
+    : (toPreRefinementForm(resource) ?? resource);
   if (framework.capabilities.has('MULTI_ROLE')) return formed;
   const { allocation_info: _, ...stripped } = formed;
   return stripped;

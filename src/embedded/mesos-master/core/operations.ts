@@ -3,7 +3,7 @@ import {
   anyRole,
   isReserved,
   ResourceError,
-  refineAll,
+  refineResources,
   reservedFor,
   unallocate,
 } from '../../../protocols/mesos/resources.ts';
@@ -31,11 +31,11 @@ export function isConversion(operation: OfferOperation): boolean {
  * Computes how RESERVE, UNRESERVE, CREATE or DESTROY converts resources, or why the operation is invalid.
  * @param role the role that the offers are allocated to
  */
-export function convert(operation: OfferOperation, role: string): Conversion | { problem: string } {
+export function computeConversion(operation: OfferOperation, role: string): Conversion | { problem: string } {
   try {
     const given = operation.reserve?.resources ?? operation.unreserve?.resources;
     const volumes = operation.create?.volumes ?? operation.destroy?.volumes;
-    const resources = refineAll(allocateRest(role, given ?? volumes ?? []));
+    const resources = refineResources(allocateRest(role, given ?? volumes ?? []));
     if (resources.length === 0) return { problem: 'Resources cannot be empty' };
     switch (operation.type) {
       case 'RESERVE':
@@ -45,7 +45,7 @@ export function convert(operation: OfferOperation, role: string): Conversion | {
       case 'CREATE':
         return createVolumes(resources);
       default:
-        return swapped(createVolumes(resources));
+        return invertConversion(createVolumes(resources));
     }
   } catch (error) {
     if (error instanceof ResourceError) return { problem: error.message };
@@ -62,7 +62,7 @@ function reserve(resources: readonly Resource[], role: string): Conversion | { p
     if (role !== target && !role.startsWith(`${target}/`))
       return { problem: `A resource offered to role '${role}' can't be reserved for role '${target}'` };
   }
-  return build(resources.map(withoutTop), resources);
+  return buildConversion(resources.map(popReservation), resources);
 }
 
 function unreserve(resources: readonly Resource[]): Conversion | { problem: string } {
@@ -72,7 +72,7 @@ function unreserve(resources: readonly Resource[]): Conversion | { problem: stri
     if (resource.disk?.persistence)
       return { problem: `A persistent volume '${resource.disk.persistence.id}' cannot be unreserved` };
   }
-  return build(resources, resources.map(withoutTop));
+  return buildConversion(resources, resources.map(popReservation));
 }
 
 function createVolumes(volumes: readonly Resource[]): Conversion | { problem: string } {
@@ -85,10 +85,10 @@ function createVolumes(volumes: readonly Resource[]): Conversion | { problem: st
     const { disk, shared: _, ...rest } = volume;
     return disk?.source ? { ...rest, disk: { source: disk.source } } : rest;
   });
-  return build(raw, volumes);
+  return buildConversion(raw, volumes);
 }
 
-function swapped(conversion: Conversion | { problem: string }): Conversion | { problem: string } {
+function invertConversion(conversion: Conversion | { problem: string }): Conversion | { problem: string } {
   if ('problem' in conversion) return conversion;
   return {
     consumed: conversion.made,
@@ -98,16 +98,16 @@ function swapped(conversion: Conversion | { problem: string }): Conversion | { p
   };
 }
 
-function withoutTop(resource: Resource): Resource {
+function popReservation(resource: Resource): Resource {
   const { reservations, ...rest } = resource;
   const left = (reservations ?? []).slice(0, -1);
   return left.length > 0 ? { ...rest, reservations: left } : rest;
 }
 
-function build(consumed: readonly Resource[], made: readonly Resource[]): Conversion {
+function buildConversion(consumed: readonly Resource[], made: readonly Resource[]): Conversion {
   return {
-    consumed: refineAll(consumed),
-    made: refineAll(made),
+    consumed: refineResources(consumed),
+    made: refineResources(made),
     consumedTotal: unallocate(consumed),
     madeTotal: unallocate(made),
   };

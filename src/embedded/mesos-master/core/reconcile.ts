@@ -1,9 +1,9 @@
 import type { TaskStatus } from '../../../protocols/mesos/types.ts';
-import type { Cluster, Framework, Task } from './model.ts';
-import { lastKnown, masterStatus, sendUpdate, stateFor } from './tasks.ts';
+import type { Framework, MesosCluster, Task } from './model.ts';
+import { createMasterStatus, lastStatusFields, sendUpdate, stateFor } from './tasks.ts';
 
 /** A task in a RECONCILE call. */
-export interface Asked {
+export interface TaskReference {
   task_id: { value: string };
   agent_id?: { value: string };
 }
@@ -13,34 +13,34 @@ export interface Asked {
  * task gets no status while its agent (or any agent, if none is named) may still reregister with this newly elected
  * master.
  */
-export function reconcile(cluster: Cluster, framework: Framework, asked: readonly Asked[]): void {
-  const answers =
-    asked.length === 0
-      ? [...framework.tasks.values()].map((task) => latest(cluster, framework, task))
-      : asked.map((task) => answer(cluster, framework, task));
-  for (const status of answers) if (status) sendUpdate(cluster, framework, status);
+export function reconcileTasks(cluster: MesosCluster, framework: Framework, requested: readonly TaskReference[]): void {
+  const statuses =
+    requested.length === 0
+      ? [...framework.tasks.values()].map((task) => buildLatestStatus(cluster, framework, task))
+      : requested.map((task) => reconcileTask(cluster, framework, task));
+  for (const status of statuses) if (status) sendUpdate(cluster, framework, status);
 }
 
-function latest(cluster: Cluster, framework: Framework, task: Task): TaskStatus {
-  return masterStatus(cluster, {
+function buildLatestStatus(cluster: MesosCluster, framework: Framework, task: Task): TaskStatus {
+  return createMasterStatus(cluster, {
     taskId: task.id,
     agentId: task.agentId,
     state: stateFor(framework, task.forwarded?.state ?? task.state),
     message: 'Reconciliation: Latest task state',
     reason: 'REASON_RECONCILIATION',
     ...(task.executorId === undefined ? {} : { executor_id: { value: task.executorId } }),
-    ...lastKnown(task),
+    ...lastStatusFields(task),
   });
 }
 
-function answer(cluster: Cluster, framework: Framework, asked: Asked): TaskStatus | undefined {
-  const task = framework.tasks.get(asked.task_id.value);
-  if (task) return latest(cluster, framework, task);
-  const agentId = asked.agent_id?.value;
-  if (agentId === undefined ? cluster.awaitedAgents.size > 0 : cluster.awaitedAgents.has(agentId)) return undefined;
+function reconcileTask(cluster: MesosCluster, framework: Framework, requested: TaskReference): TaskStatus | undefined {
+  const task = framework.tasks.get(requested.task_id.value);
+  if (task) return buildLatestStatus(cluster, framework, task);
+  const agentId = requested.agent_id?.value;
+  if (agentId === undefined ? cluster.recoveredAgents.size > 0 : cluster.recoveredAgents.has(agentId)) return undefined;
   const status = (state: TaskStatus['state'], message: string, more: Partial<TaskStatus> = {}) =>
-    masterStatus(cluster, {
-      taskId: asked.task_id.value,
+    createMasterStatus(cluster, {
+      taskId: requested.task_id.value,
       agentId,
       state: stateFor(framework, state),
       message: `Reconciliation: ${message}`,

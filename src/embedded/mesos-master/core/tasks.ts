@@ -9,15 +9,15 @@ import {
 } from '../../../protocols/mesos/types.ts';
 import {
   type Agent,
-  type Cluster,
-  count,
   type Executor,
   type Framework,
-  seconds,
+  incrementCounter,
+  type MesosCluster,
+  nowInSeconds,
   type Task,
   taskKey,
 } from './model.ts';
-import { release, requestAllocation } from './offers.ts';
+import { recoverResources, requestAllocation } from './offers.ts';
 
 /** The master's bookkeeping of tasks and executors: their statuses, the resources that they use, and their history. */
 
@@ -36,8 +36,8 @@ export function stateFor(framework: Framework, state: TaskState): TaskState {
 }
 
 /** Creates a status whose source is the master. It has no uuid, so it needs no acknowledgement. */
-export function masterStatus(
-  cluster: Cluster,
+export function createMasterStatus(
+  cluster: MesosCluster,
   fields: Omit<TaskStatus, 'source' | 'timestamp' | 'uuid' | 'task_id' | 'agent_id'> & {
     taskId: string;
     agentId?: string | undefined;
@@ -49,7 +49,7 @@ export function masterStatus(
     ...rest,
     source: 'SOURCE_MASTER',
     ...(agentId === undefined ? {} : { agent_id: { value: agentId } }),
-    timestamp: seconds(cluster),
+    timestamp: nowInSeconds(cluster),
   };
 }
 
@@ -57,7 +57,7 @@ export function masterStatus(
  * Sends a status to a framework. If it isn't connected, the status is dropped, since agents retry and frameworks
  * reconcile.
  */
-export function sendUpdate(cluster: Cluster, framework: Framework, status: TaskStatus): void {
+export function sendUpdate(cluster: MesosCluster, framework: Framework, status: TaskStatus): void {
   if (!framework.connected) return;
   if (status.uuid !== undefined) {
     const task = framework.tasks.get(status.task_id.value);
@@ -73,18 +73,23 @@ export function sendUpdate(cluster: Cluster, framework: Framework, status: TaskS
 /**
  * Marks resources of an agent as used by a task or executor; the caller has removed them from `available` or an offer.
  */
-function use(agent: Agent, framework: Framework, resources: readonly Resource[]): void {
+function markUsed(agent: Agent, framework: Framework, resources: readonly Resource[]): void {
   agent.used = addResources(agent.used, resources);
   framework.used = addResources(framework.used, resources);
 }
 
 /** Frees the resources of a task or an executor, and has them offered at once. */
-function endUse(cluster: Cluster, agent: Agent | undefined, frameworkId: string, resources: readonly Resource[]) {
+function releaseUsed(
+  cluster: MesosCluster,
+  agent: Agent | undefined,
+  frameworkId: string,
+  resources: readonly Resource[],
+) {
   const framework = cluster.frameworks.get(frameworkId);
   if (framework) framework.used = subtractResources(framework.used, resources);
   if (!agent) return;
   agent.used = subtractResources(agent.used, resources);
-  release(agent, resources);
+  recoverResources(agent, resources);
   requestAllocation(cluster, 'now');
 }
 
@@ -109,10 +114,10 @@ export function createTask(
 }
 
 /** Adds a task to its framework and agent, with its resources. */
-export function addTask(cluster: Cluster, agent: Agent, framework: Framework, task: Task): void {
+export function addTask(cluster: MesosCluster, agent: Agent, framework: Framework, task: Task): void {
   framework.tasks.set(task.id, task);
   agent.tasks.set(taskKey(framework.id, task.id), task);
-  if (!isTerminal(task.state)) use(agent, framework, task.resources);
+  if (!isTerminal(task.state)) markUsed(agent, framework, task.resources);
   else task.released = true;
   cluster.effects.toOperators({ type: 'TASK_ADDED', task });
 }
@@ -126,17 +131,17 @@ export function addExecutor(agent: Agent, framework: Framework, info: ExecutorIn
     resources,
   };
   agent.executors.set(taskKey(framework.id, executor.id), executor);
-  use(agent, framework, resources);
+  markUsed(agent, framework, resources);
   return executor;
 }
 
-export function removeExecutor(cluster: Cluster, agent: Agent, executor: Executor): void {
+export function removeExecutor(cluster: MesosCluster, agent: Agent, executor: Executor): void {
   agent.executors.delete(taskKey(executor.frameworkId, executor.id));
-  endUse(cluster, agent, executor.frameworkId, executor.resources);
+  releaseUsed(cluster, agent, executor.frameworkId, executor.resources);
 }
 
 /** Adds a status to the task's history, updates its state, and frees its resources if it has ended. */
-export function recordStatus(cluster: Cluster, task: Task, status: TaskStatus): void {
+export function updateTaskStatus(cluster: MesosCluster, task: Task, status: TaskStatus): void {
   if (!isTerminal(task.state)) task.state = status.state;
   const { data: _, ...kept } = status;
   const last = task.statuses.at(-1);
@@ -148,31 +153,32 @@ export function recordStatus(cluster: Cluster, task: Task, status: TaskStatus): 
   if (!repeated || isCheck) cluster.effects.toOperators({ type: 'TASK_UPDATED', task, status });
   if (!task.released && (isTerminal(task.state) || task.state === 'TASK_UNREACHABLE')) {
     task.released = true;
-    countEnd(cluster, status);
-    endUse(cluster, cluster.agents.get(task.agentId), task.frameworkId, task.resources);
+    countTaskEnd(cluster, status);
+    releaseUsed(cluster, cluster.agents.get(task.agentId), task.frameworkId, task.resources);
   }
 }
 
 /** Counts the end of a task for the metrics. */
-export function countEnd(cluster: Cluster, status: Pick<TaskStatus, 'state' | 'source' | 'reason'>): void {
-  if (isTerminal(status.state)) count(cluster, `master/tasks_${status.state.slice('TASK_'.length).toLowerCase()}`);
+export function countTaskEnd(cluster: MesosCluster, status: Pick<TaskStatus, 'state' | 'source' | 'reason'>): void {
+  if (isTerminal(status.state))
+    incrementCounter(cluster, `master/tasks_${status.state.slice('TASK_'.length).toLowerCase()}`);
   if (status.reason === undefined || status.source === undefined) return;
   const source = status.source === 'SOURCE_AGENT' ? 'source_slave' : status.source.toLowerCase();
-  count(
+  incrementCounter(
     cluster,
     `master/${status.state.toLowerCase()}/${source}/${status.reason.toLowerCase().replace('agent', 'slave')}`,
   );
 }
 
 /** Moves an ended or unreachable task to its framework's history. */
-export function removeTask(cluster: Cluster, task: Task, unreachable = false): void {
+export function removeTask(cluster: MesosCluster, task: Task, unreachable = false): void {
   const framework = cluster.frameworks.get(task.frameworkId);
   const agent = cluster.agents.get(task.agentId);
   agent?.tasks.delete(taskKey(task.frameworkId, task.id));
   agent?.pendingKills.delete(taskKey(task.frameworkId, task.id));
   if (!task.released) {
     task.released = true;
-    endUse(cluster, agent, task.frameworkId, task.resources);
+    releaseUsed(cluster, agent, task.frameworkId, task.resources);
   }
   if (!framework) return;
   framework.tasks.delete(task.id);
@@ -182,7 +188,7 @@ export function removeTask(cluster: Cluster, task: Task, unreachable = false): v
   } else addCompletedTask(cluster, framework, task);
 }
 
-export function addCompletedTask(cluster: Cluster, framework: Framework, task: Task): void {
+export function addCompletedTask(cluster: MesosCluster, framework: Framework, task: Task): void {
   framework.completedTasks.push(task);
   const excess = framework.completedTasks.length - cluster.settings.maxCompletedTasks;
   if (excess > 0) framework.completedTasks.splice(0, excess);
@@ -197,7 +203,7 @@ export function dropOldest(map: Map<string, unknown>, limit: number): void {
 }
 
 /** Returns the fields of the task's last status that the master repeats in its own statuses. */
-export function lastKnown(task: Task): Pick<TaskStatus, 'healthy' | 'check_status' | 'container_status'> {
+export function lastStatusFields(task: Task): Pick<TaskStatus, 'healthy' | 'check_status' | 'container_status'> {
   const last = task.statuses.at(-1);
   return {
     ...(last?.healthy === undefined ? {} : { healthy: last.healthy }),

@@ -4,7 +4,7 @@ import {
   containsResources,
   formatResources,
   ResourceError,
-  refineAll,
+  refineResources,
   scalarOf,
 } from '../../../protocols/mesos/resources.ts';
 import type {
@@ -24,7 +24,7 @@ import { type Agent, type Framework, taskKey } from './model.ts';
  */
 
 /** Ids become parts of file paths, which limits their length and characters. */
-export function idProblem(id: string): string | undefined {
+export function validateId(id: string): string | undefined {
   if (id === '') return 'ID must not be empty';
   if (id.length > 255) return 'ID must not be greater than 255 characters';
   if (id === '.' || id === '..') return `'${id}' is disallowed`;
@@ -33,7 +33,7 @@ export function idProblem(id: string): string | undefined {
   return undefined;
 }
 
-export function roleProblem(role: string): string | undefined {
+export function validateRoleName(role: string): string | undefined {
   if (role === '*') return undefined;
   if (role === '') return 'Empty role name is invalid';
   if (role === '.' || role === '..') return `Role name '${role}' is invalid`;
@@ -57,7 +57,7 @@ type ReadResources = { resources: Resource[] } | { problem: string };
 
 function readResources(resources: readonly Resource[] | undefined, role: string): ReadResources {
   try {
-    return { resources: refineAll(allocateRest(role, resources ?? [])) };
+    return { resources: refineResources(allocateRest(role, resources ?? [])) };
   } catch (error) {
     if (error instanceof ResourceError) return { problem: error.message };
     throw error;
@@ -67,7 +67,7 @@ function readResources(resources: readonly Resource[] | undefined, role: string)
 /** The result of a check: the resources that a launch needs, or why the launch is invalid. */
 export type Checked<T> = { problem: string } | ({ problem?: undefined } & T);
 
-interface Place {
+interface LaunchContext {
   framework: Framework;
   agent: Agent;
   role: string;
@@ -78,9 +78,9 @@ interface Place {
 /** Checks a task of a LAUNCH. @returns its resources, and those of its executor if that is a new one */
 export function checkTask(
   task: TaskInfo,
-  { framework, agent, role, available }: Place,
+  { framework, agent, role, available }: LaunchContext,
 ): Checked<{ task: Resource[]; executor: Resource[] | undefined }> {
-  const problem = taskProblem(task, framework, agent);
+  const problem = validateTask(task, framework, agent);
   if (problem !== undefined) return { problem };
   const own = taskResources(task, role);
   if ('problem' in own) return own;
@@ -107,11 +107,11 @@ export function checkTask(
 export function checkTaskGroup(
   tasks: readonly TaskInfo[],
   executor: ExecutorInfo,
-  { framework, agent, role, available }: Place,
+  { framework, agent, role, available }: LaunchContext,
 ): Checked<{ tasks: Resource[][]; executor: Resource[] | undefined }> {
   const resources: Resource[][] = [];
   for (const task of tasks) {
-    const problem = taskProblem(task, framework, agent) ?? groupTaskProblem(task);
+    const problem = validateTask(task, framework, agent) ?? validateGroupTask(task);
     const own = problem === undefined ? taskResources(task, role) : { problem };
     if ('problem' in own) return { problem: `Task '${task.task_id.value}' is invalid: ${own.problem}` };
     resources.push(own.resources);
@@ -127,13 +127,13 @@ export function checkTaskGroup(
       };
   const read = readResources(executor.resources, role);
   if ('problem' in read) return { problem: `Executor uses invalid resources: ${read.problem}` };
-  const minimum = (name: string, shown: string, least: number, leastShown: string) => {
+  const checkMinimum = (name: string, label: string, min: number, formattedMin: string) => {
     const amount = scalarOf(read.resources, name);
-    if (amount >= least) return undefined;
+    if (amount >= min) return undefined;
     const given = read.resources.some((resource) => resource.name === name) ? String(amount) : 'None';
-    return `Executor '${id}' uses less ${shown} (${given}) than the minimum required (${leastShown})`;
+    return `Executor '${id}' uses less ${label} (${given}) than the minimum required (${formattedMin})`;
   };
-  const low = minimum('cpus', 'CPUs', 0.01, '0.01') ?? minimum('mem', 'memory', 32, '32MB');
+  const low = checkMinimum('cpus', 'CPUs', 0.01, '0.01') ?? checkMinimum('mem', 'memory', 32, '32MB');
   if (low !== undefined) return { problem: low };
   if (scalarOf(read.resources, 'disk') === 0) return { problem: `Executor '${id}' uses no disk` };
   const checked = checkExecutor(executor, framework, agent, role);
@@ -153,17 +153,17 @@ function checkExecutor(
   agent: Agent,
   role: string,
 ): Checked<{ resources: Resource[] | undefined }> {
-  const problem = idProblem(executor.executor_id.value);
+  const problem = validateId(executor.executor_id.value);
   if (problem !== undefined) return { problem };
   if (executor.framework_id && executor.framework_id.value !== framework.id)
     return {
       problem: `ExecutorInfo has an invalid FrameworkID (Actual: ${executor.framework_id.value} vs Expected: ${framework.id})`,
     };
-  const environment = executor.command && commandProblem(executor.command);
+  const environment = executor.command && validateCommand(executor.command);
   if (environment !== undefined) return { problem: `Executor's \`CommandInfo\` is invalid: ${environment}` };
   const running = agent.executors.get(taskKey(framework.id, executor.executor_id.value));
   if (running) {
-    if (comparable(running.info) !== comparable(executor))
+    if (toComparableText(running.info) !== toComparableText(executor))
       return { problem: 'ExecutorInfo is not compatible with existing ExecutorInfo with same ExecutorID' };
     return { resources: undefined };
   }
@@ -171,7 +171,7 @@ function checkExecutor(
   return 'problem' in read ? { problem: `Executor uses invalid resources: ${read.problem}` } : read;
 }
 
-function comparable(executor: ExecutorInfo): string {
+function toComparableText(executor: ExecutorInfo): string {
   const { framework_id: _, resources, ...rest } = executor;
   const amounts = (resources ?? []).map(({ name, scalar, ranges, set }) => [name, scalar, ranges, set]);
   return JSON.stringify([Object.entries(rest).sort(([a], [b]) => (a < b ? -1 : 1)), amounts]);
@@ -187,9 +187,9 @@ function taskResources(task: TaskInfo, role: string): ReadResources {
   return read;
 }
 
-function taskProblem(task: TaskInfo, framework: Framework, agent: Agent): string | undefined {
+function validateTask(task: TaskInfo, framework: Framework, agent: Agent): string | undefined {
   const id = task.task_id.value;
-  const problem = idProblem(id);
+  const problem = validateId(id);
   if (problem !== undefined) return problem;
   if (framework.tasks.has(id)) return `Task has duplicate ID: ${id}`;
   if (framework.unreachableTasks.has(id)) return `Task reuses the ID of an unreachable task: ${id}`;
@@ -198,21 +198,21 @@ function taskProblem(task: TaskInfo, framework: Framework, agent: Agent): string
   if ((task.kill_policy?.grace_period?.nanoseconds ?? 0) < 0)
     return "Task's 'kill_policy.grace_period' must be non-negative";
   if ((task.max_completion_time?.nanoseconds ?? 0) < 0) return "Task's `max_completion_time` must be non-negative";
-  const check = task.check && checkProblem(task.check);
+  const check = task.check && validateCheck(task.check);
   if (check !== undefined) return `Task uses invalid check: ${check}`;
-  const health = task.health_check && healthCheckProblem(task.health_check);
+  const health = task.health_check && validateHealthCheck(task.health_check);
   if (health !== undefined) return `Task uses invalid health check: ${health}`;
-  const command = task.command && commandProblem(task.command);
+  const command = task.command && validateCommand(task.command);
   if (command !== undefined) return `Task's \`CommandInfo\` is invalid: ${command}`;
   return undefined;
 }
 
-function groupTaskProblem(task: TaskInfo): string | undefined {
+function validateGroupTask(task: TaskInfo): string | undefined {
   if (task.container?.type === 'DOCKER') return 'Docker ContainerInfo is not supported on the task';
   return undefined;
 }
 
-function commandProblem(command: CommandInfo): string | undefined {
+function validateCommand(command: CommandInfo): string | undefined {
   for (const variable of command.environment?.variables ?? []) {
     const name = `Environment variable '${variable.name}'`;
     if (variable.type === 'SECRET') {
@@ -226,7 +226,7 @@ function commandProblem(command: CommandInfo): string | undefined {
   return undefined;
 }
 
-function healthCheckProblem(check: HealthCheck): string | undefined {
+function validateHealthCheck(check: HealthCheck): string | undefined {
   switch (check.type) {
     case undefined:
     case 'UNKNOWN':
@@ -234,7 +234,7 @@ function healthCheckProblem(check: HealthCheck): string | undefined {
     case 'COMMAND': {
       if (!check.command) return "Expecting 'command' to be set for COMMAND health check";
       if (check.command.value === undefined) return `Command health check must contain ${commandKind(check.command)}`;
-      const problem = commandProblem(check.command);
+      const problem = validateCommand(check.command);
       if (problem !== undefined) return `Health check's \`CommandInfo\` is invalid: ${problem}`;
       break;
     }
@@ -251,10 +251,10 @@ function healthCheckProblem(check: HealthCheck): string | undefined {
       if (!check.tcp) return "Expecting 'tcp' to be set for TCP health check";
       break;
   }
-  return negativeSeconds(check, ['delay_seconds', 'grace_period_seconds', 'interval_seconds', 'timeout_seconds']);
+  return validateNonNegative(check, ['delay_seconds', 'grace_period_seconds', 'interval_seconds', 'timeout_seconds']);
 }
 
-function checkProblem(check: CheckInfo): string | undefined {
+function validateCheck(check: CheckInfo): string | undefined {
   switch (check.type) {
     case undefined:
     case 'UNKNOWN':
@@ -263,7 +263,7 @@ function checkProblem(check: CheckInfo): string | undefined {
       if (!check.command) return "Expecting 'command' to be set for COMMAND check";
       const command = check.command.command;
       if (command.value === undefined) return `Command check must contain ${commandKind(command)}`;
-      const problem = commandProblem(command);
+      const problem = validateCommand(command);
       if (problem !== undefined) return `Check's \`CommandInfo\` is invalid: ${problem}`;
       break;
     }
@@ -276,14 +276,14 @@ function checkProblem(check: CheckInfo): string | undefined {
       if (!check.tcp) return "Expecting 'tcp' to be set for TCP check";
       break;
   }
-  return negativeSeconds(check, ['delay_seconds', 'interval_seconds', 'timeout_seconds']);
+  return validateNonNegative(check, ['delay_seconds', 'interval_seconds', 'timeout_seconds']);
 }
 
 function commandKind(command: CommandInfo): string {
   return command.shell === false ? "'executable path'" : "'shell command'";
 }
 
-function negativeSeconds(check: object, names: readonly string[]): string | undefined {
+function validateNonNegative(check: object, names: readonly string[]): string | undefined {
   for (const name of names)
     if ((((check as Record<string, unknown>)[name] as number | undefined) ?? 0) < 0)
       return `Expecting '${name}' to be non-negative`;

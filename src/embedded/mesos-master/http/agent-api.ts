@@ -1,10 +1,10 @@
 import { type AgentMessage, agentLinkPath, agentStreamHeader } from '../../../protocols/mesos/agent-link.ts';
 import { requireMethod } from '../../../protocols/mesos/api-content.ts';
 import { JsonFormError, parseJsonBody } from '../../../protocols/mesos/json-form.ts';
-import { HttpError, handled, type Route } from '../../../support/http-server.ts';
-import { connectAgent, hearAgent } from '../leader.ts';
+import { HttpError, handled, type Route } from '../../../support/http/server.ts';
+import { connectAgent, receiveAgentMessage } from '../leader.ts';
 import { isAgentId } from '../registry/records.ts';
-import { leading, type MasterServer } from './server.ts';
+import { type MasterServer, requireLeader } from './server.ts';
 
 /** Each agent's description must fit into one znode of the registry, which holds a megabyte. */
 const maxAgentBytes = 900_000;
@@ -15,10 +15,10 @@ export function agentRoute(server: MasterServer): Route {
     method: '*',
     path: new RegExp(`^${agentLinkPath}$`),
     async handler(request, response) {
-      leading(server, request);
+      requireLeader(server, request);
       requireMethod(request, 'POST');
       const message = readMessage((await request.body()).toString('utf8'));
-      const leader = leading(server, request);
+      const leader = requireLeader(server, request);
       if (message.type === 'SUBSCRIBE') {
         const { agent, pid, version, capabilities } = message;
         if (Buffer.byteLength(JSON.stringify([agent, pid, version, capabilities])) > maxAgentBytes)
@@ -28,7 +28,7 @@ export function agentRoute(server: MasterServer): Route {
       }
       const header = request.headers[agentStreamHeader];
       const streamId = typeof header === 'string' ? header : '';
-      if (!hearAgent(leader, streamId, message)) throw new HttpError(403, 'The agent is not subscribed');
+      if (!receiveAgentMessage(leader, streamId, message)) throw new HttpError(403, 'The agent is not subscribed');
       return { status: 202 };
     },
   };
@@ -42,46 +42,49 @@ function readMessage(text: string): AgentMessage {
     if (error instanceof JsonFormError) throw new HttpError(400, error.message);
     throw error;
   }
-  const problem = shapeProblem(parsed);
+  const problem = validateMessageShape(parsed);
   if (problem !== undefined) throw new HttpError(400, problem);
   return parsed as AgentMessage;
 }
 
 /** Only embedded agents use this API, so a shallow check is enough to keep stray requests from reaching the core. */
-function shapeProblem(message: unknown): string | undefined {
+function validateMessageShape(message: unknown): string | undefined {
   if (typeof message !== 'object' || message === null) return 'A message must be an object';
   const fields = message as Record<string, unknown>;
-  const needs = (names: readonly string[], test: (value: unknown) => boolean) =>
+  const findInvalidFields = (names: readonly string[], test: (value: unknown) => boolean) =>
     names.filter((name) => !test(fields[name])).map((name) => `'${name}'`);
   const isValue = (value: unknown) => typeof (value as { value?: unknown } | undefined)?.value === 'string';
   const missing = (() => {
     switch (fields.type) {
       case 'SUBSCRIBE':
         return [
-          ...needs(['agent'], (agent) => {
+          ...findInvalidFields(['agent'], (agent) => {
             const { id, hostname } = (agent ?? {}) as { id?: { value?: unknown }; hostname?: unknown };
             return typeof hostname === 'string' && (id === undefined || isAgentId(id?.value));
           }),
-          ...needs(['pid'], (pid) => typeof pid === 'string' && /^[^@]+@.+:\d+$/.test(pid)),
-          ...needs(['version'], (version) => typeof version === 'string'),
-          ...needs(['capabilities', 'resources', 'tasks', 'executors', 'frameworks'], Array.isArray),
+          ...findInvalidFields(['pid'], (pid) => typeof pid === 'string' && /^[^@]+@.+:\d+$/.test(pid)),
+          ...findInvalidFields(['version'], (version) => typeof version === 'string'),
+          ...findInvalidFields(['capabilities', 'resources', 'tasks', 'executors', 'frameworks'], Array.isArray),
         ];
       case 'UPDATE':
         return [
-          ...needs(['framework_id'], isValue),
-          ...needs(['status'], (status) => {
+          ...findInvalidFields(['framework_id'], isValue),
+          ...findInvalidFields(['status'], (status) => {
             const { task_id, state } = (status ?? {}) as { task_id?: unknown; state?: unknown };
             return isValue(task_id) && typeof state === 'string';
           }),
         ];
       case 'EXECUTOR_EXITED':
-        return needs(['framework_id', 'executor_id'], isValue);
+        return findInvalidFields(['framework_id', 'executor_id'], isValue);
       case 'MESSAGE':
-        return [...needs(['framework_id', 'executor_id'], isValue), ...needs(['data'], (d) => typeof d === 'string')];
+        return [
+          ...findInvalidFields(['framework_id', 'executor_id'], isValue),
+          ...findInvalidFields(['data'], (d) => typeof d === 'string'),
+        ];
       case 'UNKNOWN_TASKS':
         return [
-          ...needs(['framework_id'], isValue),
-          ...needs(['task_ids'], (ids) => Array.isArray(ids) && ids.every(isValue)),
+          ...findInvalidFields(['framework_id'], isValue),
+          ...findInvalidFields(['task_ids'], (ids) => Array.isArray(ids) && ids.every(isValue)),
         ];
       case 'PONG':
       case 'UNSUBSCRIBE':

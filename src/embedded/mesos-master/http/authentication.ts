@@ -1,8 +1,8 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '../../../support/errors.ts';
-import { FlagError } from '../../../support/flags.ts';
-import type { HttpAnswer, HttpRequest } from '../../../support/http-server.ts';
+import type { HttpRequest, HttpResult } from '../../../support/http/server.ts';
+import { FlagError } from '../../../support/processes/server-flags.ts';
 
 /** The parts of the API that the flags --authenticate_http_readonly, _readwrite and _frameworks protect. */
 export type Realm = 'readonly' | 'readwrite' | 'frameworks';
@@ -28,7 +28,7 @@ const readonlyPaths = [
 ];
 const readwritePaths = ['api/v1', 'teardown', 'maintenance/schedule', 'weights', 'quota'];
 
-const guarded: readonly [RegExp, Realm][] = [
+const realmsByPath: readonly [RegExp, Realm][] = [
   [/^\/(?:master\/)?api\/v1\/scheduler\/?$/, 'frameworks'],
   [new RegExp(`^/(?:master/)?(?:${readonlyPaths.join('|')})/?$`), 'readonly'],
   [new RegExp(`^/(?:master/)?(?:${readwritePaths.join('|')})/?$`), 'readwrite'],
@@ -43,18 +43,18 @@ export type Credentials = ReadonlyMap<string, string>;
  */
 export async function readCredentials(path: string): Promise<Credentials> {
   const file = path.replace(/^file:\/\//, '');
-  const refuse = (why: string) => new FlagError(`Failed to read credentials file '${file}': ${why}`);
+  const credentialsError = (why: string) => new FlagError(`Failed to read credentials file '${file}': ${why}`);
   let parsed: unknown;
   try {
     parsed = JSON.parse(await readFile(file, 'utf8'));
   } catch (error) {
-    throw refuse(error instanceof SyntaxError ? 'it is not JSON' : messageOf(error));
+    throw credentialsError(error instanceof SyntaxError ? 'it is not JSON' : messageOf(error));
   }
   const list = (parsed as { credentials?: unknown } | null)?.credentials;
-  if (!Array.isArray(list)) throw refuse("it has no list 'credentials'");
+  if (!Array.isArray(list)) throw credentialsError("it has no list 'credentials'");
   return new Map(
     list.map((entry: { principal?: unknown; secret?: unknown } | null) => {
-      if (typeof entry?.principal !== 'string') throw refuse("a credential has no 'principal'");
+      if (typeof entry?.principal !== 'string') throw credentialsError("a credential has no 'principal'");
       return [entry.principal, typeof entry.secret === 'string' ? entry.secret : ''] as const;
     }),
   );
@@ -64,19 +64,19 @@ export async function readCredentials(path: string): Promise<Credentials> {
  * Requires HTTP basic credentials for protected realms.
  * @returns a function for the HTTP server's `before`; it returns the error, or undefined to continue
  */
-export function createGuard(
+export function createAuthenticationGuard(
   realms: ReadonlySet<Realm>,
   credentials: Credentials,
-): (request: HttpRequest) => HttpAnswer | undefined {
+): (request: HttpRequest) => HttpResult | undefined {
   return (request) => {
-    const realm = guarded.find(([path]) => path.test(request.path))?.[1];
-    if (realm === undefined || !realms.has(realm) || isKnown(request.headers.authorization, credentials))
+    const realm = realmsByPath.find(([path]) => path.test(request.path))?.[1];
+    if (realm === undefined || !realms.has(realm) || isAuthenticated(request.headers.authorization, credentials))
       return undefined;
     return { status: 401, headers: { 'WWW-Authenticate': `Basic realm="${realmNames[realm]}"` }, body: '' };
   };
 }
 
-function isKnown(header: string | undefined, credentials: Credentials): boolean {
+function isAuthenticated(header: string | undefined, credentials: Credentials): boolean {
   const encoded = /^basic\s+(\S+)$/i.exec(header ?? '')?.[1];
   if (encoded === undefined) return false;
   const text = Buffer.from(encoded, 'base64').toString('utf8');

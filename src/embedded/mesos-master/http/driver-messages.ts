@@ -23,7 +23,7 @@ import type {
   SchedulerEvent,
   V0SchedulerCall,
 } from '../../../protocols/mesos/types.ts';
-import { callProblem } from './scheduler-api.ts';
+import { validateSchedulerCall } from './scheduler-api.ts';
 
 /**
  * A decoded message from a scheduler's driver. This file translates between the drivers' protobuf messages and the
@@ -43,10 +43,10 @@ export type DriverRequest =
   /** The message is invalid, and the driver must be sent this error. */
   | { type: 'INVALID'; message: string };
 
-const subscribing = (framework: FrameworkInfo, force: boolean): DriverRequest => {
+const toSubscribeRequest = (framework: FrameworkInfo, force: boolean): DriverRequest => {
   return { type: 'SUBSCRIBE', framework, suppressedRoles: [], offerConstraints: undefined, force };
 };
-const calling = (call: SchedulerCall): DriverRequest => ({ type: 'CALL', call });
+const toCallRequest = (call: SchedulerCall): DriverRequest => ({ type: 'CALL', call });
 
 /**
  * The messages of drivers, by name. libmesos since 0.24 sends scheduler calls; all others, such as the drivers written
@@ -54,43 +54,43 @@ const calling = (call: SchedulerCall): DriverRequest => ({ type: 'CALL', call })
  */
 const readers: Readonly<Record<string, (body: Buffer) => DriverRequest | undefined>> = {
   'mesos.scheduler.Call': readCall,
-  ...reader<InternalRegisterFrameworkMessage>('RegisterFrameworkMessage', ({ framework }) =>
+  ...defineReader<InternalRegisterFrameworkMessage>('RegisterFrameworkMessage', ({ framework }) =>
     framework.id?.value
       ? { type: 'INVALID', message: "Registering with 'id' already set" }
-      : subscribing(framework, false),
+      : toSubscribeRequest(framework, false),
   ),
-  ...reader<InternalReregisterFrameworkMessage>('ReregisterFrameworkMessage', ({ framework, failover }) =>
+  ...defineReader<InternalReregisterFrameworkMessage>('ReregisterFrameworkMessage', ({ framework, failover }) =>
     framework.id?.value
-      ? subscribing(framework, failover)
+      ? toSubscribeRequest(framework, failover)
       : { type: 'INVALID', message: "Re-registering without an 'id'" },
   ),
-  ...reader<InternalUnregisterFrameworkMessage>('UnregisterFrameworkMessage', ({ framework_id }) =>
-    calling({ type: 'TEARDOWN', framework_id }),
+  ...defineReader<InternalUnregisterFrameworkMessage>('UnregisterFrameworkMessage', ({ framework_id }) =>
+    toCallRequest({ type: 'TEARDOWN', framework_id }),
   ),
-  ...reader<InternalDeactivateFrameworkMessage>('DeactivateFrameworkMessage', ({ framework_id }) => {
+  ...defineReader<InternalDeactivateFrameworkMessage>('DeactivateFrameworkMessage', ({ framework_id }) => {
     return { type: 'DEACTIVATE', frameworkId: framework_id.value };
   }),
-  ...reader<InternalLaunchTasksMessage>('LaunchTasksMessage', ({ framework_id, tasks, filters, offer_ids }) =>
+  ...defineReader<InternalLaunchTasksMessage>('LaunchTasksMessage', ({ framework_id, tasks, filters, offer_ids }) =>
     tasks.length > 0
-      ? calling({
+      ? toCallRequest({
           type: 'ACCEPT',
           framework_id,
           accept: { offer_ids, filters, operations: [{ type: 'LAUNCH', launch: { task_infos: tasks } }] },
         })
-      : calling({ type: 'DECLINE', framework_id, decline: { offer_ids, filters } }),
+      : toCallRequest({ type: 'DECLINE', framework_id, decline: { offer_ids, filters } }),
   ),
-  ...reader<InternalReviveOffersMessage>('ReviveOffersMessage', ({ framework_id, roles }) =>
-    calling({ type: 'REVIVE', framework_id, revive: { roles } }),
+  ...defineReader<InternalReviveOffersMessage>('ReviveOffersMessage', ({ framework_id, roles }) =>
+    toCallRequest({ type: 'REVIVE', framework_id, revive: { roles } }),
   ),
-  ...reader<InternalKillTaskMessage>('KillTaskMessage', ({ framework_id, task_id }) =>
-    calling({ type: 'KILL', framework_id, kill: { task_id } }),
+  ...defineReader<InternalKillTaskMessage>('KillTaskMessage', ({ framework_id, task_id }) =>
+    toCallRequest({ type: 'KILL', framework_id, kill: { task_id } }),
   ),
-  ...reader<InternalStatusUpdateAcknowledgementMessage>(
+  ...defineReader<InternalStatusUpdateAcknowledgementMessage>(
     'StatusUpdateAcknowledgementMessage',
-    ({ framework_id, ...acknowledge }) => calling({ type: 'ACKNOWLEDGE', framework_id, acknowledge }),
+    ({ framework_id, ...acknowledge }) => toCallRequest({ type: 'ACKNOWLEDGE', framework_id, acknowledge }),
   ),
-  ...reader<InternalReconcileTasksMessage>('ReconcileTasksMessage', ({ framework_id, statuses }) =>
-    calling({
+  ...defineReader<InternalReconcileTasksMessage>('ReconcileTasksMessage', ({ framework_id, statuses }) =>
+    toCallRequest({
       type: 'RECONCILE',
       framework_id,
       reconcile: {
@@ -98,19 +98,19 @@ const readers: Readonly<Record<string, (body: Buffer) => DriverRequest | undefin
       },
     }),
   ),
-  ...reader<InternalFrameworkToExecutorMessage>('FrameworkToExecutorMessage', ({ framework_id, ...message }) =>
-    calling({ type: 'MESSAGE', framework_id, message }),
+  ...defineReader<InternalFrameworkToExecutorMessage>('FrameworkToExecutorMessage', ({ framework_id, ...message }) =>
+    toCallRequest({ type: 'MESSAGE', framework_id, message }),
   ),
 };
 
-function reader<T>(name: string, read: (message: T) => DriverRequest) {
+function defineReader<T>(name: string, read: (message: T) => DriverRequest) {
   return { [`mesos.internal.${name}`]: (body: Buffer) => read(fromProtobuf<T>(`internal.${name}`, body)) };
 }
 
 function readCall(body: Buffer): DriverRequest | undefined {
   const call = fromProtobuf<V0SchedulerCall>('v0.scheduler.Call', body);
-  if (call.type !== 'SUBSCRIBE') return calling(fromProtobuf<SchedulerCall>('scheduler.Call', body));
-  if (callProblem(call) !== undefined) return undefined;
+  if (call.type !== 'SUBSCRIBE') return toCallRequest(fromProtobuf<SchedulerCall>('scheduler.Call', body));
+  if (validateSchedulerCall(call) !== undefined) return undefined;
   const { framework_info: framework, force, suppressed_roles, offer_constraints } = call.subscribe!;
   return {
     type: 'SUBSCRIBE',
@@ -125,7 +125,7 @@ function readCall(body: Buffer): DriverRequest | undefined {
 export function readDriverMessage(name: string, body: Buffer): DriverRequest | undefined {
   try {
     const request = readers[name]?.(body);
-    return request?.type === 'CALL' && callProblem(request.call) !== undefined ? undefined : request;
+    return request?.type === 'CALL' && validateSchedulerCall(request.call) !== undefined ? undefined : request;
   } catch (error) {
     if (error instanceof ProtobufError) return undefined;
     throw error;
@@ -137,13 +137,13 @@ export interface DriverContext {
   /** The framework's id, if it has one. */
   frameworkId: string;
   /** Whether the framework is reconnecting: drivers then call their schedulers' `reregistered`. */
-  again: boolean;
+  isReregistering: boolean;
   /** The master's libprocess id. */
   master: string;
   agentPid: (agentId: string) => string | undefined;
 }
 
-export interface Message {
+export interface DriverMessage {
   /** `mesos.internal.…` */
   name: string;
   body: Buffer;
@@ -153,21 +153,21 @@ export interface Message {
  * Converts an event to a driver's message, or returns undefined if drivers have none for it. As upstream, it isn't sent
  * as a `mesos.scheduler.Event`: the driver would then hide a status' uuid, which Marathon needs to acknowledge it.
  */
-export function toDriverMessage(event: SchedulerEvent, context: DriverContext): Message | undefined {
+export function toDriverMessage(event: SchedulerEvent, context: DriverContext): DriverMessage | undefined {
   const framework_id = { value: context.frameworkId };
   switch (event.type) {
     case 'SUBSCRIBED': {
       const { master_info } = event.subscribed;
-      const name = context.again ? 'FrameworkReregisteredMessage' : 'FrameworkRegisteredMessage';
-      return master_info && write<InternalFrameworkRegisteredMessage>(name, { framework_id, master_info });
+      const name = context.isReregistering ? 'FrameworkReregisteredMessage' : 'FrameworkRegisteredMessage';
+      return master_info && encodeMessage<InternalFrameworkRegisteredMessage>(name, { framework_id, master_info });
     }
     case 'OFFERS': {
       const { offers } = event.offers;
       const pids = offers.map(({ agent_id }) => context.agentPid(agent_id.value) ?? '');
-      return write<InternalResourceOffersMessage>('ResourceOffersMessage', { offers, pids });
+      return encodeMessage<InternalResourceOffersMessage>('ResourceOffersMessage', { offers, pids });
     }
     case 'RESCIND':
-      return write<InternalRescindResourceOfferMessage>('RescindResourceOfferMessage', event.rescind);
+      return encodeMessage<InternalRescindResourceOfferMessage>('RescindResourceOfferMessage', event.rescind);
     case 'UPDATE': {
       const { status } = event.update;
       const { executor_id, agent_id, uuid, timestamp = 0 } = status;
@@ -181,19 +181,19 @@ export function toDriverMessage(event: SchedulerEvent, context: DriverContext): 
       // A pid in the message requests an acknowledgement. Old drivers send it to that pid, and all others to the
       // master.
       const acknowledged = uuid === undefined ? { update } : { update: { ...update, uuid }, pid: context.master };
-      return write<InternalStatusUpdateMessage>('StatusUpdateMessage', acknowledged);
+      return encodeMessage<InternalStatusUpdateMessage>('StatusUpdateMessage', acknowledged);
     }
     case 'MESSAGE':
-      return write<InternalExecutorToFrameworkMessage>('ExecutorToFrameworkMessage', {
+      return encodeMessage<InternalExecutorToFrameworkMessage>('ExecutorToFrameworkMessage', {
         framework_id,
         ...event.message,
       });
     case 'FAILURE': {
       const { agent_id, executor_id, status = 0 } = event.failure;
       if (!agent_id) return undefined;
-      if (!executor_id) return write<InternalLostSlaveMessage>('LostSlaveMessage', { agent_id });
+      if (!executor_id) return encodeMessage<InternalLostSlaveMessage>('LostSlaveMessage', { agent_id });
       const exited = { agent_id, framework_id, executor_id, status };
-      return write<InternalExitedExecutorMessage>('ExitedExecutorMessage', exited);
+      return encodeMessage<InternalExitedExecutorMessage>('ExitedExecutorMessage', exited);
     }
     case 'ERROR':
       return errorMessage(event.error.message);
@@ -202,10 +202,10 @@ export function toDriverMessage(event: SchedulerEvent, context: DriverContext): 
   }
 }
 
-export function errorMessage(message: string): Message {
-  return write<InternalFrameworkErrorMessage>('FrameworkErrorMessage', { message });
+export function errorMessage(message: string): DriverMessage {
+  return encodeMessage<InternalFrameworkErrorMessage>('FrameworkErrorMessage', { message });
 }
 
-function write<T extends object>(name: string, message: T): Message {
+function encodeMessage<T extends object>(name: string, message: T): DriverMessage {
   return { name: `mesos.internal.${name}`, body: toProtobuf(`internal.${name}`, message) };
 }

@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises';
 import { maxReadBytes } from '../../../protocols/mesos/files.ts';
 import { systemCode } from '../../../support/errors.ts';
-import { type HttpAnswer, HttpError, type HttpRequest, type Route } from '../../../support/http-server.ts';
+import { HttpError, type HttpRequest, type HttpResult, type Route } from '../../../support/http/server.ts';
 import type { MasterServer } from './server.ts';
 
 /** The log is the only file that is served. It has the same virtual path as on the upstream master. */
@@ -9,7 +9,7 @@ const logPath = '/master/log';
 
 /** /files/browse, read, download and debug for the master's log. Source: src/files/files.cpp of Apache Mesos. */
 export function fileRoutes(server: MasterServer): Route[] {
-  const route = (name: string, handler: (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>): Route => ({
+  const route = (name: string, handler: (request: HttpRequest) => HttpResult | Promise<HttpResult>): Route => ({
     method: '*',
     path: new RegExp(`^/files/${name}/?$`),
     handler,
@@ -21,18 +21,18 @@ export function fileRoutes(server: MasterServer): Route[] {
     }),
     route('read', async (request) => {
       const path = findFile(server, requirePath(request));
-      const offset = wholeNumber(request, 'offset') ?? 0;
-      const length = wholeNumber(request, 'length');
+      const offset = readIntegerParameter(request, 'offset') ?? 0;
+      const length = readIntegerParameter(request, 'length');
       if (offset < 0) {
-        const { size } = await readPiece(path, 0, 0);
+        const { size } = await readFileChunk(path, 0, 0);
         return { status: 200, body: { data: '', offset: size } };
       }
-      const piece = await readPiece(path, offset, length === undefined || length < 0 ? undefined : length);
-      return { status: 200, body: { data: piece.data.toString('latin1'), offset } };
+      const chunk = await readFileChunk(path, offset, length === undefined || length < 0 ? undefined : length);
+      return { status: 200, body: { data: chunk.data.toString('latin1'), offset } };
     }),
     route('download', async (request) => {
       const path = findFile(server, requirePath(request));
-      const { data } = await readPiece(path, 0, Number.POSITIVE_INFINITY);
+      const { data } = await readFileChunk(path, 0, Number.POSITIVE_INFINITY);
       return {
         status: 200,
         headers: { 'Content-Type': 'application/octet-stream', 'Content-Disposition': 'attachment; filename=log' },
@@ -49,7 +49,7 @@ function requirePath(request: HttpRequest): string {
   return path;
 }
 
-function wholeNumber(request: HttpRequest, name: string): number | undefined {
+function readIntegerParameter(request: HttpRequest, name: string): number | undefined {
   const text = request.query.get(name);
   if (text === null) return undefined;
   if (!/^-?\d+$/.test(text))
@@ -67,7 +67,7 @@ export function findFile(server: MasterServer, path: string): string {
 }
 
 /** Reads from `offset`, at most 64 KiB unless everything is requested. @throws HttpError 404 */
-export async function readPiece(
+export async function readFileChunk(
   path: string,
   offset: number,
   length: number | undefined,
@@ -76,9 +76,9 @@ export async function readPiece(
     const handle = await open(path, 'r');
     try {
       const { size } = await handle.stat();
-      const most = length === Number.POSITIVE_INFINITY ? size : Math.min(length ?? maxReadBytes, maxReadBytes);
-      const wanted = Math.max(0, Math.min(size - offset, most));
-      const { buffer, bytesRead } = await handle.read(Buffer.alloc(wanted), 0, wanted, offset);
+      const maxBytes = length === Number.POSITIVE_INFINITY ? size : Math.min(length ?? maxReadBytes, maxReadBytes);
+      const bytesToRead = Math.max(0, Math.min(size - offset, maxBytes));
+      const { buffer, bytesRead } = await handle.read(Buffer.alloc(bytesToRead), 0, bytesToRead, offset);
       return { size, data: buffer.subarray(0, bytesRead) };
     } finally {
       await handle.close();

@@ -1,25 +1,25 @@
 import {
-  formatProcess,
-  linkProcess,
-  type Process,
+  acceptSender,
+  connectToProcess,
+  formatLibprocessPid,
+  type LibprocessPid,
   type ProcessLink,
-  senderOf,
 } from '../../../protocols/mesos/libprocess.ts';
 import type { RecordStream } from '../../../protocols/mesos/record-stream.ts';
 import type { SchedulerEvent } from '../../../protocols/mesos/types.ts';
-import type { Route } from '../../../support/http-server.ts';
-import type { Network } from '../../../support/network.ts';
-import { deactivate } from '../core/frameworks.ts';
-import { act, type Leader, subscribeFramework } from '../leader.ts';
+import type { Route } from '../../../support/http/server.ts';
+import type { Network } from '../../../support/net/network.ts';
+import { deactivateFramework } from '../core/frameworks.ts';
+import { applyInput, type LeadingMaster, subscribeFramework } from '../leader.ts';
 import {
   type DriverContext,
+  type DriverMessage,
   type DriverRequest,
   errorMessage,
-  type Message,
   readDriverMessage,
   toDriverMessage,
 } from './driver-messages.ts';
-import { takeCall } from './scheduler-api.ts';
+import { applySchedulerCall } from './scheduler-api.ts';
 import type { MasterServer } from './server.ts';
 
 /** The schedulers that are connected by a libprocess driver. */
@@ -33,7 +33,7 @@ interface Drivers {
 interface DriverLink {
   readonly context: DriverContext;
   /** The message that confirmed the driver's subscription. */
-  registered?: Message;
+  registered?: DriverMessage;
   readonly link: ProcessLink;
 }
 
@@ -49,45 +49,52 @@ export function libprocessRoute(server: MasterServer, network: Network): Route {
     method: 'POST',
     path: /^\/master\/(?<name>mesos\.(?:scheduler|internal)\.\w+)$/,
     async handler(request, response) {
-      const sender = senderOf(request, response);
-      const wanted = readDriverMessage(request.params.name!, await request.body());
+      const sender = acceptSender(request, response);
+      const driverRequest = readDriverMessage(request.params.name!, await request.body());
       const leader = server.leader();
-      if (leader && sender && wanted) take(drivers, leader, sender, wanted);
+      if (leader && sender && driverRequest) handleDriverRequest(drivers, leader, sender, driverRequest);
       return { status: 202 };
     },
   };
 }
 
-function take(drivers: Drivers, leader: Leader, sender: Process, request: DriverRequest): void {
-  const pid = formatProcess(sender);
+function handleDriverRequest(
+  drivers: Drivers,
+  leader: LeadingMaster,
+  sender: LibprocessPid,
+  request: DriverRequest,
+): void {
+  const pid = formatLibprocessPid(sender);
   switch (request.type) {
     case 'SUBSCRIBE':
-      subscribe(drivers, leader, sender, request);
+      subscribeDriver(drivers, leader, sender, request);
       return;
     case 'INVALID':
-      complain(drivers, sender, request.message);
+      sendDriverError(drivers, sender, request.message);
       return;
     case 'DEACTIVATE': {
       const framework = leader.cluster.frameworks.get(request.frameworkId);
-      if (framework?.pid === pid) act(leader, (cluster) => deactivate(cluster, framework));
+      if (framework?.pid === pid) applyInput(leader, (cluster) => deactivateFramework(cluster, framework));
       return;
     }
     case 'CALL': {
       const framework = leader.cluster.frameworks.get(request.call.framework_id!.value);
       if (framework?.pid !== pid) return;
-      const problem = framework.connected ? takeCall(leader, framework, request.call) : 'Framework disconnected';
-      if (problem !== undefined) complain(drivers, sender, problem);
+      const problem = framework.connected
+        ? applySchedulerCall(leader, framework, request.call)
+        : 'Framework disconnected';
+      if (problem !== undefined) sendDriverError(drivers, sender, problem);
     }
   }
 }
 
-function subscribe(
+function subscribeDriver(
   drivers: Drivers,
-  leader: Leader,
-  sender: Process,
+  leader: LeadingMaster,
+  sender: LibprocessPid,
   { framework: info, force, suppressedRoles, offerConstraints }: DriverRequest & { type: 'SUBSCRIBE' },
 ): void {
-  const pid = formatProcess(sender);
+  const pid = formatLibprocessPid(sender);
   const id = info.id?.value;
   const connected = drivers.links.get(pid);
   if (connected?.registered) {
@@ -100,7 +107,7 @@ function subscribe(
   const known = id ? leader.cluster.frameworks.get(id) : undefined;
   const context: DriverContext = {
     frameworkId: id ?? '',
-    again: known !== undefined && !known.recovered && !force,
+    isReregistering: known !== undefined && !known.recovered && !force,
     master: drivers.server.info.pid ?? '',
     agentPid: (agentId) => leader.cluster.agents.get(agentId)?.pid,
   };
@@ -110,15 +117,20 @@ function subscribe(
 }
 
 /** Sends events to a driver, as messages. */
-function openDriver(drivers: Drivers, driver: Process, context: DriverContext, onClose: () => void): RecordStream {
+function openDriver(
+  drivers: Drivers,
+  driver: LibprocessPid,
+  context: DriverContext,
+  onClose: () => void,
+): RecordStream {
   const { links, network } = drivers;
-  const pid = formatProcess(driver);
+  const pid = formatLibprocessPid(driver);
   let ended = false;
-  const link = linkProcess(network, driver, context.master, () => {
+  const link = connectToProcess(network, driver, context.master, () => {
     if (links.get(pid) === connected) links.delete(pid);
     onClose();
     // If the driver is still alive, it believes that it is connected and would never reconnect, so send it an error.
-    if (!ended) complain(drivers, driver, 'Framework disconnected');
+    if (!ended) sendDriverError(drivers, driver, 'Framework disconnected');
   });
   const connected: DriverLink = { context, link };
   links.set(pid, connected);
@@ -144,8 +156,8 @@ function openDriver(drivers: Drivers, driver: Process, context: DriverContext, o
 }
 
 /** Sends an error to a driver over a new connection. The error makes its scheduler abort. */
-function complain({ network, server }: Drivers, driver: Process, problem: string): void {
-  const link = linkProcess(network, driver, server.info.pid ?? '', () => {});
+function sendDriverError({ network, server }: Drivers, driver: LibprocessPid, problem: string): void {
+  const link = connectToProcess(network, driver, server.info.pid ?? '', () => {});
   const { name, body } = errorMessage(problem);
   link.send(name, body);
   link.end();

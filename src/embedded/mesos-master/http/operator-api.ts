@@ -1,14 +1,19 @@
-import { acceptedEncoding, encodedAnswer, readCall, requireMethod } from '../../../protocols/mesos/api-content.ts';
+import {
+  buildEncodedResponse,
+  negotiateEncoding,
+  readCall,
+  requireMethod,
+} from '../../../protocols/mesos/api-content.ts';
 import type { AgentID, MasterCall, MasterCallType } from '../../../protocols/mesos/types.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
-import { HttpError, handled, type Route } from '../../../support/http-server.ts';
-import { markGone, setDeactivated } from '../core/agent-departures.ts';
+import { HttpError, handled, type Route } from '../../../support/http/server.ts';
+import { markGone, setDeactivated } from '../core/agent-removal.ts';
 import { removeFramework } from '../core/frameworks.ts';
-import { act, type Leader, subscribeOperator } from '../leader.ts';
+import { applyInput, type LeadingMaster, subscribeOperator } from '../leader.ts';
 import { metricsView } from '../views/metrics.ts';
 import { getAgents, getExecutors, getFrameworks, getRoles, getState, getTasks } from '../views/v1.ts';
-import { findFile, readPiece } from './files.ts';
-import { leading, type MasterServer, masterRoute } from './server.ts';
+import { findFile, readFileChunk } from './files.ts';
+import { type MasterServer, masterRoute, requireLeader } from './server.ts';
 
 type Type = MasterCallType;
 type Payload = Exclude<keyof MasterCall, 'type'>;
@@ -16,79 +21,85 @@ type Payload = Exclude<keyof MasterCall, 'type'>;
 interface Handler {
   /** Whether the call must have a payload, which is named like its type in lower case. */
   needsPayload?: true;
-  answer(context: { server: MasterServer; leader: Leader; call: MasterCall }): object | Promise<object> | undefined;
+  respond(context: {
+    server: MasterServer;
+    leader: LeadingMaster;
+    call: MasterCall;
+  }): object | Promise<object> | undefined;
 }
 
 /** The read-only calls. Each handler returns the response's payload, or undefined if the response only has a type. */
 const handlers: Readonly<Partial<Record<Type, Handler>>> = {
-  GET_HEALTH: { answer: () => ({ healthy: true }) },
-  GET_VERSION: { answer: () => ({ version_info: versionInfo }) },
+  GET_HEALTH: { respond: () => ({ healthy: true }) },
+  GET_VERSION: { respond: () => ({ version_info: versionInfo }) },
   GET_FLAGS: {
-    answer: ({ server }) => ({ flags: Object.entries(server.facts().flags).map(([name, value]) => ({ name, value })) }),
+    respond: ({ server }) => ({
+      flags: Object.entries(server.details().flags).map(([name, value]) => ({ name, value })),
+    }),
   },
   GET_METRICS: {
     needsPayload: true,
-    answer: ({ server, leader }) => ({
+    respond: ({ server, leader }) => ({
       metrics: Object.entries(
-        metricsView(leader.cluster, server.facts(), server.now(), leader.subscribers.operators.size),
+        metricsView(leader.cluster, server.details(), server.now(), leader.subscribers.operators.size),
       ).map(([name, value]) => ({ name, value })),
     }),
   },
-  GET_LOGGING_LEVEL: { answer: () => ({ level: 0 }) },
+  GET_LOGGING_LEVEL: { respond: () => ({ level: 0 }) },
   GET_MASTER: {
-    answer: ({ server }) => ({
+    respond: ({ server }) => ({
       master_info: server.info,
-      start_time: server.facts().startTime,
-      elected_time: server.facts().electedTime,
+      start_time: server.details().startTime,
+      elected_time: server.details().electedTime,
     }),
   },
-  GET_STATE: { answer: ({ leader }) => getState(leader.cluster) },
-  GET_AGENTS: { answer: ({ leader }) => getAgents(leader.cluster) },
-  GET_FRAMEWORKS: { answer: ({ leader }) => getFrameworks(leader.cluster) },
-  GET_EXECUTORS: { answer: ({ leader }) => getExecutors(leader.cluster) },
-  GET_TASKS: { answer: ({ leader }) => getTasks(leader.cluster) },
-  GET_ROLES: { answer: ({ leader }) => getRoles(leader.cluster) },
-  GET_OPERATIONS: { answer: () => ({}) },
-  GET_QUOTA: { answer: () => ({ status: {} }) },
-  GET_MAINTENANCE_STATUS: { answer: () => ({ status: {} }) },
-  GET_MAINTENANCE_SCHEDULE: { answer: () => ({ schedule: {} }) },
+  GET_STATE: { respond: ({ leader }) => getState(leader.cluster) },
+  GET_AGENTS: { respond: ({ leader }) => getAgents(leader.cluster) },
+  GET_FRAMEWORKS: { respond: ({ leader }) => getFrameworks(leader.cluster) },
+  GET_EXECUTORS: { respond: ({ leader }) => getExecutors(leader.cluster) },
+  GET_TASKS: { respond: ({ leader }) => getTasks(leader.cluster) },
+  GET_ROLES: { respond: ({ leader }) => getRoles(leader.cluster) },
+  GET_OPERATIONS: { respond: () => ({}) },
+  GET_QUOTA: { respond: () => ({ status: {} }) },
+  GET_MAINTENANCE_STATUS: { respond: () => ({ status: {} }) },
+  GET_MAINTENANCE_SCHEDULE: { respond: () => ({ schedule: {} }) },
   GET_WEIGHTS: {
-    answer: ({ leader }) => {
+    respond: ({ leader }) => {
       const weights = [...leader.cluster.settings.weights].map(([role, weight]) => ({ role, weight }));
       return weights.length > 0 ? { weight_infos: weights } : undefined;
     },
   },
   LIST_FILES: {
     needsPayload: true,
-    answer: ({ server, call }) => {
+    respond: ({ server, call }) => {
       findFile(server, call.list_files!.path);
       throw new HttpError(400, 'Not a directory');
     },
   },
   READ_FILE: {
     needsPayload: true,
-    answer: async ({ server, call }) => {
+    respond: async ({ server, call }) => {
       const { path, offset, length } = call.read_file!;
-      const piece = await readPiece(findFile(server, path), offset, length);
-      return { size: piece.size, data: piece.data.toString('base64') };
+      const chunk = await readFileChunk(findFile(server, path), offset, length);
+      return { size: chunk.size, data: chunk.data.toString('base64') };
     },
   },
 };
 
 /** The calls that change the cluster. The route has checked their payload, and responds with an empty 200. */
-const actions: Readonly<Partial<Record<Type, (leader: Leader, call: MasterCall) => void>>> = {
+const actions: Readonly<Partial<Record<Type, (leader: LeadingMaster, call: MasterCall) => void>>> = {
   TEARDOWN(leader, { teardown }) {
     const framework = leader.cluster.frameworks.get(teardown!.framework_id.value);
     if (!framework) throw new HttpError(400, 'No framework found with specified ID');
-    act(leader, (cluster) => removeFramework(cluster, framework));
+    applyInput(leader, (cluster) => removeFramework(cluster, framework));
   },
   MARK_AGENT_GONE(leader, { mark_agent_gone }) {
     const id = mark_agent_gone!.agent_id.value;
-    const { agents, goneAgents, unreachableAgents, awaitedAgents } = leader.cluster;
+    const { agents, goneAgents, unreachableAgents, recoveredAgents } = leader.cluster;
     if (goneAgents.has(id)) return;
-    if (!agents.has(id) && !unreachableAgents.has(id) && !awaitedAgents.has(id))
+    if (!agents.has(id) && !unreachableAgents.has(id) && !recoveredAgents.has(id))
       throw new HttpError(404, 'Agent not found');
-    act(leader, (cluster) => markGone(cluster, id));
+    applyInput(leader, (cluster) => markGone(cluster, id));
   },
   DEACTIVATE_AGENT: (leader, call) => deactivate(leader, call.deactivate_agent!.agent_id, true),
   REACTIVATE_AGENT: (leader, call) => deactivate(leader, call.reactivate_agent!.agent_id, false),
@@ -97,17 +108,17 @@ const actions: Readonly<Partial<Record<Type, (leader: Leader, call: MasterCall) 
 /** The operator API, POST /api/v1. Source: Master::Http::api of Apache Mesos, and recorded responses. */
 export function operatorRoute(server: MasterServer): Route {
   return masterRoute('/api/v1', async (request, response) => {
-    leading(server, request);
+    requireLeader(server, request);
     requireMethod(request, 'POST');
     const call = await readCall<MasterCall>(request, 'master.Call');
     const { type } = call;
-    if (type === undefined || type === 'UNKNOWN') throw invalid('type');
+    if (type === undefined || type === 'UNKNOWN') throw missingFieldError('type');
     const payload = type.toLowerCase() as Payload;
     const action = actions[type];
     const handler = handlers[type];
-    if ((action || handler?.needsPayload) && !call[payload]) throw invalid(payload);
-    const encoding = acceptedEncoding(request, type === 'SUBSCRIBE' ? 'master.Event' : 'master.Response');
-    const leader = leading(server, request);
+    if ((action || handler?.needsPayload) && !call[payload]) throw missingFieldError(payload);
+    const encoding = negotiateEncoding(request, type === 'SUBSCRIBE' ? 'master.Event' : 'master.Response');
+    const leader = requireLeader(server, request);
     if (type === 'SUBSCRIBE') {
       subscribeOperator(leader, response, encoding);
       return handled;
@@ -118,17 +129,17 @@ export function operatorRoute(server: MasterServer): Route {
       return { status: 200 };
     }
     if (!handler) throw new HttpError(501, `${type} is not supported by this master`);
-    const content = await handler.answer({ server, leader, call });
-    return encodedAnswer(encoding, content === undefined ? { type } : { type, [payload]: content });
+    const content = await handler.respond({ server, leader, call });
+    return buildEncodedResponse(encoding, content === undefined ? { type } : { type, [payload]: content });
   });
 }
 
-function invalid(missing: string): HttpError {
+function missingFieldError(missing: string): HttpError {
   return new HttpError(400, `Failed to validate master::Call: Expecting '${missing}' to be present`);
 }
 
-function deactivate(leader: Leader, id: AgentID, deactivated: boolean): void {
+function deactivate(leader: LeadingMaster, id: AgentID, deactivated: boolean): void {
   const agent = leader.cluster.agents.get(id.value);
   if (!agent) throw new HttpError(404, 'Agent not found');
-  act(leader, (cluster) => setDeactivated(cluster, agent, deactivated));
+  applyInput(leader, (cluster) => setDeactivated(cluster, agent, deactivated));
 }

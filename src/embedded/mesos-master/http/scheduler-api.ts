@@ -1,13 +1,18 @@
-import { acceptedEncoding, encodedAnswer, readCall, requireMethod } from '../../../protocols/mesos/api-content.ts';
+import {
+  buildEncodedResponse,
+  negotiateEncoding,
+  readCall,
+  requireMethod,
+} from '../../../protocols/mesos/api-content.ts';
 import { openRecordStream } from '../../../protocols/mesos/record-stream.ts';
 import type { OperationStatus, SchedulerCall } from '../../../protocols/mesos/types.ts';
-import { uuidProblem } from '../../../protocols/mesos/uuid.ts';
-import { type HttpAnswer, HttpError, handled, type Route } from '../../../support/http-server.ts';
-import { frameworkCall } from '../core/calls.ts';
+import { validateStatusUuid } from '../../../protocols/mesos/uuid.ts';
+import { HttpError, type HttpResult, handled, type Route } from '../../../support/http/server.ts';
+import { handleFrameworkCall } from '../core/calls.ts';
 import { updateFramework } from '../core/frameworks.ts';
 import type { Framework } from '../core/model.ts';
-import { act, type Leader, subscribeFramework } from '../leader.ts';
-import { leading, type MasterServer, masterRoute } from './server.ts';
+import { applyInput, type LeadingMaster, subscribeFramework } from '../leader.ts';
+import { type MasterServer, masterRoute, requireLeader } from './server.ts';
 
 /** These calls need no payload. Every other call has one, in a field that is named like its type in lower case. */
 const withoutPayload: ReadonlySet<string> = new Set(['TEARDOWN', 'REVIVE', 'SUPPRESS']);
@@ -18,17 +23,17 @@ const withoutPayload: ReadonlySet<string> = new Set(['TEARDOWN', 'REVIVE', 'SUPP
  */
 export function schedulerRoute(server: MasterServer): Route {
   return masterRoute('/api/v1/scheduler', async (request, response) => {
-    leading(server, request);
+    requireLeader(server, request);
     requireMethod(request, 'POST');
     const call = await readCall<SchedulerCall>(request, 'scheduler.Call');
-    const problem = callProblem(call);
+    const problem = validateSchedulerCall(call);
     if (problem !== undefined) throw new HttpError(400, `Failed to validate scheduler::Call: ${problem}`);
-    const leader = leading(server, request);
+    const leader = requireLeader(server, request);
     const given = request.headers['mesos-stream-id'];
     const streamId = Array.isArray(given) ? given[0] : given;
 
     if (call.type === 'SUBSCRIBE') {
-      const encoding = acceptedEncoding(request, 'scheduler.Event');
+      const encoding = negotiateEncoding(request, 'scheduler.Event');
       if (streamId !== undefined)
         throw new HttpError(400, "Subscribe calls should not include the 'Mesos-Stream-Id' header");
       const { framework_info, suppressed_roles, offer_constraints } = call.subscribe!;
@@ -39,10 +44,10 @@ export function schedulerRoute(server: MasterServer): Route {
       );
       return handled;
     }
-    if (call.type !== 'RECONCILE_OPERATIONS') return answerCall(leader, call, streamId);
-    const encoding = acceptedEncoding(request, 'scheduler.Response');
-    subscribed(leader, call, streamId);
-    return encodedAnswer(encoding, {
+    if (call.type !== 'RECONCILE_OPERATIONS') return respondToCall(leader, call, streamId);
+    const encoding = negotiateEncoding(request, 'scheduler.Response');
+    requireSubscribedFramework(leader, call, streamId);
+    return buildEncodedResponse(encoding, {
       type: 'RECONCILE_OPERATIONS',
       reconcile_operations: { operation_statuses: unknownOperations(call) },
     });
@@ -50,7 +55,7 @@ export function schedulerRoute(server: MasterServer): Route {
 }
 
 /** Returns why a call is invalid, in the upstream master's words, or undefined if it is valid. */
-export function callProblem(call: SchedulerCall): string | undefined {
+export function validateSchedulerCall(call: SchedulerCall): string | undefined {
   if (call.type === undefined || call.type === 'UNKNOWN') return "Expecting 'type' to be present";
   const needed = withoutPayload.has(call.type) ? undefined : call.type.toLowerCase();
   if (call.type === 'SUBSCRIBE') {
@@ -62,14 +67,18 @@ export function callProblem(call: SchedulerCall): string | undefined {
   if (!call.framework_id) return "Expecting 'framework_id' to be present";
   if (needed !== undefined && (call as unknown as Record<string, unknown>)[needed] === undefined)
     return `Expecting '${needed}' to be present`;
-  if (call.type === 'ACKNOWLEDGE') return uuidProblem(call.acknowledge!.uuid);
+  if (call.type === 'ACKNOWLEDGE') return validateStatusUuid(call.acknowledge!.uuid);
   if (call.type === 'UPDATE_FRAMEWORK' && call.framework_id.value !== call.update_framework!.framework_info.id?.value)
     return "'framework_id' differs from 'update_framework.framework_info.id'";
   return undefined;
 }
 
 /** The framework that the call's stream belongs to. @throws HttpError */
-function subscribed(leader: Leader, call: SchedulerCall, streamId: string | undefined): Framework {
+function requireSubscribedFramework(
+  leader: LeadingMaster,
+  call: SchedulerCall,
+  streamId: string | undefined,
+): Framework {
   const id = call.framework_id!.value;
   const framework = leader.cluster.frameworks.get(id);
   if (!framework) throw new HttpError(400, 'Framework cannot be found');
@@ -85,9 +94,9 @@ function subscribed(leader: Leader, call: SchedulerCall, streamId: string | unde
   return framework;
 }
 
-function answerCall(leader: Leader, call: SchedulerCall, streamId: string | undefined): HttpAnswer {
-  const framework = subscribed(leader, call, streamId);
-  const problem = takeCall(leader, framework, call);
+function respondToCall(leader: LeadingMaster, call: SchedulerCall, streamId: string | undefined): HttpResult {
+  const framework = requireSubscribedFramework(leader, call, streamId);
+  const problem = applySchedulerCall(leader, framework, call);
   if (problem !== undefined) throw new HttpError(400, problem);
   return { status: call.type === 'UPDATE_FRAMEWORK' ? 200 : 202 };
 }
@@ -96,14 +105,18 @@ function answerCall(leader: Leader, call: SchedulerCall, streamId: string | unde
  * Handles a call of a subscribed framework.
  * @returns the error message if an UPDATE_FRAMEWORK is invalid; other calls report their results as events
  */
-export function takeCall(leader: Leader, framework: Framework, call: SchedulerCall): string | undefined {
+export function applySchedulerCall(
+  leader: LeadingMaster,
+  framework: Framework,
+  call: SchedulerCall,
+): string | undefined {
   if (call.type !== 'UPDATE_FRAMEWORK') {
-    act(leader, (cluster) => frameworkCall(cluster, framework, call));
+    applyInput(leader, (cluster) => handleFrameworkCall(cluster, framework, call));
     return undefined;
   }
   const { framework_info: info, suppressed_roles: suppressedRoles = [], offer_constraints } = call.update_framework!;
   const subscription = { info, suppressedRoles, offerConstraints: offer_constraints };
-  return act(leader, (cluster) => updateFramework(cluster, framework, subscription));
+  return applyInput(leader, (cluster) => updateFramework(cluster, framework, subscription));
 }
 
 /**

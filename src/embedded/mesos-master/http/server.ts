@@ -1,19 +1,19 @@
 import type { MasterInfo } from '../../../protocols/mesos/types.ts';
-import type { AddressForClient } from '../../../protocols/published-addresses.ts';
-import type { HttpHandler, HttpRequest, Route } from '../../../support/http-server.ts';
-import { HttpError } from '../../../support/http-server.ts';
-import type { Leader } from '../leader.ts';
-import type { MasterFacts } from '../views/identity.ts';
+import type { AddressTranslator } from '../../../protocols/published-addresses.ts';
+import type { HttpHandler, HttpRequest, Route } from '../../../support/http/server.ts';
+import { HttpError } from '../../../support/http/server.ts';
+import type { LeadingMaster } from '../leader.ts';
+import type { MasterDetails } from '../views/master-details.ts';
 
 /** What the HTTP handlers need of the master. */
 export interface MasterServer {
   readonly info: MasterInfo;
-  readonly facts: () => MasterFacts;
+  readonly details: () => MasterDetails;
   /** The state of the leading master; undefined while this one doesn't lead. */
-  readonly leader: () => Leader | undefined;
+  readonly leader: () => LeadingMaster | undefined;
   /** The leading master, if known. */
   readonly leaderInfo: () => MasterInfo | undefined;
-  readonly addressForClient: AddressForClient;
+  readonly addressForClient: AddressTranslator;
   /** Seconds since 1970. */
   readonly now: () => number;
   /** The file for `/master/log`. */
@@ -29,15 +29,15 @@ export function masterRoute(path: string, handler: HttpHandler): Route {
  * Returns this master's state as the leader. Handlers call it again after an `await`, since the leadership may be lost.
  * @throws HttpError 307 to the leading master, or 503 if none is ready
  */
-export function leading(server: MasterServer, request: HttpRequest): Leader {
+export function requireLeader(server: MasterServer, request: HttpRequest): LeadingMaster {
   const leader = server.leader();
   if (leader) return leader;
   if (server.leaderInfo()?.id === server.info.id) throw new HttpError(503, 'Master has not finished recovery');
-  throw toLeader(server, request);
+  throw redirectToLeader(server, request);
 }
 
 /** Redirects (307) to the same path on the leading master. As upstream, the URL is protocol-relative. */
-function toLeader(server: MasterServer, request: HttpRequest): HttpError {
+function redirectToLeader(server: MasterServer, request: HttpRequest): HttpError {
   const base = leaderBase(server, request);
   const path = request.url.startsWith('/master/') ? request.url : `/master${request.url}`;
   return new HttpError(307, '', { Location: `${base}${path}` });

@@ -1,12 +1,12 @@
 import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Build, thisBuild } from '../../../support/build.ts';
-import type { Clock } from '../../../support/clock.ts';
-import { coalesce } from '../../../support/coalesce.ts';
+import { coalesce } from '../../../support/async/coalesce.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { readTextIfExists, writeFileAtomic } from '../../../support/files.ts';
-import type { Logger } from '../../../support/logger.ts';
-import type { AwaitedAgent } from '../core/model.ts';
+import { readTextIfExists, writeFileAtomic } from '../../../support/files/file-io.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import { type Build, thisBuild } from '../../../support/package/build-info.ts';
+import type { Clock } from '../../../support/time/clock.ts';
+import type { RecoveredAgent } from '../core/model.ts';
 import { type AgentRecord, type AgentRecords, isAgentId, isRegistration, type Registry } from './records.ts';
 
 /** The content of `registry.json`, as all versions write it. */
@@ -18,7 +18,7 @@ export interface RegistryState {
    * and its number of writes.
    */
   revision: { elected: number; count: number };
-  agents: AwaitedAgent[];
+  agents: RecoveredAgent[];
   /** Agent id → seconds since 1970. */
   unreachable: Record<string, number>;
   gone: Record<string, number>;
@@ -35,7 +35,7 @@ export function registryFile(workDir: string): string {
  */
 export async function openFileRegistry(workDir: string | undefined, clock: Clock, log: Logger): Promise<Registry> {
   const state = workDir === undefined ? undefined : await readRegistryFile(workDir, log);
-  const records = new Map(state && toRecords(state));
+  const records = new Map(state && toAgentRecords(state));
   let failure: unknown;
   let storing = Promise.resolve();
   const write = coalesce(async () => {
@@ -68,7 +68,7 @@ export async function openFileRegistry(workDir: string | undefined, clock: Clock
 export async function readRegistryFile(workDir: string, log: Logger): Promise<RegistryState | undefined> {
   const file = registryFile(workDir);
   const text = await readTextIfExists(file);
-  const state = text === undefined ? undefined : parseState(text);
+  const state = text === undefined ? undefined : parseRegistryState(text);
   if (text === undefined || state) return state;
   // Move the file aside, or the next change would overwrite it.
   const kept = `${file}.unreadable`;
@@ -82,7 +82,7 @@ export async function readRegistryFile(workDir: string, log: Logger): Promise<Re
 }
 
 /** Parses a registry; undefined if it is invalid. */
-export function parseState(text: string): RegistryState | undefined {
+export function parseRegistryState(text: string): RegistryState | undefined {
   try {
     const state = JSON.parse(text) as Partial<RegistryState> | null;
     const { revision, agents, unreachable, gone, deactivated } = state ?? {};
@@ -109,7 +109,7 @@ function isTimes(value: unknown): boolean {
   );
 }
 
-export function toRecords({ agents, unreachable, gone, deactivated }: RegistryState): AgentRecords {
+export function toAgentRecords({ agents, unreachable, gone, deactivated }: RegistryState): AgentRecords {
   const records = new Map<string, AgentRecord>();
   const add = (id: string, more: AgentRecord) => records.set(id, { ...records.get(id), ...more });
   for (const { id, ...registered } of agents) add(id, { registered });

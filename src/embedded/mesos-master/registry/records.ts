@@ -1,5 +1,5 @@
 import type { AgentInfo } from '../../../protocols/mesos/types.ts';
-import type { AwaitedAgent, Cluster } from '../core/model.ts';
+import type { MesosCluster, RecoveredAgent } from '../core/model.ts';
 
 /**
  * What the registry stores about one agent, for the next leader. Tasks and frameworks are never stored. These property
@@ -7,7 +7,7 @@ import type { AwaitedAgent, Cluster } from '../core/model.ts';
  */
 export interface AgentRecord {
   /** Undefined while the agent isn't registered. */
-  registered?: Omit<AwaitedAgent, 'id'> | undefined;
+  registered?: Omit<RecoveredAgent, 'id'> | undefined;
   /** When the agent was marked as unreachable, or below as gone, in seconds since 1970. */
   unreachable?: number | undefined;
   gone?: number | undefined;
@@ -42,10 +42,10 @@ export function isAgentId(id: unknown): boolean {
 }
 
 /** @returns undefined if the registry needs no record of this agent */
-export function recordOf(cluster: Cluster, id: string): AgentRecord | undefined {
-  const agent = cluster.agents.get(id) ?? cluster.awaitedAgents.get(id);
+export function buildAgentRecord(cluster: MesosCluster, id: string): AgentRecord | undefined {
+  const agent = cluster.agents.get(id) ?? cluster.recoveredAgents.get(id);
   const record: AgentRecord = {
-    registered: agent && describe(agent),
+    registered: agent && pickRegistration(agent),
     unreachable: cluster.unreachableAgents.get(id),
     gone: cluster.goneAgents.get(id),
     deactivated: cluster.deactivatedAgents.has(id) || undefined,
@@ -53,14 +53,14 @@ export function recordOf(cluster: Cluster, id: string): AgentRecord | undefined 
   return Object.values(record).some((value) => value !== undefined) ? record : undefined;
 }
 
-function describe({ info, pid, version, capabilities, registeredTime }: Omit<AwaitedAgent, 'id'>) {
+function pickRegistration({ info, pid, version, capabilities, registeredTime }: Omit<RecoveredAgent, 'id'>) {
   return { info, pid, version, capabilities, registeredTime };
 }
 
 /** Adds what the last leader knew to a new leader's cluster. */
-export function restore(cluster: Cluster, records: AgentRecords): void {
+export function restoreAgentRecords(cluster: MesosCluster, records: AgentRecords): void {
   for (const [id, { registered, unreachable, gone, deactivated }] of records) {
-    if (registered) cluster.awaitedAgents.set(id, { id, ...registered });
+    if (registered) cluster.recoveredAgents.set(id, { id, ...registered });
     if (unreachable !== undefined) cluster.unreachableAgents.set(id, unreachable);
     if (gone !== undefined) cluster.goneAgents.set(id, gone);
     if (deactivated) cluster.deactivatedAgents.add(id);
@@ -78,7 +78,7 @@ export function isAgentRecord(json: unknown): json is AgentRecord {
 }
 
 export function isRegistration(json: unknown): boolean {
-  const { info, pid, version, capabilities, registeredTime } = (json ?? {}) as Partial<AwaitedAgent>;
+  const { info, pid, version, capabilities, registeredTime } = (json ?? {}) as Partial<RecoveredAgent>;
   return (
     [pid, version].every((text) => typeof text === 'string') &&
     Number.isFinite(registeredTime) &&

@@ -5,11 +5,11 @@ import {
   createStateReader,
   createWriterClient,
   parseDocument,
-  takeOver,
+  takeOverState,
 } from '../../../protocols/zookeeper/state/access.ts';
 import { createStateWriter } from '../../../protocols/zookeeper/state/writer.ts';
-import { describeBuild, thisBuild } from '../../../support/build.ts';
-import type { Logger } from '../../../support/logger.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import { describeBuild, thisBuild } from '../../../support/package/build-info.ts';
 import { type AgentRecords, isAgentRecord, type Registry } from './records.ts';
 
 /**
@@ -20,7 +20,7 @@ import { type AgentRecords, isAgentRecord, type Registry } from './records.ts';
  *   since           the build that imported the registry files of earlier releases; absent until then
  */
 const folder = 'agents';
-const since = 'since';
+const migrationMarkerPath = 'since';
 
 /** ZooKeeper's own limit is 1 MiB. */
 const maxNodeSize = 1_000_000;
@@ -33,7 +33,7 @@ export interface SharedRegistryOptions {
   acl: readonly Acl[];
   masterId: string;
   /** Reads the registry files of earlier releases. It is only called until they have been imported. */
-  earlier: () => Promise<AgentRecords>;
+  readLegacyRecords: () => Promise<AgentRecords>;
   log: Logger;
   /** Called when another master has taken over, or the session has expired. */
   onLost: (reason: string) => void;
@@ -47,9 +47,11 @@ export async function openSharedRegistry(options: SharedRegistryOptions): Promis
   const { client, acl, log, onLost } = options;
   const base = childPath(options.path, 'registry');
   const writerId = `${options.masterId} ${describeBuild(thisBuild())}`;
-  const { version, isNew } = await takeOver(client, { base, folders: [folder], writerId, acl });
+  const { version, isNew } = await takeOverState(client, { base, folders: [folder], writerId, acl });
   const reader = createStateReader(client, base);
-  const [ids, begun] = isNew ? [[]] : await Promise.all([reader.children(folder), reader.data(since)]);
+  const [ids, migrationMarker] = isNew
+    ? [[]]
+    : await Promise.all([reader.children(folder), reader.data(migrationMarkerPath)]);
   const records = new Map(
     await Promise.all(
       ids.map(async (id) => {
@@ -67,7 +69,11 @@ export async function openSharedRegistry(options: SharedRegistryOptions): Promis
     client: createWriterClient(client, acl),
     base,
     writerId,
-    existing: new Set([folder, ...ids.map((id) => `${folder}/${id}`), ...(begun ? [since] : [])]),
+    existing: new Set([
+      folder,
+      ...ids.map((id) => `${folder}/${id}`),
+      ...(migrationMarker ? [migrationMarkerPath] : []),
+    ]),
     writerVersion: version,
     maxNodeSize,
     compressFrom,
@@ -76,12 +82,12 @@ export async function openSharedRegistry(options: SharedRegistryOptions): Promis
   });
   const save: Registry['save'] = (id, record) =>
     record ? writer.put(`${folder}/${id}`, record) : writer.remove(`${folder}/${id}`);
-  if (!begun) {
-    for (const [id, record] of await options.earlier()) {
+  if (!migrationMarker) {
+    for (const [id, record] of await options.readLegacyRecords()) {
       records.set(id, record);
       save(id, record);
     }
-    writer.put(since, thisBuild());
+    writer.put(migrationMarkerPath, thisBuild());
   }
   return { records, save, stored: () => writer.flushed(), close: async () => writer.close() };
 }

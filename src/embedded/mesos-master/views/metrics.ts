@@ -1,9 +1,9 @@
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
 import { scalarOf } from '../../../protocols/mesos/resources.ts';
 import type { TaskState } from '../../../protocols/mesos/types.ts';
-import { offeredOf } from '../core/allocator.ts';
-import type { Cluster } from '../core/model.ts';
-import type { MasterFacts } from './identity.ts';
+import { offeredResourcesOf } from '../core/allocator.ts';
+import type { MesosCluster } from '../core/model.ts';
+import type { MasterDetails } from './master-details.ts';
 
 /** Counters, shown as 0 until something is counted. */
 const counters = [
@@ -62,15 +62,15 @@ const activeStates: readonly TaskState[] = ['TASK_STAGING', 'TASK_STARTING', 'TA
 
 /** GET /metrics/snapshot, sorted by name. @param cluster undefined while this master doesn't lead */
 export function metricsView(
-  cluster: Cluster | undefined,
-  facts: MasterFacts,
+  cluster: MesosCluster | undefined,
+  details: MasterDetails,
   now: number,
   operatorStreams: number,
 ): Record<string, number> {
   const values: Record<string, number> = {
     ...systemMetrics(),
     'master/elected': cluster ? 1 : 0,
-    'master/uptime_secs': Math.max(0, now - facts.startTime),
+    'master/uptime_secs': Math.max(0, now - details.startTime),
     'master/event_queue_messages': 0,
     'master/event_queue_dispatches': 0,
     'master/event_queue_http_requests': 0,
@@ -100,7 +100,7 @@ function systemMetrics(): Record<string, number> {
   };
 }
 
-function agentMetrics(cluster: Cluster | undefined): Record<string, number> {
+function agentMetrics(cluster: MesosCluster | undefined): Record<string, number> {
   const agents = [...(cluster?.agents.values() ?? [])];
   return {
     'master/slaves_active': agents.filter((agent) => agent.active).length,
@@ -112,7 +112,7 @@ function agentMetrics(cluster: Cluster | undefined): Record<string, number> {
   };
 }
 
-function frameworkMetrics(cluster: Cluster | undefined): Record<string, number> {
+function frameworkMetrics(cluster: MesosCluster | undefined): Record<string, number> {
   const frameworks = [...(cluster?.frameworks.values() ?? [])];
   const metrics: Record<string, number> = {
     'master/frameworks_active': frameworks.filter((framework) => framework.active).length,
@@ -134,7 +134,7 @@ function taskGauge(state: TaskState): string {
   return `master/tasks_${state.slice('TASK_'.length).toLowerCase()}`;
 }
 
-function resourceMetrics(cluster: Cluster | undefined): Record<string, number> {
+function resourceMetrics(cluster: MesosCluster | undefined): Record<string, number> {
   const agents = [...(cluster?.agents.values() ?? [])];
   const metrics: Record<string, number> = {};
   for (const name of ['cpus', 'gpus', 'mem', 'disk']) {
@@ -144,7 +144,7 @@ function resourceMetrics(cluster: Cluster | undefined): Record<string, number> {
     for (const agent of agents) {
       total += scalarOf(agent.total, name);
       used += scalarOf(agent.used, name);
-      offered += scalarOf(offeredOf(agent), name);
+      offered += scalarOf(offeredResourcesOf(agent), name);
     }
     used = thousandths(used);
     metrics[`master/${name}_total`] = total;

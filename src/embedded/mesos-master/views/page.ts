@@ -1,31 +1,35 @@
 import { scalarOf } from '../../../protocols/mesos/resources.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
-import type { Cluster, Task } from '../core/model.ts';
-import type { MasterFacts } from './identity.ts';
+import type { MesosCluster, Task } from '../core/model.ts';
+import type { MasterDetails } from './master-details.ts';
 
-const shownTasks = 200;
+const maxListedTasks = 200;
 
 /**
  * The page at `/`: an overview with links to the JSON endpoints.
  * @param leader `//host:port`
  */
-export function overviewPage(cluster: Cluster | undefined, facts: MasterFacts, leader: string | undefined): string {
+export function overviewPage(
+  cluster: MesosCluster | undefined,
+  details: MasterDetails,
+  leader: string | undefined,
+): string {
   const body = cluster ? leaderBody(cluster) : followerBody(leader);
   return `<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><title>Mesos</title><meta http-equiv="refresh" content="5">
 <style>body{font:14px system-ui,sans-serif;margin:2em}table{border-collapse:collapse;margin-bottom:2em}
 th,td{text-align:left;padding:.25em 1em .25em 0;border-bottom:1px solid #ddd}</style></head>
-<body><h1>${html(facts.cluster ?? 'Mesos')}</h1><p>Mesos ${html(versionInfo.version)}</p>${body}
+<body><h1>${escapeHtml(details.cluster ?? 'Mesos')}</h1><p>Mesos ${escapeHtml(versionInfo.version)}</p>${body}
 <p><a href="/state">state</a> · <a href="/metrics/snapshot">metrics</a> · <a href="/flags">flags</a></p></body></html>
 `;
 }
 
 function followerBody(leader: string | undefined): string {
   if (!leader) return '<p>No master is elected.</p>';
-  return `<p>This master doesn't lead; <a href="${html(leader)}/">${html(leader.slice(2))}</a> does.</p>`;
+  return `<p>This master doesn't lead; <a href="${escapeHtml(leader)}/">${escapeHtml(leader.slice(2))}</a> does.</p>`;
 }
 
-function leaderBody(cluster: Cluster): string {
+function leaderBody(cluster: MesosCluster): string {
   const agents = [...cluster.agents.values()].map((agent) => [
     agent.id,
     agent.info.hostname,
@@ -43,7 +47,7 @@ function leaderBody(cluster: Cluster): string {
   const host = (task: Task) => cluster.agents.get(task.agentId)?.info.hostname ?? '';
   const tasks = [...cluster.frameworks.values()]
     .flatMap((framework) => [...framework.tasks.values()])
-    .slice(0, shownTasks)
+    .slice(0, maxListedTasks)
     .map((task) => [task.id, task.info.name, task.state.replace('TASK_', '').toLowerCase(), host(task)]);
   return [
     table('Agents', ['id', 'host', 'state', 'cpus', 'mem', 'tasks'], agents),
@@ -54,10 +58,10 @@ function leaderBody(cluster: Cluster): string {
 
 function table(title: string, heads: readonly string[], rows: readonly (readonly string[])[]): string {
   const row = (cells: readonly string[], tag: string) =>
-    `<tr>${cells.map((cell) => `<${tag}>${html(cell)}</${tag}>`).join('')}</tr>`;
-  return `<h2>${html(title)}</h2><table>${row(heads, 'th')}${rows.map((cells) => row(cells, 'td')).join('')}</table>`;
+    `<tr>${cells.map((cell) => `<${tag}>${escapeHtml(cell)}</${tag}>`).join('')}</tr>`;
+  return `<h2>${escapeHtml(title)}</h2><table>${row(heads, 'th')}${rows.map((cells) => row(cells, 'td')).join('')}</table>`;
 }
 
-function html(text: string): string {
+function escapeHtml(text: string): string {
   return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }

@@ -9,9 +9,9 @@ import {
 } from '../../../protocols/mesos/resources.ts';
 import type { CommandInfo, MasterInfo, TaskStatus } from '../../../protocols/mesos/types.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
-import { offeredOf } from '../core/allocator.ts';
-import type { Agent, AwaitedAgent, Cluster, Executor, Framework, Offer, Task } from '../core/model.ts';
-import type { MasterFacts } from './identity.ts';
+import { offeredResourcesOf } from '../core/allocator.ts';
+import type { Agent, Executor, Framework, MesosCluster, Offer, RecoveredAgent, Task } from '../core/model.ts';
+import type { MasterDetails } from './master-details.ts';
 
 /**
  * The JSON of the master's own endpoints (not of the v1 API). Times are seconds since 1970.
@@ -19,13 +19,13 @@ import type { MasterFacts } from './identity.ts';
  */
 
 /** GET /state. */
-export function stateView(cluster: Cluster, facts: MasterFacts) {
+export function stateView(cluster: MesosCluster, details: MasterDetails) {
   const { master } = cluster;
   const agents = [...cluster.agents.values()];
   return {
     ...versionInfo,
-    start_time: facts.startTime,
-    ...(facts.electedTime === undefined ? {} : { elected_time: facts.electedTime }),
+    start_time: details.startTime,
+    ...(details.electedTime === undefined ? {} : { elected_time: details.electedTime }),
     id: master.id,
     pid: master.pid,
     hostname: master.hostname,
@@ -36,11 +36,11 @@ export function stateView(cluster: Cluster, facts: MasterFacts) {
     ...(master.domain ? { domain: master.domain } : {}),
     leader: master.pid,
     leader_info: leaderInfo(master),
-    ...(facts.cluster === undefined ? {} : { cluster: facts.cluster }),
-    ...(facts.logDir === undefined ? {} : { log_dir: facts.logDir }),
-    flags: facts.flags,
+    ...(details.cluster === undefined ? {} : { cluster: details.cluster }),
+    ...(details.logDir === undefined ? {} : { log_dir: details.logDir }),
+    flags: details.flags,
     slaves: agents.map(agentView),
-    recovered_slaves: [...cluster.awaitedAgents.values()].map(awaitedAgentView),
+    recovered_slaves: [...cluster.recoveredAgents.values()].map(recoveredAgentView),
     frameworks: [...cluster.frameworks.values()].map((framework) => frameworkView(cluster, framework)),
     completed_frameworks: [...cluster.completedFrameworks.values()].map((framework) =>
       frameworkView(cluster, framework),
@@ -72,7 +72,7 @@ export function agentView(agent: Agent) {
     ...(agent.reregisteredTime === undefined ? {} : { reregistered_time: agent.reregisteredTime }),
     resources: resourcesToState(agent.total),
     used_resources: resourcesToState(agent.used),
-    offered_resources: resourcesToState(offeredOf(agent)),
+    offered_resources: resourcesToState(offeredResourcesOf(agent)),
     reserved_resources: reservedToState(agent.total),
     unreserved_resources: resourcesToState(unreservedOf(agent.total)),
     active: agent.active,
@@ -82,7 +82,7 @@ export function agentView(agent: Agent) {
   };
 }
 
-function awaitedAgentView(agent: AwaitedAgent) {
+function recoveredAgentView(agent: RecoveredAgent) {
   return {
     id: agent.id,
     hostname: agent.info.hostname,
@@ -93,11 +93,11 @@ function awaitedAgentView(agent: AwaitedAgent) {
 }
 
 /** GET /slaves. @param agentId only this one */
-export function slavesView(cluster: Cluster, agentId: string | undefined) {
-  const wanted = (id: string) => agentId === undefined || agentId === id;
+export function slavesView(cluster: MesosCluster, agentId: string | undefined) {
+  const isSelected = (id: string) => agentId === undefined || agentId === id;
   return {
-    slaves: [...cluster.agents.values()].filter(({ id }) => wanted(id)).map(fullAgentView),
-    recovered_slaves: [...cluster.awaitedAgents.values()].filter(({ id }) => wanted(id)).map(awaitedAgentView),
+    slaves: [...cluster.agents.values()].filter(({ id }) => isSelected(id)).map(fullAgentView),
+    recovered_slaves: [...cluster.recoveredAgents.values()].filter(({ id }) => isSelected(id)).map(recoveredAgentView),
   };
 }
 
@@ -109,17 +109,17 @@ function fullAgentView(agent: Agent) {
     reserved_resources_full: reserved,
     unreserved_resources_full: toEndpointForm(unreservedOf(agent.total)),
     used_resources_full: toEndpointForm(agent.used),
-    offered_resources_full: toEndpointForm(offeredOf(agent)),
+    offered_resources_full: toEndpointForm(offeredResourcesOf(agent)),
   };
 }
 
 /** GET /frameworks. @param frameworkId only this one */
-export function frameworksView(cluster: Cluster, frameworkId: string | undefined) {
-  const wanted = ({ id }: Framework) => frameworkId === undefined || frameworkId === id;
+export function frameworksView(cluster: MesosCluster, frameworkId: string | undefined) {
+  const isSelected = ({ id }: Framework) => frameworkId === undefined || frameworkId === id;
   const view = (framework: Framework) => frameworkView(cluster, framework);
   return {
-    frameworks: [...cluster.frameworks.values()].filter(wanted).map(view),
-    completed_frameworks: [...cluster.completedFrameworks.values()].filter(wanted).map(view),
+    frameworks: [...cluster.frameworks.values()].filter(isSelected).map(view),
+    completed_frameworks: [...cluster.completedFrameworks.values()].filter(isSelected).map(view),
     unregistered_frameworks: [],
   };
 }
@@ -131,7 +131,7 @@ export function frameworkSummary(framework: Framework) {
     id: framework.id,
     name: info.name,
     used_resources: resourcesToState(framework.used),
-    offered_resources: resourcesToState(offeredOf(framework)),
+    offered_resources: resourcesToState(offeredResourcesOf(framework)),
     capabilities: [...framework.capabilities],
     hostname: info.hostname ?? '',
     webui_url: info.webui_url ?? '',
@@ -141,7 +141,7 @@ export function frameworkSummary(framework: Framework) {
   };
 }
 
-function frameworkView(cluster: Cluster, framework: Framework) {
+function frameworkView(cluster: MesosCluster, framework: Framework) {
   const { info } = framework;
   const executors = [...cluster.agents.values()].flatMap((agent) =>
     [...agent.executors.values()].filter((executor) => executor.frameworkId === framework.id),
@@ -158,7 +158,7 @@ function frameworkView(cluster: Cluster, framework: Framework) {
     registered_time: framework.registeredTime,
     unregistered_time: framework.unregisteredTime,
     ...(info.principal === undefined ? {} : { principal: info.principal }),
-    resources: resourcesToState(addResources(framework.used, offeredOf(framework))),
+    resources: resourcesToState(addResources(framework.used, offeredResourcesOf(framework))),
     ...(framework.reregisteredTime === framework.registeredTime
       ? {}
       : { reregistered_time: framework.reregisteredTime }),
@@ -259,7 +259,7 @@ export interface TaskQuery {
 }
 
 /** GET /tasks: the tasks of running and completed frameworks, by the time of their first status. */
-export function tasksView(cluster: Cluster, query: TaskQuery) {
+export function tasksView(cluster: MesosCluster, query: TaskQuery) {
   const tasks: Task[] = [];
   for (const framework of [...cluster.frameworks.values(), ...cluster.completedFrameworks.values()]) {
     if (query.frameworkId !== undefined && query.frameworkId !== framework.id) continue;

@@ -1,8 +1,8 @@
 import { countRanges } from '../../../protocols/mesos/ranges.ts';
 import { addResources, isReserved, reservationsByRole } from '../../../protocols/mesos/resources.ts';
 import type { Resource, TaskState } from '../../../protocols/mesos/types.ts';
-import type { Cluster } from '../core/model.ts';
-import type { MasterFacts } from './identity.ts';
+import type { MesosCluster } from '../core/model.ts';
+import type { MasterDetails } from './master-details.ts';
 import { agentView, frameworkSummary } from './state.ts';
 
 const countedStates = [
@@ -27,7 +27,7 @@ function noCounts(): Counts {
 }
 
 /** GET /state-summary: agents and frameworks with the number of tasks in each state. */
-export function summaryView(cluster: Cluster, facts: MasterFacts) {
+export function summaryView(cluster: MesosCluster, details: MasterDetails) {
   const byAgent = new Map<string, { counts: Counts; frameworks: Set<string> }>();
   const byFramework = new Map<string, { counts: Counts; agents: Set<string> }>();
   for (const id of cluster.agents.keys()) byAgent.set(id, { counts: noCounts(), frameworks: new Set() });
@@ -48,7 +48,7 @@ export function summaryView(cluster: Cluster, facts: MasterFacts) {
   }
   return {
     hostname: cluster.master.hostname,
-    ...(facts.cluster === undefined ? {} : { cluster: facts.cluster }),
+    ...(details.cluster === undefined ? {} : { cluster: details.cluster }),
     slaves: [...cluster.agents.values()].map((agent) => {
       const { counts, frameworks } = byAgent.get(agent.id)!;
       return { ...agentView(agent), ...counts, framework_ids: [...frameworks] };
@@ -61,9 +61,9 @@ export function summaryView(cluster: Cluster, facts: MasterFacts) {
 }
 
 /** GET /roles: every role that a framework has or that resources are reserved for. */
-export function rolesView(cluster: Cluster) {
+export function rolesView(cluster: MesosCluster) {
   return {
-    roles: roleFacts(cluster).map((role) => ({
+    roles: collectRoleUsage(cluster).map((role) => ({
       name: role.name,
       weight: role.weight,
       quota: {
@@ -86,7 +86,7 @@ export function rolesView(cluster: Cluster) {
   };
 }
 
-export interface RoleFacts {
+export interface RoleUsage {
   name: string;
   weight: number;
   allocated: Resource[];
@@ -96,34 +96,34 @@ export interface RoleFacts {
 }
 
 /** Collects the resources and frameworks of every known role, sorted by the role's name. */
-export function roleFacts(cluster: Cluster): RoleFacts[] {
-  const roles = new Map<string, RoleFacts>();
+export function collectRoleUsage(cluster: MesosCluster): RoleUsage[] {
+  const roles = new Map<string, RoleUsage>();
   const role = (name: string) => {
-    let facts = roles.get(name);
-    if (!facts) {
+    let usage = roles.get(name);
+    if (!usage) {
       const weight = cluster.settings.weights.get(name) ?? 1;
-      facts = { name, weight, allocated: [], offered: [], reserved: [], frameworks: [] };
-      roles.set(name, facts);
+      usage = { name, weight, allocated: [], offered: [], reserved: [], frameworks: [] };
+      roles.set(name, usage);
     }
-    return facts;
+    return usage;
   };
   for (const name of cluster.settings.roles ?? []) role(name);
   for (const name of cluster.settings.weights.keys()) role(name);
   for (const framework of cluster.frameworks.values()) {
     for (const name of framework.roles) role(name).frameworks.push(framework.id);
     for (const resource of framework.used) {
-      const facts = role(resource.allocation_info?.role ?? '*');
-      facts.allocated = addResources(facts.allocated, [resource]);
+      const usage = role(resource.allocation_info?.role ?? '*');
+      usage.allocated = addResources(usage.allocated, [resource]);
     }
     for (const offer of framework.offers.values()) {
-      const facts = role(offer.role);
-      facts.offered = addResources(facts.offered, offer.resources);
+      const usage = role(offer.role);
+      usage.offered = addResources(usage.offered, offer.resources);
     }
   }
   for (const agent of cluster.agents.values())
     for (const [name, resources] of reservationsByRole(agent.total)) {
-      const facts = role(name);
-      facts.reserved = addResources(facts.reserved, resources);
+      const usage = role(name);
+      usage.reserved = addResources(usage.reserved, resources);
     }
   return [...roles.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }

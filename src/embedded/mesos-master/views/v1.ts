@@ -1,8 +1,8 @@
 import { toEndpointForm } from '../../../protocols/mesos/resources.ts';
-import { offeredOf } from '../core/allocator.ts';
-import type { Agent, Cluster, ClusterEvent, Framework, Task } from '../core/model.ts';
-import { offerMessage } from '../core/offers.ts';
-import { quantities, roleFacts } from './summary.ts';
+import { offeredResourcesOf } from '../core/allocator.ts';
+import type { Agent, ClusterEvent, Framework, MesosCluster, Task } from '../core/model.ts';
+import { toOfferMessage } from '../core/offers.ts';
+import { collectRoleUsage, quantities } from './summary.ts';
 
 /**
  * The messages of the v1 operator API in their JSON form.
@@ -38,7 +38,7 @@ function v1Task(task: Task) {
 
 /** The `Agent` message of GET_AGENTS. */
 function v1Agent(agent: Agent) {
-  const offered = offeredOf(agent);
+  const offered = offeredResourcesOf(agent);
   return {
     agent_info: { ...agent.info, checkpoint: true },
     active: agent.active,
@@ -66,9 +66,11 @@ function frameworkHead(framework: Framework) {
 }
 
 /** The `Framework` message of GET_FRAMEWORKS. */
-function v1Framework(cluster: Cluster, framework: Framework) {
-  const offered = offeredOf(framework);
-  const offers = [...framework.offers.values()].map((offer) => offerMessage(cluster, v1Reader(framework), offer));
+function v1Framework(cluster: MesosCluster, framework: Framework) {
+  const offered = offeredResourcesOf(framework);
+  const offers = [...framework.offers.values()].map((offer) =>
+    toOfferMessage(cluster, withFullCapabilities(framework), offer),
+  );
   return {
     ...frameworkHead(framework),
     ...(framework.unregisteredTime > 0 ? { unregistered_time: nanoseconds(framework.unregisteredTime) } : {}),
@@ -80,11 +82,11 @@ function v1Framework(cluster: Cluster, framework: Framework) {
 }
 
 /** Operators get offers in their full form, whatever the framework supports. */
-function v1Reader(framework: Framework): Framework {
+function withFullCapabilities(framework: Framework): Framework {
   return { ...framework, capabilities: new Set(['MULTI_ROLE', 'RESERVATION_REFINEMENT']) };
 }
 
-export function getTasks(cluster: Cluster) {
+export function getTasks(cluster: MesosCluster) {
   const frameworks = [...cluster.frameworks.values()];
   const completed = [...cluster.completedFrameworks.values()];
   return {
@@ -94,7 +96,7 @@ export function getTasks(cluster: Cluster) {
   };
 }
 
-export function getExecutors(cluster: Cluster) {
+export function getExecutors(cluster: MesosCluster) {
   return {
     executors: [...cluster.agents.values()].flatMap((agent) =>
       [...agent.executors.values()].map((executor) => ({
@@ -105,21 +107,21 @@ export function getExecutors(cluster: Cluster) {
   };
 }
 
-export function getFrameworks(cluster: Cluster) {
+export function getFrameworks(cluster: MesosCluster) {
   return {
     frameworks: [...cluster.frameworks.values()].map((framework) => v1Framework(cluster, framework)),
     completed_frameworks: [...cluster.completedFrameworks.values()].map((framework) => v1Framework(cluster, framework)),
   };
 }
 
-export function getAgents(cluster: Cluster) {
+export function getAgents(cluster: MesosCluster) {
   return {
     agents: [...cluster.agents.values()].map(v1Agent),
-    recovered_agents: [...cluster.awaitedAgents.values()].map((agent) => agent.info),
+    recovered_agents: [...cluster.recoveredAgents.values()].map((agent) => agent.info),
   };
 }
 
-export function getState(cluster: Cluster) {
+export function getState(cluster: MesosCluster) {
   return {
     get_tasks: getTasks(cluster),
     get_executors: getExecutors(cluster),
@@ -128,9 +130,9 @@ export function getState(cluster: Cluster) {
   };
 }
 
-export function getRoles(cluster: Cluster) {
+export function getRoles(cluster: MesosCluster) {
   return {
-    roles: roleFacts(cluster).map((role) => {
+    roles: collectRoleUsage(cluster).map((role) => {
       const resources = scalars([...role.allocated, ...role.offered]);
       return {
         name: role.name,
@@ -151,7 +153,7 @@ function scalars(resources: Parameters<typeof quantities>[0]) {
 }
 
 /** An event of the operator API's SUBSCRIBE stream. */
-export function operatorEvent(cluster: Cluster, event: ClusterEvent) {
+export function operatorEvent(cluster: MesosCluster, event: ClusterEvent) {
   switch (event.type) {
     case 'TASK_ADDED':
       return { type: event.type, task_added: { task: v1Task(event.task) } };

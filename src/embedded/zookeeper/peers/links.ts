@@ -12,11 +12,11 @@ import { randomBytes } from 'node:crypto';
 import { createServer, type Socket } from 'node:net';
 import { createFrameSplitter, FrameError } from '../../../protocols/zookeeper/framing.ts';
 import { JuteError, JuteReader } from '../../../protocols/zookeeper/jute.ts';
-import { computeBackoffDelay } from '../../../support/backoff.ts';
-import type { Cancel, Clock } from '../../../support/clock.ts';
+import { computeBackoffDelay } from '../../../support/async/backoff.ts';
 import { messageOf } from '../../../support/errors.ts';
-import type { Logger } from '../../../support/logger.ts';
-import type { Network } from '../../../support/network.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Network } from '../../../support/net/network.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
 import type { PeerConfig } from '../config.ts';
 import {
   decodePeerMessage,
@@ -47,7 +47,7 @@ export interface LinksOptions {
   onForeign: (peer: number, reason: string) => void;
 }
 
-export interface Links {
+export interface PeerLinks {
   /** Opens the quorum port. @throws system errors */
   listen(): Promise<void>;
   /** Starts connecting to the peers. */
@@ -78,17 +78,17 @@ interface Link {
   /** How often the peer was dialled since it last proved its identity. The retry delay grows with this number. */
   attempts: number;
   /** The reason that the peer last gave for rejecting the connection. */
-  refusal: string | undefined;
+  rejectionReason: string | undefined;
   retry: Cancel | undefined;
   lastSent: number;
-  lastHeard: number;
+  lastSeenAt: number;
   corked: boolean;
   connected: boolean;
 }
 
 const retryPolicy = { firstMs: 5, maxMs: 1000, factor: 1.5 };
 /** How long a connection may take to show that it is a peer's, in milliseconds. */
-const proofMs = 5000;
+const proofTimeoutMs = 5000;
 /** How many connections may claim to be the same peer's at a time. */
 const maxClaims = 16;
 
@@ -111,7 +111,7 @@ interface Caller {
   trusted: boolean;
 }
 
-export function createLinks(options: LinksOptions): Links {
+export function createPeerLinks(options: LinksOptions): PeerLinks {
   const { self, network, log, others } = options;
   const links = new Map(others.map((peer) => [peer.id, createLink(peer)]));
   const connections: Connections = { options, links, incoming: new Set(), closed: false };
@@ -134,7 +134,7 @@ export function createLinks(options: LinksOptions): Links {
       const now = options.now();
       for (const link of links.values()) {
         if (now - link.lastSent > options.pingMs) sendTo(link.peer.id, { kind: 'ping' });
-        if (link.connected && now - link.lastHeard > silenceMs) {
+        if (link.connected && now - link.lastSeenAt > silenceMs) {
           log.warn('a peer is silent, reconnecting', { peer: link.peer.id });
           link.accepted?.destroy();
           link.dialled?.destroy();
@@ -162,17 +162,17 @@ function createLink(peer: PeerConfig): Link {
     claims: new Map(),
     nonce: randomBytes(8).readBigInt64BE(),
     attempts: 0,
-    refusal: undefined,
+    rejectionReason: undefined,
     retry: undefined,
     lastSent: 0,
-    lastHeard: 0,
+    lastSeenAt: 0,
     corked: false,
     connected: false,
   };
 }
 
 /** Calls `onConnected` when both connections have opened, and `onDisconnected` when one of them has closed. */
-function update({ options, closed }: Connections, link: Link): void {
+function updateConnected({ options, closed }: Connections, link: Link): void {
   const connected = link.open && link.accepted !== undefined;
   if (connected === link.connected || closed) return;
   link.connected = connected;
@@ -195,25 +195,25 @@ function dial(connections: Connections, link: Link): void {
     link.open = true;
     const hello = { protocol: peerProtocol, from: self.id, to: peer.id, cluster: options.cluster(), nonce };
     socket.write(encodePeerMessage({ kind: 'hello', hello }));
-    echo(link, link.claims.values());
-    update(connections, link);
+    echoNonces(link, link.claims.values());
+    updateConnected(connections, link);
   });
   // The only message that a peer sends on this connection is a rejection.
-  const onAnswer = (message: PeerMessage) => {
+  const onResponse = (message: PeerMessage) => {
     if (message.kind !== 'refused') return;
-    if (message.reason !== link.refusal)
+    if (message.reason !== link.rejectionReason)
       log.warn('a peer refuses the connection', { peer: peer.id, reason: message.reason });
-    link.refusal = message.reason;
+    link.rejectionReason = message.reason;
     if (message.foreign) options.onForeign(peer.id, message.reason);
   };
-  receive(socket, log, onAnswer, () => maxUnprovenFrameBytes);
+  receive(socket, log, onResponse, () => maxUnprovenFrameBytes);
   socket.on('error', (error) => log.debug('connection to a peer', { peer: peer.id, error: messageOf(error) }));
   socket.once('close', () => {
     if (link.dialled !== socket) return;
     link.dialled = undefined;
     link.open = false;
     link.corked = false;
-    update(connections, link);
+    updateConnected(connections, link);
     if (connections.closed) return;
     const delay = computeBackoffDelay(retryPolicy, link.attempts++);
     link.retry = clock.after(delay, () => dial(connections, link));
@@ -260,7 +260,7 @@ function send(link: Link, message: PeerMessage, now: number): void {
  * Sends the peer the nonces of all connections that claim to be the peer's. The peer finds its own among them, and then
  * trusts this connection.
  */
-function echo(link: Link, nonces: Iterable<bigint>): void {
+function echoNonces(link: Link, nonces: Iterable<bigint>): void {
   if (!link.dialled || !link.open) return;
   for (const nonce of new Set(nonces)) link.dialled.write(encodePeerMessage({ kind: 'echo', nonce }));
 }
@@ -274,13 +274,13 @@ function accept(connections: Connections, socket: Socket): void {
   socket.setNoDelay(true);
   const caller: Caller = { socket, hello: undefined, link: undefined, trusted: false };
   // Connections that prove nothing in time are closed.
-  const cancelWait = clock.after(proofMs, () => {
+  const cancelWait = clock.after(proofTimeoutMs, () => {
     if (!caller.trusted) socket.destroy();
   });
   const onMessage = (message: PeerMessage) => {
     const { link, trusted } = caller;
     if (!trusted || !link) return onUnknownClient(connections, caller, message);
-    link.lastHeard = options.now();
+    link.lastSeenAt = options.now();
     if (message.kind !== 'ping') options.onMessage(link.peer.id, message);
   };
   receive(socket, log, onMessage, () => (caller.trusted ? maxPeerFrameBytes : maxUnprovenFrameBytes));
@@ -292,7 +292,7 @@ function accept(connections: Connections, socket: Socket): void {
     link?.claims.delete(socket);
     if (link?.accepted !== socket) return;
     link.accepted = undefined;
-    update(connections, link);
+    updateConnected(connections, link);
   });
 }
 
@@ -302,7 +302,7 @@ function onUnknownClient(connections: Connections, caller: Caller, message: Peer
   const { socket, hello, link } = caller;
   if (message.kind === 'hello' && !hello) {
     caller.hello = message.hello;
-    caller.link = claim(connections, socket, message.hello);
+    caller.link = registerClaim(connections, socket, message.hello);
     return;
   }
   if (message.kind !== 'echo' || !link || !hello) return void socket.destroy();
@@ -311,27 +311,27 @@ function onUnknownClient(connections: Connections, caller: Caller, message: Peer
   if (own !== '' && hello.cluster !== '' && own !== hello.cluster) {
     const reason = `the data of server ${link.peer.id} belongs to another ensemble (${hello.cluster}) than that of server ${options.self.id} (${own})`;
     options.onForeign(link.peer.id, reason);
-    refuse(socket, reason, true);
+    rejectConnection(socket, reason, true);
   } else {
     caller.trusted = true;
-    trust(connections, socket, link);
+    trustConnection(connections, socket, link);
   }
 }
 
-function refuse(socket: Socket, reason: string, foreign = false): void {
+function rejectConnection(socket: Socket, reason: string, foreign = false): void {
   socket.end(encodePeerMessage({ kind: 'refused', reason, foreign }));
   socket.destroySoon();
 }
 
 /** Validates a hello, and registers its connection as an unproven claim to be the peer's. */
-function claim(connections: Connections, socket: Socket, hello: Hello): Link | undefined {
+function registerClaim(connections: Connections, socket: Socket, hello: Hello): Link | undefined {
   const { options, links } = connections;
   const { protocol, from, to, nonce } = hello;
   const link = links.get(from);
   if (protocol !== peerProtocol)
-    refuse(socket, `protocol ${protocol} is not ${peerProtocol}: restart the older server`);
-  else if (to !== options.self.id) refuse(socket, `this is server ${options.self.id}, not ${to}`);
-  else if (!link) refuse(socket, `there is no server.${from} in this server's zoo.cfg`);
+    rejectConnection(socket, `protocol ${protocol} is not ${peerProtocol}: restart the older server`);
+  else if (to !== options.self.id) rejectConnection(socket, `this is server ${options.self.id}, not ${to}`);
+  else if (!link) rejectConnection(socket, `there is no server.${from} in this server's zoo.cfg`);
   else {
     for (const other of link.claims.keys()) {
       if (link.claims.size < maxClaims) break;
@@ -342,21 +342,21 @@ function claim(connections: Connections, socket: Socket, hello: Hello): Link | u
     link.claims.set(socket, nonce);
     // The peer may be up, so connect to it without waiting for the next attempt.
     if (!link.dialled) dial(connections, link);
-    echo(link, [nonce]);
+    echoNonces(link, [nonce]);
     return link;
   }
   return undefined;
 }
 
 /** Accepts the connection as the peer's, in place of an earlier one. */
-function trust(connections: Connections, socket: Socket, link: Link): void {
+function trustConnection(connections: Connections, socket: Socket, link: Link): void {
   const before = link.accepted;
   link.accepted = undefined;
   before?.destroy();
-  update(connections, link);
+  updateConnected(connections, link);
   link.accepted = socket;
   link.attempts = 0;
-  link.refusal = undefined;
-  link.lastHeard = connections.options.now();
-  update(connections, link);
+  link.rejectionReason = undefined;
+  link.lastSeenAt = connections.options.now();
+  updateConnected(connections, link);
 }

@@ -81,34 +81,34 @@ export function decodePeerMessage(r: JuteReader): PeerMessage {
 }
 
 /** Logs on disk have six bytes for a term and for an index; the limit leaves plenty of room for increasing them. */
-const largest = 2 ** 47;
+const maxTermOrIndex = 2 ** 47;
 
 /** A term or an index. */
-const number: Codec<number> = {
+const termOrIndex: Codec<number> = {
   read(r) {
-    const value = r.millis();
-    if (value < 0 || value > largest) throw new JuteError(`${value} is neither a term nor an index`);
+    const value = r.longAsNumber();
+    if (value < 0 || value > maxTermOrIndex) throw new JuteError(`${value} is neither a term nor an index`);
     return value;
   },
-  write: (w, v) => w.millis(v),
+  write: (w, v) => w.longAsNumber(v),
 };
 
-const candidacy = record({ term: number, lastIndex: number, lastTerm: number });
-const vote = record({ term: number, granted: bool });
+const candidacy = record({ term: termOrIndex, lastIndex: termOrIndex, lastTerm: termOrIndex });
+const vote = record({ term: termOrIndex, granted: bool });
 
 const appendReply: Bodies<RaftMessage, 'type'>['appendReply'] = {
   read(r) {
-    const term = number.read(r);
+    const term = termOrIndex.read(r);
     const ok = r.bool();
-    const first = number.read(r);
-    const second = number.read(r);
+    const first = termOrIndex.read(r);
+    const second = termOrIndex.read(r);
     return ok ? { term, ok, match: first } : { term, ok, rejected: first, hint: second };
   },
   write(w, m) {
-    w.millis(m.term);
+    w.longAsNumber(m.term);
     w.bool(m.ok);
-    w.millis(m.ok ? m.match : m.rejected);
-    w.millis(m.ok ? 0 : m.hint);
+    w.longAsNumber(m.ok ? m.match : m.rejected);
+    w.longAsNumber(m.ok ? 0 : m.hint);
   },
 };
 
@@ -119,17 +119,17 @@ const raftMessage = oneOf<RaftMessage, 'type'>('type', {
   vote: candidacy,
   voteReply: vote,
   append: record({
-    term: number,
-    prevIndex: number,
-    prevTerm: number,
-    commit: number,
-    entries: vector(record({ term: number, data: bytes })),
+    term: termOrIndex,
+    prevIndex: termOrIndex,
+    prevTerm: termOrIndex,
+    commit: termOrIndex,
+    entries: vector(record({ term: termOrIndex, data: bytes })),
   }),
   appendReply,
-  heartbeat: record({ term: number, commit: number, sent: number }),
-  heartbeatReply: record({ term: number, sent: number, last: number }),
-  snapshot: record({ term: number, index: number, lastTerm: number, data: bytes }),
-  resign: record({ term: number }),
+  heartbeat: record({ term: termOrIndex, commit: termOrIndex, sent: termOrIndex }),
+  heartbeatReply: record({ term: termOrIndex, sent: termOrIndex, last: termOrIndex }),
+  snapshot: record({ term: termOrIndex, index: termOrIndex, lastTerm: termOrIndex, data: bytes }),
+  resign: record({ term: termOrIndex }),
 });
 
 const currentHello = record({ from: int, to: int, cluster: string, nonce: long });

@@ -1,13 +1,13 @@
 /** Elections: a server first asks whether it would be elected, and only then becomes a candidate in a new term. */
-import { lead } from './leader.ts';
+import { becomeLeader } from './leader.ts';
 import type { MessageOf } from './messages.ts';
 import type { Raft } from './state.ts';
-import { become, enterTerm, followNobody, quickDeadline } from './transitions.ts';
+import { enterTerm, quickElectionDeadline, setRole, stepDown } from './transitions.ts';
 
 export function startPreVote(raft: Raft, now: number): void {
-  become(raft, 'preCandidate');
+  setRole(raft, 'preCandidate');
   raft.leader = undefined;
-  raft.electionDeadline = quickDeadline(raft, now) + raft.quickElectionMs[1];
+  raft.electionDeadline = quickElectionDeadline(raft, now) + raft.quickElectionMs[1];
   raft.attempts++;
   raft.votes.add(raft.id);
   if (raft.votes.size >= raft.majority) {
@@ -21,11 +21,11 @@ export function startPreVote(raft: Raft, now: number): void {
 
 function startVote(raft: Raft, now: number): void {
   enterTerm(raft, raft.term + 1);
-  become(raft, 'candidate');
+  setRole(raft, 'candidate');
   raft.votedFor = raft.id;
   raft.unsaved.state = true;
   // Every voter writes its vote to disk, which takes longer than a pre-vote.
-  raft.electionDeadline = quickDeadline(raft, now) + 4 * raft.quickElectionMs[1];
+  raft.electionDeadline = quickElectionDeadline(raft, now) + 4 * raft.quickElectionMs[1];
   const { lastIndex, lastTerm } = raft.log;
   for (const to of raft.others)
     raft.output.afterSave.push({ to, message: { type: 'vote', term: raft.term, lastIndex, lastTerm } });
@@ -33,7 +33,7 @@ function startVote(raft: Raft, now: number): void {
 
 export function onPreVoteReply(raft: Raft, from: number, m: MessageOf<'preVoteReply'>, now: number): void {
   if (!m.granted) {
-    if (m.term > raft.term) followNobody(raft, m.term, now);
+    if (m.term > raft.term) stepDown(raft, m.term, now);
   } else if (raft.role === 'preCandidate' && m.term === raft.term + 1) {
     raft.votes.add(from);
     if (raft.votes.size >= raft.majority) startVote(raft, now);
@@ -41,18 +41,18 @@ export function onPreVoteReply(raft: Raft, from: number, m: MessageOf<'preVoteRe
 }
 
 export function onVoteReply(raft: Raft, from: number, m: MessageOf<'voteReply'>, now: number): void {
-  if (m.term > raft.term) followNobody(raft, m.term, now);
+  if (m.term > raft.term) stepDown(raft, m.term, now);
   if (raft.role !== 'candidate' || m.term !== raft.term) return;
   if (m.granted) countVote(raft, from, now);
   else {
-    raft.refusals.add(from);
+    raft.deniedVotes.add(from);
     const voters = raft.others.length + 1;
-    if (voters - raft.refusals.size < raft.majority) followNobody(raft, raft.term, now);
+    if (voters - raft.deniedVotes.size < raft.majority) stepDown(raft, raft.term, now);
   }
 }
 
 /** A candidate's own vote counts once it is on disk. */
 export function countVote(raft: Raft, from: number, now: number): void {
   raft.votes.add(from);
-  if (raft.votes.size >= raft.majority) lead(raft, now);
+  if (raft.votes.size >= raft.majority) becomeLeader(raft, now);
 }

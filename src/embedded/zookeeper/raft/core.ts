@@ -7,12 +7,19 @@
  * check-quorum from Ongaro's dissertation, 2014.
  */
 import { countVote, onPreVoteReply, onVoteReply, startPreVote } from './candidate.ts';
-import { isLed, onAppend, onHeartbeat, onPreVote, onResign, onSnapshot, onVote } from './follower.ts';
-import { advanceCommit, beat, onAppendReply, onHeartbeatReply, replicate } from './leader.ts';
+import { hasLiveLeader, onAppend, onHeartbeat, onPreVote, onResign, onSnapshot, onVote } from './follower.ts';
+import { advanceCommit, onAppendReply, onHeartbeatReply, replicate, sendHeartbeats } from './leader.ts';
 import type { MessageOf, RaftMessage } from './messages.ts';
 import { probeAgain } from './progress.ts';
 import type { Raft, RaftOutput, Save } from './state.ts';
-import { become, canElect, loseLeader, patientDeadline, quickDeadline, reaches } from './transitions.ts';
+import {
+  canElect,
+  isAtLeastAsUpToDate,
+  loseLeader,
+  quickElectionDeadline,
+  setRole,
+  slowElectionDeadline,
+} from './transitions.ts';
 
 const handlers: {
   readonly [Type in RaftMessage['type']]: (raft: Raft, from: number, m: MessageOf<Type>, now: number) => void;
@@ -33,21 +40,21 @@ const handlers: {
 export function step(raft: Raft, from: number, message: RaftMessage, now: number): void {
   if (!raft.others.includes(from)) return;
   const follower = raft.followers.get(from);
-  if (follower) follower.heard = now;
+  if (follower) follower.lastSeenAt = now;
   handlers[message.type](raft, from, message as never, now);
 }
 
 /** Sends heartbeats or starts an election, if the deadline for that has passed. */
 export function tick(raft: Raft, now: number): void {
   if (now < nextDeadline(raft)) return;
-  if (raft.role === 'leader') beat(raft, now);
+  if (raft.role === 'leader') sendHeartbeats(raft, now);
   // The election timeout was extended since the leader's last message, so the deadline moves.
-  else if (isLed(raft, now)) raft.electionDeadline = raft.leaderHeard + raft.electionMs;
+  else if (hasLiveLeader(raft, now)) raft.electionDeadline = raft.leaderSeenAt + raft.electionMs;
   // The lost entries may be committed, so only others can lead.
-  else if (raft.lost) raft.electionDeadline = patientDeadline(raft, now);
+  else if (raft.lost) raft.electionDeadline = slowElectionDeadline(raft, now);
   else if (canElect(raft)) startPreVote(raft, now);
   else {
-    become(raft, 'follower');
+    setRole(raft, 'follower');
     loseLeader(raft, now);
   }
 }
@@ -65,11 +72,11 @@ export function peerConnected(raft: Raft, peer: number, now: number): void {
   const follower = raft.followers.get(peer);
   if (follower) {
     follower.disconnectedAt = undefined;
-    follower.heard = now;
+    follower.lastSeenAt = now;
     probeAgain(follower);
   } else if (!couldElect && canElect(raft) && raft.electionDeadline === Number.POSITIVE_INFINITY) {
     raft.attempts = 0;
-    raft.electionDeadline = quickDeadline(raft, now);
+    raft.electionDeadline = quickElectionDeadline(raft, now);
   }
 }
 
@@ -81,7 +88,7 @@ export function peerDisconnected(raft: Raft, peer: number, now: number): void {
     probeAgain(follower);
   } else if (peer === raft.leader) {
     raft.attempts = 0;
-    raft.electionDeadline = Math.min(raft.electionDeadline, quickDeadline(raft, now));
+    raft.electionDeadline = Math.min(raft.electionDeadline, quickElectionDeadline(raft, now));
   }
 }
 
@@ -89,20 +96,20 @@ export function peerDisconnected(raft: Raft, peer: number, now: number): void {
 export function noteSaved(raft: Raft, save: Save, now: number): void {
   // The saved entries may have been replaced in memory meanwhile; a later save covers that.
   if (raft.log.termAt(save.lastIndex) === save.lastTerm) raft.savedIndex = Math.max(raft.savedIndex, save.lastIndex);
-  if (raft.lost && reaches(save, raft.lost)) raft.lost = undefined;
+  if (raft.lost && isAtLeastAsUpToDate(save, raft.lost)) raft.lost = undefined;
   if (save.term !== raft.term) return;
   if (raft.role === 'candidate') countVote(raft, raft.id, now);
   if (raft.role === 'leader') advanceCommit(raft);
 }
 
 /** The last entry that is committed and on this server's disk, so that it may be applied. */
-export function applicable({ commit, savedIndex }: Raft): number {
+export function lastApplicableIndex({ commit, savedIndex }: Raft): number {
   return Math.min(commit, savedIndex);
 }
 
 /** Drops entries up to `index`: the state machine has their effects. */
-export function compact(raft: Raft, index: number): void {
-  raft.log.compact(Math.min(index, applicable(raft)));
+export function compactLog(raft: Raft, index: number): void {
+  raft.log.compact(Math.min(index, lastApplicableIndex(raft)));
 }
 
 /** The messages and writes that the inputs since the last call require; undefined if there are none. */

@@ -1,25 +1,33 @@
 /** The follower's part: it takes the leader's entries, and votes. */
 import type { MessageOf } from './messages.ts';
-import type { Position, Raft } from './state.ts';
-import { become, enterTerm, followNobody, loseLeader, patientDeadline, quickDeadline, reaches } from './transitions.ts';
+import type { LogPosition, Raft } from './state.ts';
+import {
+  enterTerm,
+  isAtLeastAsUpToDate,
+  loseLeader,
+  quickElectionDeadline,
+  setRole,
+  slowElectionDeadline,
+  stepDown,
+} from './transitions.ts';
 
-function follow(raft: Raft, leader: number, term: number, now: number): void {
+function followLeader(raft: Raft, leader: number, term: number, now: number): void {
   enterTerm(raft, term);
-  if (raft.role !== 'follower') become(raft, 'follower');
+  if (raft.role !== 'follower') setRole(raft, 'follower');
   raft.leader = leader;
-  raft.leaderHeard = now;
+  raft.leaderSeenAt = now;
   raft.attempts = 0;
-  raft.electionDeadline = patientDeadline(raft, now);
+  raft.electionDeadline = slowElectionDeadline(raft, now);
 }
 
 export function onAppend(raft: Raft, from: number, m: MessageOf<'append'>, now: number): void {
-  if (m.term >= raft.term) follow(raft, from, m.term, now);
-  const hint = m.term < raft.term ? raft.log.lastIndex : lastPossible(raft, m);
+  if (m.term >= raft.term) followLeader(raft, from, m.term, now);
+  const hint = m.term < raft.term ? raft.log.lastIndex : findConflictHint(raft, m);
   if (hint !== undefined) {
     reject(raft, from, m.prevIndex, hint);
     return;
   }
-  takeEntries(raft, m);
+  appendEntries(raft, m);
   const last = m.prevIndex + m.entries.length;
   raft.commit = Math.max(raft.commit, Math.min(m.commit, last));
   acknowledge(raft, from, Math.max(last, raft.commit));
@@ -29,7 +37,7 @@ export function onAppend(raft: Raft, from: number, m: MessageOf<'append'>, now: 
  * Checks whether the leader's entries continue this log.
  * @returns undefined if they do; otherwise the last index at which the two logs may still match
  */
-function lastPossible({ log, commit }: Raft, { prevIndex, prevTerm }: MessageOf<'append'>): number | undefined {
+function findConflictHint({ log, commit }: Raft, { prevIndex, prevTerm }: MessageOf<'append'>): number | undefined {
   if (prevIndex > log.lastIndex) return log.lastIndex;
   // Committed entries are always the same as the leader's, even if they aren't in memory any more.
   if (prevIndex <= commit || log.termAt(prevIndex) === prevTerm) return undefined;
@@ -39,7 +47,7 @@ function lastPossible({ log, commit }: Raft, { prevIndex, prevTerm }: MessageOf<
   return index;
 }
 
-function takeEntries(raft: Raft, { prevIndex, entries }: MessageOf<'append'>): void {
+function appendEntries(raft: Raft, { prevIndex, entries }: MessageOf<'append'>): void {
   const { log, unsaved } = raft;
   for (let i = Math.max(0, raft.commit - prevIndex); i < entries.length; i++) {
     const entry = entries[i]!;
@@ -73,7 +81,7 @@ export function onSnapshot(raft: Raft, from: number, m: MessageOf<'snapshot'>, n
     reject(raft, from, m.index, log.lastIndex);
     return;
   }
-  follow(raft, from, m.term, now);
+  followLeader(raft, from, m.term, now);
   // If the log has the snapshot's last entry, later entries may have been acknowledged and must stay.
   if (m.index > raft.commit && log.termAt(m.index) !== m.lastTerm) {
     log.reset(m.index, m.lastTerm);
@@ -91,7 +99,7 @@ export function onHeartbeat(raft: Raft, from: number, m: MessageOf<'heartbeat'>,
     reject(raft, from, 0, last);
     return;
   }
-  follow(raft, from, m.term, now);
+  followLeader(raft, from, m.term, now);
   raft.commit = Math.max(raft.commit, Math.min(m.commit, last));
   raft.output.send.push({ to: from, message: { type: 'heartbeatReply', term: raft.term, sent: m.sent, last } });
 }
@@ -106,40 +114,41 @@ export function onPreVote(raft: Raft, from: number, m: MessageOf<'preVote'>, now
   // its pre-vote to only one candidate at a time, and of two pre-candidates with equal logs, the lower id wins.
   const favours = favourite === undefined || favourite.candidate === from || favourite.until <= now;
   const equal = m.lastIndex === log.lastIndex && m.lastTerm === log.lastTerm;
-  const prior = raft.role === 'preCandidate' && raft.id < from && equal;
-  const granted = m.term > raft.term && !isLed(raft, now) && upToDate(raft, m) && favours && !prior;
+  const hasPriority = raft.role === 'preCandidate' && raft.id < from && equal;
+  const granted =
+    m.term > raft.term && !hasLiveLeader(raft, now) && isCandidateUpToDate(raft, m) && favours && !hasPriority;
   if (granted) {
     const [, pause] = raft.quickElectionMs;
     raft.favourite = { candidate: from, until: now + pause };
-    if (raft.role === 'preCandidate') become(raft, 'follower');
-    raft.electionDeadline = Math.max(raft.electionDeadline, quickDeadline(raft, now) + pause);
+    if (raft.role === 'preCandidate') setRole(raft, 'follower');
+    raft.electionDeadline = Math.max(raft.electionDeadline, quickElectionDeadline(raft, now) + pause);
   }
   const term = granted ? m.term : raft.term;
   raft.output.send.push({ to: from, message: { type: 'preVoteReply', term, granted } });
 }
 
 export function onVote(raft: Raft, from: number, m: MessageOf<'vote'>, now: number): void {
-  if (m.term > raft.term) followNobody(raft, m.term, now);
+  if (m.term > raft.term) stepDown(raft, m.term, now);
   const free = raft.votedFor === undefined || raft.votedFor === from;
-  const granted = m.term === raft.term && free && upToDate(raft, m);
+  const granted = m.term === raft.term && free && isCandidateUpToDate(raft, m);
   if (granted) {
     if (raft.votedFor === undefined) {
       raft.votedFor = from;
       raft.unsaved.state = true;
     }
-    if (raft.role === 'preCandidate') become(raft, 'follower');
+    if (raft.role === 'preCandidate') setRole(raft, 'follower');
     raft.attempts++;
-    raft.electionDeadline = quickDeadline(raft, now) + 4 * raft.quickElectionMs[1];
+    raft.electionDeadline = quickElectionDeadline(raft, now) + 4 * raft.quickElectionMs[1];
   }
   raft.output.afterSave.push({ to: from, message: { type: 'voteReply', term: raft.term, granted } });
 }
 
 /** Whether this server leads, or has a connected leader whose last message came within the election timeout. */
-export function isLed({ role, leader, leaderHeard, connected, electionMs }: Raft, now: number): boolean {
-  return role === 'leader' || (leader !== undefined && connected.has(leader) && now - leaderHeard < electionMs);
+export function hasLiveLeader({ role, leader, leaderSeenAt, connected, electionMs }: Raft, now: number): boolean {
+  return role === 'leader' || (leader !== undefined && connected.has(leader) && now - leaderSeenAt < electionMs);
 }
 
 /** Whether a candidate's log has everything that this server's has or had. */
-function upToDate({ log, lost }: Raft, candidate: Position): boolean {
-  return reaches(candidate, log) && (lost === undefined || reaches(candidate, lost));
+function isCandidateUpToDate({ log, lost }: Raft, candidate: LogPosition): boolean {
+  return isAtLeastAsUpToDate(candidate, log) && (lost === undefined || isAtLeastAsUpToDate(candidate, lost));
 }

@@ -1,43 +1,49 @@
 /** The leader's part: it replicates its log to the followers, and counts which entries they have. */
 import type { MessageOf } from './messages.ts';
-import { acknowledged, createProgress, type Progress, probeAgain, refused } from './progress.ts';
+import {
+  createFollowerProgress,
+  type FollowerProgress,
+  probeAgain,
+  recordAcknowledgement,
+  recordRejection,
+} from './progress.ts';
 import type { Raft } from './state.ts';
-import { become, followNobody } from './transitions.ts';
+import { setRole, stepDown } from './transitions.ts';
 
 /** After this many heartbeats without an acknowledgement of delivered entries, the acknowledgement counts as lost. */
-const patienceBeats = 8;
+const maxUnacknowledgedHeartbeats = 8;
 /** The number of unacknowledged messages with entries per follower; the number of entries and bytes in a message. */
 const maxInFlight = 64;
 const maxEntries = 2048;
 const maxBytes = 1 << 18;
 
-export function lead(raft: Raft, now: number): void {
+export function becomeLeader(raft: Raft, now: number): void {
   const { log, term } = raft;
-  become(raft, 'leader');
+  setRole(raft, 'leader');
   raft.leader = raft.id;
   raft.attempts = 0;
   raft.electionDeadline = Number.POSITIVE_INFINITY;
   raft.heartbeatDeadline = now + raft.heartbeatMs;
   for (const peer of raft.others)
-    raft.followers.set(peer, createProgress(log.lastIndex, now, raft.connected.has(peer)));
+    raft.followers.set(peer, createFollowerProgress(log.lastIndex, now, raft.connected.has(peer)));
   raft.termStart = log.lastIndex + 1;
   log.append({ term, data: Buffer.alloc(0) });
 }
 
 /** @returns the new entry's index; undefined if this server doesn't lead */
-export function propose({ role, log, term }: Raft, data: Buffer): number | undefined {
+export function proposeEntry({ role, log, term }: Raft, data: Buffer): number | undefined {
   if (role !== 'leader') return undefined;
   log.append({ term, data });
   return log.lastIndex;
 }
 
 /** Sends heartbeats to all followers, or resigns if this server can't lead any more. */
-export function beat(raft: Raft, now: number): void {
+export function sendHeartbeats(raft: Raft, now: number): void {
   const { output, term, connected } = raft;
   raft.heartbeatDeadline = now + raft.heartbeatMs;
-  if (lostMajority(raft, now)) {
+  if (hasLostMajority(raft, now)) {
     for (const to of connected) output.send.push({ to, message: { type: 'resign', term } });
-    followNobody(raft, term, now);
+    stepDown(raft, term, now);
   }
   for (const [to, follower] of raft.followers) {
     if (!connected.has(to)) continue;
@@ -47,40 +53,40 @@ export function beat(raft: Raft, now: number): void {
 }
 
 /** The index of the last entry that the follower should have received. It is 0 while the leader probes its log. */
-function lastSentIndex({ mode, next, snapshotIndex }: Progress): number {
+function lastSentIndex({ mode, next, snapshotIndex }: FollowerProgress): number {
   if (mode === 'replicate') return next - 1;
   return mode === 'snapshot' ? snapshotIndex : 0;
 }
 
-function lostMajority(raft: Raft, now: number): boolean {
+function hasLostMajority(raft: Raft, now: number): boolean {
   let active = 1;
-  for (const { heard, disconnectedAt } of raft.followers.values()) {
-    const silent = now - heard > raft.electionMs;
+  for (const { lastSeenAt, disconnectedAt } of raft.followers.values()) {
+    const isUnresponsive = now - lastSeenAt > raft.electionMs;
     const cutOff = disconnectedAt !== undefined && now - disconnectedAt > raft.heartbeatMs;
-    if (!silent && !cutOff) active++;
+    if (!isUnresponsive && !cutOff) active++;
   }
   return active < raft.majority;
 }
 
 export function onAppendReply(raft: Raft, from: number, m: MessageOf<'appendReply'>, now: number): void {
-  if (m.term > raft.term) followNobody(raft, m.term, now);
+  if (m.term > raft.term) stepDown(raft, m.term, now);
   const follower = raft.followers.get(from);
   if (!follower || m.term < raft.term) return;
-  if (!m.ok) refused(follower, m.rejected, m.hint);
+  if (!m.ok) recordRejection(follower, m.rejected, m.hint);
   // An index beyond the log is impossible.
   else if (m.match <= raft.log.lastIndex) {
-    acknowledged(follower, m.match);
+    recordAcknowledgement(follower, m.match);
     advanceCommit(raft);
   }
 }
 
 export function onHeartbeatReply(raft: Raft, from: number, m: MessageOf<'heartbeatReply'>, now: number): void {
-  if (m.term > raft.term) followNobody(raft, m.term, now);
+  if (m.term > raft.term) stepDown(raft, m.term, now);
   const follower = raft.followers.get(from);
   if (!follower || m.term < raft.term) return;
   if (m.last < m.sent) probeAgain(follower);
   else if (follower.mode === 'probe') follower.probing = false;
-  else if (follower.match < m.sent && ++follower.waits >= patienceBeats)
+  else if (follower.match < m.sent && ++follower.waits >= maxUnacknowledgedHeartbeats)
     probeAgain(follower, follower.mode === 'snapshot' ? follower.snapshotIndex + 1 : undefined);
 }
 
@@ -99,7 +105,7 @@ export function advanceCommit(raft: Raft): void {
  * Sends a follower the entries that it lacks, as fast as it acknowledges them. If they are no longer in memory, a
  * snapshot is requested instead.
  */
-export function replicate(raft: Raft, peer: number, follower: Progress): void {
+export function replicate(raft: Raft, peer: number, follower: FollowerProgress): void {
   const { log, term, commit, output } = raft;
   if (!raft.connected.has(peer)) return;
   while (follower.mode !== 'snapshot') {
@@ -125,7 +131,7 @@ export function replicate(raft: Raft, peer: number, follower: Progress): void {
 }
 
 /** Probes go out one at a time. Without new entries, an append is sent only to announce a newer commit index. */
-function shouldSendAppend(follower: Progress, hasUnsentEntries: boolean, commit: number): boolean {
+function shouldSendAppend(follower: FollowerProgress, hasUnsentEntries: boolean, commit: number): boolean {
   if (follower.mode === 'probe') return !follower.probing;
   return hasUnsentEntries ? follower.inFlight.length < maxInFlight : follower.commitSent < commit;
 }
@@ -143,7 +149,7 @@ export function provideSnapshot(
 }
 
 /** The number of followers whose logs are known to match this server's. */
-export function syncedFollowers({ followers }: Raft): number {
+export function countSyncedFollowers({ followers }: Raft): number {
   let synced = 0;
   for (const { disconnectedAt, mode } of followers.values())
     if (disconnectedAt === undefined && mode === 'replicate') synced++;
@@ -151,7 +157,7 @@ export function syncedFollowers({ followers }: Raft): number {
 }
 
 /** The last entry that every connected follower has; without followers, Infinity. */
-export function acknowledgedByAll({ followers }: Raft): number {
+export function lowestFollowerMatch({ followers }: Raft): number {
   let index = Number.POSITIVE_INFINITY;
   for (const { disconnectedAt, match } of followers.values())
     if (disconnectedAt === undefined) index = Math.min(index, match);

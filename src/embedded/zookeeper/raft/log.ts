@@ -50,9 +50,9 @@ export function createRaftLog(base: { index: number; term: number }, initial: re
     },
     oldestWithin(last, maxBytes) {
       let i = Math.min(last, log.lastIndex) - baseIndex;
-      for (let room = maxBytes; i > 0; i--) {
-        room -= sizeOf(entries[i - 1]!);
-        if (room < 0) break;
+      for (let remainingBytes = maxBytes; i > 0; i--) {
+        remainingBytes -= sizeOf(entries[i - 1]!);
+        if (remainingBytes < 0) break;
       }
       return baseIndex + i + 1;
     },

@@ -1,5 +1,5 @@
 /** A leader's knowledge of one follower's log. */
-export interface Progress {
+export interface FollowerProgress {
   /** Entries up to here match the leader's log, and are on the follower's disk. */
   match: number;
   /** The next entry to send. */
@@ -20,12 +20,12 @@ export interface Progress {
   /** The highest commit index that was sent to the follower. */
   commitSent: number;
   /** When the leader last received a message from the follower. */
-  heard: number;
+  lastSeenAt: number;
   /** When the connection to the follower was lost; undefined while it is connected. */
   disconnectedAt: number | undefined;
 }
 
-export function createProgress(lastIndex: number, now: number, connected: boolean): Progress {
+export function createFollowerProgress(lastIndex: number, now: number, connected: boolean): FollowerProgress {
   return {
     match: 0,
     next: lastIndex + 1,
@@ -35,13 +35,13 @@ export function createProgress(lastIndex: number, now: number, connected: boolea
     inFlight: [],
     waits: 0,
     commitSent: 0,
-    heard: now,
+    lastSeenAt: now,
     disconnectedAt: connected ? undefined : now,
   };
 }
 
 /** Returns to probe mode, because a message was lost or the logs don't match. */
-export function probeAgain(progress: Progress, next = progress.match + 1): void {
+export function probeAgain(progress: FollowerProgress, next = progress.match + 1): void {
   progress.mode = 'probe';
   progress.next = Math.max(progress.match + 1, next);
   progress.probing = false;
@@ -51,7 +51,7 @@ export function probeAgain(progress: Progress, next = progress.match + 1): void 
 }
 
 /** Records that the follower has acknowledged all entries up to `match`. */
-export function acknowledged(progress: Progress, match: number): void {
+export function recordAcknowledgement(progress: FollowerProgress, match: number): void {
   progress.match = Math.max(progress.match, match);
   progress.waits = 0;
   progress.next = Math.max(progress.next, progress.match + 1);
@@ -67,7 +67,7 @@ export function acknowledged(progress: Progress, match: number): void {
 }
 
 /** Records that the follower's log doesn't match at `rejected`. Replies to outdated messages are ignored. */
-export function refused(progress: Progress, rejected: number, hint: number): void {
+export function recordRejection(progress: FollowerProgress, rejected: number, hint: number): void {
   if (progress.mode === 'snapshot') return;
   if (progress.mode === 'probe' ? rejected !== progress.next - 1 : rejected <= progress.match) return;
   // The follower has restarted with a damaged disk, and lacks entries that it had acknowledged.

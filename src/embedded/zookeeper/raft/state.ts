@@ -1,6 +1,6 @@
 import type { RaftLog } from './log.ts';
 import type { Entry, Envelope } from './messages.ts';
-import type { Progress } from './progress.ts';
+import type { FollowerProgress } from './progress.ts';
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader';
 
@@ -35,12 +35,12 @@ export interface Raft {
    * having that entry. So until the log reaches that far again, this server votes as if it had the entries, and is no
    * candidate.
    */
-  lost: Position | undefined;
+  lost: LogPosition | undefined;
   /** Peers with open connections. */
   readonly connected: Set<number>;
 
   leader: number | undefined;
-  leaderHeard: number;
+  leaderSeenAt: number;
   electionDeadline: number;
   /** The number of elections since there was a leader. */
   attempts: number;
@@ -49,10 +49,10 @@ export interface Raft {
 
   /** The servers that have granted the current vote or pre-vote, and those that have denied it. */
   readonly votes: Set<number>;
-  readonly refusals: Set<number>;
+  readonly deniedVotes: Set<number>;
 
   /** The progress of each follower. Only the leader has entries here. */
-  readonly followers: Map<number, Progress>;
+  readonly followers: Map<number, FollowerProgress>;
   heartbeatDeadline: number;
   /** Index of the entry with which the leader started its term. */
   termStart: number;
@@ -84,7 +84,7 @@ export interface Save {
 }
 
 /** The end of a log. The log with the higher last term is more up to date; with equal terms, the longer log is. */
-export interface Position {
+export interface LogPosition {
   readonly lastIndex: number;
   readonly lastTerm: number;
 }
@@ -96,7 +96,7 @@ export interface RaftOptions {
   log: RaftLog;
   term: number;
   votedFor: number | undefined;
-  lost?: Position | undefined;
+  lost?: LogPosition | undefined;
   /** Index up to which the log is known to be committed: that of its snapshot. */
   commit: number;
   heartbeatMs: number;
@@ -117,12 +117,12 @@ export function createRaft({ voters, ...options }: RaftOptions): Raft {
     savedIndex: options.log.lastIndex,
     connected: new Set(),
     leader: undefined,
-    leaderHeard: 0,
+    leaderSeenAt: 0,
     electionDeadline: others.length === 0 ? 0 : Number.POSITIVE_INFINITY,
     attempts: 0,
     favourite: undefined,
     votes: new Set(),
-    refusals: new Set(),
+    deniedVotes: new Set(),
     followers: new Map(),
     heartbeatDeadline: Number.POSITIVE_INFINITY,
     termStart: 0,

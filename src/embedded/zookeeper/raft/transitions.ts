@@ -1,10 +1,10 @@
 /** Changes of role and term, and election timeouts, for all roles. */
-import type { Position, Raft, Role } from './state.ts';
+import type { LogPosition, Raft, Role } from './state.ts';
 
-export function become(raft: Raft, role: Role): void {
+export function setRole(raft: Raft, role: Role): void {
   raft.role = role;
   raft.votes.clear();
-  raft.refusals.clear();
+  raft.deniedVotes.clear();
   if (role === 'leader') return;
   raft.followers.clear();
   raft.heartbeatDeadline = Number.POSITIVE_INFINITY;
@@ -17,15 +17,15 @@ export function enterTerm(raft: Raft, term: number): void {
   raft.unsaved.state = true;
 }
 
-export function followNobody(raft: Raft, term: number, now: number): void {
+export function stepDown(raft: Raft, term: number, now: number): void {
   enterTerm(raft, term);
-  become(raft, 'follower');
+  setRole(raft, 'follower');
   loseLeader(raft, now);
 }
 
 export function loseLeader(raft: Raft, now: number): void {
   raft.leader = undefined;
-  raft.electionDeadline = canElect(raft) ? quickDeadline(raft, now) : Number.POSITIVE_INFINITY;
+  raft.electionDeadline = canElect(raft) ? quickElectionDeadline(raft, now) : Number.POSITIVE_INFINITY;
 }
 
 /** Whether enough servers are connected to elect a leader. */
@@ -36,22 +36,22 @@ export function canElect(raft: Raft): boolean {
 /**
  * Whether the first log is at least as up to date as `other`, so that it has all entries that may be committed there.
  */
-export function reaches({ lastIndex, lastTerm }: Position, other: Position): boolean {
+export function isAtLeastAsUpToDate({ lastIndex, lastTerm }: LogPosition, other: LogPosition): boolean {
   return lastTerm > other.lastTerm || (lastTerm === other.lastTerm && lastIndex >= other.lastIndex);
 }
 
 /** When to start an election if there is no known leader. */
-export function quickDeadline(raft: Raft, now: number): number {
+export function quickElectionDeadline(raft: Raft, now: number): number {
   const [least, most] = raft.quickElectionMs;
-  const quick = between(raft, least, most) * 2 ** Math.min(raft.attempts, 10);
-  return now + Math.min(quick, between(raft, 1, 2) * raft.electionMs);
+  const quick = randomBetween(raft, least, most) * 2 ** Math.min(raft.attempts, 10);
+  return now + Math.min(quick, randomBetween(raft, 1, 2) * raft.electionMs);
 }
 
 /** When to start an election if the leader, whose message has just arrived, sends nothing more. */
-export function patientDeadline(raft: Raft, now: number): number {
-  return now + between(raft, 1, 1.2) * raft.electionMs;
+export function slowElectionDeadline(raft: Raft, now: number): number {
+  return now + randomBetween(raft, 1, 1.2) * raft.electionMs;
 }
 
-function between(raft: Raft, least: number, most: number): number {
+function randomBetween(raft: Raft, least: number, most: number): number {
   return least + raft.random() * (most - least);
 }

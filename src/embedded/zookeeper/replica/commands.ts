@@ -1,10 +1,10 @@
 /** Adds commands to the log, always through the leader. */
-import { propose as proposeEntry } from '../raft/leader.ts';
+import { proposeEntry } from '../raft/leader.ts';
 import { type Command, encodeCommand, isForwardable, stampCommand } from '../state/commands.ts';
 import type { Replica } from './state.ts';
 
 /** Submits a client's command. @returns false if there is no leader; then it isn't in the log */
-export function submit(replica: Replica, command: Buffer): boolean {
+export function submitToLog(replica: Replica, command: Buffer): boolean {
   const { leading, following, links } = replica;
   if (leading) {
     append(replica, command);
@@ -16,12 +16,12 @@ export function submit(replica: Replica, command: Buffer): boolean {
 }
 
 /** On the leader: adds a command that a follower has submitted. */
-export function takeForwarded(replica: Replica, command: Buffer, peer: number): void {
+export function appendForwarded(replica: Replica, command: Buffer, peer: number): void {
   if (replica.raft.role === 'leader' && isForwardable(command, peer)) append(replica, command);
 }
 
 /** On the leader: adds a command for which nobody waits. */
-export function propose(replica: Replica, command: Command): void {
+export function proposeCommand(replica: Replica, command: Command): void {
   append(replica, encodeCommand({ server: replica.raft.id, run: 0, sequence: 0 }, command));
 }
 
@@ -32,6 +32,6 @@ function append({ options, raft, schedule }: Replica, command: Buffer): void {
 }
 
 /** On a follower: reports to the leader which sessions were active. */
-export function touch({ following, links }: Replica, sessions: readonly bigint[]): void {
+export function reportSessionsToLeader({ following, links }: Replica, sessions: readonly bigint[]): void {
   if (following) links.send(following.leader, { kind: 'touch', sessions });
 }

@@ -1,32 +1,32 @@
 /** Starts and stops a replica, and handles the events of its peers, disk and clock. */
 import { messageOf } from '../../../support/errors.ts';
-import { membershipOf } from '../config.ts';
-import { createHostClock } from '../host-clock.ts';
-import { createLinks } from '../peers/links.ts';
+import { formatMembership } from '../config.ts';
+import { createPeerLinks } from '../peers/links.ts';
 import type { PeerMessage } from '../peers/wire.ts';
 import { noteSaved, peerConnected, peerDisconnected, step, tick } from '../raft/core.ts';
 import { createRaft, type Save } from '../raft/state.ts';
-import { Machine } from '../state/machine.ts';
+import { createRunningTimeClock } from '../running-time-clock.ts';
+import { StateMachine } from '../state/machine.ts';
 import { decodeState } from '../state/snapshot.ts';
 import { openStorage } from '../storage/storage.ts';
-import { takeForwarded } from './commands.ts';
-import { updateFollowing, updateTarget } from './serving.ts';
+import { appendForwarded } from './commands.ts';
+import { updateCatchUpTarget, updateFollowing } from './serving.ts';
 import { createSnapshots, receiveSnapshot } from './snapshots.ts';
-import { fail, type Replica, type ReplicaOptions } from './state.ts';
-import { sendAll, settle } from './turn.ts';
+import { failReplica, type Replica, type ReplicaOptions } from './state.ts';
+import { processTurn, sendAll } from './turn.ts';
 
 /** @throws DataError, system errors */
 export function createReplica(options: ReplicaOptions): Replica {
   const { config, clock, random, log, network } = options;
   const { extendedTypes, skipAcl } = config;
-  const machine = new Machine({ extendedTypes, skipAcl, membership: membershipOf(config) });
+  const machine = new StateMachine({ extendedTypes, skipAcl, membership: formatMembership(config) });
   const storage = openStorage({
     logFolder: `${config.dataLogDir}/embedded-1`,
     snapshotFolder: `${config.dataDir}/embedded-1`,
     forceSync: config.forceSync,
     keepSnapshots: config.purge.keep,
     onSaved: (save) => onSaved(replica, save),
-    onFailure: (error) => fail(replica, `the log can't be written: ${messageOf(error)}`),
+    onFailure: (error) => failReplica(replica, `the log can't be written: ${messageOf(error)}`),
     hasPeers: config.peers.length > 1,
     useSnapshot: (data) => machine.restore(decodeState(data)),
   });
@@ -34,12 +34,12 @@ export function createReplica(options: ReplicaOptions): Replica {
   for (const warning of recovered.warnings) log.warn(warning);
   if (recovered.loss) log.error(`${recovered.loss.reason}: the other servers must send the following entries again`);
   const snapshots = createSnapshots(recovered.snapshot, random);
-  const hostClock = createHostClock(clock, config.tickTime / 2, (lateMs) => onPulse(replica, lateMs));
+  const runningClock = createRunningTimeClock(clock, config.tickTime / 2, (lateMs) => onPulse(replica, lateMs));
   const replica: Replica = {
     options,
     machine,
     storage,
-    hostClock,
+    runningClock,
     raft: createRaft({
       id: config.id,
       voters: config.peers.map((peer) => peer.id),
@@ -54,12 +54,12 @@ export function createReplica(options: ReplicaOptions): Replica {
       quickElectionMs: [5, 25],
       random,
     }),
-    links: createLinks({
+    links: createPeerLinks({
       self: config.peers.find((peer) => peer.id === config.id)!,
       others: config.peers.filter((peer) => peer.id !== config.id),
       network,
       clock,
-      now: hostClock.now,
+      now: runningClock.now,
       log,
       pingMs: (config.tickTime * config.syncLimit) / 4,
       cluster: () => options.identity.ensemble,
@@ -68,7 +68,7 @@ export function createReplica(options: ReplicaOptions): Replica {
       onMessage: (peer, message) => onMessage(replica, peer, message),
       onForeign: (peer, reason) => onForeign(replica, peer, reason),
     }),
-    schedule: onceATurn(() => attempt(replica, () => settle(replica))),
+    schedule: oncePerTurn(() => runGuarded(replica, () => processTurn(replica))),
     stopped: false,
     leading: false,
     following: undefined,
@@ -76,8 +76,8 @@ export function createReplica(options: ReplicaOptions): Replica {
     appliedIndex: snapshots.index,
     afterSaves: [],
     snapshots,
-    leftOut: [],
-    foreigners: new Set(),
+    skippedEntries: [],
+    foreignPeers: new Set(),
   };
   return replica;
 }
@@ -87,20 +87,20 @@ export async function listen({ raft, links }: Replica): Promise<void> {
   if (raft.others.length > 0) await links.listen();
 }
 
-export function start({ raft, links, hostClock, schedule }: Replica): void {
+export function start({ raft, links, runningClock, schedule }: Replica): void {
   if (raft.others.length > 0) links.start();
-  tick(raft, hostClock.now());
+  tick(raft, runningClock.now());
   schedule();
 }
 
 export async function stop(replica: Replica): Promise<void> {
   replica.stopped = true;
-  replica.hostClock.stop();
+  replica.runningClock.stop();
   await replica.links.close();
   await replica.storage.close();
 }
 
-function onceATurn(work: () => void): () => void {
+function oncePerTurn(work: () => void): () => void {
   let due = false;
   return () => {
     if (due) return;
@@ -113,13 +113,13 @@ function onceATurn(work: () => void): () => void {
 }
 
 /** Runs `work`, and fails the replica if it throws. So a bug restarts only this service, and not the whole process. */
-function attempt(replica: Replica, work: () => void): void {
+function runGuarded(replica: Replica, work: () => void): void {
   if (replica.stopped) return;
   try {
     work();
   } catch (error) {
     replica.options.log.error('the replica failed', { error: error instanceof Error ? error.stack : messageOf(error) });
-    fail(replica, `unexpected failure of the replicated log: ${messageOf(error)}`);
+    failReplica(replica, `unexpected failure of the replicated log: ${messageOf(error)}`);
   }
 }
 
@@ -128,7 +128,7 @@ function onSaved(replica: Replica, save: Save): void {
   if (replica.stopped) return;
   sendAll(replica, afterSave);
   const lacked = replica.raft.lost;
-  noteSaved(replica.raft, save, replica.hostClock.now());
+  noteSaved(replica.raft, save, replica.runningClock.now());
   if (lacked && !replica.raft.lost) {
     replica.storage.forgetLoss();
     replica.options.log.info('the log is complete again');
@@ -136,50 +136,50 @@ function onSaved(replica: Replica, save: Save): void {
   replica.schedule();
 }
 
-function onPulse({ options, raft, links, hostClock, schedule }: Replica, lateMs: number): void {
+function onPulse({ options, raft, links, runningClock, schedule }: Replica, lateMs: number): void {
   const { tickTime, syncLimit } = options.config;
-  raft.electionMs = tickTime * syncLimit + options.clock.patience();
-  tick(raft, hostClock.now());
+  raft.electionMs = tickTime * syncLimit + options.clock.lagAllowanceMs();
+  tick(raft, runningClock.now());
   schedule();
   links.pulse(raft.electionMs);
   options.onPulse(lateMs);
 }
 
-function onConnected({ raft, hostClock, schedule }: Replica, peer: number): void {
-  peerConnected(raft, peer, hostClock.now());
+function onConnected({ raft, runningClock, schedule }: Replica, peer: number): void {
+  peerConnected(raft, peer, runningClock.now());
   schedule();
 }
 
 function onDisconnected(replica: Replica, peer: number): void {
   replica.options.log.debug('lost a peer', { peer });
-  peerDisconnected(replica.raft, peer, replica.hostClock.now());
+  peerDisconnected(replica.raft, peer, replica.runningClock.now());
   // Forwarded commands may be lost: clients must learn that the outcome of their requests is unknown.
   if (peer === replica.following?.leader) replica.following = undefined;
   replica.schedule();
 }
 
 function onMessage(replica: Replica, peer: number, message: PeerMessage): void {
-  const { options, raft, hostClock } = replica;
+  const { options, raft, runningClock } = replica;
   if (message.kind === 'raft' && message.message.type === 'snapshot') receiveSnapshot(replica, message.message.data);
-  attempt(replica, () => {
+  runGuarded(replica, () => {
     if (message.kind === 'raft') {
       const m = message.message;
-      step(raft, peer, m, hostClock.now());
+      step(raft, peer, m, runningClock.now());
       updateFollowing(replica);
-      updateTarget(replica, peer, m);
+      updateCatchUpTarget(replica, peer, m);
       replica.schedule();
       // This comes after `step`, so that the session report is sent together with the reply to the heartbeat.
       if (m.type === 'heartbeat' && replica.following?.leader === peer) options.onLeaderBeat();
-    } else if (message.kind === 'forward') takeForwarded(replica, message.command, peer);
+    } else if (message.kind === 'forward') appendForwarded(replica, message.command, peer);
     else if (message.kind === 'touch' && raft.role === 'leader') options.onTouched(message.sessions, peer);
   });
 }
 
 function onForeign(replica: Replica, peer: number, reason: string): void {
-  const { options, raft, foreigners } = replica;
-  if (foreigners.has(peer)) return;
-  foreigners.add(peer);
+  const { options, raft, foreignPeers } = replica;
+  if (foreignPeers.has(peer)) return;
+  foreignPeers.add(peer);
   options.log.error('a peer belongs to another ensemble', { peer, reason });
-  if (foreigners.size >= raft.majority)
-    fail(replica, `${reason}; the data folder must be that of this ensemble, or empty`);
+  if (foreignPeers.size >= raft.majority)
+    failReplica(replica, `${reason}; the data folder must be that of this ensemble, or empty`);
 }

@@ -1,7 +1,7 @@
 /** Determines whether this server leads or which one it follows, and whether it can serve clients. */
 import { randomUUID } from 'node:crypto';
 import type { RaftMessage } from '../raft/messages.ts';
-import { propose } from './commands.ts';
+import { proposeCommand } from './commands.ts';
 import type { Replica } from './state.ts';
 
 /** How long after its start a server expects the others to appear, in milliseconds. */
@@ -15,7 +15,7 @@ export function updateRole(replica: Replica): void {
     replica.leading = leads;
     options.log.info(leads ? 'leading' : 'not leading any more', { term: raft.term });
     options.onLeading(leads);
-    if (leads && machine.state.ensemble === '') propose(replica, { kind: 'nameEnsemble', name: randomUUID() });
+    if (leads && machine.state.ensemble === '') proposeCommand(replica, { kind: 'nameEnsemble', name: randomUUID() });
   }
   if (!leads && !replica.following) setServing(replica, false);
 }
@@ -32,7 +32,7 @@ export function updateFollowing(replica: Replica): void {
 }
 
 /** Learns from the leader's message up to which index this follower must apply the log before it may serve clients. */
-export function updateTarget({ following, raft }: Replica, peer: number, m: RaftMessage): void {
+export function updateCatchUpTarget({ following, raft }: Replica, peer: number, m: RaftMessage): void {
   if (following?.leader !== peer || following.target !== undefined) return;
   // The leader's commit index covers all acknowledged entries once it covers an entry of the leader's own term. A
   // heartbeat carries the commit index only as far as this follower is known to have the entries.
@@ -59,7 +59,7 @@ export function setServing(replica: Replica, serving: boolean): void {
  * Whether this server can't serve clients yet, but is connected to enough servers (or has only just started) to do so
  * soon.
  */
-export function isElecting({ serving, links, raft, hostClock }: Replica): boolean {
+export function isElecting({ serving, links, raft, runningClock }: Replica): boolean {
   const reached = raft.others.filter((peer) => links.connected(peer)).length;
-  return !serving && (reached + 1 >= raft.majority || hostClock.now() < startUpMs);
+  return !serving && (reached + 1 >= raft.majority || runningClock.now() < startUpMs);
 }

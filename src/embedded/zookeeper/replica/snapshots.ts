@@ -5,7 +5,7 @@ import { provideSnapshot } from '../raft/leader.ts';
 import type { Save } from '../raft/state.ts';
 import { createStateEncoder, decodeState } from '../state/snapshot.ts';
 import { setServing } from './serving.ts';
-import { fail, type Replica, type Snapshots } from './state.ts';
+import { failReplica, type Replica, type Snapshots } from './state.ts';
 
 /** A snapshot is due after this much in the log, or after the last snapshot's size if that is larger. */
 const dueBytes = 16 << 20;
@@ -17,21 +17,23 @@ export function createSnapshots(last: Save['snapshot'], random: () => number): S
     size: last?.data.length ?? 0,
     bytesSince: 0,
     writing: false,
-    patience: drawPatience(random),
+    thresholdFactor: drawThresholdFactor(random),
     received: undefined,
     sending: new Map(),
   };
 }
 
-function drawPatience(random: () => number): number {
+function drawThresholdFactor(random: () => number): number {
   return 0.5 + random() / 2;
 }
 
 export function isSnapshotDue({ options, appliedIndex, snapshots }: Replica): boolean {
-  const { index, size, bytesSince, writing, patience } = snapshots;
+  const { index, size, bytesSince, writing, thresholdFactor } = snapshots;
   const entries = appliedIndex - index;
   if (writing || entries <= 0) return false;
-  return entries >= options.config.snapCount * patience || bytesSince > Math.max(dueBytes, size) * patience;
+  return (
+    entries >= options.config.snapCount * thresholdFactor || bytesSince > Math.max(dueBytes, size) * thresholdFactor
+  );
 }
 
 export async function takeSnapshot(replica: Replica): Promise<void> {
@@ -42,14 +44,14 @@ export async function takeSnapshot(replica: Replica): Promise<void> {
   const state = createStateEncoder(machine.state);
   try {
     snapshots.bytesSince = 0;
-    snapshots.patience = drawPatience(options.random);
-    const bytes = await storage.saveSnapshot({ index, lastTerm, pieces: state });
+    snapshots.thresholdFactor = drawThresholdFactor(options.random);
+    const bytes = await storage.saveSnapshot({ index, lastTerm, chunks: state });
     if (replica.stopped || index < snapshots.index) return;
     snapshots.index = index;
     snapshots.size = bytes;
     options.log.debug('snapshot taken', { index, bytes });
   } catch (error) {
-    fail(replica, `a snapshot can't be written: ${messageOf(error)}`);
+    failReplica(replica, `a snapshot can't be written: ${messageOf(error)}`);
   } finally {
     state.end();
     snapshots.writing = false;
@@ -64,18 +66,18 @@ export async function sendSnapshot(replica: Replica, peer: number): Promise<void
   const state = createStateEncoder(machine.state);
   sending.set(peer, state);
   try {
-    const pieces: Buffer[] = [];
-    for (const piece of state) {
-      pieces.push(piece);
+    const chunks: Buffer[] = [];
+    for (const chunk of state) {
+      chunks.push(chunk);
       await immediate();
       // The snapshot was requested again meanwhile, or isn't needed any more.
       if (replica.stopped || !replica.leading || sending.get(peer) !== state) return;
     }
     options.log.info('sending a snapshot', { peer, index });
-    provideSnapshot(raft, peer, { index, lastTerm, data: Buffer.concat(pieces) });
+    provideSnapshot(raft, peer, { index, lastTerm, data: Buffer.concat(chunks) });
     replica.schedule();
   } catch (error) {
-    fail(replica, `a snapshot can't be sent: ${messageOf(error)}`);
+    failReplica(replica, `a snapshot can't be sent: ${messageOf(error)}`);
   } finally {
     state.end();
     if (sending.get(peer) === state) sending.delete(peer);

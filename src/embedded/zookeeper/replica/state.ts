@@ -1,25 +1,25 @@
-import type { Clock } from '../../../support/clock.ts';
-import type { Logger } from '../../../support/logger.ts';
-import type { Network } from '../../../support/network.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Network } from '../../../support/net/network.ts';
+import type { Clock } from '../../../support/time/clock.ts';
 import type { ZooConfig } from '../config.ts';
-import type { HostClock } from '../host-clock.ts';
-import type { Identity } from '../identity.ts';
-import type { Links } from '../peers/links.ts';
+import type { DataFolderIdentity } from '../identity.ts';
+import type { PeerLinks } from '../peers/links.ts';
 import type { Envelope } from '../raft/messages.ts';
 import type { Raft } from '../raft/state.ts';
-import type { Applied, Machine, State } from '../state/machine.ts';
+import type { RunningTimeClock } from '../running-time-clock.ts';
+import type { AppliedEntry, ReplicatedState, StateMachine } from '../state/machine.ts';
 import type { StateEncoder } from '../state/snapshot.ts';
 import type { Storage } from '../storage/storage.ts';
 
 export interface ReplicaOptions {
   config: ZooConfig;
-  identity: Identity;
+  identity: DataFolderIdentity;
   clock: Clock;
   random: () => number;
   network: Network;
   log: Logger;
   /** Called for each applied entry, in the order of the log. */
-  onApplied: (applied: Applied) => void;
+  onApplied: (applied: AppliedEntry) => void;
   /**
    * Called when this server can begin to serve clients (there is a leader, and everything that it had committed is
    * applied here), or must stop.
@@ -43,11 +43,11 @@ export interface ReplicaOptions {
  */
 export interface Replica {
   readonly options: ReplicaOptions;
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly raft: Raft;
   readonly storage: Storage;
-  readonly links: Links;
-  readonly hostClock: HostClock;
+  readonly links: PeerLinks;
+  readonly runningClock: RunningTimeClock;
   /** Schedules the consequences of the current inputs for the end of this turn of the event loop. */
   readonly schedule: () => void;
   stopped: boolean;
@@ -66,9 +66,9 @@ export interface Replica {
   readonly afterSaves: Envelope[][];
   readonly snapshots: Snapshots;
   /** Entries that couldn't be applied since the start: a sentence for each of the first few. */
-  readonly leftOut: string[];
+  readonly skippedEntries: string[];
   /** Peers whose data belongs to another ensemble. */
-  readonly foreigners: Set<number>;
+  readonly foreignPeers: Set<number>;
 }
 
 export interface Snapshots {
@@ -83,24 +83,24 @@ export interface Snapshots {
    * A random factor from 0.5 to 1 for the thresholds of the next snapshot, so that the servers don't all take theirs at
    * once.
    */
-  patience: number;
+  thresholdFactor: number;
   /** The last snapshot from the leader. */
-  received: { readonly data: Buffer; readonly state: State } | undefined;
+  received: { readonly data: Buffer; readonly state: ReplicatedState } | undefined;
   /** Snapshots that are being sent, by the receiving peer. */
   readonly sending: Map<number, StateEncoder>;
 }
 
 /** Describes problems with the data that the user should know about, and that nothing else reports. */
-export function troublesOf({ options, storage, raft, leftOut }: Replica): string[] {
+export function listDataProblems({ options, storage, raft, skippedEntries }: Replica): string[] {
   const { loss } = storage.recovered;
-  if (!loss) return leftOut;
-  const fate = raft.lost
+  if (!loss) return skippedEntries;
+  const outcome = raft.lost
     ? 'the following entries are missing here, and so far no other server has sent them. ' +
       `To continue without them, delete ${options.config.dataLogDir}/embedded-1/damage.json and the same file on the other nodes`
     : 'the following entries were copied from the other servers';
-  return [`${loss.reason}: ${fate}`, ...leftOut];
+  return [`${loss.reason}: ${outcome}`, ...skippedEntries];
 }
 
-export function fail({ stopped, options }: Replica, reason: string): void {
+export function failReplica({ stopped, options }: Replica, reason: string): void {
   if (!stopped) options.onFailure(reason);
 }

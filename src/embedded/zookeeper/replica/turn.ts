@@ -2,8 +2,8 @@
  * Processes the results of all Raft inputs once per turn of the event loop: sends messages, writes to the disk, applies
  * committed entries, and takes snapshots.
  */
-import { applicable, compact, nextDeadline, takeOutput, tick } from '../raft/core.ts';
-import { acknowledgedByAll } from '../raft/leader.ts';
+import { compactLog, lastApplicableIndex, nextDeadline, takeOutput, tick } from '../raft/core.ts';
+import { lowestFollowerMatch } from '../raft/leader.ts';
 import type { Envelope } from '../raft/messages.ts';
 import type { RaftOutput } from '../raft/state.ts';
 import { updateRole, updateServing } from './serving.ts';
@@ -18,25 +18,25 @@ const trailingBytes = 1 << 20;
 /** The limit while a follower is connected and catching up: a snapshot would only set it back. */
 const backlogBytes = 64 << 20;
 /** While a follower lags, dropping fewer entries isn't worth the effort. */
-const leastShortening = 500;
+const minCompactedEntries = 500;
 
 /** The most skipped entries that `srvr` reports. The server's log names all of them. */
-const mostLeftOut = 5;
+const maxReportedSkips = 5;
 
-export function settle(replica: Replica): void {
+export function processTurn(replica: Replica): void {
   const { options, raft, machine } = replica;
   // The role is updated first, so that a new leader's proposals are sent with the entry that starts its term.
   updateRole(replica);
-  for (let output = takeOutput(raft); output; output = takeOutput(raft)) carryOut(replica, output);
+  for (let output = takeOutput(raft); output; output = takeOutput(raft)) executeOutput(replica, output);
   applyCommitted(replica);
   if (machine.state.ensemble !== '') options.identity.remember(machine.state.ensemble);
   if (isSnapshotDue(replica)) void takeSnapshot(replica);
-  shortenLog(replica);
+  trimLogInMemory(replica);
   updateServing(replica);
-  setAlarm(replica);
+  scheduleElectionTimeout(replica);
 }
 
-function carryOut(replica: Replica, { save, send, afterSave, snapshotFor }: RaftOutput): void {
+function executeOutput(replica: Replica, { save, send, afterSave, snapshotFor }: RaftOutput): void {
   sendAll(replica, send);
   if (save) {
     if (save.snapshot) installSnapshot(replica, save.snapshot);
@@ -53,7 +53,7 @@ export function sendAll({ links }: Replica, envelopes: readonly Envelope[]): voi
 
 function applyCommitted(replica: Replica): void {
   const { options, raft, machine, snapshots } = replica;
-  const last = applicable(raft);
+  const last = lastApplicableIndex(raft);
   if (raft.log.firstIndex > replica.appliedIndex + 1) return;
   while (replica.appliedIndex < last) {
     const index = ++replica.appliedIndex;
@@ -63,28 +63,28 @@ function applyCommitted(replica: Replica): void {
     if (applied.fault !== undefined) {
       const details = { index, term, reason: applied.fault };
       options.log.error("skipping an entry of the log that can't be applied", details);
-      if (replica.leftOut.length < mostLeftOut)
-        replica.leftOut.push(`entry ${index} of the log can't be applied and was skipped (${applied.fault})`);
+      if (replica.skippedEntries.length < maxReportedSkips)
+        replica.skippedEntries.push(`entry ${index} of the log can't be applied and was skipped (${applied.fault})`);
     }
     options.onApplied(applied);
   }
 }
 
 /** Drops applied entries from memory. The entries on disk are removed separately, when a snapshot is stored. */
-function shortenLog({ raft, appliedIndex }: Replica): void {
+function trimLogInMemory({ raft, appliedIndex }: Replica): void {
   const { log } = raft;
   if (log.bytes < 2 * trailingBytes) return;
-  const waited = log.bytes < backlogBytes ? acknowledgedByAll(raft) : Number.POSITIVE_INFINITY;
-  if (waited < log.firstIndex + leastShortening) return;
-  compact(raft, Math.min(log.oldestWithin(appliedIndex, trailingBytes) - 1, waited));
+  const slowestMatch = log.bytes < backlogBytes ? lowestFollowerMatch(raft) : Number.POSITIVE_INFINITY;
+  if (slowestMatch < log.firstIndex + minCompactedEntries) return;
+  compactLog(raft, Math.min(log.oldestWithin(appliedIndex, trailingBytes) - 1, slowestMatch));
 }
 
 /** Schedules the election timeout. A leader needs no timer, since it sends its heartbeats with the pulse. */
-function setAlarm(replica: Replica): void {
-  const { hostClock, raft, leading, schedule } = replica;
-  hostClock.wakeAt(leading ? Number.POSITIVE_INFINITY : nextDeadline(raft), () => {
-    tick(raft, hostClock.now());
+function scheduleElectionTimeout(replica: Replica): void {
+  const { runningClock, raft, leading, schedule } = replica;
+  runningClock.wakeAt(leading ? Number.POSITIVE_INFINITY : nextDeadline(raft), () => {
+    tick(raft, runningClock.now());
     schedule();
-    setAlarm(replica);
+    scheduleElectionTimeout(replica);
   });
 }

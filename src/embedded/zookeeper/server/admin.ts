@@ -2,56 +2,56 @@
  * The admin server, which serves the admin commands as JSON over HTTP. Source: recorded responses of ZooKeeper 3.8.0.
  */
 import { hostname } from 'node:os';
-import { createHttpServer, type HttpServer } from '../../../support/http-server.ts';
-import type { Logger } from '../../../support/logger.ts';
-import type { Connection } from './state.ts';
+import { createHttpServer, type HttpServer } from '../../../support/http/server.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
 import {
-  configuration,
-  environment,
-  mode,
-  monitor,
+  type AdminContext,
+  collectMetrics,
+  describeConfiguration,
+  describeEnvironment,
+  getServerMode,
   nodeCount,
-  notServing,
+  notServingMessage,
   outstandingRequests,
   versionText,
-  type WordContext,
-} from './words.ts';
+} from './four-letter-words.ts';
+import type { ClientConnection } from './state.ts';
 
-type Command = (context: WordContext) => Record<string, unknown>;
+type Command = (context: AdminContext) => Record<string, unknown>;
 
 interface AdminCommand {
   names: readonly [string, ...string[]];
   /** Whether the command works even while the server doesn't serve clients. */
   always?: boolean;
-  answer: Command;
+  run: Command;
 }
 
 const commands: readonly AdminCommand[] = [
   {
     names: ['configuration', 'conf', 'config'],
     always: true,
-    answer: ({ config, replica }) => configuration(config, replica),
+    run: ({ config, replica }) => describeConfiguration(config, replica),
   },
   {
     names: ['connection_stat_reset', 'crst'],
-    answer: ({ connections }) => {
+    run: ({ connections }) => {
       for (const { stats } of connections) Object.assign(stats, { received: 0, sent: 0 });
       return {};
     },
   },
   {
     names: ['connections', 'cons'],
-    answer: ({ connections }) => ({ connections: [...connections].map(connectionOf), secure_connections: [] }),
+    run: ({ connections }) => ({ connections: [...connections].map(describeConnection), secure_connections: [] }),
   },
   {
     names: ['dirs'],
-    answer: ({ replica }) => ({ datadir_size: replica.storage.logBytes, logdir_size: replica.storage.logBytes }),
+    run: ({ replica }) => ({ datadir_size: replica.storage.logBytes, logdir_size: replica.storage.logBytes }),
   },
-  { names: ['environment', 'env', 'envi'], always: true, answer: () => environment() },
-  { names: ['is_read_only', 'isro'], answer: () => ({ read_only: false }) },
+  { names: ['environment', 'env', 'envi'], always: true, run: () => describeEnvironment() },
+  { names: ['is_read_only', 'isro'], run: () => ({ read_only: false }) },
   {
     names: ['leader', 'lead'],
-    answer: ({ config, replica }) => {
+    run: ({ config, replica }) => {
       const { leader } = replica.raft;
       const peer = config.peers.find(({ id }) => id === leader);
       return { is_leader: replica.raft.role === 'leader', leader_id: leader ?? -1, leader_ip: peer?.host ?? '' };
@@ -59,29 +59,29 @@ const commands: readonly AdminCommand[] = [
   },
   {
     names: ['monitor', 'mntr'],
-    answer: (context) =>
-      Object.fromEntries([...monitor(context)].map(([key, value]) => [key.replace(/^zk_/, ''), value])),
+    run: (context) =>
+      Object.fromEntries([...collectMetrics(context)].map(([key, value]) => [key.replace(/^zk_/, ''), value])),
   },
-  { names: ['ruok'], always: true, answer: () => ({}) },
-  { names: ['server_stats', 'srvr'], answer: serverStats },
+  { names: ['ruok'], always: true, run: () => ({}) },
+  { names: ['server_stats', 'srvr'], run: serverStats },
   {
     names: ['stat_reset', 'srst'],
-    answer: ({ stats }) => {
+    run: ({ stats }) => {
       stats.reset();
       return {};
     },
   },
   {
     names: ['stats', 'stat'],
-    answer: (context) => ({
+    run: (context) => ({
       ...serverStats(context),
-      connections: [...context.connections].map(connectionOf),
+      connections: [...context.connections].map(describeConnection),
       secure_connections: [],
     }),
   },
   {
     names: ['watch_summary', 'wchs'],
-    answer: ({ watches }) => ({
+    run: ({ watches }) => ({
       num_connections: watches.byConnection.size,
       num_paths: watches.paths,
       num_total_watches: watches.size,
@@ -89,7 +89,7 @@ const commands: readonly AdminCommand[] = [
   },
 ];
 
-function serverStats(context: WordContext): Record<string, unknown> {
+function serverStats(context: AdminContext): Record<string, unknown> {
   const { stats, replica, connections } = context;
   const responses = { last_buffer_size: -1, min_buffer_size: -1, max_buffer_size: -1 };
   return {
@@ -103,21 +103,21 @@ function serverStats(context: WordContext): Record<string, unknown> {
       data_dir_size: replica.storage.logBytes,
       log_dir_size: replica.storage.logBytes,
       provider_null: false,
-      server_state: mode(context),
+      server_state: getServerMode(context),
       last_processed_zxid: replica.machine.lastZxid,
       outstanding_requests: outstandingRequests(context),
       avg_latency: stats.averageLatency,
       max_latency: stats.maxLatency,
       min_latency: stats.minLatency,
       num_alive_client_connections: connections.size,
-      uptime: Math.round(replica.hostClock.now()),
+      uptime: Math.round(replica.runningClock.now()),
     },
     client_response: responses,
     node_count: nodeCount(replica),
   };
 }
 
-function connectionOf({ remote, remotePort, pending, stats }: Connection) {
+function describeConnection({ remote, remotePort, pending, stats }: ClientConnection) {
   return {
     remote_socket_address: `${remote}:${remotePort}`,
     outstanding_requests: pending.length,
@@ -126,7 +126,7 @@ function connectionOf({ remote, remotePort, pending, stats }: Connection) {
   };
 }
 
-export function createAdminServer(context: WordContext, log: Logger): HttpServer {
+export function createAdminServer(context: AdminContext, log: Logger): HttpServer {
   const base = context.config.admin.commandPath;
   const json = (value: Record<string, unknown>) => ({
     status: 200,
@@ -155,8 +155,8 @@ export function createAdminServer(context: WordContext, log: Logger): HttpServer
           const command = commands.find(({ names }) => names.includes(name));
           if (!command) return json({ command: name, error: `Unknown command: ${name}` });
           if (!command.always && !context.replica.serving)
-            return json({ command: command.names[0], error: notServing });
-          return json({ ...command.answer(context), command: command.names[0], error: null });
+            return json({ command: command.names[0], error: notServingMessage });
+          return json({ ...command.run(context), command: command.names[0], error: null });
         },
       },
     ],

@@ -1,21 +1,21 @@
 /** The client port: accepts connections, and handles changes of the state and of the servers' roles. */
 import { randomInt } from 'node:crypto';
 import { createServer, type Socket } from 'node:net';
-import type { Clock } from '../../../support/clock.ts';
-import type { Logger } from '../../../support/logger.ts';
-import type { Network } from '../../../support/network.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Network } from '../../../support/net/network.ts';
+import type { Clock } from '../../../support/time/clock.ts';
 import type { ZooConfig } from '../config.ts';
 import type { Replica } from '../replica/state.ts';
-import type { Applied } from '../state/machine.ts';
-import { findCompanions, nobody } from './companions.ts';
-import { createConnection, createReceiver, notify, onServed } from './connection.ts';
-import { destroy, end } from './flow.ts';
-import { createSessionTimes } from './sessions.ts';
-import { type ClientPort, type Connection, now } from './state.ts';
+import type { AppliedEntry } from '../state/machine.ts';
+import { createConnection, createReceiver, resumeAfterElection, sendWatchEvent } from './connection.ts';
+import { destroyConnection, endConnection } from './flow.ts';
+import { lengthOfWord, runFourLetterWord } from './four-letter-words.ts';
+import { noInProcessClients, trackInProcessClients } from './in-process-clients.ts';
+import { createSessionDeadlines } from './sessions.ts';
+import { type ClientConnection, type ClientPort, now } from './state.ts';
 import { createServerStats } from './stats.ts';
 import { settleSubmission } from './submissions.ts';
 import { Watches } from './watches.ts';
-import { answerWord, lengthOfWord } from './words.ts';
 
 export interface ClientPortOptions {
   config: ZooConfig;
@@ -37,21 +37,21 @@ export function createClientPort({ replica, ...options }: ClientPortOptions): Cl
     },
     server: createServer((socket) => accept(port, socket)),
     // Only a node has an address of its own.
-    companions: options.network.address === undefined ? nobody : findCompanions(),
+    inProcessClients: options.network.address === undefined ? noInProcessClients : trackInProcessClients(),
     connections: new Set(),
     bySession: new Map(),
     perAddress: new Map(),
     dirty: new Set(),
     paused: new Set(),
-    inWork: 0,
-    watches: new Watches(notify),
+    outstanding: 0,
+    watches: new Watches(sendWatchEvent),
     stats: createServerStats(),
     // The number must differ at each start, so it doesn't come from the seeded generator.
     run: randomInt(0x7fff_ffff),
     sequence: 0,
     waiting: new Map(),
     nextSession: firstSessionId(options.config.id, options.clock.now()),
-    times: createSessionTimes(),
+    sessionDeadlines: createSessionDeadlines(),
     cancelExpiry: () => {},
     lastReport: 0,
     nextContainerCheck: 0,
@@ -71,10 +71,10 @@ export async function listen({ config, network, server, log }: ClientPort): Prom
   server.on('error', (error) => log.error('the client port failed', { error }));
 }
 
-export async function close({ cancelExpiry, companions, connections, server }: ClientPort): Promise<void> {
+export async function close({ cancelExpiry, inProcessClients, connections, server }: ClientPort): Promise<void> {
   cancelExpiry();
-  companions.close();
-  for (const connection of [...connections]) destroy(connection);
+  inProcessClients.close();
+  for (const connection of [...connections]) destroyConnection(connection);
   if (server.listening) await new Promise<void>((resolve) => server.close(() => resolve()));
 }
 
@@ -90,9 +90,9 @@ function accept(port: ClientPort, socket: Socket): void {
   socket.setNoDelay(true);
   const connection = createConnection(port, socket);
   connections.add(connection);
-  listenForWord(connection);
+  detectProtocol(connection);
   socket.once('close', () => {
-    forget(connection);
+    removeConnection(connection);
     const left = (perAddress.get(address) ?? 1) - 1;
     if (left > 0) perAddress.set(address, left);
     else perAddress.delete(address);
@@ -109,9 +109,9 @@ function isFull({ config, log, perAddress, connections }: ClientPort, address: s
   return true;
 }
 
-function forget(connection: Connection): void {
+function removeConnection(connection: ClientConnection): void {
   const { connections, paused, dirty, watches, bySession } = connection.port;
-  destroy(connection);
+  destroyConnection(connection);
   connections.delete(connection);
   paused.delete(connection);
   dirty.delete(connection);
@@ -120,7 +120,7 @@ function forget(connection: Connection): void {
 }
 
 /** Reads a connection's first four bytes, which are either the length of a frame or a four-letter admin command. */
-function listenForWord(connection: Connection): void {
+function detectProtocol(connection: ClientConnection): void {
   const { socket, port } = connection;
   let head: Buffer = Buffer.alloc(0);
   const onFirst = (chunk: Buffer) => {
@@ -130,7 +130,7 @@ function listenForWord(connection: Connection): void {
     if (length !== undefined && head.length < length) return;
     socket.removeListener('data', onFirst);
     if (length !== undefined) {
-      socket.end(answerWord(head, port));
+      socket.end(runFourLetterWord(head, port));
       return;
     }
     const receive = createReceiver(connection);
@@ -141,30 +141,30 @@ function listenForWord(connection: Connection): void {
 }
 
 /** Handles an applied entry of the log. */
-export function onApplied(port: ClientPort, applied: Applied): void {
-  const { watches, times, replica, bySession } = port;
+export function onApplied(port: ClientPort, applied: AppliedEntry): void {
+  const { watches, sessionDeadlines, replica, bySession } = port;
   const { changes, opened, attached, ended } = applied;
   for (const change of changes) watches.trigger(change);
   const started = opened ?? attached;
-  if (started && replica.raft.role === 'leader') times.touch(started.id, started.timeoutMs, now(port));
+  if (started && replica.raft.role === 'leader') sessionDeadlines.touch(started.id, started.timeoutMs, now(port));
   settleSubmission(port, applied);
   if (ended === undefined) return;
-  times.end(ended);
+  sessionDeadlines.end(ended);
   const connection = bySession.get(ended);
-  if (connection) end(connection);
+  if (connection) endConnection(connection);
 }
 
 export function onServing({ connections, waiting }: ClientPort, serving: boolean): void {
   for (const connection of [...connections])
-    if (serving) onServed(connection);
-    else if (connection.phase !== 'new') destroy(connection);
+    if (serving) resumeAfterElection(connection);
+    else if (connection.phase !== 'new') destroyConnection(connection);
   if (!serving) waiting.clear();
 }
 
 export function onLeading(port: ClientPort, leading: boolean): void {
-  const { times, replica, config } = port;
+  const { sessionDeadlines, replica, config } = port;
   if (leading) {
-    times.startAll(replica.machine.state.sessions.values(), now(port));
+    sessionDeadlines.startAll(replica.machine.state.sessions.values(), now(port));
     port.nextContainerCheck = now(port) + config.containerCheckInterval;
-  } else times.clear();
+  } else sessionDeadlines.clear();
 }

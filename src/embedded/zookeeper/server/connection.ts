@@ -8,12 +8,12 @@ import { ConnectRequest, ConnectResponse, encodeWatchEvent } from '../../../prot
 import { isElecting } from '../replica/serving.ts';
 import { digestOf } from '../state/acl.ts';
 import type { Command } from '../state/commands.ts';
-import type { Applied, Session } from '../state/machine.ts';
-import { timeoutFor } from './companions.ts';
-import { destroy, end, guarded, updateFlow, write } from './flow.ts';
-import { answerPending, onRequest } from './requests.ts';
-import { type ClientPort, type Connection, now } from './state.ts';
-import { submit } from './submissions.ts';
+import type { AppliedEntry, Session } from '../state/machine.ts';
+import { destroyConnection, endConnection, runOrDisconnect, updateFlow, writeToClient } from './flow.ts';
+import { announcedTimeoutMs } from './in-process-clients.ts';
+import { onRequest, sendPendingReplies } from './requests.ts';
+import { type ClientConnection, type ClientPort, now } from './state.ts';
+import { submitCommand } from './submissions.ts';
 
 /**
  * ZooKeeper clients wait for the response to their first frame. For a client that doesn't, at most this many are
@@ -21,24 +21,24 @@ import { submit } from './submissions.ts';
  */
 const maxEarlyFrames = 100;
 
-export function createConnection(port: ClientPort, socket: Socket): Connection {
+export function createConnection(port: ClientPort, socket: Socket): ClientConnection {
   const remote = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
   const credentials = port.network.credentialsFor(socket);
-  const connection: Connection = {
+  const connection: ClientConnection = {
     port,
     socket,
     remote,
     remotePort: socket.remotePort ?? 0,
     openedAt: now(port),
-    companion: false,
-    heardAt: now(port),
+    isInProcess: false,
+    lastActiveAt: now(port),
     phase: 'new',
     sessionId: 0n,
     timeoutMs: 0,
     identities: [{ scheme: 'ip', id: remote }],
     required: credentials && digestOf(`${credentials.user}:${credentials.password}`),
     pending: [],
-    inWork: 0,
+    outstanding: 0,
     stats: { received: 0, sent: 0, lastOp: 'NA', lastXid: 0, lastZxid: 0 },
     frames: [],
     out: [],
@@ -51,51 +51,51 @@ export function createConnection(port: ClientPort, socket: Socket): Connection {
 }
 
 /** @returns a function that takes the client's bytes */
-export function createReceiver(connection: Connection): (chunk: Buffer) => void {
+export function createReceiver(connection: ClientConnection): (chunk: Buffer) => void {
   const { port } = connection;
   const split = createFrameSplitter((frame) => onFrame(connection, frame), port.config.maxFrameBytes);
   return (chunk) => {
-    connection.heardAt = now(port);
-    guarded(connection, () => split(chunk));
+    connection.lastActiveAt = now(port);
+    runOrDisconnect(connection, () => split(chunk));
   };
 }
 
-function onFrame(connection: Connection, frame: Buffer): void {
+function onFrame(connection: ClientConnection, frame: Buffer): void {
   const { phase, congested, frames } = connection;
   if (phase === 'closed') return;
   if (phase === 'new') onConnectRequest(connection, frame);
   else if (phase === 'established' && !congested) onRequest(connection, frame);
   else if (congested || frames.length < maxEarlyFrames) frames.push(Buffer.from(frame));
-  else destroy(connection);
+  else destroyConnection(connection);
 }
 
 /** Handles the frames that had to wait. */
-function resume(connection: Connection): void {
+function processQueuedFrames(connection: ClientConnection): void {
   const { frames } = connection;
   connection.frames = [];
-  guarded(connection, () => {
+  runOrDisconnect(connection, () => {
     for (const frame of frames) onFrame(connection, frame);
   });
 }
 
-function onDrain(connection: Connection): void {
+function onDrain(connection: ClientConnection): void {
   if (!connection.congested) return;
   connection.congested = false;
   // The client has read the output, so it is alive.
-  connection.heardAt = now(connection.port);
-  answerPending(connection);
-  resume(connection);
+  connection.lastActiveAt = now(connection.port);
+  sendPendingReplies(connection);
+  processQueuedFrames(connection);
   updateFlow(connection);
 }
 
 /** Called when the server begins to serve clients. */
-export function onServed(connection: Connection): void {
+export function resumeAfterElection(connection: ClientConnection): void {
   if (connection.phase !== 'waiting') return;
   connection.phase = 'new';
-  resume(connection);
+  processQueuedFrames(connection);
 }
 
-function onConnectRequest(connection: Connection, frame: Buffer): void {
+function onConnectRequest(connection: ClientConnection, frame: Buffer): void {
   const { port } = connection;
   const { replica } = port;
   const request = ConnectRequest.read(new JuteReader(frame));
@@ -109,12 +109,14 @@ function onConnectRequest(connection: Connection, frame: Buffer): void {
   // A client that has seen a later state than this server's is disconnected, so that it tries another server.
   const isServed = replica.serving && request.lastZxidSeen <= BigInt(replica.machine.lastZxid);
   // This runs while the log is applied: a client's input may end its connection, never the replica.
-  const done = ({ outcome }: Applied) =>
-    guarded(connection, () => respond(connection, request, outcome.kind === 'session' ? outcome.session : undefined));
-  if (!isServed || !submit(port, sessionCommand(connection, request), done)) destroy(connection);
+  const done = ({ outcome }: AppliedEntry) =>
+    runOrDisconnect(connection, () =>
+      sendConnectResponse(connection, request, outcome.kind === 'session' ? outcome.session : undefined),
+    );
+  if (!isServed || !submitCommand(port, buildSessionCommand(connection, request), done)) destroyConnection(connection);
 }
 
-function sessionCommand(connection: Connection, request: ConnectRequest): Command {
+function buildSessionCommand(connection: ClientConnection, request: ConnectRequest): Command {
   const { port } = connection;
   const { minSessionTimeout, maxSessionTimeout } = port.config;
   const timeoutMs = Math.min(Math.max(request.timeoutMs, minSessionTimeout), maxSessionTimeout);
@@ -122,37 +124,41 @@ function sessionCommand(connection: Connection, request: ConnectRequest): Comman
     return { kind: 'openSession', sessionId: port.nextSession++, timeoutMs, password: randomBytes(16) };
   const { sessionId } = request;
   const other = port.bySession.get(sessionId);
-  if (other && other !== connection) destroy(other);
+  if (other && other !== connection) destroyConnection(other);
   return { kind: 'attachSession', sessionId, timeoutMs, password: Buffer.from(request.password) };
 }
 
-function respond(connection: Connection, { readOnly }: ConnectRequest, session: Session | undefined): void {
+function sendConnectResponse(
+  connection: ClientConnection,
+  { readOnly }: ConnectRequest,
+  session: Session | undefined,
+): void {
   if (connection.phase !== 'connecting') return;
-  connection.companion = connection.port.companions.includes(connection.remote, connection.remotePort);
+  connection.isInProcess = connection.port.inProcessClients.includes(connection.remote, connection.remotePort);
   const response: ConnectResponse = {
     protocolVersion: 0,
-    timeoutMs: session ? timeoutFor(connection.companion, session.timeoutMs) : 0,
+    timeoutMs: session ? announcedTimeoutMs(connection.isInProcess, session.timeoutMs) : 0,
     sessionId: session?.id ?? 0n,
     password: session?.password ?? Buffer.alloc(16),
     ...(readOnly === undefined ? {} : { readOnly: false }),
   };
-  write(
+  writeToClient(
     connection,
     encodeFrame((w) => ConnectResponse.write(w, response)),
   );
   if (!session) {
-    end(connection);
+    endConnection(connection);
     return;
   }
   connection.phase = 'established';
   connection.sessionId = session.id;
   connection.timeoutMs = session.timeoutMs;
   connection.port.bySession.set(session.id, connection);
-  resume(connection);
+  processQueuedFrames(connection);
 }
 
 /** Sends the client an event for one of its watches. */
-export function notify(connection: Connection, type: number, path: string): void {
+export function sendWatchEvent(connection: ClientConnection, type: number, path: string): void {
   if (connection.phase === 'established')
-    write(connection, encodeWatchEvent({ type, state: keeperStates.syncConnected, path }));
+    writeToClient(connection, encodeWatchEvent({ type, state: keeperStates.syncConnected, path }));
 }

@@ -1,15 +1,15 @@
 /** Sends output to clients, limits their input, and closes connections. */
 import { FrameError } from '../../../protocols/zookeeper/framing.ts';
 import { JuteError } from '../../../protocols/zookeeper/jute.ts';
-import { type ClientPort, type Connection, now } from './state.ts';
+import { type ClientConnection, type ClientPort, now } from './state.ts';
 
 /** When a client leaves more than this unread, its next requests wait. */
-const manyUnsentBytes = 4 << 20;
+const congestionBytes = 4 << 20;
 /** When a client doesn't even read its watch events, it is disconnected at this limit. */
 const maxUnsentBytes = 64 << 20;
 
 /** Writes bytes, which are sent together at the end of this callback. */
-export function write(connection: Connection, bytes: Buffer): void {
+export function writeToClient(connection: ClientConnection, bytes: Buffer): void {
   const { port, socket } = connection;
   if (connection.phase === 'closed') return;
   if (connection.out.length === 0) {
@@ -18,7 +18,7 @@ export function write(connection: Connection, bytes: Buffer): void {
   }
   connection.out.push(bytes);
   connection.outBytes += bytes.length;
-  if (!connection.congested && connection.outBytes + socket.writableLength > manyUnsentBytes) {
+  if (!connection.congested && connection.outBytes + socket.writableLength > congestionBytes) {
     connection.congested = true;
     updateFlow(connection);
   }
@@ -32,14 +32,14 @@ function flushAll({ dirty }: ClientPort): void {
   for (const connection of written) flush(connection);
 }
 
-function flush(connection: Connection): void {
+function flush(connection: ClientConnection): void {
   const { out, socket } = connection;
   if (out.length === 0) return;
   connection.out = [];
   connection.outBytes = 0;
   if (socket.destroyed) return;
   if (socket.writableLength > maxUnsentBytes) {
-    destroy(connection);
+    destroyConnection(connection);
     return;
   }
   socket.write(out.length === 1 ? out[0]! : Buffer.concat(out));
@@ -47,7 +47,7 @@ function flush(connection: Connection): void {
   if (connection.congested && !socket.writableNeedDrain) socket.emit('drain');
 }
 
-export function updateFlow({ held, congested, socket }: Connection): void {
+export function updateFlow({ held, congested, socket }: ClientConnection): void {
   if (held || congested) socket.pause();
   else socket.resume();
 }
@@ -56,27 +56,27 @@ export function updateFlow({ held, congested, socket }: Connection): void {
  * Counts a new outstanding request. If the server has too many, it stops reading from a client that already awaits a
  * reply.
  */
-export function beginWork(connection: Connection): void {
+export function beginRequest(connection: ClientConnection): void {
   const { port } = connection;
-  connection.inWork++;
-  port.inWork++;
-  if (port.inWork < port.config.maxOutstanding || connection.pending.length === 0) return;
+  connection.outstanding++;
+  port.outstanding++;
+  if (port.outstanding < port.config.maxOutstanding || connection.pending.length === 0) return;
   port.paused.add(connection);
-  hold(connection, true);
+  setHeld(connection, true);
 }
 
-export function endWork(connection: Connection, requests = 1): void {
+export function endRequests(connection: ClientConnection, requests = 1): void {
   const { port } = connection;
   const { paused, config } = port;
-  connection.inWork -= requests;
-  port.inWork -= requests;
-  if (paused.size === 0 || port.inWork > config.maxOutstanding / 2) return;
+  connection.outstanding -= requests;
+  port.outstanding -= requests;
+  if (paused.size === 0 || port.outstanding > config.maxOutstanding / 2) return;
   const waiters = [...paused];
   paused.clear();
-  for (const other of waiters) hold(other, false);
+  for (const other of waiters) setHeld(other, false);
 }
 
-function hold(connection: Connection, held: boolean): void {
+function setHeld(connection: ClientConnection, held: boolean): void {
   connection.held = held;
   updateFlow(connection);
 }
@@ -85,12 +85,12 @@ function hold(connection: Connection, held: boolean): void {
  * When the client was last active. A client in this process, or one that the server has stopped reading from, counts as
  * active now.
  */
-export function lastHeard({ companion, held, heardAt, port }: Connection): number {
-  return companion || held ? now(port) : heardAt;
+export function getLastActivity({ isInProcess, held, lastActiveAt, port }: ClientConnection): number {
+  return isInProcess || held ? now(port) : lastActiveAt;
 }
 
 /** Closes the connection; pending output is still sent. */
-export function end(connection: Connection): void {
+export function endConnection(connection: ClientConnection): void {
   if (connection.phase === 'closed') return;
   flush(connection);
   connection.phase = 'closed';
@@ -98,10 +98,10 @@ export function end(connection: Connection): void {
   connection.socket.destroySoon();
 }
 
-export function destroy(connection: Connection): void {
+export function destroyConnection(connection: ClientConnection): void {
   connection.phase = 'closed';
   connection.socket.destroy();
-  endWork(connection, connection.inWork);
+  endRequests(connection, connection.outstanding);
   connection.pending.length = 0;
   connection.frames = [];
   connection.out = [];
@@ -111,7 +111,7 @@ export function destroy(connection: Connection): void {
  * Runs `work`, and closes the connection if it throws. So invalid bytes, or a bug that they trigger, affect no other
  * connection.
  */
-export function guarded(connection: Connection, work: () => void): void {
+export function runOrDisconnect(connection: ClientConnection, work: () => void): void {
   try {
     work();
   } catch (error) {
@@ -119,6 +119,6 @@ export function guarded(connection: Connection, work: () => void): void {
       connection.port.log.error('a request failed unexpectedly', {
         error: error instanceof Error ? error.stack : error,
       });
-    destroy(connection);
+    destroyConnection(connection);
   }
 }

@@ -7,14 +7,14 @@ import type {
   ReplyOf,
   Request,
 } from '../../../protocols/zookeeper/records.ts';
-import { type Identity, maskedAcl, permits } from '../state/acl.ts';
-import type { State } from '../state/machine.ts';
-import { Refusal } from '../state/refusal.ts';
+import { type Identity, maskDigests, permits } from '../state/acl.ts';
+import type { ReplicatedState } from '../state/machine.ts';
+import { OperationFailure } from '../state/operation-failure.ts';
 import { bytesOf, childNames, statOf, type Znode } from '../state/tree.ts';
 import type { Watches, WatchKind } from './watches.ts';
 
 export interface ReadContext<C> {
-  state: State;
+  state: ReplicatedState;
   watches: Watches<C>;
   connection: C;
   sessionId: bigint;
@@ -24,39 +24,39 @@ export interface ReadContext<C> {
 }
 
 /** A reply's operation and body. */
-export type Answer = { [N in OperationName]: { op: N; reply: ReplyOf<N> } }[OperationName];
+export type ReadReply = { [N in OperationName]: { op: N; reply: ReplyOf<N> } }[OperationName];
 
 /** @throws Refusal; returns undefined for a request that isn't a read */
-export function read<C>(context: ReadContext<C>, request: Request): Answer | undefined {
+export function handleRead<C>(context: ReadContext<C>, request: Request): ReadReply | undefined {
   const { state, watches, connection } = context;
   switch (request.op) {
     case 'ping':
       return { op: 'ping', reply: {} };
     case 'exists': {
-      if (request.path.includes('\0')) throw new Refusal(errorCodes.badArguments);
+      if (request.path.includes('\0')) throw new OperationFailure(errorCodes.badArguments);
       // The watch is set even if the node doesn't exist, and then reports the node's creation.
       if (request.watch) watches.add('data', request.path, connection);
-      return { op: 'exists', reply: { stat: stat(context, find(context, request.path)) } };
+      return { op: 'exists', reply: { stat: stat(context, getNode(context, request.path)) } };
     }
     case 'getData': {
-      const node = readable(context, request.path);
+      const node = getReadableNode(context, request.path);
       if (request.watch) watches.add('data', request.path, connection);
       return { op: 'getData', reply: { data: bytesOf(node), stat: stat(context, node) } };
     }
     case 'getChildren': {
-      const node = readable(context, request.path);
+      const node = getReadableNode(context, request.path);
       if (request.watch) watches.add('child', request.path, connection);
       return { op: 'getChildren', reply: { children: childNames(node) } };
     }
     case 'getChildren2': {
-      const node = readable(context, request.path);
+      const node = getReadableNode(context, request.path);
       if (request.watch) watches.add('child', request.path, connection);
       return { op: 'getChildren2', reply: { children: childNames(node), stat: stat(context, node) } };
     }
     case 'getACL': {
-      const node = find(context, request.path);
-      if (!allowed(context, node, perms.read | perms.admin)) throw new Refusal(errorCodes.noAuth);
-      const acl = allowed(context, node, perms.admin) ? [...node.acl] : maskedAcl(node.acl);
+      const node = getNode(context, request.path);
+      if (!isAllowed(context, node, perms.read | perms.admin)) throw new OperationFailure(errorCodes.noAuth);
+      const acl = isAllowed(context, node, perms.admin) ? [...node.acl] : maskDigests(node.acl);
       return { op: 'getACL', reply: { acl, stat: stat(context, node) } };
     }
     case 'getEphemerals': {
@@ -65,8 +65,8 @@ export function read<C>(context: ReadContext<C>, request: Request): Answer | und
       return { op: 'getEphemerals', reply: { ephemerals: paths.filter((path) => path.startsWith(prefix)) } };
     }
     case 'getAllChildrenNumber': {
-      readable(context, request.path);
-      return { op: 'getAllChildrenNumber', reply: { totalNumber: countBelow(state, request.path) } };
+      getReadableNode(context, request.path);
+      return { op: 'getAllChildrenNumber', reply: { totalNumber: countDescendants(state, request.path) } };
     }
     case 'whoAmI': {
       const clientInfo = context.identities.map(({ scheme, id }) => ({
@@ -98,13 +98,14 @@ export function read<C>(context: ReadContext<C>, request: Request): Answer | und
 function watchKindOfMode(mode: number): WatchKind {
   if (mode === addWatchModes.persistent) return 'persistent';
   if (mode === addWatchModes.persistentRecursive) return 'recursive';
-  throw new Refusal(errorCodes.marshallingError);
+  throw new OperationFailure(errorCodes.marshallingError);
 }
 
 /** @param type one of `watcherTypes`, as the client sent it */
 function assertHasWatch<C>({ watches, connection }: ReadContext<C>, type: number, path: string): void {
-  if (!Object.values(watcherTypes).some((known) => known === type)) throw new Refusal(errorCodes.marshallingError);
-  if (!watches.has(type, path, connection)) throw new Refusal(errorCodes.noWatcher);
+  if (!Object.values(watcherTypes).some((known) => known === type))
+    throw new OperationFailure(errorCodes.marshallingError);
+  if (!watches.has(type, path, connection)) throw new OperationFailure(errorCodes.noWatcher);
 }
 
 /**
@@ -118,20 +119,20 @@ function readAll<C>(context: ReadContext<C>, ops: readonly MultiReadOp[]): Multi
     const result = readOne(context, op);
     if (result.op === 'getData') bytes += result.data?.length ?? 0;
     if (result.op === 'getChildren') for (const name of result.children) bytes += name.length;
-    if (bytes > maxReadBytes) throw new Refusal(errorCodes.badArguments);
+    if (bytes > maxReadBytes) throw new OperationFailure(errorCodes.badArguments);
     return result;
   });
 }
 
 function readOne<C>(context: ReadContext<C>, op: { op: 'getData' | 'getChildren'; path: string }): MultiResult {
   try {
-    const node = readable(context, op.path);
+    const node = getReadableNode(context, op.path);
     return op.op === 'getData'
       ? { op: 'getData', data: bytesOf(node), stat: stat(context, node) }
       : { op: 'getChildren', children: childNames(node) };
-  } catch (refusal) {
-    if (refusal instanceof Refusal) return { op: 'error', err: refusal.code };
-    throw refusal;
+  } catch (error) {
+    if (error instanceof OperationFailure) return { op: 'error', err: error.code };
+    throw error;
   }
 }
 
@@ -140,23 +141,23 @@ function stat<C>(context: ReadContext<C>, node: Znode) {
 }
 
 /** Upstream accepts the empty path for the root here. */
-function find<C>(context: ReadContext<C>, path: string): Znode {
+function getNode<C>(context: ReadContext<C>, path: string): Znode {
   const node = context.state.tree.nodes.get(path === '' ? '/' : path);
-  if (!node) throw new Refusal(errorCodes.noNode);
+  if (!node) throw new OperationFailure(errorCodes.noNode);
   return node;
 }
 
-function readable<C>(context: ReadContext<C>, path: string): Znode {
-  const node = find(context, path);
-  if (!allowed(context, node, perms.read)) throw new Refusal(errorCodes.noAuth);
+function getReadableNode<C>(context: ReadContext<C>, path: string): Znode {
+  const node = getNode(context, path);
+  if (!isAllowed(context, node, perms.read)) throw new OperationFailure(errorCodes.noAuth);
   return node;
 }
 
-function allowed<C>(context: ReadContext<C>, node: Znode, permission: number): boolean {
+function isAllowed<C>(context: ReadContext<C>, node: Znode, permission: number): boolean {
   return context.skipAcl || permits(node.acl, permission, context.identities);
 }
 
-function countBelow(state: State, path: string): number {
+function countDescendants(state: ReplicatedState, path: string): number {
   if (path === '/' || path === '') return state.tree.nodes.size - 1;
   const prefix = `${path}/`;
   let count = 0;

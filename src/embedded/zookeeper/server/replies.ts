@@ -1,14 +1,14 @@
 /** Replies to requests that went through the log, and the names of requests in `cons`. */
 import { errorCodes, opCodes } from '../../../protocols/zookeeper/constants.ts';
 import { encodeReply, encodeReplyHeader } from '../../../protocols/zookeeper/records.ts';
-import type { Applied, Outcome } from '../state/machine.ts';
+import type { AppliedEntry, Outcome } from '../state/machine.ts';
 
 /**
  * Encodes the reply to a request that went through the log.
  * @param path the path of a sync request
  * @returns undefined if the connection must be closed without a reply
  */
-export function encodeOutcome(xid: number, applied: Applied, path: string | undefined): Buffer | undefined {
+export function encodeOutcome(xid: number, applied: AppliedEntry, path: string | undefined): Buffer | undefined {
   const { outcome, zxid } = applied;
   const id = BigInt(zxid);
   switch (outcome.kind) {

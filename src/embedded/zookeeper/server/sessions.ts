@@ -2,7 +2,7 @@
  * Tracks when sessions expire. Only the leader does this; the followers report which clients were active. Times are
  * running time, which stands still while the server can't run.
  */
-export interface SessionTimes {
+export interface SessionDeadlines {
   /** Restarts a session's timeout. `server` is the id of the server at which its client was active. */
   touch(id: bigint, timeoutMs: number, now: number, server?: number): void;
   end(id: bigint): void;
@@ -13,13 +13,13 @@ export interface SessionTimes {
    * Removes and returns the sessions that have timed out.
    * @param gracePeriodFor returns how many milliseconds longer to wait for a server's pending reports
    */
-  takeExpired(now: number, patience?: (server: number | undefined) => number): bigint[];
+  takeExpired(now: number, gracePeriodFor?: (server: number | undefined) => number): bigint[];
   readonly size: number;
   /** When each session expires, for `dump`. */
   readonly deadlines: ReadonlyMap<bigint, number>;
 }
 
-export function createSessionTimes(): SessionTimes {
+export function createSessionDeadlines(): SessionDeadlines {
   const deadlines = new Map<bigint, number>();
   const servers = new Map<bigint, number>();
   return {
@@ -40,10 +40,10 @@ export function createSessionTimes(): SessionTimes {
       deadlines.clear();
       servers.clear();
     },
-    takeExpired(now, patience = () => 0) {
+    takeExpired(now, gracePeriodFor = () => 0) {
       const expired: bigint[] = [];
       for (const [id, deadline] of deadlines) {
-        if (deadline > now || deadline + patience(servers.get(id)) > now) continue;
+        if (deadline > now || deadline + gracePeriodFor(servers.get(id)) > now) continue;
         expired.push(id);
         deadlines.delete(id);
         servers.delete(id);

@@ -1,13 +1,13 @@
 import type { Server, Socket } from 'node:net';
-import type { Cancel, Clock } from '../../../support/clock.ts';
-import type { Logger } from '../../../support/logger.ts';
-import type { Network } from '../../../support/network.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Network } from '../../../support/net/network.ts';
+import type { Cancel, Clock } from '../../../support/time/clock.ts';
 import type { ZooConfig } from '../config.ts';
 import type { Replica } from '../replica/state.ts';
 import type { Identity } from '../state/acl.ts';
-import type { Applied } from '../state/machine.ts';
-import type { Companions } from './companions.ts';
-import type { SessionTimes } from './sessions.ts';
+import type { AppliedEntry } from '../state/machine.ts';
+import type { InProcessClients } from './in-process-clients.ts';
+import type { SessionDeadlines } from './sessions.ts';
 import type { ServerStats } from './stats.ts';
 import type { Watches } from './watches.ts';
 
@@ -22,44 +22,44 @@ export interface ClientPort {
   readonly log: Logger;
   readonly replica: Replica;
   readonly server: Server;
-  readonly companions: Companions;
+  readonly inProcessClients: InProcessClients;
 
-  readonly connections: Set<Connection>;
-  readonly bySession: Map<bigint, Connection>;
+  readonly connections: Set<ClientConnection>;
+  readonly bySession: Map<bigint, ClientConnection>;
   readonly perAddress: Map<string, number>;
   /** Connections with output to send at the end of this callback. */
-  readonly dirty: Set<Connection>;
+  readonly dirty: Set<ClientConnection>;
   /** The connections that the server doesn't read from until it has fewer outstanding requests. */
-  readonly paused: Set<Connection>;
+  readonly paused: Set<ClientConnection>;
   /** The number of requests that have no reply yet, on all connections. */
-  inWork: number;
-  readonly watches: Watches<Connection>;
+  outstanding: number;
+  readonly watches: Watches<ClientConnection>;
   readonly stats: ServerStats;
 
   /** Distinguishes this run's commands from those of an earlier run that are still in the log. */
   readonly run: number;
   sequence: number;
   /** Callbacks for the commands of this server's clients in the log, by the sequence number of their origin. */
-  readonly waiting: Map<number, (applied: Applied) => void>;
+  readonly waiting: Map<number, (applied: AppliedEntry) => void>;
 
   nextSession: bigint;
   /** On the leader: when sessions expire. */
-  readonly times: SessionTimes;
+  readonly sessionDeadlines: SessionDeadlines;
   cancelExpiry: Cancel;
   /** When this server last reported its active sessions. */
   lastReport: number;
   nextContainerCheck: number;
 }
 
-export interface Connection {
+export interface ClientConnection {
   readonly port: ClientPort;
   readonly socket: Socket;
   readonly remote: string;
   readonly remotePort: number;
   readonly openedAt: number;
   /** Whether the client is in this process. */
-  companion: boolean;
-  heardAt: number;
+  isInProcess: boolean;
+  lastActiveAt: number;
   /**
    * `waiting`: the client connected during an election, and is served after it. `connecting`: its session is being
    * opened.
@@ -72,9 +72,9 @@ export interface Connection {
   /** The identity that the client must prove before its first request. */
   readonly required: string | undefined;
   /** The requests that wait for their replies, in order. */
-  readonly pending: Pending[];
+  readonly pending: PendingReply[];
   /** This connection's share of the port's outstanding requests. */
-  inWork: number;
+  outstanding: number;
   readonly stats: { received: number; sent: number; lastOp: string; lastXid: number; lastZxid: number };
 
   /** Frames that wait for the session, or until the client has read its replies. */
@@ -88,7 +88,7 @@ export interface Connection {
   held: boolean;
 }
 
-export interface Pending {
+export interface PendingReply {
   readonly xid: number;
   readonly type: number;
   readonly startedAt: number;
@@ -101,5 +101,5 @@ export interface Pending {
 }
 
 export function now({ replica }: ClientPort): number {
-  return replica.hostClock.now();
+  return replica.runningClock.now();
 }

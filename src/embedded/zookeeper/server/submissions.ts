@@ -1,11 +1,11 @@
 /** Submits clients' commands to the log, and calls back when they are applied. */
-import { submit as submitToLog } from '../replica/commands.ts';
+import { submitToLog } from '../replica/commands.ts';
 import { type Command, encodeCommand } from '../state/commands.ts';
-import type { Applied } from '../state/machine.ts';
+import type { AppliedEntry } from '../state/machine.ts';
 import type { ClientPort } from './state.ts';
 
 /** Submits a command; `done` is called when it is applied here. @returns false if that isn't possible */
-export function submit(port: ClientPort, command: Command, done: (applied: Applied) => void): boolean {
+export function submitCommand(port: ClientPort, command: Command, done: (applied: AppliedEntry) => void): boolean {
   const { config, replica, run, waiting } = port;
   if (!replica.serving) return false;
   const sequence = (port.sequence + 1) & 0x7fff_ffff;
@@ -17,7 +17,7 @@ export function submit(port: ClientPort, command: Command, done: (applied: Appli
 }
 
 /** Calls back whoever waits for a command that was applied. */
-export function settleSubmission({ config, run, waiting }: ClientPort, applied: Applied): void {
+export function settleSubmission({ config, run, waiting }: ClientPort, applied: AppliedEntry): void {
   const { origin } = applied;
   if (origin?.server !== config.id || origin.run !== run) return;
   const done = waiting.get(origin.sequence);

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { errorCodes, perms } from '../../../protocols/zookeeper/constants.ts';
 import type { Acl } from '../../../protocols/zookeeper/records.ts';
-import { Refusal } from './refusal.ts';
+import { OperationFailure } from './operation-failure.ts';
 
 /** An identity that a connection has proven. */
 export interface Identity {
@@ -34,7 +34,7 @@ export function authenticate(
 }
 
 /** The list in its stored form: `auth` is replaced by the caller's identities. @throws Refusal invalidACL */
-export function storedAcl(acl: readonly Acl[], identities: readonly Identity[]): readonly Acl[] {
+export function resolveAcl(acl: readonly Acl[], identities: readonly Identity[]): readonly Acl[] {
   const [only] = acl;
   if (acl.length === 1 && only?.perms === perms.all && only.scheme === 'world' && only.id === 'anyone') return openAcl;
   const stored: Acl[] = [];
@@ -45,7 +45,7 @@ export function storedAcl(acl: readonly Acl[], identities: readonly Identity[]):
     seen.add(key);
     stored.push(...resolveAclEntry(entry, identities));
   }
-  if (stored.length === 0) throw new Refusal(errorCodes.invalidACL);
+  if (stored.length === 0) throw new OperationFailure(errorCodes.invalidACL);
   return stored;
 }
 
@@ -53,14 +53,14 @@ export function storedAcl(acl: readonly Acl[], identities: readonly Identity[]):
 function resolveAclEntry({ perms: bits, scheme, id }: Acl, identities: readonly Identity[]): Acl[] {
   if (scheme === 'auth') {
     const digests = identities.filter((identity) => identity.scheme === 'digest');
-    if (digests.length === 0) throw new Refusal(errorCodes.invalidACL);
+    if (digests.length === 0) throw new OperationFailure(errorCodes.invalidACL);
     return digests.map((identity) => ({ perms: bits, scheme: identity.scheme, id: identity.id }));
   }
   const isValid =
     (scheme === 'world' && id === 'anyone') ||
     (scheme === 'digest' && isDigest(id)) ||
     (scheme === 'ip' && parseIpRange(id) !== undefined);
-  if (!isValid) throw new Refusal(errorCodes.invalidACL);
+  if (!isValid) throw new OperationFailure(errorCodes.invalidACL);
   return [{ perms: bits, scheme, id }];
 }
 
@@ -77,7 +77,7 @@ function isDigest(id: string): boolean {
 }
 
 /** The permission bits that the list grants to `identities`. */
-export function rightsIn(acl: readonly Acl[], identities: readonly Identity[]): number {
+export function computePermissions(acl: readonly Acl[], identities: readonly Identity[]): number {
   if (acl.length === 0 || identities.some((identity) => identity.scheme === 'super')) return perms.all;
   let rights = 0;
   for (const { perms: bits, scheme, id } of acl) {
@@ -94,11 +94,11 @@ export function rightsIn(acl: readonly Acl[], identities: readonly Identity[]): 
 
 /** Whether the list grants `identities` any of the bits in `permission`. */
 export function permits(acl: readonly Acl[], permission: number, identities: readonly Identity[]): boolean {
-  return (rightsIn(acl, identities) & permission) !== 0;
+  return (computePermissions(acl, identities) & permission) !== 0;
 }
 
 /** The list without the secret part of digests. */
-export function maskedAcl(acl: readonly Acl[]): Acl[] {
+export function maskDigests(acl: readonly Acl[]): Acl[] {
   return acl.map((entry) =>
     entry.scheme === 'digest' ? { ...entry, id: `${entry.id.slice(0, entry.id.indexOf(':'))}:x` } : entry,
   );

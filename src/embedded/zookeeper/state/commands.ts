@@ -62,7 +62,7 @@ const timeOffset = 4;
 export function encodeCommand(origin: Origin, command: Command): Buffer {
   const w = new JuteWriter(command.kind === 'request' ? 96 + command.body.length : 96);
   w.int(kinds.indexOf(command.kind));
-  w.millis(0);
+  w.longAsNumber(0);
   originCodec.write(w, origin);
   (bodies[command.kind] as Codec<object>).write(w, command);
   return w.finish();
@@ -80,7 +80,7 @@ export function decodeCommand(encoded: Buffer): { command: Command; origin: Orig
   const r = new JuteReader(encoded);
   const kind = kinds[r.int()];
   if (kind === undefined) throw new JuteError('a command of an unknown kind');
-  const time = r.millis();
+  const time = r.longAsNumber();
   const origin = originCodec.read(r);
   return { command: Object.assign(bodies[kind].read(r), { kind }) as Command, origin, time };
 }

@@ -12,9 +12,9 @@ import { type Acl, type MultiOp, type MultiResult, readRequest } from '../../../
 import { messageOf } from '../../../support/errors.ts';
 import { type Identity, openAcl } from './acl.ts';
 import { type Command, decodeCommand, type Origin } from './commands.ts';
-import { Refusal } from './refusal.ts';
+import { OperationFailure } from './operation-failure.ts';
 import { createTree, ownerKind, type Tree, ttlOf } from './tree.ts';
-import { applyWrite, type Change, removeNode, takeBack, type WriteContext, type WriteOp } from './writes.ts';
+import { applyWrite, type Change, removeNode, rollBack, type WriteContext, type WriteOp } from './writes.ts';
 
 export interface Session {
   readonly id: bigint;
@@ -28,7 +28,7 @@ export interface Session {
   readonly ephemerals: Set<string>;
 }
 
-export interface State {
+export interface ReplicatedState {
   tree: Tree;
   sessions: Map<bigint, Session>;
   /** The ensemble's name, '' until its first leader has chosen one. */
@@ -47,7 +47,7 @@ export type Outcome =
   | { kind: 'closed' }
   | { kind: 'nothing' };
 
-export interface Applied {
+export interface AppliedEntry {
   origin: Origin | undefined;
   zxid: number;
   outcome: Outcome;
@@ -64,7 +64,7 @@ export interface Applied {
 }
 
 /** The effects of an entry; what is absent didn't change. */
-type Effect = Partial<Omit<Applied, 'origin' | 'zxid'>>;
+type Effect = Partial<Omit<AppliedEntry, 'origin' | 'zxid'>>;
 
 export interface MachineOptions {
   extendedTypes: boolean;
@@ -76,16 +76,16 @@ export interface MachineOptions {
 const noChanges: readonly Change[] = [];
 const nothing: Outcome = { kind: 'nothing' };
 
-function createState(): State {
+function createState(): ReplicatedState {
   return { tree: createTree(), sessions: new Map(), ensemble: '', epoch: 0, counter: 0 };
 }
 
-export function zxidOf(state: State): number {
+export function zxidOf(state: ReplicatedState): number {
   return state.epoch * 0x1_0000_0000 + state.counter;
 }
 
 /** Each server shows its own configuration, not that of the server that wrote the state. */
-function withMembership(state: State, membership = ''): State {
+function withMembership(state: ReplicatedState, membership = ''): ReplicatedState {
   const node = state.tree.nodes.get('/zookeeper/config');
   if (!node) return state;
   state.tree.dataSize += membership.length - (node.data?.length ?? 0);
@@ -94,14 +94,14 @@ function withMembership(state: State, membership = ''): State {
   return state;
 }
 
-export class Machine {
-  state: State;
+export class StateMachine {
+  state: ReplicatedState;
   private readonly options: MachineOptions;
   private aclCache = new Map<string, readonly Acl[]>();
   /** The changes of the entry that is being applied, kept so that they can be undone. */
   private context: WriteContext | undefined;
 
-  constructor(options: MachineOptions, state: State = createState()) {
+  constructor(options: MachineOptions, state: ReplicatedState = createState()) {
     this.options = options;
     this.state = withMembership(state, options.membership);
   }
@@ -111,7 +111,7 @@ export class Machine {
   }
 
   /** Applies an entry of the log: `data` is empty for the one that starts a leader's term. Never throws. */
-  apply(term: number, data: Buffer): Applied {
+  apply(term: number, data: Buffer): AppliedEntry {
     const { state } = this;
     if (data.length === 0) {
       // Zxids never decrease, whatever the log contains.
@@ -129,7 +129,7 @@ export class Machine {
       const effect = this.applyCommand(command, origin, time);
       return { origin, zxid: zxidOf(state), outcome: nothing, changes: noChanges, ...effect };
     } catch (error) {
-      if (this.context) takeBack(this.context);
+      if (this.context) rollBack(this.context);
       return {
         origin: decoded?.origin,
         zxid: zxidOf(state),
@@ -141,7 +141,7 @@ export class Machine {
   }
 
   /** Replaces the whole state, as when a snapshot is loaded. */
-  restore(state: State): void {
+  restore(state: ReplicatedState): void {
     this.state = withMembership(state, this.options.membership);
     this.aclCache = new Map();
   }
@@ -219,27 +219,27 @@ export class Machine {
       return session
         ? { outcome: { kind: 'closed' }, changes: this.endSession(session), ended: session.id }
         : { outcome: { kind: 'closed' } };
-    if (!session) return failed(errorCodes.sessionExpired);
-    if (session.owner !== server) return failed(errorCodes.sessionMoved);
-    if (command.type === errorOpCode) return failed(errorCodes.marshallingError);
+    if (!session) return failWith(errorCodes.sessionExpired);
+    if (session.owner !== server) return failWith(errorCodes.sessionMoved);
+    if (command.type === errorOpCode) return failWith(errorCodes.marshallingError);
 
     let request: ReturnType<typeof readRequest>;
     try {
       request = readRequest(command.type, new JuteReader(command.body));
     } catch (error) {
-      if (error instanceof JuteError) return failed(errorCodes.marshallingError);
+      if (error instanceof JuteError) return failWith(errorCodes.marshallingError);
       throw error;
     }
-    if (request?.op === 'reconfig') return failed(errorCodes.reconfigDisabled);
+    if (request?.op === 'reconfig') return failWith(errorCodes.reconfigDisabled);
     const context = this.begin(time, session.id, command.identities);
     if (request?.op === 'multi') return applyMulti(context, request.ops);
-    if (!request || !isWrite(request)) return failed(errorCodes.badArguments);
+    if (!request || !isWrite(request)) return failWith(errorCodes.badArguments);
     try {
       const result = applyWrite(context, request);
       return { outcome: { kind: 'result', result }, changes: context.changes };
-    } catch (refusal) {
-      if (refusal instanceof Refusal) return failed(refusal.code);
-      throw refusal;
+    } catch (error) {
+      if (error instanceof OperationFailure) return failWith(error.code);
+      throw error;
     }
   }
 
@@ -291,7 +291,7 @@ export class Machine {
   }
 }
 
-function failed(err: number): Effect {
+function failWith(err: number): Effect {
   return { outcome: { kind: 'error', err } };
 }
 
@@ -300,24 +300,24 @@ function applyMulti(context: WriteContext, ops: readonly MultiOp[]): Effect {
   for (const op of ops) {
     try {
       results.push(applyWrite(context, op));
-    } catch (refusal) {
-      if (!(refusal instanceof Refusal)) throw refusal;
-      takeBack(context);
+    } catch (error) {
+      if (!(error instanceof OperationFailure)) throw error;
+      rollBack(context);
       const errors = ops.map((_, i): MultiResult => {
         if (i < results.length) return { op: 'error', err: errorCodes.ok };
-        return { op: 'error', err: i === results.length ? refusal.code : errorCodes.runtimeInconsistency };
+        return { op: 'error', err: i === results.length ? error.code : errorCodes.runtimeInconsistency };
       });
       return { outcome: { kind: 'multi', results: errors } };
     }
   }
   // In a multi, upstream replies to a create2 as to a create, and to the creation of a container or TTL node as to a
   // create2.
-  const answered = results.map((result): MultiResult => {
+  const replies = results.map((result): MultiResult => {
     if (result.op === 'create2') return { op: 'create', path: result.path };
     if (result.op === 'createContainer' || result.op === 'createTTL') return { ...result, op: 'create2' };
     return result;
   });
-  return { outcome: { kind: 'multi', results: answered }, changes: context.changes };
+  return { outcome: { kind: 'multi', results: replies }, changes: context.changes };
 }
 
 function isWrite<T extends { op: string }>(request: T): request is T & WriteOp {

@@ -2,12 +2,12 @@
 import { JuteReader, JuteWriter } from '../../../protocols/zookeeper/jute.ts';
 import { Acl } from '../../../protocols/zookeeper/records.ts';
 import { NewerDataError } from '../storage/data-error.ts';
-import { type Session, type State, zxidOf } from './machine.ts';
+import { type ReplicatedState, type Session, zxidOf } from './machine.ts';
 import { parentOf } from './paths.ts';
 import type { Tree, Znode } from './tree.ts';
 
 const version = 2;
-const defaultPieceBytes = 1 << 17;
+const defaultChunkBytes = 1 << 17;
 
 class SnapshotError extends Error {}
 
@@ -24,17 +24,17 @@ export interface StateEncoder extends Iterable<Buffer> {
  * to change is encoded before the change, and nodes that are newer than the encoder are skipped. A node may thus be
  * encoded twice, and the decoder uses the first copy.
  */
-export function createStateEncoder(state: State, pieceBytes = defaultPieceBytes): StateEncoder {
+export function createStateEncoder(state: ReplicatedState, chunkBytes = defaultChunkBytes): StateEncoder {
   const { tree } = state;
   const zxid = zxidOf(state);
   const nodes = tree.nodes.entries();
-  const before = new Set<Znode>();
+  const alreadyWritten = new Set<Znode>();
   const lists = new Map<readonly Acl[], number>();
-  let w = new JuteWriter(pieceBytes + 4096);
+  let w = new JuteWriter(chunkBytes + 4096);
   let done = false;
 
   const writeNode = (path: string, node: Znode) => {
-    if (node.czxid > zxid || before.has(node)) return;
+    if (node.czxid > zxid || alreadyWritten.has(node)) return;
     w.string(path);
     w.bool(node.data !== null);
     w.string(node.data ?? '');
@@ -44,19 +44,19 @@ export function createStateEncoder(state: State, pieceBytes = defaultPieceBytes)
       lists.set(node.acl, list);
       w.vector(node.acl, Acl.write);
     }
-    w.millis(node.czxid);
-    w.millis(node.mzxid);
-    w.millis(node.pzxid);
-    w.millis(node.ctime);
-    w.millis(node.mtime);
+    w.longAsNumber(node.czxid);
+    w.longAsNumber(node.mzxid);
+    w.longAsNumber(node.pzxid);
+    w.longAsNumber(node.ctime);
+    w.longAsNumber(node.mtime);
     w.int(node.version);
     w.int(node.aversion);
-    w.millis(node.creations);
+    w.longAsNumber(node.creations);
     w.long(node.owner);
   };
   const onChanging = (path: string, node: Znode) => {
     writeNode(path, node);
-    before.add(node);
+    alreadyWritten.add(node);
   };
 
   writeHead(w, state);
@@ -64,7 +64,7 @@ export function createStateEncoder(state: State, pieceBytes = defaultPieceBytes)
   const encoder: StateEncoder = {
     next() {
       if (done) return undefined;
-      while (w.size < pieceBytes) {
+      while (w.size < chunkBytes) {
         const { value } = nodes.next();
         if (!value) {
           w.string('');
@@ -73,26 +73,26 @@ export function createStateEncoder(state: State, pieceBytes = defaultPieceBytes)
         }
         writeNode(value[0], value[1]);
       }
-      const piece = w.finish();
-      w = new JuteWriter(done ? 0 : pieceBytes + 4096);
-      return piece;
+      const chunk = w.finish();
+      w = new JuteWriter(done ? 0 : chunkBytes + 4096);
+      return chunk;
     },
     end() {
       done = true;
       tree.observers.delete(onChanging);
     },
     *[Symbol.iterator]() {
-      for (let piece = encoder.next(); piece; piece = encoder.next()) yield piece;
+      for (let chunk = encoder.next(); chunk; chunk = encoder.next()) yield chunk;
     },
   };
   return encoder;
 }
 
-function writeHead(w: JuteWriter, state: State): void {
+function writeHead(w: JuteWriter, state: ReplicatedState): void {
   w.int(version);
   w.string(state.ensemble);
-  w.millis(state.epoch);
-  w.millis(state.counter);
+  w.longAsNumber(state.epoch);
+  w.longAsNumber(state.counter);
   w.int(state.sessions.size);
   for (const session of state.sessions.values()) {
     w.long(session.id);
@@ -107,21 +107,21 @@ function writeHead(w: JuteWriter, state: State): void {
 }
 
 /** Encodes the whole state at once. */
-export function encodeState(state: State): Buffer {
+export function encodeState(state: ReplicatedState): Buffer {
   return Buffer.concat([...createStateEncoder(state)]);
 }
 
 /** @throws NewerDataError, SnapshotError, JuteError */
-export function decodeState(bytes: Buffer): State {
+export function decodeState(bytes: Buffer): ReplicatedState {
   const r = new JuteReader(bytes);
   const written = r.int();
   if (written !== version) {
-    const Refusal = written > version ? NewerDataError : SnapshotError;
-    throw new Refusal(`the snapshot has version ${written}, but this program reads ${version}`);
+    const ErrorClass = written > version ? NewerDataError : SnapshotError;
+    throw new ErrorClass(`the snapshot has version ${written}, but this program reads ${version}`);
   }
   const ensemble = r.string();
-  const epoch = r.millis();
-  const counter = r.millis();
+  const epoch = r.longAsNumber();
+  const counter = r.longAsNumber();
   const sessions = new Map<bigint, Session>();
   for (let count = r.int(); count > 0; count--) {
     const session: Session = {
@@ -144,14 +144,14 @@ function readTree(r: JuteReader): Tree {
     const node: Znode = {
       data: readData(r),
       acl: readAcl(r, lists),
-      czxid: r.millis(),
-      mzxid: r.millis(),
-      pzxid: r.millis(),
-      ctime: r.millis(),
-      mtime: r.millis(),
+      czxid: r.longAsNumber(),
+      mzxid: r.longAsNumber(),
+      pzxid: r.longAsNumber(),
+      ctime: r.longAsNumber(),
+      mtime: r.longAsNumber(),
       version: r.int(),
       aversion: r.int(),
-      creations: r.millis(),
+      creations: r.longAsNumber(),
       owner: r.long(),
       children: undefined,
     };

@@ -81,20 +81,20 @@ export function emptyNode(fields: Partial<Znode> = {}): Znode {
 export function createTree(): Tree {
   const tree: Tree = { nodes: new Map(), dataSize: '/'.length, observers: new Set() };
   tree.nodes.set('/', emptyNode({ data: '' }));
-  link(tree, '/zookeeper', emptyNode({ data: '' }));
-  link(tree, '/zookeeper/quota', emptyNode({ data: '' }));
+  addNode(tree, '/zookeeper', emptyNode({ data: '' }));
+  addNode(tree, '/zookeeper/quota', emptyNode({ data: '' }));
   // Upstream 3.8 shows this aversion too.
-  link(tree, '/zookeeper/config', emptyNode({ data: '', acl: readOnlyAcl, aversion: -1 }));
+  addNode(tree, '/zookeeper/config', emptyNode({ data: '', acl: readOnlyAcl, aversion: -1 }));
   return tree;
 }
 
 /** Notifies the observers. Must be called before any change to a node, except to the names of its children. */
-export function changing(tree: Tree, path: string, node: Znode): void {
+export function notifyBeforeChange(tree: Tree, path: string, node: Znode): void {
   if (tree.observers.size > 0) for (const notify of tree.observers) notify(path, node);
 }
 
 /** Adds a node to its parent, which must exist. */
-export function link(tree: Tree, path: string, node: Znode): void {
+export function addNode(tree: Tree, path: string, node: Znode): void {
   const parent = tree.nodes.get(parentOf(path))!;
   parent.children ??= new Set();
   parent.children.add(path);
@@ -103,7 +103,7 @@ export function link(tree: Tree, path: string, node: Znode): void {
 }
 
 /** Removes a node without children. */
-export function unlink(tree: Tree, path: string): void {
+export function detachNode(tree: Tree, path: string): void {
   const node = tree.nodes.get(path);
   if (!node) return;
   const parent = tree.nodes.get(parentOf(path));

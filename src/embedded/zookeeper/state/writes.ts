@@ -4,19 +4,19 @@
  */
 import { anyVersion, createFlags, errorCodes, perms } from '../../../protocols/zookeeper/constants.ts';
 import type { Acl, MultiOp, MultiResult } from '../../../protocols/zookeeper/records.ts';
-import { type Identity, openAcl, rightsIn, storedAcl } from './acl.ts';
+import { computePermissions, type Identity, openAcl, resolveAcl } from './acl.ts';
+import { OperationFailure } from './operation-failure.ts';
 import { isValidPath, parentOf, systemPaths } from './paths.ts';
-import { Refusal } from './refusal.ts';
 import {
-  changing,
+  addNode,
+  detachNode,
   emptyNode,
-  link,
   noOwner,
+  notifyBeforeChange,
   ownerKind,
   specialOwners,
   statOf,
   type Tree,
-  unlink,
   type Znode,
 } from './tree.ts';
 
@@ -47,7 +47,7 @@ export interface WriteContext {
 export type WriteOp = MultiOp | { op: 'setACL'; path: string; acl: Acl[]; version: number };
 
 /** Undoes everything in this context. */
-export function takeBack(context: WriteContext): void {
+export function rollBack(context: WriteContext): void {
   for (let undo = context.undo.pop(); undo; undo = context.undo.pop()) undo();
 }
 
@@ -66,7 +66,7 @@ export function applyWrite(context: WriteContext, op: WriteOp): MultiResult {
     case 'setACL':
       return setAcl(context, op.path, op.acl, op.version);
     case 'check': {
-      const node = nodeOf(context, op.path);
+      const node = getValidatedNode(context, op.path);
       authorize(context, node, perms.read);
       checkVersion(node.version, op.version);
       return { op: 'check' };
@@ -88,12 +88,12 @@ interface CreateMode {
 /** @throws Refusal if the flags are unknown, or don't agree with the TTL */
 function parseCreateMode(op: CreateOp, extendedTypes: boolean): CreateMode {
   const { flags } = op;
-  if (!knownFlags.has(flags)) throw new Refusal(errorCodes.badArguments);
+  if (!knownFlags.has(flags)) throw new OperationFailure(errorCodes.badArguments);
   const hasTtl = flags === createFlags.persistentTTL || flags === createFlags.persistentSequentialTTL;
   const ttl = op.op === 'createTTL' ? op.ttl : -1;
-  if (hasTtl && !extendedTypes) throw new Refusal(errorCodes.unimplemented);
+  if (hasTtl && !extendedTypes) throw new OperationFailure(errorCodes.unimplemented);
   const isTtlValid = hasTtl ? ttl > 0 && ttl <= specialOwners.maxTtlMs : ttl < 0;
-  if (!isTtlValid) throw new Refusal(errorCodes.badArguments);
+  if (!isTtlValid) throw new OperationFailure(errorCodes.badArguments);
   return {
     ephemeral: flags === createFlags.ephemeral || flags === createFlags.ephemeralSequential,
     sequential:
@@ -116,14 +116,14 @@ function create(context: WriteContext, op: CreateOp): MultiResult {
   const { ephemeral, sequential } = mode;
 
   const parentPath = parentForChange(op.path);
-  const acl = storedAcl(op.acl, context.identities);
-  const parent = existing(tree, parentPath);
+  const acl = resolveAcl(op.acl, context.identities);
+  const parent = getExistingNode(tree, parentPath);
   authorize(context, parent, perms.create);
   const path = sequential ? `${op.path}${sequenceSuffix(parent.creations)}` : op.path;
-  if (!isValidPath(path)) throw new Refusal(errorCodes.badArguments);
-  if (tree.nodes.has(path)) throw new Refusal(errorCodes.nodeExists);
+  if (!isValidPath(path)) throw new OperationFailure(errorCodes.badArguments);
+  if (tree.nodes.has(path)) throw new OperationFailure(errorCodes.nodeExists);
   if (ownerKind(parent.owner, context.extendedTypes) === 'session')
-    throw new Refusal(errorCodes.noChildrenForEphemerals);
+    throw new OperationFailure(errorCodes.noChildrenForEphemerals);
 
   const owner = chooseOwner(op, mode, context.sessionId);
   const node = emptyNode({
@@ -137,14 +137,14 @@ function create(context: WriteContext, op: CreateOp): MultiResult {
     owner,
   });
   const before = { creations: parent.creations, pzxid: parent.pzxid };
-  changing(tree, parentPath || '/', parent);
-  link(tree, path, node);
+  notifyBeforeChange(tree, parentPath || '/', parent);
+  addNode(tree, path, node);
   parent.creations++;
   parent.pzxid = zxid;
   if (ephemeral) context.ephemerals(owner)?.add(path);
   context.changes.push({ type: 'created', path });
   context.undo.push(() => {
-    unlink(tree, path);
+    detachNode(tree, path);
     Object.assign(parent, before);
     if (ephemeral) context.ephemerals(owner)?.delete(path);
   });
@@ -153,12 +153,12 @@ function create(context: WriteContext, op: CreateOp): MultiResult {
 
 function remove(context: WriteContext, path: string, version: number): MultiResult {
   const parentPath = parentForChange(path);
-  if (systemPaths.has(path)) throw new Refusal(errorCodes.badArguments);
-  const parent = existing(context.tree, parentPath);
+  if (systemPaths.has(path)) throw new OperationFailure(errorCodes.badArguments);
+  const parent = getExistingNode(context.tree, parentPath);
   authorize(context, parent, perms.delete);
-  const node = existing(context.tree, path);
+  const node = getExistingNode(context.tree, path);
   checkVersion(node.version, version);
-  if (node.children) throw new Refusal(errorCodes.notEmpty);
+  if (node.children) throw new OperationFailure(errorCodes.notEmpty);
   removeNode(context, path, node);
   return { op: 'delete' };
 }
@@ -173,29 +173,29 @@ export function removeNode(
   const parentPath = parentOf(path);
   const parent = tree.nodes.get(parentPath)!;
   const before = parent.pzxid;
-  changing(tree, path, node);
-  changing(tree, parentPath, parent);
-  unlink(tree, path);
+  notifyBeforeChange(tree, path, node);
+  notifyBeforeChange(tree, parentPath, parent);
+  detachNode(tree, path);
   parent.pzxid = context.zxid;
   const owned = ownerKind(node.owner, context.extendedTypes) === 'session';
   if (owned) context.ephemerals(node.owner)?.delete(path);
   context.changes.push({ type: 'deleted', path });
   context.undo.push(() => {
-    link(tree, path, node);
+    addNode(tree, path, node);
     parent.pzxid = before;
     if (owned) context.ephemerals(node.owner)?.add(path);
   });
 }
 
 function setData(context: WriteContext, path: string, data: Buffer | null, version: number): MultiResult {
-  const node = nodeOf(context, path);
+  const node = getValidatedNode(context, path);
   authorize(context, node, perms.write);
   checkVersion(node.version, version);
   const { tree } = context;
   const before = { data: node.data, version: node.version, mzxid: node.mzxid, mtime: node.mtime };
   const size = tree.dataSize;
   const text = data === null ? null : data.toString('latin1');
-  changing(tree, path, node);
+  notifyBeforeChange(tree, path, node);
   tree.dataSize += (text?.length ?? 0) - (node.data?.length ?? 0);
   node.data = text;
   node.version = (node.version + 1) | 0;
@@ -211,51 +211,51 @@ function setData(context: WriteContext, path: string, data: Buffer | null, versi
 
 /** Returns a setData result, since both replies are only a Stat. A setACL is never a part of a multi. */
 function setAcl(context: WriteContext, path: string, acl: Acl[], version: number): MultiResult {
-  if (!isValidPath(path)) throw new Refusal(errorCodes.badArguments);
-  const stored = storedAcl(acl, context.identities);
-  const node = existing(context.tree, path);
+  if (!isValidPath(path)) throw new OperationFailure(errorCodes.badArguments);
+  const stored = resolveAcl(acl, context.identities);
+  const node = getExistingNode(context.tree, path);
   authorize(context, node, perms.admin);
   checkVersion(node.aversion, version);
-  changing(context.tree, path, node);
+  notifyBeforeChange(context.tree, path, node);
   node.acl = context.intern(stored);
   node.aversion = (node.aversion + 1) | 0;
   return { op: 'setData', stat: statOf(node, context.extendedTypes) };
 }
 
-function nodeOf(context: WriteContext, path: string): Znode {
-  if (!isValidPath(path)) throw new Refusal(errorCodes.badArguments);
-  return existing(context.tree, path);
+function getValidatedNode(context: WriteContext, path: string): Znode {
+  if (!isValidPath(path)) throw new OperationFailure(errorCodes.badArguments);
+  return getExistingNode(context.tree, path);
 }
 
-function existing(tree: Tree, path: string): Znode {
+function getExistingNode(tree: Tree, path: string): Znode {
   const node = tree.nodes.get(path === '' ? '/' : path);
-  if (!node) throw new Refusal(errorCodes.noNode);
+  if (!node) throw new OperationFailure(errorCodes.noNode);
   return node;
 }
 
 /** The part before the last slash: '' (the root) for `/a`. Other errors in it are found when it is looked up. */
 function parentForChange(path: string): string {
   const slash = path.lastIndexOf('/');
-  if (slash < 0 || path.includes('\0')) throw new Refusal(errorCodes.badArguments);
+  if (slash < 0 || path.includes('\0')) throw new OperationFailure(errorCodes.badArguments);
   return path.slice(0, slash);
 }
 
 function authorize(context: WriteContext, node: Znode, permission: number): void {
   if (context.skipAcl || node.acl === openAcl) return;
-  if ((rightsBy(context, node.acl) & permission) === 0) throw new Refusal(errorCodes.noAuth);
+  if ((getCachedPermissions(context, node.acl) & permission) === 0) throw new OperationFailure(errorCodes.noAuth);
 }
 
 /** The result for a long ACL is cached, since a multi may check the same one tens of thousands of times. */
-function rightsBy(context: WriteContext, acl: readonly Acl[]): number {
-  if (acl.length < 16) return rightsIn(acl, context.identities);
+function getCachedPermissions(context: WriteContext, acl: readonly Acl[]): number {
+  if (acl.length < 16) return computePermissions(acl, context.identities);
   context.rights ??= new Map();
   let rights = context.rights.get(acl);
-  if (rights === undefined) context.rights.set(acl, (rights = rightsIn(acl, context.identities)));
+  if (rights === undefined) context.rights.set(acl, (rights = computePermissions(acl, context.identities)));
   return rights;
 }
 
 function checkVersion(current: number, expected: number): void {
-  if (expected !== anyVersion && expected !== current) throw new Refusal(errorCodes.badVersion);
+  if (expected !== anyVersion && expected !== current) throw new OperationFailure(errorCodes.badVersion);
 }
 
 /** Ten digits; after 2^31 - 1 the counter continues with negative numbers, as in Java. */

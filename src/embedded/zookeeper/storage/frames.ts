@@ -22,7 +22,7 @@ const magic = Buffer.from('ZKF1');
 const headerBytes = 12;
 
 /** Encodes these records as one frame. */
-export function encodeFrameOf(records: readonly LogRecord[]): Buffer {
+export function encodeLogFrame(records: readonly LogRecord[]): Buffer {
   let size = headerBytes;
   for (const record of records) size += sizeOf(record);
   const frame = Buffer.allocUnsafe(size);
@@ -106,28 +106,28 @@ function frameEnd(bytes: Buffer, at: number): number | undefined {
 
 function readRecords(payload: Buffer, records: LogRecord[]): void {
   let at = 0;
-  const six = () => {
+  const readUint48 = () => {
     at += 6;
     return payload.readUIntBE(at - 6, 6);
   };
-  const four = () => {
+  const readUint32 = () => {
     at += 4;
     return payload.readUInt32BE(at - 4);
   };
   while (at < payload.length) {
     const kind = payload[at++];
     if (kind === kinds.state) {
-      const term = six();
-      const vote = four() | 0;
+      const term = readUint48();
+      const vote = readUint32() | 0;
       records.push({ kind: 'state', term, votedFor: vote < 0 ? undefined : vote });
-    } else if (kind === kinds.base) records.push({ kind: 'base', index: six(), term: six() });
-    else if (kind === kinds.reset) records.push({ kind: 'reset', index: six(), term: six() });
+    } else if (kind === kinds.base) records.push({ kind: 'base', index: readUint48(), term: readUint48() });
+    else if (kind === kinds.reset) records.push({ kind: 'reset', index: readUint48(), term: readUint48() });
     else if (kind === kinds.entries) {
-      const from = six();
+      const from = readUint48();
       const list: Entry[] = [];
-      for (let count = four(); count > 0; count--) {
-        const term = six();
-        const length = four();
+      for (let count = readUint32(); count > 0; count--) {
+        const term = readUint48();
+        const length = readUint32();
         list.push({ term, data: payload.subarray(at, at + length) });
         at += length;
       }

@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync, rmSync, write, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Save } from '../raft/state.ts';
-import { encodeFrameOf, type LogRecord } from './frames.ts';
+import { encodeLogFrame, type LogRecord } from './frames.ts';
 import { type Recovered, type Segment, segmentName } from './recover.ts';
 import { syncFolder } from './snapshots.ts';
 
@@ -34,7 +34,7 @@ export class LogWriter {
         if (resetNeeded) records.push({ kind: 'reset', ...this.last });
         // The damaged part may have contained the record with the term and vote.
         if (loss) records.push({ kind: 'state', ...this.state });
-        if (records.length > 0) this.writeNow(encodeFrameOf(records));
+        if (records.length > 0) this.writeNow(encodeLogFrame(records));
       } else this.startSegment();
     } catch (error) {
       this.close();
@@ -49,7 +49,7 @@ export class LogWriter {
   /** Writes everything as one frame, with one sync. @returns undefined if it is already done */
   append(saves: readonly Save[]): Promise<void> | undefined {
     if (this.segments.at(-1)!.bytes > (this.options.segmentBytes ?? 8 << 20)) this.startSegment();
-    const frame = encodeFrameOf(this.recordsOf(saves));
+    const frame = encodeLogFrame(this.recordsOf(saves));
     if (!this.options.forceSync) return void this.writeNow(frame);
     return new Promise((resolve, reject) => {
       write(this.descriptor, frame, (error, bytes) => {
@@ -88,7 +88,7 @@ export class LogWriter {
     this.open(segment);
     this.segments.push(segment);
     this.writeNow(
-      encodeFrameOf([
+      encodeLogFrame([
         { kind: 'base', ...this.last },
         { kind: 'state', ...this.state },
       ]),

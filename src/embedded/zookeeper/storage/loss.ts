@@ -6,12 +6,12 @@
 import { copyFileSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../../support/errors.ts';
-import { readTextIfExistsSync, writeFileAtomicSync } from '../../../support/files.ts';
-import type { Position } from '../raft/state.ts';
+import { readTextIfExistsSync, writeFileAtomicSync } from '../../../support/files/file-io.ts';
+import type { LogPosition } from '../raft/state.ts';
 import type { LogRecord } from './frames.ts';
 
 /** The content of damage.json. `lastIndex` and `lastTerm` are those of the last lost entry. */
-export interface Loss extends Position {
+export interface LogLoss extends LogPosition {
   /** A sentence without a full stop, which says which file is damaged and where. */
   reason: string;
   term: number;
@@ -19,7 +19,7 @@ export interface Loss extends Position {
 }
 
 /** Stands for a vote that can't be read any more; no server has this id. */
-const somebody = 0x7fffffff;
+const unknownCandidate = 0x7fffffff;
 const fileName = 'damage.json';
 const asideSuffix = '.damaged';
 
@@ -28,14 +28,14 @@ const asideSuffix = '.damaged';
  * @param before the end of the log before the damage
  * @param behind the records that can still be read after the damage
  */
-export function lossOf(
+export function assessLoss(
   reason: string,
-  before: Position & { term: number },
+  before: LogPosition & { term: number },
   behind: readonly LogRecord[],
-  earlier: Loss | undefined,
-): Loss {
+  earlier: LogLoss | undefined,
+): LogLoss {
   let { lastIndex, lastTerm, term } = before;
-  let votedFor: number | undefined = somebody;
+  let votedFor: number | undefined = unknownCandidate;
   for (const record of behind) {
     if (record.kind === 'state') ({ term, votedFor } = record);
     else if (record.kind === 'entries') {
@@ -44,26 +44,26 @@ export function lossOf(
     } else ({ index: lastIndex, term: lastTerm } = record);
   }
   const least = Math.max(lastTerm, earlier?.term ?? 0);
-  if (least > term) [term, votedFor] = [least, somebody];
+  if (least > term) [term, votedFor] = [least, unknownCandidate];
   // An earlier loss that isn't restored yet reaches further than any later one.
   const { lastIndex: index, lastTerm: ofTerm } = earlier ?? { lastIndex, lastTerm };
   return { reason, lastIndex: index, lastTerm: ofTerm, term, votedFor };
 }
 
 /** @throws system errors; an error that names the file if it is invalid */
-export function readLoss(folder: string): Loss | undefined {
+export function readLoss(folder: string): LogLoss | undefined {
   const path = join(folder, fileName);
   const text = readTextIfExistsSync(path);
   if (text === undefined) return undefined;
   try {
-    return JSON.parse(text) as Loss;
+    return JSON.parse(text) as LogLoss;
   } catch (error) {
     throw new Error(`${path} can't be read: ${messageOf(error)}`);
   }
 }
 
 /** Records a loss. Must be called before the log is changed. */
-export function noteLoss(folder: string, loss: Loss): void {
+export function writeLoss(folder: string, loss: LogLoss): void {
   writeFileAtomicSync(join(folder, fileName), `${JSON.stringify(loss, undefined, 2)}\n`, { flush: true });
 }
 

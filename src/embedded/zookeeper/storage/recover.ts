@@ -5,7 +5,7 @@ import { messageOf } from '../../../support/errors.ts';
 import { createRaftLog, type RaftLog } from '../raft/log.ts';
 import { DataError, NewerDataError } from './data-error.ts';
 import { type LogRecord, readSegment, type SegmentContent } from './frames.ts';
-import { type Loss, lossOf, noteLoss, readLoss, setAside } from './loss.ts';
+import { assessLoss, type LogLoss, readLoss, setAside, writeLoss } from './loss.ts';
 import { listSnapshots, readSnapshot, type Snapshot, snapshotName } from './snapshots.ts';
 
 /** A segment file; `base` is the index of the entry before its first one. */
@@ -23,7 +23,7 @@ export interface Recovered {
   /** Whether a snapshot has replaced the log, but the files don't say so yet. */
   resetNeeded: boolean;
   /** Entries that the log has lost: the other servers must send them again. */
-  loss: Loss | undefined;
+  loss: LogLoss | undefined;
   /** In order; new entries are appended to the last. */
   segments: Segment[];
   warnings: string[];
@@ -47,28 +47,29 @@ export function segmentName(number: number): string {
  * everything after them.
  * @throws DataError if stored data is missing or damaged, and no other server has it
  */
-export function recover(logFolder: string, snapshotFolder: string, options: RecoverOptions = {}): Recovered {
+export function recoverFromDisk(logFolder: string, snapshotFolder: string, options: RecoverOptions = {}): Recovered {
   const { useSnapshot = () => {}, hasPeers = false } = options;
   const warnings: string[] = [];
   const files = readSegments(logFolder, warnings);
-  const snapshot = newestSnapshot(snapshotFolder, useSnapshot, warnings);
+  const snapshot = loadNewestSnapshot(snapshotFolder, useSnapshot, warnings);
   const start = snapshot?.index ?? 0;
 
   let { segments, damage } = files;
-  let { term, votedFor, log } = replay(files.records, logFolder);
+  let { term, votedFor, log } = replayRecords(files.records, logFolder);
   if (log.firstIndex - 1 > start) {
     const reason =
       `the log in ${logFolder} starts after entry ${log.firstIndex - 1}, but the newest complete snapshot in ` +
       `${snapshotFolder} ends at ${start}: the entries between them are missing`;
-    if (!hasPeers) throw new DataError(`${reason}. ${unchanged}`);
+    if (!hasPeers) throw new DataError(`${reason}. ${restoreHint}`);
     damage = { reason, at: 0, bytes: 0, behind: damage?.behind ?? [] };
   }
   let loss = readLoss(logFolder);
   if (damage) {
-    if (!hasPeers) throw new DataError(`${damage.reason}. Nothing was changed. ${wayOut(damage, files.paths)}`);
+    if (!hasPeers)
+      throw new DataError(`${damage.reason}. Nothing was changed. ${buildRepairHint(damage, files.paths)}`);
     const { lastIndex, lastTerm } = log;
-    loss = lossOf(damage.reason, { lastIndex, lastTerm, term }, damage.behind, loss);
-    noteLoss(logFolder, loss);
+    loss = assessLoss(damage.reason, { lastIndex, lastTerm, term }, damage.behind, loss);
+    writeLoss(logFolder, loss);
     setDamagedSegmentsAside(files.paths, damage);
     segments = segments.slice(0, damage.at + (damage.bytes > 0 ? 1 : 0));
     if (segments.length === 0) log = createRaftLog({ index: 0, term: 0 });
@@ -98,17 +99,17 @@ function restoreVote(logged: Vote, lost: Vote): Vote {
 /**
  * Builds the hint for a server without peers, whose user must decide whether to give up the entries after the damage.
  */
-function wayOut({ at, bytes }: Damage, paths: readonly string[]): string {
+function buildRepairHint({ at, bytes }: Damage, paths: readonly string[]): string {
   const cut = bytes > 0 ? [`truncate -s ${bytes} ${paths[at]}`] : [];
   const rest = paths.slice(bytes > 0 ? at + 1 : at);
   const commands = [...cut, ...(rest.length > 0 ? [`rm ${rest.join(' ')}`] : [])];
   return `Restore the file; or continue without the following entries by \`${commands.join(' && ')}\``;
 }
 
-const unchanged = 'Nothing was changed. Restore the folder from a backup if there is one';
+const restoreHint = 'Nothing was changed. Restore the folder from a backup if there is one';
 
 /** @throws DataError if the records don't form a log */
-function replay(records: readonly LogRecord[], folder: string) {
+function replayRecords(records: readonly LogRecord[], folder: string) {
   let term = 0;
   let votedFor: number | undefined;
   let log = createRaftLog({ index: 0, term: 0 });
@@ -120,7 +121,7 @@ function replay(records: readonly LogRecord[], folder: string) {
     } else if (record.kind === 'entries') {
       if (record.from > log.lastIndex + 1 || record.from < log.firstIndex)
         throw new DataError(
-          `the log in ${folder} has entries from ${record.from}, which don't fit after ${log.lastIndex}. ${unchanged}`,
+          `the log in ${folder} has entries from ${record.from}, which don't fit after ${log.lastIndex}. ${restoreHint}`,
         );
       log.truncateAfter(record.from - 1);
       for (const entry of record.list) log.append(entry);
@@ -129,14 +130,14 @@ function replay(records: readonly LogRecord[], folder: string) {
       based = true;
     } else if (record.index !== log.lastIndex || record.term !== log.lastTerm)
       throw new DataError(
-        `a segment of the log in ${folder} starts after ${record.index}, not ${log.lastIndex}. ${unchanged}`,
+        `a segment of the log in ${folder} starts after ${record.index}, not ${log.lastIndex}. ${restoreHint}`,
       );
   }
   return { term, votedFor, log };
 }
 
 /** The newest snapshot that is complete and has valid content. */
-function newestSnapshot(folder: string, use: (data: Buffer) => void, warnings: string[]): Snapshot | undefined {
+function loadNewestSnapshot(folder: string, use: (data: Buffer) => void, warnings: string[]): Snapshot | undefined {
   let newer: NewerDataError | undefined;
   for (const index of listSnapshots(folder)) {
     const snapshot = readSnapshot(folder, index);
@@ -199,7 +200,7 @@ function readSegments(folder: string, warnings: string[]): SegmentFiles {
       continue;
     }
     const last = at === numbers.length - 1;
-    const fault = faultOf(content, last, at === 0 || number === numbers[at - 1]! + 1);
+    const fault = findSegmentFault(content, last, at === 0 || number === numbers[at - 1]! + 1);
     if (fault) damage = describeDamage(path, at, content, fault);
     const isUsable = damage ? damage.bytes > 0 : removeIncompleteWrite(path, content, warnings);
     if (!isUsable) continue;
@@ -237,7 +238,7 @@ function removeIncompleteWrite(path: string, content: SegmentContent, warnings: 
 }
 
 /** Finds damage in a segment. An incomplete last write of the last segment doesn't count as damage. */
-function faultOf(
+function findSegmentFault(
   { records, validBytes, tail }: SegmentContent,
   last: boolean,
   follows: boolean,

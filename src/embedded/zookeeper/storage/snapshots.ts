@@ -11,8 +11,8 @@ export interface Snapshot {
 }
 
 /** A snapshot to be written, with its data in chunks. */
-export interface SnapshotPieces extends Omit<Snapshot, 'data'> {
-  pieces: Iterable<Buffer>;
+export interface ChunkedSnapshot extends Omit<Snapshot, 'data'> {
+  chunks: Iterable<Buffer>;
 }
 
 const magic = Buffer.from('ZKS2');
@@ -52,7 +52,7 @@ export function readSnapshot(folder: string, index: number): Snapshot | undefine
  * Writes a snapshot atomically, so that it is complete or missing after a crash.
  * @returns bytes of its data
  */
-export async function writeSnapshot(folder: string, snapshot: SnapshotPieces, sync: boolean): Promise<number> {
+export async function writeSnapshot(folder: string, snapshot: ChunkedSnapshot, sync: boolean): Promise<number> {
   const path = join(folder, snapshotName(snapshot.index));
   const temporary = `${path}.tmp`;
   let dataBytes = 0;
@@ -74,9 +74,9 @@ export async function writeSnapshot(folder: string, snapshot: SnapshotPieces, sy
       header.writeUIntBE(snapshot.index, 4, 6);
       header.writeUIntBE(snapshot.lastTerm, 10, 6);
       await append(header);
-      for (const piece of snapshot.pieces) {
-        await append(piece);
-        dataBytes += piece.length;
+      for (const chunk of snapshot.chunks) {
+        await append(chunk);
+        dataBytes += chunk.length;
       }
       const trailer = Buffer.alloc(trailerBytes);
       trailer.writeUIntBE(dataBytes, 0, 6);

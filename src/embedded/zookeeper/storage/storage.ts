@@ -6,8 +6,8 @@ import { mkdirSync } from 'node:fs';
 import type { Save } from '../raft/state.ts';
 import { LogWriter, type LogWriterOptions } from './log-writer.ts';
 import { forgetLoss } from './loss.ts';
-import { type Recovered, type RecoverOptions, recover } from './recover.ts';
-import { purgeSnapshots, type SnapshotPieces, writeSnapshot } from './snapshots.ts';
+import { type Recovered, type RecoverOptions, recoverFromDisk } from './recover.ts';
+import { type ChunkedSnapshot, purgeSnapshots, writeSnapshot } from './snapshots.ts';
 
 export interface StorageOptions extends RecoverOptions, LogWriterOptions {
   snapshotFolder: string;
@@ -25,7 +25,7 @@ export interface Storage {
    * Stores a snapshot of the applied state, and removes the log segments that no kept snapshot needs.
    * @returns bytes of its data
    */
-  saveSnapshot(snapshot: SnapshotPieces): Promise<number>;
+  saveSnapshot(snapshot: ChunkedSnapshot): Promise<number>;
   /** Call this when the lost entries are restored. */
   forgetLoss(): void;
   /** Bytes of the log on disk. */
@@ -39,7 +39,7 @@ export function openStorage(options: StorageOptions): Storage {
   const { logFolder, snapshotFolder, forceSync } = options;
   mkdirSync(logFolder, { recursive: true, mode: 0o700 });
   mkdirSync(snapshotFolder, { recursive: true, mode: 0o700 });
-  const recovered = recover(logFolder, snapshotFolder, options);
+  const recovered = recoverFromDisk(logFolder, snapshotFolder, options);
   const log = new LogWriter(options, recovered);
   let queue: Save[] = [];
   let working: Promise<void> | undefined;
@@ -52,7 +52,7 @@ export function openStorage(options: StorageOptions): Storage {
       const saves = queue;
       queue = [];
       for (const { snapshot } of saves)
-        if (snapshot) await writeSnapshot(snapshotFolder, { ...snapshot, pieces: [snapshot.data] }, forceSync);
+        if (snapshot) await writeSnapshot(snapshotFolder, { ...snapshot, chunks: [snapshot.data] }, forceSync);
       const writing = log.append(saves);
       if (writing) await writing;
       if (closed) return;
@@ -76,16 +76,16 @@ export function openStorage(options: StorageOptions): Storage {
   };
 
   /** Stops a snapshot when the storage is closed, since the next server may use the files from then on. */
-  function* untilClosed(pieces: Iterable<Buffer>): Generator<Buffer> {
-    for (const piece of pieces) {
+  function* untilClosed(chunks: Iterable<Buffer>): Generator<Buffer> {
+    for (const chunk of chunks) {
       if (closed) throw new Error('the server stopped before its snapshot was written');
-      yield piece;
+      yield chunk;
     }
   }
 
-  const storeSnapshot = async (snapshot: SnapshotPieces) => {
-    const pieces = untilClosed(snapshot.pieces);
-    const bytes = await writeSnapshot(snapshotFolder, { ...snapshot, pieces }, forceSync);
+  const storeSnapshot = async (snapshot: ChunkedSnapshot) => {
+    const chunks = untilClosed(snapshot.chunks);
+    const bytes = await writeSnapshot(snapshotFolder, { ...snapshot, chunks }, forceSync);
     log.forget(purgeSnapshots(snapshotFolder, options.keepSnapshots));
     return bytes;
   };

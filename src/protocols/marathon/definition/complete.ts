@@ -1,11 +1,11 @@
 import type { PodDefinition } from '../pods.ts';
 import type { AppDefinition, FieldErrors, PathId, Timestamp } from '../types.ts';
 import type { ModelConfig } from './config.ts';
-import { moderniseApp } from './modernize.ts';
-import { normaliseApp } from './normalize.ts';
-import { normalisePod } from './normalize-pod.ts';
-import { canonical, isRoot, parentOf, topLevelOf } from './path-id.ts';
-import { bad, good, problems, type Result } from './problem.ts';
+import { modernizeApp } from './modernize.ts';
+import { normalizeApp } from './normalize.ts';
+import { normalizePod } from './normalize-pod.ts';
+import { isRoot, parentOf, toAbsoluteId, topLevelOf } from './path-id.ts';
+import { errorResult, okResult, problems, type Result } from './problem.ts';
 import type { RawApp, RawAppUpdate, RawPod } from './raw.ts';
 import { validateApp, validateLegacy } from './validate.ts';
 import { validatePod } from './validate-pod.ts';
@@ -28,7 +28,7 @@ export interface Roles {
  * @param enforced whether its top-level group requires all apps to have the group's role
  * @param existing the role that the app or pod already has
  */
-export function rolesAt(
+export function determineRoles(
   id: PathId,
   enforced: boolean,
   existing: string | undefined,
@@ -42,18 +42,18 @@ export function rolesAt(
 }
 
 /** Resolves the id and the dependencies against the group `base`. */
-export function absolute<T extends RawAppUpdate>(raw: T, base: PathId): T {
+export function withAbsolutePaths<T extends RawAppUpdate>(raw: T, base: PathId): T {
   return {
     ...raw,
-    ...(raw.id !== undefined && { id: canonical(raw.id, base) }),
-    ...(raw.dependencies && { dependencies: raw.dependencies.map((id) => canonical(id, base)) }),
+    ...(raw.id !== undefined && { id: toAbsoluteId(raw.id, base) }),
+    ...(raw.dependencies && { dependencies: raw.dependencies.map((id) => toAbsoluteId(id, base)) }),
   };
 }
 
 /**
  * Finds a check that upstream can't even convert. Upstream then responds with this one message, and no other errors.
  */
-function confusedCheck({ healthChecks, check }: RawApp): string | undefined {
+function findUnconvertibleCheck({ healthChecks, check }: RawApp): string | undefined {
   if (healthChecks?.some(({ protocol, command }) => protocol === 'COMMAND' && command === undefined))
     return 'illegal protocol COMMAND for non-command health check';
   const kinds = check && [check.http, check.tcp, check.exec].filter((kind) => kind !== undefined);
@@ -64,32 +64,35 @@ function confusedCheck({ healthChecks, check }: RawApp): string | undefined {
 export function completeApp(
   given: RawApp,
   config: ModelConfig,
-  place: { readonly base: PathId; readonly roles: Roles; readonly now: Timestamp },
+  context: { readonly base: PathId; readonly roles: Roles; readonly now: Timestamp },
 ): Result<AppDefinition> {
-  const raw = absolute(given, place.base);
+  const raw = withAbsolutePaths(given, context.base);
   const legacy = validateLegacy(raw);
   if (legacy.length > 0) return invalid(legacy);
-  const modern = moderniseApp(raw, config);
+  const modern = modernizeApp(raw, config);
   if (!modern.ok) return modern;
-  const app: RawApp = { ...modern.value, role: modern.value.role ?? place.roles.default };
-  const confused = confusedCheck(app);
-  if (confused !== undefined) return bad(500, { message: confused });
-  const errors = validateApp(app, config, place.roles.valid);
+  const app: RawApp = { ...modern.value, role: modern.value.role ?? context.roles.default };
+  const checkError = findUnconvertibleCheck(app);
+  if (checkError !== undefined) return errorResult(500, { message: checkError });
+  const errors = validateApp(app, config, context.roles.valid);
   if (errors.length > 0) return invalid(errors);
-  const unread = app.constraints?.find(([, operator]) => operator !== operator?.toUpperCase());
-  if (unread) return bad(500, { message: `illegal constraint specification ${unread.join(',')}` });
+  const lowercaseConstraint = app.constraints?.find(([, operator]) => operator !== operator?.toUpperCase());
+  if (lowercaseConstraint)
+    return errorResult(500, { message: `illegal constraint specification ${lowercaseConstraint.join(',')}` });
   const { version: _v, versionInfo: _i, ...unversioned } = app;
-  return good(normaliseApp(unversioned, config, { base: place.base, role: place.roles.default, now: place.now }));
+  return okResult(
+    normalizeApp(unversioned, config, { base: context.base, role: context.roles.default, now: context.now }),
+  );
 }
 
 /** The complete definition of a well-typed body: validated, with all defaults. Its id is absolute. */
 export function completePod(
   given: RawPod,
   config: ModelConfig,
-  place: { readonly roles: Roles; readonly now: Timestamp },
+  context: { readonly roles: Roles; readonly now: Timestamp },
 ): Result<PodDefinition> {
-  const raw: RawPod = { ...given, role: given.role ?? place.roles.default };
-  const errors = validatePod(raw, config, place.roles.valid);
+  const raw: RawPod = { ...given, role: given.role ?? context.roles.default };
+  const errors = validatePod(raw, config, context.roles.valid);
   if (errors.length > 0) return { ok: false, problem: problems.notValid(errors) };
-  return good(normalisePod(raw, config, raw.role ?? place.roles.default, place.now));
+  return okResult(normalizePod(raw, config, raw.role ?? context.roles.default, context.now));
 }

@@ -1,7 +1,7 @@
 import { findPatternProblem } from '../patterns/match.ts';
 
 /** The errors of a regular expression. @param invalid upstream's message for one that Java rejects */
-export function patternErrors(pattern: string, invalid: string): string[] {
+export function validatePattern(pattern: string, invalid: string): string[] {
   const problem = findPatternProblem(pattern);
   if (!problem || problem.isAccepted) return [];
   return [problem.code === 'invalid' ? invalid : problem.reason];
@@ -10,7 +10,7 @@ export function patternErrors(pattern: string, invalid: string): string[] {
 const wholeNumber = /^[+-]?\d{1,10}$/;
 
 /** The errors of one constraint as written in a definition; empty if it is valid. */
-export function constraintErrors(constraint: readonly string[]): string[] {
+export function validateConstraint(constraint: readonly string[]): string[] {
   const [field, given, value] = constraint;
   if (constraint.length < 2 || constraint.length > 3 || given === undefined)
     return ['Each constraint must have either 2 or 3 fields'];
@@ -29,7 +29,7 @@ export function constraintErrors(constraint: readonly string[]): string[] {
     case 'LIKE':
     case 'UNLIKE':
       if (value === undefined) return ['LIKE and UNLIKE require a non-empty, regular expression value'];
-      return patternErrors(value, 'is not a valid regular expression');
+      return validatePattern(value, 'is not a valid regular expression');
     case 'IS':
       return /^[a-zA-Z0-9_/.-]*$/.test(value ?? '')
         ? []

@@ -1,46 +1,50 @@
-import { isObject } from '../../../support/is-object.ts';
+import { isObject } from '../../../support/values/is-object.ts';
 import type { FieldErrors } from '../types.ts';
 
-import { segments } from './path-id.ts';
-import { acceptedValues } from './schema.ts';
+import { splitPathId } from './path-id.ts';
+import { findAcceptedValues } from './schema.ts';
 
 /**
  * Rewrites Marathon's validation errors for people. Its type errors are only codes, such as `error.expected.jsnumber`,
  * and some other errors are regular expressions. The offending values are looked up in the definition.
  */
 export function explainErrors(errors: readonly FieldErrors[], definition: unknown): FieldErrors[] {
-  const accepted = isObject(definition) ? acceptedValues(definition) : new Map<string, readonly string[]>();
+  const accepted = isObject(definition) ? findAcceptedValues(definition) : new Map<string, readonly string[]>();
   /** The values that should be objects but aren't, by path, each with the members that Marathon reported as missing. */
-  const misfits = new Map<string, { value: unknown; names: string[] }>();
+  const nonObjects = new Map<string, { value: unknown; names: string[] }>();
   const explained = errors.flatMap(({ path, errors: messages }) => {
     const end = path.lastIndexOf('/');
-    const { value: around } = lookUp(definition, path.slice(0, end));
-    if (messages.some((each) => missing.test(each)) && around !== undefined && !isObject(around)) {
-      const { names } = misfits.get(path.slice(0, end)) ?? { names: [] };
-      misfits.set(path.slice(0, end), { value: around, names: [...names, path.slice(end + 1)] });
+    const { value: parent } = lookUpErrorPath(definition, path.slice(0, end));
+    if (messages.some((each) => missingMemberPattern.test(each)) && parent !== undefined && !isObject(parent)) {
+      const { names } = nonObjects.get(path.slice(0, end)) ?? { names: [] };
+      nonObjects.set(path.slice(0, end), { value: parent, names: [...names, path.slice(end + 1)] });
       return [];
     }
-    const { value } = lookUp(definition, path);
-    return [{ path, errors: [...new Set(messages.map((each) => explain(each, path, value, accepted.get(path))))] }];
+    const { value } = lookUpErrorPath(definition, path);
+    return [
+      { path, errors: [...new Set(messages.map((each) => explainFieldError(each, path, value, accepted.get(path))))] },
+    ];
   });
-  for (const [path, { value, names }] of misfits) explained.push({ path, errors: [writeObject(value, names)] });
+  for (const [path, { value, names }] of nonObjects)
+    explained.push({ path, errors: [explainExpectedObject(value, names)] });
   return explained;
 }
 
-const missing = / is undefined on object: | is not an object$/;
+const missingMemberPattern = / is undefined on object: | is not an object$/;
 
-function writeObject(value: unknown, names: readonly string[]): string {
+function explainExpectedObject(value: unknown, names: readonly string[]): string {
   const [name, ...others] = names;
   // A command has `shell` or `argv`, and a single string belongs in `shell`.
-  const mend = others.length === 0 ? `: write {"${name === 'argv' ? 'shell' : name}": ${short(value)}}` : '';
-  return `an object with ${names.join(', ')} is expected, not ${short(value)}${mend}`;
+  const suggestion =
+    others.length === 0 ? `: write {"${name === 'argv' ? 'shell' : name}": ${formatValue(value)}}` : '';
+  return `an object with ${names.join(', ')} is expected, not ${formatValue(value)}${suggestion}`;
 }
 
 /**
  * Finds the value at one of Marathon's paths, such as `/healthChecks(0)/path`.
  * @returns the value, or undefined if there is none, and the keys and indexes of the part of the path that exists
  */
-export function lookUp(definition: unknown, path: string): { value: unknown; steps: (string | number)[] } {
+export function lookUpErrorPath(definition: unknown, path: string): { value: unknown; steps: (string | number)[] } {
   const steps: (string | number)[] = [];
   let value = definition;
   for (let rest = path === '/' ? '' : path; rest !== ''; ) {
@@ -70,16 +74,21 @@ export function explainMessage(message: string): string {
   return /^illegal constraint specification ./.test(message) ? `${message}: write its operator in capitals` : message;
 }
 
-const short = (value: unknown) => {
+const formatValue = (value: unknown) => {
   const text = JSON.stringify(value) ?? 'nothing';
   return text.length > 60 ? `${text.slice(0, 59)}…` : text;
 };
 
 /** Rewrites one of Marathon's messages about the field at `path`, which has `value`. */
-function explain(message: string, path: string, value: unknown, accepted: readonly string[] | undefined): string {
+function explainFieldError(
+  message: string,
+  path: string,
+  value: unknown,
+  accepted: readonly string[] | undefined,
+): string {
   const name = path.slice(path.lastIndexOf('/') + 1);
-  if (missing.test(message)) return `'${name}' is missing`;
-  if (/^Identifier is not child of/.test(message)) return `${message}: write "${segments(String(value)).at(-1)}"`;
+  if (missingMemberPattern.test(message)) return `'${name}' is missing`;
+  if (/^Identifier is not child of/.test(message)) return `${message}: write "${splitPathId(String(value)).at(-1)}"`;
   if (message === 'references an undefined secret')
     return `${message}: add "secrets": {"${value}": {"source": "${value}"}}`;
   if (/must either contain one of 'cmd' or 'args'/.test(message) && isObject(value) && value.cmd && value.args)
@@ -87,7 +96,7 @@ function explain(message: string, path: string, value: unknown, accepted: readon
   if (/^Health check port indices/.test(message))
     return `${message} Add a port to portDefinitions or, in a network of containers, to container.portMappings`;
   if (/\/(id|dependencies\(\d+\))$/.test(path) && typeof value === 'string') {
-    if (/^error\.pattern|^must fully match regular expression/.test(message)) return badId(value);
+    if (/^error\.pattern|^must fully match regular expression/.test(message)) return explainInvalidId(value);
   }
   return message.startsWith('error.') ? explainErrorCode(message, path, value, accepted) : explainMessage(message);
 }
@@ -95,10 +104,10 @@ function explain(message: string, path: string, value: unknown, accepted: readon
 /** Turns a code of Marathon's JSON library into a sentence, with a correction where one can be guessed. */
 function explainErrorCode(code: string, path: string, value: unknown, accepted: readonly string[] | undefined): string {
   const name = path.slice(path.lastIndexOf('/') + 1);
-  const found = short(value);
+  const found = formatValue(value);
   switch (code) {
     case 'error.expected.jsnumber':
-      return `a number is expected, not ${found}${writeNumber(name, value)}`;
+      return `a number is expected, not ${found}${suggestNumber(name, value)}`;
     case 'error.expected.int':
     case 'error.expected.long':
       return `a whole number is expected, not ${found}`;
@@ -107,14 +116,14 @@ function explainErrorCode(code: string, path: string, value: unknown, accepted: 
     case 'error.expected.jsarray':
       return /\/constraints\(\d+\)$/.test(path)
         ? 'each constraint is a list of its own: write [["hostname", "UNIQUE"]]'
-        : `a list is expected, not ${writeList(name, value)}`;
+        : `a list is expected, not ${explainExpectedList(name, value)}`;
     case 'error.expected.jsobject':
       // Marathon expects an object because a variable may also be a secret reference, but the user meant a string.
       return /\/env(ironment)?\/[^/]+$/.test(path)
-        ? writeText(value)
+        ? explainExpectedText(value)
         : `an object is expected, not ${found}: write {"name": "value"}`;
     case 'error.expected.jsstring':
-      return `${writeText(value)}${name === 'cmd' && Array.isArray(value) ? ': a list of words is called args' : ''}`;
+      return `${explainExpectedText(value)}${name === 'cmd' && Array.isArray(value) ? ': a list of words is called args' : ''}`;
     case 'error.unknown.enum.literal':
       return accepted ? `${found} is none of ${accepted.join(', ')}` : `${found} is not one of the accepted values`;
     case 'error.min':
@@ -134,10 +143,10 @@ function explainErrorCode(code: string, path: string, value: unknown, accepted: 
   }
 }
 
-function writeList(name: string, value: unknown): string {
+function explainExpectedList(name: string, value: unknown): string {
   // The number isn't quoted, because parsing has lost its spelling: it may have been 1.10.
   if (typeof value === 'number' && !Number.isSafeInteger(value)) return 'a number';
-  const found = short(value);
+  const found = formatValue(value);
   if (/^-\S/.test(String(value))) return `${found}: put a space behind each hyphen`;
   if (typeof value !== 'string' || !/^(args|argv)$/.test(name) || !/\s/.test(value))
     return `${found}: write [${found}]`;
@@ -147,10 +156,10 @@ function writeList(name: string, value: unknown): string {
   return `${found}: write [${words.map((word) => `"${word}"`).join(', ')}]`;
 }
 
-function writeText(value: unknown): string {
+function explainExpectedText(value: unknown): string {
   const isPlain = typeof value === 'number' || typeof value === 'boolean';
   // A number isn't quoted, because parsing has lost its spelling: it may have been the version 1.10.
-  const found = typeof value === 'number' ? 'a number' : short(value);
+  const found = typeof value === 'number' ? 'a number' : formatValue(value);
   const message = `text is expected, not ${found}`;
   if (isPlain) return `${message}: put it in quotes`;
   return value === null ? `${message}: write "" if it is empty; text that begins with # needs quotes` : message;
@@ -169,7 +178,7 @@ function unitsOfField(name: string): UnitFactors {
 }
 
 /** Suggests the number that was meant: `512m` of memory is 512, `500m` of a CPU is 0.5, and `5m` of time is 300. */
-function writeNumber(name: string, value: unknown): string {
+function suggestNumber(name: string, value: unknown): string {
   // Three digits after a comma could also be thousands.
   const text = String(value)
     .replace(/^(\d+),(\d\d?)$/, '$1.$2')
@@ -183,8 +192,8 @@ function writeNumber(name: string, value: unknown): string {
 }
 
 /** Explains which ids are valid, and suggests the nearest valid id. */
-function badId(id: string): string {
-  const allowed = segments(id.toLowerCase())
+function explainInvalidId(id: string): string {
+  const allowed = splitPathId(id.toLowerCase())
     .map((name) =>
       name
         .replace(/[^a-z0-9.]+/g, '-')
@@ -192,6 +201,6 @@ function badId(id: string): string {
         .replace(/-*\.[-.]*/g, '.'),
     )
     .filter(Boolean);
-  const meant = allowed.length > 0 ? `: write ${id.startsWith('/') ? '/' : ''}${allowed.join('/')}` : '';
-  return `between its slashes, an id has only lowercase letters, digits, dots and hyphens, which aren't first or last${meant}`;
+  const suggestion = allowed.length > 0 ? `: write ${id.startsWith('/') ? '/' : ''}${allowed.join('/')}` : '';
+  return `between its slashes, an id has only lowercase letters, digits, dots and hyphens, which aren't first or last${suggestion}`;
 }

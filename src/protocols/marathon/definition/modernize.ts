@@ -1,8 +1,8 @@
-import { defined } from '../../../support/defined.ts';
+import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import type { AppHealthCheck, AppNetwork, Artifact } from '../types.ts';
 import type { ModelConfig } from './config.ts';
 import { defaultPortDefinitions, defaultPortMappings, usesHostNetwork } from './normalize.ts';
-import { bad, good, type Result } from './problem.ts';
+import { errorResult, okResult, type Result } from './problem.ts';
 import type { RawApp, RawAppUpdate, RawContainer } from './raw.ts';
 import * as schema from './schema.ts';
 import { artifact } from './schema-parts.ts';
@@ -20,66 +20,66 @@ function isArchive(uri: string): boolean {
   return archives.some((ending) => path.endsWith(ending));
 }
 
-const refused = (message: string) => bad(422, { message });
+const reject = (message: string) => errorResult(422, { message });
 
-function fetchOf(raw: RawAppUpdate): Result<readonly Artifact[] | undefined> {
-  if (!raw.uris || raw.uris.length === 0) return good(raw.fetch);
-  if (raw.fetch && raw.fetch.length > 0) return refused('cannot specify both uris and fetch fields');
-  return good(raw.uris.map((uri) => artifact.of({ uri, extract: isArchive(uri) })));
+function convertUris(raw: RawAppUpdate): Result<readonly Artifact[] | undefined> {
+  if (!raw.uris || raw.uris.length === 0) return okResult(raw.fetch);
+  if (raw.fetch && raw.fetch.length > 0) return reject('cannot specify both uris and fetch fields');
+  return okResult(raw.uris.map((uri) => artifact.of({ uri, extract: isArchive(uri) })));
 }
 
-function networksOf(raw: RawAppUpdate, config: ModelConfig): Result<readonly AppNetwork[] | undefined> {
+function convertNetworks(raw: RawAppUpdate, config: ModelConfig): Result<readonly AppNetwork[] | undefined> {
   const { ipAddress, networks } = raw;
   const dockerNetwork = raw.container?.docker?.network;
-  if (!ipAddress && !dockerNetwork) return good(networks);
-  if (networks && networks.length > 0) return refused('cannot mix deprecated and canonical network APIs');
+  if (!ipAddress && !dockerNetwork) return okResult(networks);
+  if (networks && networks.length > 0) return reject('cannot mix deprecated and canonical network APIs');
   const labels = ipAddress?.labels;
-  const of = (mode: AppNetwork['mode'], name?: string): AppNetwork[] => [
-    defined<AppNetwork>({ mode, name, labels: mode === 'host' ? undefined : labels }),
+  const singleNetwork = (mode: AppNetwork['mode'], name?: string): AppNetwork[] => [
+    omitUndefined<AppNetwork>({ mode, name, labels: mode === 'host' ? undefined : labels }),
   ];
   switch (dockerNetwork) {
     case 'HOST':
-      return good(of('host'));
+      return okResult(singleNetwork('host'));
     case 'BRIDGE':
-      return good(of('container/bridge'));
+      return okResult(singleNetwork('container/bridge'));
     case 'USER':
-      return good(of('container', ipAddress?.networkName));
+      return okResult(singleNetwork('container', ipAddress?.networkName));
     case 'NONE':
-      return refused('unsupported docker network type NONE');
+      return reject('unsupported docker network type NONE');
     case undefined:
-      return good(
+      return okResult(
         ipAddress?.networkName === config.mesosBridgeName
-          ? of('container/bridge')
-          : of('container', ipAddress?.networkName),
+          ? singleNetwork('container/bridge')
+          : singleNetwork('container', ipAddress?.networkName),
       );
   }
 }
 
-function containerOf(raw: RawAppUpdate): Result<RawContainer | undefined> {
+function convertContainer(raw: RawAppUpdate): Result<RawContainer | undefined> {
   const given = raw.container ?? (raw.ipAddress && schema.container.of({ type: 'MESOS' }));
-  if (!given) return good(undefined);
+  if (!given) return okResult(undefined);
   const { docker, ...rest } = given;
   let container: RawContainer = rest;
   if (docker) {
     const { network: _, portMappings, ...image } = docker;
     container = { ...rest, docker: image };
     if (portMappings && portMappings.length > 0 && rest.portMappings && rest.portMappings.length > 0)
-      return refused('cannot specify both portMappings and docker.portMappings');
+      return reject('cannot specify both portMappings and docker.portMappings');
     if (portMappings && !(rest.portMappings && rest.portMappings.length > 0))
       container = { ...container, portMappings };
   }
   const discovered = raw.ipAddress?.discovery?.ports ?? [];
   if (discovered.length > 0) {
     if (container.type !== 'MESOS')
-      return refused(`ipAddress.discovery.ports do not apply for container type ${container.type}`);
+      return reject(`ipAddress.discovery.ports do not apply for container type ${container.type}`);
     if (container.portMappings && container.portMappings.length > 0)
-      return refused('container.portMappings and ipAddress.discovery.ports must not both be set');
+      return reject('container.portMappings and ipAddress.discovery.ports must not both be set');
     const portMappings = discovered.map(({ number, ...port }) =>
       schema.portMapping.of({ ...port, containerPort: number }),
     );
     container = { ...container, portMappings };
   }
-  return good(container);
+  return okResult(container);
 }
 
 /** A check that names neither port nor index uses the first port. */
@@ -89,24 +89,24 @@ function withPortIndex(check: AppHealthCheck): AppHealthCheck {
 }
 
 /** The body with current fields in place of the legacy ones. */
-function converted<T extends RawAppUpdate>(raw: T, config: ModelConfig): Result<T> {
-  const fetch = fetchOf(raw);
+function convertLegacyFields<T extends RawAppUpdate>(raw: T, config: ModelConfig): Result<T> {
+  const fetch = convertUris(raw);
   if (!fetch.ok) return fetch;
-  const networks = networksOf(raw, config);
+  const networks = convertNetworks(raw, config);
   if (!networks.ok) return networks;
-  const container = containerOf(raw);
+  const container = convertContainer(raw);
   if (!container.ok) return container;
   const { uris: _u, ipAddress: _i, ports, ...rest } = raw;
   const portDefinitions = raw.portDefinitions ?? ports?.map((port) => schema.portDefinition.of({ port }));
   const current = { fetch: fetch.value, networks: networks.value, container: container.value, portDefinitions };
-  return good({ ...rest, ...defined<RawAppUpdate>(current) } as T);
+  return okResult({ ...rest, ...omitUndefined<RawAppUpdate>(current) } as T);
 }
 
 /** The body of an update with current fields. */
-export function moderniseUpdate(raw: RawAppUpdate, config: ModelConfig): Result<RawAppUpdate> {
-  const update = converted(raw, config);
+export function modernizeUpdate(raw: RawAppUpdate, config: ModelConfig): Result<RawAppUpdate> {
+  const update = convertLegacyFields(raw, config);
   return update.ok && raw.healthChecks
-    ? good({ ...update.value, healthChecks: raw.healthChecks.map(withPortIndex) })
+    ? okResult({ ...update.value, healthChecks: raw.healthChecks.map(withPortIndex) })
     : update;
 }
 
@@ -127,14 +127,14 @@ function withMappings(container: RawContainer, onHost: boolean, declaredPorts: n
 }
 
 /** A complete definition with current fields, and the ports that its networks imply. */
-export function moderniseApp(raw: RawApp, config: ModelConfig): Result<RawApp> {
-  const app = converted(raw, config);
+export function modernizeApp(raw: RawApp, config: ModelConfig): Result<RawApp> {
+  const app = convertLegacyFields(raw, config);
   if (!app.ok) return app;
   const { container: given, portDefinitions: declared, healthChecks, ...rest } = app.value;
   const onHost = usesHostNetwork({ networks: rest.networks ?? [] });
   const container = given && withMappings(given, onHost, declared?.length ?? 0);
   const hasPorts = (declared?.length ?? 0) > 0 || (container?.portMappings?.length ?? 0) > 0;
-  return good({
+  return okResult({
     ...rest,
     ...(container && { container }),
     ...(onHost && { portDefinitions: declared ?? defaultPortDefinitions }),

@@ -1,4 +1,4 @@
-import { defined } from '../../../support/defined.ts';
+import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import { type AppField, appFields } from '../app-fields.ts';
 import type { PodVolume } from '../pods.ts';
 import type {
@@ -16,7 +16,7 @@ import type {
   UpgradeStrategy,
 } from '../types.ts';
 import type { ModelConfig } from './config.ts';
-import { canonical } from './path-id.ts';
+import { toAbsoluteId } from './path-id.ts';
 import type { RawApp, RawContainer } from './raw.ts';
 import * as schema from './schema.ts';
 
@@ -26,7 +26,7 @@ import * as schema from './schema.ts';
  */
 
 /** The values that a definition gets from its position in the tree of groups, and from the request. */
-export interface AppPlace {
+export interface AppContext {
   /** The group to which relative paths refer. */
   readonly base: PathId;
   /** The default role. */
@@ -65,15 +65,15 @@ export function usesHostNetwork(app: { readonly networks: readonly { readonly mo
 /** One port named `default`, for an app that declares no ports. */
 export const defaultPortDefinitions: readonly PortDefinition[] = [schema.portDefinition.of({ name: 'default' })];
 
-export function network({ mode, name, labels }: AppNetwork, config: ModelConfig): AppNetwork {
-  return defined<AppNetwork>({
+export function normalizeNetwork({ mode, name, labels }: AppNetwork, config: ModelConfig): AppNetwork {
+  return omitUndefined<AppNetwork>({
     mode,
     name: mode === 'container' ? (name ?? config.defaultNetworkName) : undefined,
     labels: mode === 'host' ? undefined : unlessEmpty(labels),
   });
 }
 
-export function volume<T extends AppVolume | PodVolume>(raw: T): T {
+export function normalizeVolume<T extends AppVolume | PodVolume>(raw: T): T {
   if (!('persistent' in raw)) return raw;
   const { persistent } = raw;
   return {
@@ -86,12 +86,12 @@ export function volume<T extends AppVolume | PodVolume>(raw: T): T {
   };
 }
 
-function container(raw: RawContainer, networks: readonly AppNetwork[]): AppContainer {
+function normalizeContainer(raw: RawContainer, networks: readonly AppNetwork[]): AppContainer {
   const bridged = networks.some(({ mode }) => mode === 'container/bridge');
   const mappings = usesHostNetwork({ networks }) ? undefined : (raw.portMappings ?? []);
   return schema.container.of({
     ...raw,
-    volumes: raw.volumes.map(volume),
+    volumes: raw.volumes.map(normalizeVolume),
     portMappings: mappings?.map(({ hostPort = bridged ? 0 : undefined, labels = {}, networkNames, ...rest }) =>
       schema.portMapping.of({ ...rest, hostPort, labels, networkNames: unlessEmpty(networkNames) }),
     ),
@@ -99,7 +99,7 @@ function container(raw: RawContainer, networks: readonly AppNetwork[]): AppConta
 }
 
 /** Keeps only the members that the check's protocol uses. The others are removed, or reset if they have a default. */
-function healthCheck(raw: AppHealthCheck): AppHealthCheck {
+function normalizeHealthCheck(raw: AppHealthCheck): AppHealthCheck {
   const { protocol } = raw;
   const overHttp = protocol === 'HTTP' || protocol === 'HTTPS';
   const byMesos = protocol.startsWith('MESOS_');
@@ -113,7 +113,7 @@ function healthCheck(raw: AppHealthCheck): AppHealthCheck {
   });
 }
 
-function constraint(raw: Constraint): Constraint {
+function normalizeConstraint(raw: Constraint): Constraint {
   const [field, operator, value] = raw;
   return value === undefined ? [field, operator.toUpperCase()] : [field, operator.toUpperCase(), value];
 }
@@ -147,16 +147,16 @@ export function withDefaults(raw: RawApp): WithDefaults {
 }
 
 /** Builds the complete definition, with defaults and absolute paths, from a body without legacy fields. */
-export function normaliseApp(raw: RawApp, config: ModelConfig, place: AppPlace): AppDefinition {
-  const version = raw.version ?? place.now;
-  return defined<AppDefinition>({
-    id: canonical(raw.id, place.base),
+export function normalizeApp(raw: RawApp, config: ModelConfig, context: AppContext): AppDefinition {
+  const version = raw.version ?? context.now;
+  return omitUndefined<AppDefinition>({
+    id: toAbsoluteId(raw.id, context.base),
     // The defaults come first, because they also fix the order of the fields in the JSON.
     ...withDefaults(raw),
-    ...normalizeCollections(raw, place.base),
+    ...normalizeCollections(raw, context.base),
     ...normalizeNetworking(raw, config),
     ...normalizeStrategies(raw),
-    role: raw.role ?? place.role,
+    role: raw.role ?? context.role,
     version,
     versionInfo: raw.versionInfo ?? { lastScalingAt: version, lastConfigChangeAt: version },
   });
@@ -167,11 +167,11 @@ function normalizeCollections(raw: RawApp, base: PathId) {
   return {
     acceptedResourceRoles: unlessEmpty(raw.acceptedResourceRoles && distinct(raw.acceptedResourceRoles)),
     args: raw.args ?? [],
-    constraints: distinct((raw.constraints ?? []).map(constraint)),
-    dependencies: distinct((raw.dependencies ?? []).map((id) => canonical(id, base))),
+    constraints: distinct((raw.constraints ?? []).map(normalizeConstraint)),
+    dependencies: distinct((raw.dependencies ?? []).map((id) => toAbsoluteId(id, base))),
     env: raw.env ?? {},
     fetch: raw.fetch ?? [],
-    healthChecks: distinct((raw.healthChecks ?? []).map(healthCheck)),
+    healthChecks: distinct((raw.healthChecks ?? []).map(normalizeHealthCheck)),
     labels: raw.labels ?? {},
     readinessChecks: raw.readinessChecks ?? [],
     secrets: raw.secrets ?? {},
@@ -180,7 +180,7 @@ function normalizeCollections(raw: RawApp, base: PathId) {
 
 /** An app on the host network has port definitions. On any other network it has a container with port mappings. */
 function normalizeNetworking(raw: RawApp, config: ModelConfig) {
-  const listed = (raw.networks ?? []).map((item) => network(item, config));
+  const listed = (raw.networks ?? []).map((item) => normalizeNetwork(item, config));
   const networks: readonly AppNetwork[] = listed.length > 0 ? listed : appFields.networks.default;
   const onHost = usesHostNetwork({ networks });
   const rawContainer = raw.container ?? (onHost ? undefined : defaultContainer);
@@ -188,7 +188,7 @@ function normalizeNetworking(raw: RawApp, config: ModelConfig) {
     schema.portDefinition.of({ ...port, labels: unlessEmpty(port.labels) }),
   );
   return {
-    container: rawContainer && container(rawContainer, networks),
+    container: rawContainer && normalizeContainer(rawContainer, networks),
     networks,
     portDefinitions: onHost ? (ports ?? defaultPortDefinitions) : undefined,
     requirePorts: onHost && raw.requirePorts === true,
@@ -209,7 +209,7 @@ function normalizeStrategies(raw: RawApp) {
 }
 
 /** The definition in the API's format, which omits some empty collections. */
-export function serialiseApp(app: AppDefinition): AppJson {
+export function serializeApp(app: AppDefinition): AppJson {
   const { args, constraints, dependencies, env, fetch, healthChecks, readinessChecks, secrets, ...rest } = app;
   return {
     ...rest,

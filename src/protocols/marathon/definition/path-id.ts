@@ -8,7 +8,7 @@ import type { PathId } from '../types.ts';
 export const rootPath: PathId = '/';
 
 /** The names between the slashes; none for the root. */
-export function segments(id: string): string[] {
+export function splitPathId(id: string): string[] {
   return id.split('/').filter((name) => name !== '');
 }
 
@@ -17,18 +17,18 @@ export function isAbsolute(id: string): boolean {
 }
 
 /** The absolute path of an `id` in the group `base`, with `.` and `..` resolved. */
-export function canonical(id: string, base: PathId = rootPath): PathId {
-  const names = isAbsolute(id) ? segments(id) : [...segments(base), ...segments(id)];
+export function toAbsoluteId(id: string, base: PathId = rootPath): PathId {
+  const names = isAbsolute(id) ? splitPathId(id) : [...splitPathId(base), ...splitPathId(id)];
   const result: string[] = [];
   for (const name of names) {
     if (name === '..') result.pop();
     else if (name !== '.') result.push(name);
   }
-  return pathOf(result);
+  return joinPathId(result);
 }
 
 /** The absolute path with these names. */
-export function pathOf(names: readonly string[]): PathId {
+export function joinPathId(names: readonly string[]): PathId {
   return `/${names.join('/')}`;
 }
 
@@ -53,18 +53,18 @@ export function parentsOf(id: PathId): PathId[] {
 }
 
 /** The path as a prefix of instance and task ids: `/shop/web` becomes `shop_web`. */
-export function safePath(id: PathId): string {
+export function toSafePath(id: PathId): string {
   return id.slice(1).replaceAll('/', '_');
 }
 
-/** The inverse of `safePath`. */
+/** The inverse of `toSafePath`. */
 export function fromSafePath(text: string): PathId {
-  return pathOf(text.split('_').filter((name) => name !== ''));
+  return joinPathId(text.split('_').filter((name) => name !== ''));
 }
 
 /** The path as a host name, innermost name first: `/shop/web` becomes `web.shop`. */
 export function hostnameOf(id: PathId): string {
-  return segments(id).reverse().join('.');
+  return splitPathId(id).reverse().join('.');
 }
 
 /** Whether `id` is the group or anything in it. */
@@ -74,7 +74,7 @@ export function isWithin(id: PathId, group: PathId): boolean {
 
 /** The top-level group of `id`, which may be `id` itself: `/shop` for `/shop/web`. */
 export function topLevelOf(id: PathId): PathId {
-  return pathOf(segments(id).slice(0, 1));
+  return joinPathId(splitPathId(id).slice(0, 1));
 }
 
 const segmentSource =
@@ -82,28 +82,28 @@ const segmentSource =
 const label = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/;
 
 /** Whether a name is valid in a path, except for `.` and `..`. Checking each label takes linear time. */
-export function isSegment(name: string): boolean {
+export function isValidSegment(name: string): boolean {
   return name.split('.').every((part) => label.test(part));
 }
 
 const reserved = ['restart', 'tasks', 'versions', '.', '..'];
 
 /** The errors in the characters of a path. */
-function characterErrors(id: string): string[] {
-  return segments(id).every((name) => name === '.' || name === '..' || isSegment(name))
+function validateCharacters(id: string): string[] {
+  return splitPathId(id).every((name) => name === '.' || name === '..' || isValidSegment(name))
     ? []
     : [`must fully match regular expression '${segmentSource}'`];
 }
 
 /** The errors in the path of an app or group. */
-export function pathErrors(id: string): string[] {
-  const errors = characterErrors(id);
-  if (reserved.includes(segments(id).at(-1) ?? ''))
+export function validatePathId(id: string): string[] {
+  const errors = validateCharacters(id);
+  if (reserved.includes(splitPathId(id).at(-1) ?? ''))
     errors.push(`must not end with any of the following reserved keywords: ${reserved.join(', ')}`);
   return errors;
 }
 
 /** Whether `id`, absolute or relative to `parent`, names a direct child of `parent`. */
 export function isChildOf(id: string, parent: PathId): boolean {
-  return parentOf(canonical(id, parent)) === parent;
+  return parentOf(toAbsoluteId(id, parent)) === parent;
 }

@@ -8,11 +8,11 @@ export interface Problem {
 
 export type Result<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly problem: Problem };
 
-export function good<T>(value: T): Result<T> {
+export function okResult<T>(value: T): Result<T> {
   return { ok: true, value };
 }
 
-export function bad(status: number, body: ErrorBody): { readonly ok: false; readonly problem: Problem } {
+export function errorResult(status: number, body: ErrorBody): { readonly ok: false; readonly problem: Problem } {
   return { ok: false, problem: { status, body } };
 }
 

@@ -1,8 +1,8 @@
-import { nearest } from '../../../support/nearest.ts';
-import { answerOnly } from '../app-fields.ts';
-import { lookUp } from './explain.ts';
-import { canonical } from './path-id.ts';
-import { findUnknown } from './schema.ts';
+import { findClosestWord } from '../../../support/text/closest-word.ts';
+import { responseOnlyFields } from '../app-fields.ts';
+import { lookUpErrorPath } from './explain.ts';
+import { toAbsoluteId } from './path-id.ts';
+import { findUnknownMembers } from './schema.ts';
 
 /** A warning about a field, and its path in the form of Marathon's errors. */
 export interface UnknownField {
@@ -11,7 +11,7 @@ export interface UnknownField {
 }
 
 /** Maps names that newcomers use in an app, often from other orchestrators, to the field that Marathon has for them. */
-const elsewhere = new Map([
+const fieldsByMistakenName = new Map([
   ['command', 'cmd'],
   ['environment', 'env'],
   ['image', 'container.docker.image'],
@@ -22,14 +22,16 @@ const elsewhere = new Map([
 ]);
 
 /** Fields of an app, a pod or a group that Marathon would silently ignore, probably because they are misspelt. */
-export function unknownFieldsOf(definition: { id?: string }): UnknownField[] {
+export function findUnknownFields(definition: { id?: string }): UnknownField[] {
   const found: UnknownField[] = [];
-  findUnknown(definition, (path, known) => {
+  findUnknownMembers(definition, (path, known) => {
     const name = path.slice(path.lastIndexOf('/') + 1);
-    if (answerOnly.has(name)) return;
-    const { id, field } = ownerOf(definition, path);
+    if (responseOnlyFields.has(name)) return;
+    const { id, field } = findFieldOwner(definition, path);
     const isImage = name === 'image' && known.includes('docker');
-    const meant = isImage ? 'docker.image' : (known.includes('cmd') && elsewhere.get(name)) || nearest(name, known);
+    const meant = isImage
+      ? 'docker.image'
+      : (known.includes('cmd') && fieldsByMistakenName.get(name)) || findClosestWord(name, known);
     const guess = meant ? `, did you mean ${meant}?` : '';
     found.push({ path, warning: `Marathon ignores '${field}'${id ? ` of ${id}` : ''}${guess}` });
   });
@@ -37,9 +39,9 @@ export function unknownFieldsOf(definition: { id?: string }): UnknownField[] {
 }
 
 /** The app, pod or group in a definition that has the field at the path. */
-function ownerOf(definition: { id?: string }, path: string): { id: string | undefined; field: string } {
+function findFieldOwner(definition: { id?: string }, path: string): { id: string | undefined; field: string } {
   const [, member, rest] = /^\/((?:apps|pods|groups)\(\d+\))(\/.*)$/.exec(path) ?? [];
-  const inside = member && (lookUp(definition, `/${member}`).value as { id: string } | undefined);
+  const inside = member && (lookUpErrorPath(definition, `/${member}`).value as { id: string } | undefined);
   if (!inside || rest === undefined) return { id: definition.id, field: path.slice(1) };
-  return ownerOf({ ...inside, id: canonical(String(inside.id), definition.id) }, rest);
+  return findFieldOwner({ ...inside, id: toAbsoluteId(String(inside.id), definition.id) }, rest);
 }

@@ -1,16 +1,17 @@
 /** The client of Mesos' v1 scheduler HTTP API, with which a framework receives events and sends calls. */
-import type { Clock } from '../../../support/clock.ts';
+
+import { createLimiter, type Limiter } from '../../../support/async/limiter.ts';
 import { messageOf, systemCode } from '../../../support/errors.ts';
-import { httpCall } from '../../../support/http-client.ts';
-import { createLimiter, type Limiter } from '../../../support/limiter.ts';
-import type { Logger } from '../../../support/logger.ts';
-import type { Network } from '../../../support/network.ts';
-import type { Masters } from '../masters.ts';
+import { httpCall } from '../../../support/http/client.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Network } from '../../../support/net/network.ts';
+import type { Clock } from '../../../support/time/clock.ts';
+import type { MasterLocator } from '../masters.ts';
 import { keepSubscribed, type MasterStream, plainHttp, type Subscription, type Transport } from '../subscription.ts';
 import type { FrameworkID, FrameworkInfo, SchedulerCall, SchedulerEvent } from '../types.ts';
 
 export interface DriverOptions {
-  masters: Masters;
+  masters: MasterLocator;
   /** Default: plain HTTP. */
   transport?: Transport;
   network: Network;
@@ -29,10 +30,10 @@ export interface DriverOptions {
  * The outcome of a call. It is `taken` if the master accepted the call, `unknown` if there was no response, and
  * `unsent` if there was no subscription. Otherwise it has the text of the master's rejection.
  */
-export type CallOutcome = 'taken' | 'unknown' | 'unsent' | { readonly refused: string };
+export type CallOutcome = 'taken' | 'unknown' | 'unsent' | { readonly rejection: string };
 
 /** Keeps a framework subscribed with the leading master. */
-export interface Driver {
+export interface SchedulerDriver {
   readonly connected: boolean;
   /** The `host:port` of the master with which the framework is subscribed. */
   readonly master: string | undefined;
@@ -70,16 +71,16 @@ interface State {
   accepting: number;
 }
 
-export function createDriver(options: DriverOptions): Driver {
+export function createSchedulerDriver(options: DriverOptions): SchedulerDriver {
   const state: State = {
     options,
     subscription: keepSubscribed<SchedulerEvent>({
       ...options,
       path: apiPath,
       idHeader: streamHeader,
-      request: () => describe(options),
+      request: () => buildSubscribeCall(options),
       maxRetryMs,
-      onMessage: (event, stream) => hear(state, event, stream),
+      onMessage: (event, stream) => handleEvent(state, event, stream),
       onLost() {
         if (!state.session) return;
         state.session = undefined;
@@ -105,7 +106,7 @@ export function createDriver(options: DriverOptions): Driver {
   };
 }
 
-function describe({ framework }: DriverOptions): SchedulerCall {
+function buildSubscribeCall({ framework }: DriverOptions): SchedulerCall {
   const { framework_info, suppressed_roles } = framework();
   return {
     type: 'SUBSCRIBE',
@@ -114,7 +115,7 @@ function describe({ framework }: DriverOptions): SchedulerCall {
   };
 }
 
-function hear(state: State, event: SchedulerEvent, stream: MasterStream): void {
+function handleEvent(state: State, event: SchedulerEvent, stream: MasterStream): void {
   const { options } = state;
   if (event.type === 'HEARTBEAT') return;
   if (event.type === 'SUBSCRIBED') {
@@ -135,39 +136,40 @@ function hear(state: State, event: SchedulerEvent, stream: MasterStream): void {
 
 async function send(state: State, call: SchedulerCall): Promise<CallOutcome> {
   if (call.type === 'KILL' && state.accepting > 0) await state.lastAccept;
-  const outcome = outcomeOf(state, call);
+  const outcome = sendInSession(state, call);
   if (call.type !== 'ACCEPT') return outcome;
   state.accepting++;
   state.lastAccept = Promise.all([state.lastAccept, outcome]).finally(() => state.accepting--);
   return outcome;
 }
 
-async function outcomeOf(state: State, call: SchedulerCall): Promise<CallOutcome> {
+async function sendInSession(state: State, call: SchedulerCall): Promise<CallOutcome> {
   const { session } = state;
   if (!session) return 'unsent';
   const limiter = call.type === 'ACKNOWLEDGE' || call.type === 'KILL' ? session.independent : session.ordered;
   return limiter(async () => {
     if (state.session !== session) return 'unsent';
-    const refusal = await post(state.options, session, call);
-    if (!refusal) return 'taken';
-    const { status, text } = refusal;
+    const failure = await postCall(state.options, session, call);
+    if (!failure) return 'taken';
+    const { status, text } = failure;
     state.options.log.warn('call failed', { type: call.type, error: text });
-    if (call.type === 'UPDATE_FRAMEWORK' || isUnsubscribed(refusal)) state.subscription.renew(session.stream, text);
-    return status === undefined ? 'unknown' : { refused: text };
+    if (call.type === 'UPDATE_FRAMEWORK' || isUnsubscribed(failure))
+      state.subscription.resubscribe(session.stream, text);
+    return status === undefined ? 'unknown' : { rejection: text };
   });
 }
 
-interface Refusal {
+interface CallFailure {
   /** Undefined if there was no response. */
   status?: number;
   text: string;
 }
 
-async function post(
+async function postCall(
   { network, transport = plainHttp }: DriverOptions,
   { stream, frameworkId }: Session,
   call: SchedulerCall,
-): Promise<Refusal | undefined> {
+): Promise<CallFailure | undefined> {
   const url = `${transport.protocol}//${stream.master.address}${apiPath}`;
   const request = {
     method: 'POST',
@@ -201,6 +203,6 @@ async function post(
  * Whether the master says that the framework isn't subscribed, or that it doesn't lead any more: then only a new
  * subscription helps.
  */
-function isUnsubscribed({ status, text }: Refusal): boolean {
+function isUnsubscribed({ status, text }: CallFailure): boolean {
   return status === 403 || status === 307 || /[Ss]tream ID|cannot be found/.test(text);
 }

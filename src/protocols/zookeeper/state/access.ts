@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { messageOf } from '../../../support/errors.ts';
 import type { ZooKeeperClient } from '../client.ts';
 import { anyVersion } from '../constants.ts';
-import { ifThere, isZooKeeperError } from '../errors.ts';
+import { ignoreNoNode, isZooKeeperError } from '../errors.ts';
 import type { Acl, MultiOp } from '../records.ts';
 import { type WriteOp, type WriterClient, writerNode } from './writer.ts';
 
@@ -21,10 +21,10 @@ export interface StateReader {
 export function createStateReader(client: ZooKeeperClient, base: string): StateReader {
   return {
     async data(path) {
-      const node = await ifThere(client.getData(`${base}/${path}`));
+      const node = await ignoreNoNode(client.getData(`${base}/${path}`));
       return node && (node.data ?? Buffer.alloc(0));
     },
-    children: async (path) => (await ifThere(client.getChildren(`${base}/${path}`))) ?? [],
+    children: async (path) => (await ignoreNoNode(client.getChildren(`${base}/${path}`))) ?? [],
   };
 }
 
@@ -38,14 +38,14 @@ const maxDocumentBytes = 64 << 20;
 export function parseDocument<T>(
   data: Buffer,
   path: string,
-  isOne: (json: unknown) => json is T,
+  isDocument: (json: unknown) => json is T,
   onDamage: (path: string, reason: string) => void,
 ): T | undefined {
   try {
     const zipped = data[0] === 0x1f && data[1] === 0x8b;
     const text = zipped ? gunzipSync(data, { maxOutputLength: maxDocumentBytes }) : data;
     const json: unknown = JSON.parse(text.toString('utf8'));
-    if (isOne(json)) return json;
+    if (isDocument(json)) return json;
     onDamage(path, "it isn't in this program's format");
   } catch (error) {
     onDamage(path, messageOf(error));
@@ -65,7 +65,7 @@ export function createWriterClient(client: ZooKeeperClient, acl: readonly Acl[])
       await client.multi(ops.map((op) => toMultiOp(op, acl)));
     },
     async read(path) {
-      const node = await ifThere(client.getData(path));
+      const node = await ignoreNoNode(client.getData(path));
       return node && { data: node.data ?? Buffer.alloc(0), version: node.stat.version };
     },
     isUncertain: (error) => isZooKeeperError(error, 'connectionLoss', 'operationTimeout', 'requestTimeout'),
@@ -77,7 +77,7 @@ export function createWriterClient(client: ZooKeeperClient, acl: readonly Acl[])
  * Creates the missing folders of the state, and takes over the exclusive right to write.
  * @returns the version of the writer's node, and whether there was no state before
  */
-export async function takeOver(
+export async function takeOverState(
   client: ZooKeeperClient,
   { base, folders, writerId, acl }: { base: string; folders: readonly string[]; writerId: string; acl: readonly Acl[] },
 ): Promise<{ version: number; isNew: boolean }> {

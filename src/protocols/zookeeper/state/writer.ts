@@ -1,5 +1,5 @@
 import { gzip, gzipSync } from 'node:zlib';
-import type { Logger } from '../../../support/logger.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
 
 /** The methods of a ZooKeeper client that the writer uses. Errors are ZooKeeperErrors. */
 export interface WriterClient {
@@ -82,7 +82,7 @@ const maxBatchOps = 200;
 const maxBatchBytes = 150_000;
 
 /** The state of a writer. */
-interface Writing {
+interface WriterState {
   readonly options: WriterOptions;
   /** Documents by path; undefined ones are to be removed. */
   pending: Map<string, Buffer | undefined>;
@@ -96,7 +96,7 @@ interface Writing {
 }
 
 export function createStateWriter(options: WriterOptions): StateWriter {
-  const writing: Writing = {
+  const state: WriterState = {
     options,
     pending: new Map(),
     waiting: [],
@@ -107,13 +107,13 @@ export function createStateWriter(options: WriterOptions): StateWriter {
   };
   const encode = (path: string, document: unknown) => {
     const bytes = Buffer.from(JSON.stringify(document));
-    assertFits(bytes, absolute(options, path), options);
+    assertFits(bytes, toAbsolutePath(options, path), options);
     return bytes;
   };
   const write = (path: string, encoded: Buffer | undefined) => {
-    writing.pending.delete(path);
-    writing.pending.set(path, encoded);
-    start(writing);
+    state.pending.delete(path);
+    state.pending.set(path, encoded);
+    scheduleFlush(state);
   };
   return {
     put: (path, document) => write(path, encode(path, document)),
@@ -121,62 +121,62 @@ export function createStateWriter(options: WriterOptions): StateWriter {
     write,
     remove: (path) => write(path, undefined),
     flushed() {
-      if (writing.closed) return never();
-      if (!writing.running && writing.pending.size === 0) return Promise.resolve();
-      return new Promise((resolve) => writing.waiting.push(resolve));
+      if (state.closed) return never();
+      if (!state.running && state.pending.size === 0) return Promise.resolve();
+      return new Promise((resolve) => state.waiting.push(resolve));
     },
     get batches() {
-      return writing.batches;
+      return state.batches;
     },
     close() {
-      writing.closed = true;
+      state.closed = true;
     },
   };
 }
 
-function absolute({ base }: WriterOptions, path: string): string {
+function toAbsolutePath({ base }: WriterOptions, path: string): string {
   return path === '' ? base : `${base}/${path}`;
 }
 
-function start(writing: Writing): void {
-  if (writing.running || writing.closed) return;
-  writing.running = true;
+function scheduleFlush(state: WriterState): void {
+  if (state.running || state.closed) return;
+  state.running = true;
   setImmediate(() => {
-    run(writing).catch((error: unknown) => lose(writing, String((error as Error)?.message ?? error)));
+    flushPending(state).catch((error: unknown) => markLost(state, String((error as Error)?.message ?? error)));
   });
 }
 
-async function run(writing: Writing): Promise<void> {
-  while (writing.pending.size > 0) {
-    if (writing.closed) return;
-    const { documents, rest } = takeBatch(writing.pending);
-    writing.pending = rest;
+async function flushPending(state: WriterState): Promise<void> {
+  while (state.pending.size > 0) {
+    if (state.closed) return;
+    const { documents, rest } = takeBatch(state.pending);
+    state.pending = rest;
     // Callers may be waiting for the remaining documents too, so their promises resolve only with the last batch.
-    const served = rest.size === 0 ? writing.waiting.splice(0) : [];
-    await send(writing, documents);
+    const served = rest.size === 0 ? state.waiting.splice(0) : [];
+    await storeBatch(state, documents);
     for (const resolve of served) resolve();
   }
-  writing.running = false;
-  for (const resolve of writing.waiting.splice(0)) resolve();
+  state.running = false;
+  for (const resolve of state.waiting.splice(0)) resolve();
 }
 
 /** Resolves when the batch is stored, and never if that has become impossible. */
-async function send(writing: Writing, documents: ReadonlyMap<string, Buffer | undefined>): Promise<void> {
-  const { options } = writing;
-  const mark = Buffer.from(`${options.writerId} ${++writing.batches}`);
+async function storeBatch(state: WriterState, documents: ReadonlyMap<string, Buffer | undefined>): Promise<void> {
+  const { options } = state;
+  const mark = Buffer.from(`${options.writerId} ${++state.batches}`);
   const ops = await toOperations(options, documents);
-  ops.unshift({ op: 'setData', path: absolute(options, writerNode), data: mark, version: writing.version });
-  while (!writing.closed) {
-    if (!(await isCarriedOut(writing, ops, mark))) continue;
-    writing.version++;
+  ops.unshift({ op: 'setData', path: toAbsolutePath(options, writerNode), data: mark, version: state.version });
+  while (!state.closed) {
+    if (!(await tryStoreBatch(state, ops, mark))) continue;
+    state.version++;
     return;
   }
   await never();
 }
 
 /** Sends a batch once. @returns false when it must be sent again, unless the writer is lost */
-async function isCarriedOut(writing: Writing, ops: readonly WriteOp[], mark: Buffer): Promise<boolean> {
-  const { client, log } = writing.options;
+async function tryStoreBatch(state: WriterState, ops: readonly WriteOp[], mark: Buffer): Promise<boolean> {
+  const { client, log } = state.options;
   try {
     await client.multi(ops);
     return true;
@@ -187,23 +187,23 @@ async function isCarriedOut(writing: Writing, ops: readonly WriteOp[], mark: Buf
       log.warn('writing the state was interrupted', { error });
       await client.connected();
     }
-    const node = await client.read(absolute(writing.options, writerNode)).catch((readError: unknown) => {
+    const node = await client.read(toAbsolutePath(state.options, writerNode)).catch((readError: unknown) => {
       if (client.isUncertain(readError)) return 'unknown' as const;
       throw readError;
     });
     if (node === 'unknown') return false;
     if (node?.data.equals(mark)) return true;
-    const replaced = node?.version !== writing.version;
-    if (replaced) lose(writing, 'another leader writes the state');
-    else if (!uncertain) lose(writing, `writing the state failed: ${(error as Error).message}`);
+    const replaced = node?.version !== state.version;
+    if (replaced) markLost(state, 'another leader writes the state');
+    else if (!uncertain) markLost(state, `writing the state failed: ${(error as Error).message}`);
     return false;
   }
 }
 
-function lose(writing: Writing, reason: string): void {
-  if (writing.closed) return;
-  writing.closed = true;
-  writing.options.onLost(reason);
+function markLost(state: WriterState, reason: string): void {
+  if (state.closed) return;
+  state.closed = true;
+  state.options.onLost(reason);
 }
 
 /**
@@ -216,18 +216,18 @@ async function toOperations(
   const { existing, compressFrom } = options;
   const ops: WriteOp[] = [];
   const create = (path: string, data: Buffer) => {
-    ops.push({ op: 'create', path: absolute(options, path), data });
+    ops.push({ op: 'create', path: toAbsolutePath(options, path), data });
     existing.add(path);
   };
   for (const [path, document] of documents) {
     if (document === undefined) {
-      if (existing.delete(path)) ops.push({ op: 'delete', path: absolute(options, path) });
+      if (existing.delete(path)) ops.push({ op: 'delete', path: toAbsolutePath(options, path) });
       continue;
     }
-    const data = await compressed(document, compressFrom);
-    if (existing.has(path)) ops.push({ op: 'setData', path: absolute(options, path), data, version: -1 });
+    const data = await compressIfLarge(document, compressFrom);
+    if (existing.has(path)) ops.push({ op: 'setData', path: toAbsolutePath(options, path), data, version: -1 });
     else {
-      for (const folder of folders(path)) if (!existing.has(folder)) create(folder, Buffer.alloc(0));
+      for (const folder of listParentFolders(path)) if (!existing.has(folder)) create(folder, Buffer.alloc(0));
       create(path, data);
     }
   }
@@ -248,12 +248,12 @@ function takeBatch(pending: Map<string, Buffer | undefined>) {
   return { documents, rest };
 }
 
-function folders(path: string): string[] {
+function listParentFolders(path: string): string[] {
   const parts = path.split('/');
   return parts.slice(0, -1).map((_, i) => parts.slice(0, i + 1).join('/'));
 }
 
-function compressed(document: Buffer, compressFrom: number | undefined): Promise<Buffer> | Buffer {
+function compressIfLarge(document: Buffer, compressFrom: number | undefined): Promise<Buffer> | Buffer {
   if (compressFrom === undefined || document.length <= compressFrom) return document;
   return new Promise((resolve, reject) =>
     gzip(document, { level: 1 }, (error, zipped) => (error ? reject(error) : resolve(zipped))),

@@ -29,15 +29,15 @@ async function write(archive: Pack, entries: readonly TarEntry[]): Promise<void>
     folders.add(path);
     archive.entry({ name: `${path.slice(1)}/`, type: 'directory', mode, uid, gid: uid, mtime });
   };
-  const above = (path: string) => {
+  const addParentFolders = (path: string) => {
     const parent = path.slice(0, path.lastIndexOf('/')) || '/';
     if (folders.has(parent)) return;
-    above(parent);
+    addParentFolders(parent);
     addFolder(parent, 0o755, 0);
   };
   for (const entry of entries) {
     const { path, uid = 0 } = entry;
-    above(path);
+    addParentFolders(path);
     const header = { name: path.slice(1), mode: entry.mode ?? 0o644, uid, gid: uid, mtime };
     if ('folder' in entry) addFolder(path, entry.mode ?? 0o755, uid);
     else if ('linkTo' in entry) {
@@ -58,7 +58,7 @@ export async function packToBuffer(entries: readonly TarEntry[]): Promise<Buffer
 }
 
 /** The content of the first file in an archive; undefined if there is none. @throws Error for an incomplete archive */
-export async function firstFile(archive: NodeJS.ReadableStream): Promise<Buffer | undefined> {
+export async function readFirstFile(archive: NodeJS.ReadableStream): Promise<Buffer | undefined> {
   const reader = extract();
   let found: Buffer | undefined;
   reader.on('entry', (header, stream, next) => {

@@ -8,7 +8,7 @@ import { describeEndpoint, type EngineEndpoint, type EngineTls } from './endpoin
 import { engineError, engineMessage, statusOf } from './errors.ts';
 
 /** The version and platform of a Docker engine, from `GET /version`. */
-export interface EngineFacts {
+export interface EngineInfo {
   version: string;
   apiVersion: string;
   /** `linux`: the system in containers. */
@@ -26,34 +26,34 @@ const oldestApi = [1, 41] as const;
  * Fetches an engine's version and platform.
  * @throws DevclusterError missing if the engine doesn't respond, denies access, or is too old
  */
-export async function askEngine(endpoint: EngineEndpoint, timeoutMs: number, agent?: Agent): Promise<EngineFacts> {
+export async function fetchEngineInfo(endpoint: EngineEndpoint, timeoutMs: number, agent?: Agent): Promise<EngineInfo> {
   let version: Partial<Docker.DockerVersion>;
   try {
     version = await (await loadClient(endpoint, agent, timeoutMs)).version();
   } catch (error) {
     if (statusOf(error) === undefined) throw engineError(error, endpoint);
-    throw noEngine(endpoint, engineMessage(error));
+    throw notAnEngineError(endpoint, engineMessage(error));
   }
-  if (!version.ApiVersion) throw noEngine(endpoint, JSON.stringify(version).slice(0, 200));
-  const facts = {
+  if (!version.ApiVersion) throw notAnEngineError(endpoint, JSON.stringify(version).slice(0, 200));
+  const engineInfo = {
     version: version.Version ?? 'unknown',
     apiVersion: version.ApiVersion,
     os: version.Os ?? 'linux',
     arch: version.Arch ?? 'amd64',
     ...(version.Components?.some(({ Name }) => Name === 'Podman Engine') ? { podman: true as const } : {}),
   };
-  refuseUnfit(facts);
-  return facts;
+  assertSupportedEngine(engineInfo);
+  return engineInfo;
 }
 
-function noEngine(endpoint: EngineEndpoint, answer: string): DevclusterError {
+function notAnEngineError(endpoint: EngineEndpoint, response: string): DevclusterError {
   const where = describeEndpoint(endpoint);
-  return new DevclusterError('missing', 'NO_DOCKER', `The server at ${where} is not a Docker engine: ${answer}`, {
+  return new DevclusterError('missing', 'NO_DOCKER', `The server at ${where} is not a Docker engine: ${response}`, {
     hint: 'Check DOCKER_HOST and `docker context ls`, or use --runtime process, which needs no Docker.',
   });
 }
 
-function refuseUnfit({ version, apiVersion, os }: EngineFacts): void {
+function assertSupportedEngine({ version, apiVersion, os }: EngineInfo): void {
   const [major = 0, minor = 0] = apiVersion.split('.').map(Number);
   if (major < oldestApi[0] || (major === oldestApi[0] && minor < oldestApi[1]))
     throw new DevclusterError(
@@ -72,7 +72,7 @@ function refuseUnfit({ version, apiVersion, os }: EngineFacts): void {
  * Creates the HTTP agent of one client, so that its connections can be closed together. The options are Node.js'
  * defaults.
  */
-export function connectionsTo(endpoint: EngineEndpoint): Agent {
+export function createHttpAgent(endpoint: EngineEndpoint): Agent {
   const options = { keepAlive: true, scheduling: 'lifo', timeout: 5_000 } as const;
   const tls = endpoint.kind === 'unix' ? undefined : endpoint.tls;
   const agent = tls ? new TlsAgent({ ...options, ...tlsOptions(tls) }) : new Agent(options);
@@ -106,7 +106,7 @@ function tlsOptions({ ca, cert, key, verify }: EngineTls) {
  */
 export async function loadClient(
   endpoint: EngineEndpoint,
-  agent = connectionsTo(endpoint),
+  agent = createHttpAgent(endpoint),
   timeoutMs?: number,
 ): Promise<Docker> {
   if (endpoint.kind === 'unix') await access(endpoint.socketPath);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
-import { homeFolder } from '../../../support/user.ts';
+import { homeFolder } from '../../../support/processes/user.ts';
 
 /** The content of the `docker` command's `config.json`. */
 export interface DockerConfig {
@@ -19,10 +19,10 @@ export function dockerConfigFolder(env: Readonly<Record<string, string | undefin
 
 /**
  * Returns an empty configuration if there is no file.
- * @param wayOut the error's hint if the file isn't valid JSON
+ * @param hint the error's hint if the file isn't valid JSON
  * @throws DevclusterError usage
  */
-export function readDockerConfig(folder: string, wayOut: string): DockerConfig {
+export function readDockerConfig(folder: string, hint: string): DockerConfig {
   const path = join(folder, 'config.json');
   let text: string;
   try {
@@ -34,7 +34,7 @@ export function readDockerConfig(folder: string, wayOut: string): DockerConfig {
     return (JSON.parse(text) ?? {}) as DockerConfig;
   } catch (error) {
     throw new DevclusterError('usage', 'BAD_DOCKER_CONFIG', `${path} can't be read: ${messageOf(error)}`, {
-      hint: wayOut,
+      hint: hint,
     });
   }
 }

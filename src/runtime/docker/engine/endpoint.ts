@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DevclusterError, messageOf, valueOr } from '../../../support/errors.ts';
-import { homeFolder } from '../../../support/user.ts';
+import { homeFolder } from '../../../support/processes/user.ts';
 import { dockerConfigFolder, readDockerConfig } from './docker-config.ts';
 
 /** How to reach a Docker engine, and which setting says so. */
@@ -28,15 +28,15 @@ type Variables = Readonly<Record<string, string | undefined>>;
  * its configuration, else the system's socket or, if there is none, the user's own (rootless) one.
  * @throws DevclusterError usage for invalid settings, missing for unsupported transports
  */
-export function engineEndpoint(env: Variables): EngineEndpoint {
+export function findEngineEndpoint(env: Variables): EngineEndpoint {
   const configFolder = dockerConfigFolder(env);
   if (env.DOCKER_HOST) {
     const verify = Boolean(env.DOCKER_TLS_VERIFY);
     const tls = verify || env.DOCKER_TLS ? readTls(env.DOCKER_CERT_PATH || configFolder, verify) : undefined;
     return { from: 'DOCKER_HOST', ...parseHost(env.DOCKER_HOST, tls, 'DOCKER_HOST') };
   }
-  const wayOut = 'Repair it, or set DOCKER_HOST.';
-  const context = env.DOCKER_CONTEXT || readDockerConfig(configFolder, wayOut).currentContext;
+  const hint = 'Repair it, or set DOCKER_HOST.';
+  const context = env.DOCKER_CONTEXT || readDockerConfig(configFolder, hint).currentContext;
   if (typeof context === 'string' && context && context !== 'default') return fromContext(configFolder, context);
   const candidates = [
     { socketPath: '/var/run/docker.sock', from: 'the default' },
@@ -66,13 +66,13 @@ function parseHost(
   tls: EngineTls | undefined,
   from: string,
 ): { kind: 'unix'; socketPath: string } | { kind: 'tcp'; host: string; port: number; tls?: EngineTls } {
-  const wrong = (why: string) =>
+  const invalidHostError = (why: string) =>
     new DevclusterError('usage', 'BAD_DOCKER_HOST', `${from} is '${text}': ${why}`, {
       hint: 'For instance: unix:///var/run/docker.sock or tcp://build-machine:2376.',
     });
   if (text.startsWith('unix://')) {
     const socketPath = text.slice('unix://'.length);
-    if (!socketPath.startsWith('/')) throw wrong('the path of a socket begins with a slash');
+    if (!socketPath.startsWith('/')) throw invalidHostError('the path of a socket begins with a slash');
     return { kind: 'unix', socketPath };
   }
   if (text.startsWith('ssh://'))
@@ -81,13 +81,13 @@ function parseHost(
     });
   // For the `docker` command an address without a scheme means TCP, and a port without a host this machine's.
   const address = text.includes('://') ? text : `tcp://${text}`;
-  if (!/^(tcp|https?):\/\/[^/]/.test(address)) throw wrong('it names no unix socket and no TCP address');
+  if (!/^(tcp|https?):\/\/[^/]/.test(address)) throw invalidHostError('it names no unix socket and no TCP address');
   let url: URL;
   try {
     // With the scheme http or https, URL would drop the default port.
     url = new URL(address.replace(/^https?:/, 'tcp:').replace(/\/\/(?=:)/, '//localhost'));
   } catch {
-    throw wrong('it is not an address');
+    throw invalidHostError('it is not an address');
   }
   const secure = tls ?? (address.startsWith('https:') ? { verify: true } : undefined);
   return {

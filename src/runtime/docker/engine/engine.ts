@@ -1,26 +1,26 @@
 import { hostname, release } from 'node:os';
 import type Docker from 'dockerode';
 import { DevclusterError } from '../../../support/errors.ts';
-import { askEngine, connectionsTo, type EngineFacts, loadClient } from './client.ts';
-import { type EngineEndpoint, engineEndpoint } from './endpoint.ts';
-import { engineError, engineSilent, statusOf } from './errors.ts';
-import { createLifeline } from './lifeline.ts';
-import { type EngineInfo, type EngineMachine, machineOf } from './machine.ts';
+import { createHttpAgent, type EngineInfo, fetchEngineInfo, loadClient } from './client.ts';
+import { type EngineEndpoint, findEngineEndpoint } from './endpoint.ts';
+import { engineError, engineUnresponsiveError, statusOf } from './errors.ts';
+import { describeEngineMachine, type EngineMachine, type EngineSystemInfo } from './machine.ts';
+import { createEngineWatchdog } from './watchdog.ts';
 
 /** An engine and its client; nothing is loaded or requested before it is needed. */
-export interface Engine {
+export interface DockerEngine {
   readonly endpoint: EngineEndpoint;
   /** @throws DevclusterError missing */
-  facts(): Promise<EngineFacts>;
+  version(): Promise<EngineInfo>;
   /** @throws DevclusterError */
-  info(): Promise<EngineInfo>;
+  info(): Promise<EngineSystemInfo>;
   /** @throws DevclusterError */
   machine(): Promise<EngineMachine>;
   /**
    * Sends a request that should get an immediate response, with a timeout.
    * @throws DevclusterError
    */
-  ask<T>(question: (docker: Docker) => Promise<T>): Promise<T>;
+  query<T>(request: (docker: Docker) => Promise<T>): Promise<T>;
   /**
    * Runs `work` with the client, without a timeout. Error responses become errors with a hint for the user, and `work`
    * is rejected if the engine stops responding.
@@ -37,9 +37,9 @@ export const busyEngineMs = 15_000;
  * @param timeoutMs the timeout for requests that should get an immediate response
  * @throws DevclusterError usage, missing: if the settings lead to no engine
  */
-export function openEngine(env: Readonly<Record<string, string | undefined>>, timeoutMs = 5_000): Engine {
-  const endpoint = engineEndpoint(env);
-  const connections = connectionsTo(endpoint);
+export function openEngine(env: Readonly<Record<string, string | undefined>>, timeoutMs = 5_000): DockerEngine {
+  const endpoint = findEngineEndpoint(env);
+  const connections = createHttpAgent(endpoint);
   const ping = (limitMs: number) =>
     loadClient(endpoint, connections, limitMs)
       .then((client) => client.ping())
@@ -48,39 +48,39 @@ export function openEngine(env: Readonly<Record<string, string | undefined>>, ti
         // Even an error response shows that the engine is there.
         (error) => statusOf(error) !== undefined,
       );
-  const lifeline = createLifeline({
+  const watchdog = createEngineWatchdog({
     ping,
     cut: () => connections.destroy(),
-    error: () => engineSilent(endpoint),
+    error: () => engineUnresponsiveError(endpoint),
   });
-  let facts: Promise<EngineFacts> | undefined;
-  let info: Promise<EngineInfo> | undefined;
+  let version: Promise<EngineInfo> | undefined;
+  let info: Promise<EngineSystemInfo> | undefined;
 
   /**
    * An engine that shuts down may send misleading errors, such as that a container is gone, so a ping checks for that.
    */
-  const meaningOf = async (failure: unknown): Promise<unknown> => {
+  const explainFailure = async (failure: unknown): Promise<unknown> => {
     const error = engineError(failure, endpoint);
     const clear = error instanceof DevclusterError && (error.code === 'NO_DOCKER' || error.kind === 'interrupted');
-    return clear || (await ping(busyEngineMs)) ? error : engineSilent(endpoint);
+    return clear || (await ping(busyEngineMs)) ? error : engineUnresponsiveError(endpoint);
   };
 
-  const engine: Engine = {
+  const engine: DockerEngine = {
     endpoint,
-    facts() {
-      facts ??= askEngine(endpoint, timeoutMs, connections);
-      return facts;
+    version() {
+      version ??= fetchEngineInfo(endpoint, timeoutMs, connections);
+      return version;
     },
     info() {
-      info ??= engine.ask((docker) => docker.info());
+      info ??= engine.query((docker) => docker.info());
       return info;
     },
     async machine() {
-      return machineOf(endpoint, await engine.info(), { hostname: hostname(), kernel: release() });
+      return describeEngineMachine(endpoint, await engine.info(), { hostname: hostname(), kernel: release() });
     },
-    async ask(question) {
+    async query(request) {
       try {
-        return await question(await loadClient(endpoint, connections, timeoutMs));
+        return await request(await loadClient(endpoint, connections, timeoutMs));
       } catch (error) {
         throw engineError(error, endpoint);
       }
@@ -88,9 +88,9 @@ export function openEngine(env: Readonly<Record<string, string | undefined>>, ti
     async with(work) {
       try {
         const client = await loadClient(endpoint, connections);
-        return await lifeline.during(() => work(client));
+        return await watchdog.during(() => work(client));
       } catch (error) {
-        throw await meaningOf(error);
+        throw await explainFailure(error);
       }
     },
     close: () => connections.destroy(),

@@ -4,29 +4,29 @@ import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, type ErrorCode, messageOf, systemCode } from '../../../support/errors.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 
-const wayOut = 'or use --runtime process for a new cluster, which needs no Docker.';
+const processRuntimeHint = 'or use --runtime process for a new cluster, which needs no Docker.';
 
 /**
  * Returns the hint for an unreachable engine. If a setting names the engine, Docker may well be installed and running.
  */
-function howToReach(endpoint: EngineEndpoint, otherwise: string): string {
+function unreachableHint(endpoint: EngineEndpoint, otherwise: string): string {
   const where = describeEndpoint(endpoint);
   if (endpoint.from === 'DOCKER_HOST')
-    return `DOCKER_HOST is ${where}. Check Docker there (docker version), correct or unset the variable, ${wayOut}`;
+    return `DOCKER_HOST is ${where}. Check Docker there (docker version), correct or unset the variable, ${processRuntimeHint}`;
   if (endpoint.context !== undefined)
-    return `Check Docker there (docker version), choose another context (docker context use), ${wayOut}`;
-  return `${otherwise}, ${wayOut}`;
+    return `Check Docker there (docker version), choose another context (docker context use), ${processRuntimeHint}`;
+  return `${otherwise}, ${processRuntimeHint}`;
 }
 
 /** The error for a foreign container, network or volume with a name that devcluster needs. It is never touched. */
-export function nameInUse(what: string): DevclusterError {
+export function nameInUseError(what: string): DevclusterError {
   return new DevclusterError('conflict', 'NAME_IN_USE', `Docker has ${what} that doesn't belong to this cluster`, {
     hint: 'Use another name for the cluster with -c.',
   });
 }
 
 /** The error for an engine that has stopped responding, or is gone. */
-export function engineSilent(endpoint: EngineEndpoint): DevclusterError {
+export function engineUnresponsiveError(endpoint: EngineEndpoint): DevclusterError {
   return new DevclusterError(
     'missing',
     'NO_DOCKER',
@@ -44,7 +44,7 @@ export function engineSilent(endpoint: EngineEndpoint): DevclusterError {
 export function engineError(error: unknown, endpoint: EngineEndpoint): unknown {
   if (error instanceof DevclusterError) return error;
   const status = statusOf(error);
-  return status === undefined ? transportError(error, endpoint) : refusal(error, status);
+  return status === undefined ? transportError(error, endpoint) : responseError(error, status);
 }
 
 /** Returns the HTTP status of an error response; undefined for other errors. */
@@ -54,9 +54,9 @@ export function statusOf(error: unknown): number | undefined {
 }
 
 /** Resolves with the engine's response, or with undefined if the request fails with one of these statuses. */
-export async function unlessStatus<T>(answer: Promise<T>, ...statuses: number[]): Promise<T | undefined> {
+export async function ignoreStatuses<T>(response: Promise<T>, ...statuses: number[]): Promise<T | undefined> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
     if (statuses.includes(statusOf(error) ?? 0)) return undefined;
     throw error;
@@ -78,7 +78,7 @@ function transportError(error: unknown, endpoint: EngineEndpoint): unknown {
     case 'ECONNREFUSED':
     case 'ENOTSOCK':
       return new DevclusterError('missing', 'NO_DOCKER', `No Docker engine answers at ${address}`, {
-        hint: howToReach(
+        hint: unreachableHint(
           endpoint,
           'Install Docker, or start it (Linux: sudo systemctl start docker; elsewhere: Docker Desktop)',
         ),
@@ -91,7 +91,7 @@ function transportError(error: unknown, endpoint: EngineEndpoint): unknown {
         'DOCKER_NO_PERMISSION',
         `This user has no permission to use Docker at ${address}`,
         {
-          hint: `Join its group (sudo usermod -aG docker "$USER", then log in again), use rootless Docker, ${wayOut}`,
+          hint: `Join its group (sudo usermod -aG docker "$USER", then log in again), use rootless Docker, ${processRuntimeHint}`,
           cause: error,
         },
       );
@@ -107,7 +107,7 @@ function transportError(error: unknown, endpoint: EngineEndpoint): unknown {
         'NO_DOCKER',
         `The Docker engine at ${address} does not answer: ${messageOf(error)}`,
         {
-          hint: howToReach(endpoint, 'Check that it works (docker version)'),
+          hint: unreachableHint(endpoint, 'Check that it works (docker version)'),
           cause: error,
         },
       );
@@ -121,7 +121,7 @@ function transportError(error: unknown, endpoint: EngineEndpoint): unknown {
   }
 }
 
-function refusal(error: unknown, status: number): unknown {
+function responseError(error: unknown, status: number): unknown {
   const text = engineMessage(error);
   const make = (kind: 'missing' | 'conflict', code: ErrorCode, message: string, hint: string) =>
     new DevclusterError(kind, code, message, { hint, cause: error });
@@ -187,7 +187,12 @@ function refusal(error: unknown, status: number): unknown {
       adaptCommands('Fetch it with `devcluster images pull`, or use --engine embedded.'),
     );
   if (status === 500 && /cannot connect|connection refused|shutting down/i.test(text))
-    return make('missing', 'NO_DOCKER', `The Docker engine is not working: ${text}`, `Look at its log, ${wayOut}`);
+    return make(
+      'missing',
+      'NO_DOCKER',
+      `The Docker engine is not working: ${text}`,
+      `Look at its log, ${processRuntimeHint}`,
+    );
   return new DevclusterError('unexpected', 'DOCKER_REFUSED', `Docker refuses: ${text}`, {
     hint: "This is Docker's own answer; `docker info` and its log may say more.",
     details: { status },

@@ -16,7 +16,7 @@ export interface EngineMachine {
 }
 
 /** The fields of the engine's `GET /info` that are used here. */
-export interface EngineInfo {
+export interface EngineSystemInfo {
   Name?: string;
   KernelVersion?: string;
   SecurityOptions?: string[] | null;
@@ -29,9 +29,9 @@ export interface EngineInfo {
  * An engine on this machine's own kernel sees its socket at the same path as we do. Any other engine is in a virtual
  * machine, a container or elsewhere, and is assumed to have its socket at the usual path.
  */
-export function machineOf(
+export function describeEngineMachine(
   endpoint: EngineEndpoint,
-  info: EngineInfo,
+  info: EngineSystemInfo,
   here: { hostname: string; kernel: string },
 ): EngineMachine {
   // The response isn't validated, so the options are searched as text.

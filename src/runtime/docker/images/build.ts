@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
-import { packageRoot } from '../../../support/package-root.ts';
+import { packageRoot } from '../../../support/package/package-root.ts';
 import { packArchive, type TarEntry } from '../engine/archive.ts';
-import { filesLabel, type ImageSource, imageLabel, inImage, type NodeImage } from './embedded-image.ts';
-import { machineFiles } from './machine-files.ts';
+import { filesLabel, type ImageSource, imageLabel, imagePaths, type NodeImage } from './embedded-image.ts';
+import { collectMachineFiles } from './machine-files.ts';
 
 /**
  * Builds an image of the nodes, without checking it.
@@ -13,16 +13,16 @@ import { machineFiles } from './machine-files.ts';
 export async function buildImage(docker: Docker, name: string, { source, own, files }: NodeImage): Promise<void> {
   if (source.kind === 'machine') {
     const [repo = '', tag = ''] = name.split(':');
-    const archive = packArchive([...(await machineFiles(inImage)), ...own]);
+    const archive = packArchive([...(await collectMachineFiles(imagePaths)), ...own]);
     const changes = `LABEL ${imageLabel} ${filesLabel}=${files}`;
-    return untilDone(docker, await docker.importImage(archive as never, { repo, tag, changes }));
+    return waitForBuild(docker, await docker.importImage(archive as never, { repo, tag, changes }));
   }
   const context: TarEntry[] = [
     { path: '/Dockerfile', content: Buffer.from(`${dockerfileOf(source)}LABEL ${filesLabel}=${files}\n`) },
     // Code caches only fit this machine's Node.js.
     ...own.filter(({ path }) => !path.endsWith('.cache')),
   ];
-  await untilDone(docker, await docker.buildImage(packArchive(context) as never, { t: name, forcerm: true }));
+  await waitForBuild(docker, await docker.buildImage(packArchive(context) as never, { t: name, forcerm: true }));
 }
 
 function dockerfileOf({ kind, base }: ImageSource & { base: string }): string {
@@ -30,7 +30,7 @@ function dockerfileOf({ kind, base }: ImageSource & { base: string }): string {
   return readFileSync(join(packageRoot(), 'templates', 'docker', 'Dockerfile'), 'utf8').replace('BASE_IMAGE', base);
 }
 
-function untilDone(docker: Docker, stream: NodeJS.ReadableStream): Promise<void> {
+function waitForBuild(docker: Docker, stream: NodeJS.ReadableStream): Promise<void> {
   return new Promise((resolve, reject) => {
     docker.modem.followProgress(stream, (error: Error | null, output: ProgressLine[]) => {
       const failed = output?.find((line) => line?.errorDetail || line?.error);

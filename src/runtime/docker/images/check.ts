@@ -1,12 +1,12 @@
 import type Docker from 'dockerode';
 import { labels } from '../../../components/docker-names.ts';
-import { untilAborted } from '../../../support/settle.ts';
-import { common } from '../containers.ts';
-import { removeContainer } from '../containers-of.ts';
+import { untilAborted } from '../../../support/async/promises.ts';
+import { removeContainer } from '../cluster-containers.ts';
+import { commonHostConfig } from '../container-specs.ts';
 import { createContainer } from '../engine/client.ts';
-import { engineMessage, statusOf, unlessStatus } from '../engine/errors.ts';
+import { engineMessage, ignoreStatuses, statusOf } from '../engine/errors.ts';
 import { createLineReader } from '../engine/log-stream.ts';
-import { inImage } from './embedded-image.ts';
+import { imagePaths } from './embedded-image.ts';
 
 /** Why an image can't run devcluster. */
 export interface ImageFailure {
@@ -24,7 +24,7 @@ const server = createServer((_, response) => response.end()).listen(0, '127.0.0.
 });`;
 
 /** With `--write-cache`, the node host loads the code of all servers. */
-const command = `sleep 0 && "$0" ${inImage.host} --write-cache /dev/null && exec "$0" --input-type=module -e "$1"`;
+const command = `sleep 0 && "$0" ${imagePaths.host} --write-cache /dev/null && exec "$0" --input-type=module -e "$1"`;
 
 /** A shorter limit would reject a working image on a busy machine, so the user's timeout can only extend it. */
 const minTimeoutSeconds = 120;
@@ -40,15 +40,15 @@ const killed = 137;
 export async function checkImage(docker: Docker, image: string, timeoutSeconds = 0): Promise<ImageFailure | undefined> {
   const container = await createContainer(docker, {
     Image: image,
-    Entrypoint: ['/bin/sh', '-c', command, inImage.node, script],
+    Entrypoint: ['/bin/sh', '-c', command, imagePaths.node, script],
     Cmd: [],
     Labels: { [labels.kind]: 'image-check' },
-    HostConfig: { ...common(false), NetworkMode: 'none' },
+    HostConfig: { ...commonHostConfig(false), NetworkMode: 'none' },
   });
   try {
     return await run(container, Math.max(timeoutSeconds, minTimeoutSeconds));
   } finally {
-    await unlessStatus(removeContainer(container), 404, 409);
+    await ignoreStatuses(removeContainer(container), 404, 409);
   }
 }
 

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import type { AuthConfig } from 'dockerode';
 import { DevclusterError, valueOr } from '../../../support/errors.ts';
-import { isMissingProgram } from '../../../support/program-path.ts';
+import { isMissingProgram } from '../../../support/processes/program-path.ts';
 import { type DockerConfig, dockerConfigFolder, readDockerConfig } from '../engine/docker-config.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -16,19 +16,19 @@ const hubKey = 'https://index.docker.io/v1/';
  */
 export async function credentialsFor(registry: string, env: Variables): Promise<AuthConfig | undefined> {
   const key = registry === 'docker.io' ? hubKey : registry;
-  const given = findIn(givenIn(env), key);
+  const given = findAuthEntry(readAuthVariable(env), key);
   if (given) return given;
   const config = readDockerConfig(dockerConfigFolder(env), "Repair it: it is what 'docker login' writes.");
   const helper = config.credHelpers?.[registry] ?? config.credHelpers?.[key] ?? config.credsStore;
-  return (helper && (await askHelper(helper, key, env))) || findIn(config, key);
+  return (helper && (await runCredentialHelper(helper, key, env))) || findAuthEntry(config, key);
 }
 
 /** An invalid DOCKER_AUTH_CONFIG is ignored, as the `docker` command ignores it. */
-function givenIn({ DOCKER_AUTH_CONFIG: text = '' }: Variables): DockerConfig {
+function readAuthVariable({ DOCKER_AUTH_CONFIG: text = '' }: Variables): DockerConfig {
   return valueOr(() => (JSON.parse(text) ?? {}) as DockerConfig, {});
 }
 
-function findIn({ auths }: DockerConfig, key: string): AuthConfig | undefined {
+function findAuthEntry({ auths }: DockerConfig, key: string): AuthConfig | undefined {
   const entry = Object.entries(auths ?? {}).find(([name]) => hostOf(name) === hostOf(key))?.[1];
   if (!entry) return undefined;
   if (entry.identitytoken) return { identitytoken: entry.identitytoken, serveraddress: key } as unknown as AuthConfig;
@@ -45,7 +45,7 @@ function hostOf(name: string): string {
 }
 
 /** Runs a credential helper: `get` reads the registry from standard input and writes JSON to standard output. */
-function askHelper(name: string, registry: string, env: Variables): Promise<AuthConfig | undefined> {
+function runCredentialHelper(name: string, registry: string, env: Variables): Promise<AuthConfig | undefined> {
   if (!/^[\w.-]+$/.test(name)) return Promise.resolve(undefined);
   return new Promise((resolve, reject) => {
     const child = execFile(

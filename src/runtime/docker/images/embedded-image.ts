@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import type Docker from 'dockerode';
-import type { Progress } from '../../../support/progress.ts';
+import type { Progress } from '../../../support/logging/progress.ts';
 import type { StatePaths } from '../../paths.ts';
 import type { TarEntry } from '../engine/archive.ts';
-import type { EngineFacts } from '../engine/client.ts';
-import { unlessStatus } from '../engine/errors.ts';
-import { hashOfFiles, ownFiles } from './own-files.ts';
+import type { EngineInfo } from '../engine/client.ts';
+import { ignoreStatuses } from '../engine/errors.ts';
+import { hashOfFiles, readOwnFiles } from './own-files.ts';
 
 /** The repository of our own images; the tag identifies the content. */
 export const embeddedRepository = 'devcluster/node';
@@ -17,7 +17,7 @@ export const imageLabel = 'devcluster.image=embedded';
 export const filesLabel = 'devcluster.files';
 
 /** Paths in the embedded image. */
-export const inImage = {
+export const imagePaths = {
   node: '/usr/local/bin/node',
   host: '/opt/devcluster/dist/node-host.cjs',
   portForwarder: '/opt/devcluster/dist/port-forwarder.cjs',
@@ -26,7 +26,7 @@ export const inImage = {
 } as const;
 
 /** Increase this number when the same files would result in a different image. */
-const recipe = 5;
+const recipeVersion = 5;
 
 const architectures: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64', arm: 'arm' };
 
@@ -62,8 +62,8 @@ export interface ImageOptions {
  * based on the official Node.js image.
  * @throws DevclusterError missing when devcluster is not built
  */
-export function preferredImage({ arch }: EngineFacts): NodeImage {
-  const own = ownFiles();
+export function preferredImage({ arch }: EngineInfo): NodeImage {
+  const own = readOwnFiles();
   const native = process.platform === 'linux' && architectures[process.arch] === arch;
   return imageFrom(native ? { kind: 'machine' } : officialSource, { own, files: hashOfFiles(own) });
 }
@@ -73,7 +73,7 @@ export function preferredImage({ arch }: EngineFacts): NodeImage {
  * would take longer than the rest of `up`.
  */
 export function imageFrom(source: ImageSource, { own, files }: Pick<NodeImage, 'own' | 'files'>): NodeImage {
-  const hash = createHash('sha256').update(`${recipe}\n${process.version} ${process.arch}\n${files}\n`);
+  const hash = createHash('sha256').update(`${recipeVersion}\n${process.version} ${process.arch}\n${files}\n`);
   if (source.kind === 'machine') {
     const { size, mtimeMs } = statSync(process.execPath);
     hash.update(`${size} ${mtimeMs}`);
@@ -83,5 +83,5 @@ export function imageFrom(source: ImageSource, { own, files }: Pick<NodeImage, '
 
 /** An image only gets its reference when it has passed the check. */
 export async function hasImage(docker: Docker, reference: string): Promise<boolean> {
-  return (await unlessStatus(docker.getImage(reference).inspect(), 404)) !== undefined;
+  return (await ignoreStatuses(docker.getImage(reference).inspect(), 404)) !== undefined;
 }

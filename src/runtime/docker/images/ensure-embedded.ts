@@ -1,7 +1,7 @@
 import type Docker from 'dockerode';
-import { silentProgress } from '../../../support/progress.ts';
+import { noProgress } from '../../../support/logging/progress.ts';
 import { statePaths } from '../../paths.ts';
-import type { EngineFacts } from '../engine/client.ts';
+import type { EngineInfo } from '../engine/client.ts';
 import { hasImage, type ImageOptions, preferredImage } from './embedded-image.ts';
 
 /**
@@ -11,12 +11,12 @@ import { hasImage, type ImageOptions, preferredImage } from './embedded-image.ts
  */
 export async function ensureEmbeddedImage(
   docker: Docker,
-  facts: EngineFacts,
-  options: ImageOptions = { paths: statePaths(), progress: silentProgress },
+  engineInfo: EngineInfo,
+  options: ImageOptions = { paths: statePaths(), progress: noProgress },
 ): Promise<string> {
-  const image = preferredImage(facts);
+  const image = preferredImage(engineInfo);
   if (await hasImage(docker, image.reference)) return image.reference;
   // The image usually exists, so the code that builds it is loaded on demand.
   const { provideImage } = await import('./provide.ts');
-  return provideImage(docker, facts, image, options);
+  return provideImage(docker, engineInfo, image, options);
 }

@@ -1,16 +1,16 @@
 import type Docker from 'dockerode';
+import { createLimiter } from '../../../support/async/limiter.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
-import { createLimiter } from '../../../support/limiter.ts';
-import type { Progress, Step } from '../../../support/progress.ts';
+import type { Progress, Step } from '../../../support/logging/progress.ts';
 import type { PullPolicy } from '../../types.ts';
 import { credentialsFor } from './credentials.ts';
-import { describe, megabytes, type PullState } from './layers.ts';
+import { describePullState, megabytes, type PullState } from './layers.ts';
 import { type PinnedDigests, readPins, writePins } from './lock-file.ts';
 import { findImage, type PulledImage, pullImage, samePlatform } from './pull.ts';
 import { nameOf, parseReference } from './reference.ts';
 
-export interface WantedImage {
+export interface RequiredImage {
   reference: string;
   /** The known platforms that it is published for. */
   platforms: readonly string[];
@@ -20,7 +20,7 @@ export interface WantedImage {
 }
 
 export interface EnsureOptions {
-  images: readonly WantedImage[];
+  images: readonly RequiredImage[];
   policy: PullPolicy;
   /** The lock file with the digests. */
   pinsFile: string;
@@ -40,7 +40,7 @@ export interface EnsuredImage extends PulledImage {
 }
 
 /** How many to pull at once; engines fetch three layers of each in parallel. */
-const atOnce = 3;
+const maxParallelPulls = 3;
 
 /**
  * Makes sure that the engine has the images. Pinned ones are pulled by their digest; images that are pulled for the
@@ -52,11 +52,11 @@ export async function ensureImages(docker: Docker, options: EnsureOptions): Prom
   const images = [...new Map(options.images.map((image) => [image.reference, image])).values()];
   const present = await Promise.all(images.map(({ reference }) => findImage(docker, reference)));
   const missing = images.filter((_, i) => present[i] === undefined);
-  if (policy === 'never' && missing.length > 0) throw notHere(missing);
+  if (policy === 'never' && missing.length > 0) throw imagesMissingError(missing);
   const pins = policy === 'never' ? {} : await readPins(pinsFile);
   const job = { ...options, docker, pins };
 
-  let toPull: readonly WantedImage[] = [];
+  let toPull: readonly RequiredImage[] = [];
   if (policy === 'always') toPull = images;
   if (policy === 'missing') toPull = [...missing, ...(await findOutdated(job, images, present))];
 
@@ -74,14 +74,14 @@ interface PullJob extends EnsureOptions {
 }
 
 /** Pulls the images with a progress step for each, and pins them. @returns the pulled images by their references */
-async function pullAll(job: PullJob, images: readonly WantedImage[]): Promise<Map<string, PulledImage>> {
+async function pullAll(job: PullJob, images: readonly RequiredImage[]): Promise<Map<string, PulledImage>> {
   const { signal } = job;
   const results = new Map<string, PulledImage>();
   if (images.length === 0) return results;
   const steps = job.progress.steps(images.map(({ reference }) => `Pulling ${reference}`));
   const failures: unknown[] = [];
   const unreachableRegistries = new Set<string>();
-  const pull = async (image: WantedImage, step: Step) => {
+  const pull = async (image: RequiredImage, step: Step) => {
     if (signal.aborted) return;
     const { registry } = parseReference(image.reference);
     if (unreachableRegistries.has(registry)) return step.fail();
@@ -97,9 +97,9 @@ async function pullAll(job: PullJob, images: readonly WantedImage[]): Promise<Ma
       failures.push(error);
     }
   };
-  const limit = createLimiter(atOnce);
+  const limit = createLimiter(maxParallelPulls);
   await Promise.all(images.map((image, i) => limit(() => pull(image, steps[i]!))));
-  await pin(job.pinsFile, job.pins, results, job.update);
+  await updatePins(job.pinsFile, job.pins, results, job.update);
   signal.throwIfAborted();
   await warnAboutPlatforms(job.docker, results, job);
   if (failures.length > 0) throw failures[0];
@@ -111,10 +111,10 @@ async function pullAll(job: PullJob, images: readonly WantedImage[]): Promise<Ma
  */
 async function findOutdated(
   { docker, pins, env, progress }: PullJob,
-  images: readonly WantedImage[],
+  images: readonly RequiredImage[],
   present: readonly (PulledImage | undefined)[],
-): Promise<WantedImage[]> {
-  const isOutdated = async ({ reference }: WantedImage, image: PulledImage | undefined) => {
+): Promise<RequiredImage[]> {
+  const isOutdated = async ({ reference }: RequiredImage, image: PulledImage | undefined) => {
     const pinned = pins[reference];
     if (pinned === undefined || image?.digest === undefined || pinned === image.digest) return false;
     // With containerd's store, the default from Engine 29 on, images that were built here have a digest, too.
@@ -125,20 +125,20 @@ async function findOutdated(
     progress.note(`${reference} is kept, though devcluster.lock has another one: its registry doesn't know this one`);
     return false;
   };
-  const answers = await Promise.all(images.map((image, i) => isOutdated(image, present[i])));
-  return images.filter((_, i) => answers[i]);
+  const outdatedFlags = await Promise.all(images.map((image, i) => isOutdated(image, present[i])));
+  return images.filter((_, i) => outdatedFlags[i]);
 }
 
 async function pullOne(
   { docker, pins, env, update, signal, platform }: PullJob,
-  { reference, platforms, fallbacks, mirrored }: WantedImage,
-  say: (text: string) => void,
+  { reference, platforms, fallbacks, mirrored }: RequiredImage,
+  onProgressText: (text: string) => void,
 ): Promise<PulledImage> {
   const auth = await credentialsFor(parseReference(reference).registry, env);
   const request = {
     fallbacks,
     signal,
-    onProgress: (state: PullState) => say(describe(state)),
+    onProgress: (state: PullState) => onProgressText(describePullState(state)),
     platform: platform ?? (platforms.length === 1 ? platforms[0] : undefined),
     digest: update ? undefined : pins[reference],
     auth,
@@ -158,7 +158,7 @@ async function pullOne(
   }
 }
 
-async function pin(
+async function updatePins(
   file: string,
   before: PinnedDigests,
   results: ReadonlyMap<string, PulledImage>,
@@ -185,7 +185,7 @@ async function warnAboutPlatforms(
       );
 }
 
-function notHere(missing: readonly WantedImage[]): DevclusterError {
+function imagesMissingError(missing: readonly RequiredImage[]): DevclusterError {
   const names = missing.map(({ reference }) => reference);
   return new DevclusterError(
     'missing',

@@ -1,10 +1,10 @@
 import { dirname, join } from 'node:path';
-import { makeFolder, readTextIfExists, writeFileAtomic } from '../../../support/files.ts';
+import { makeFolder, readTextIfExists, writeFileAtomic } from '../../../support/files/file-io.ts';
 import type { StatePaths } from '../../paths.ts';
-import type { EngineFacts } from '../engine/client.ts';
+import type { EngineInfo } from '../engine/client.ts';
 
 /** The file that says why an image has failed its check, so that it isn't built again for this version of the engine. */
-export function failureFile({ root }: StatePaths, { version }: EngineFacts, reference: string): string {
+export function failureFile({ root }: StatePaths, { version }: EngineInfo, reference: string): string {
   return join(root, '.failed-images', `${reference.split(':')[1]}-${version.replace(/[^\w.]/g, '_')}`);
 }
 

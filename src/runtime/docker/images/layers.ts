@@ -69,7 +69,7 @@ export function countLayers(): LayerCount {
 }
 
 /** `3 of 7 layers, 12.3 of 80.1 MB`. */
-export function describe({ layers, done, received, total, waiting }: PullState): string {
+export function describePullState({ layers, done, received, total, waiting }: PullState): string {
   const size = total > 0 ? `, ${megabytes(received)} of ${megabytes(total)} MB` : '';
   return layers === 0
     ? 'asking the registry'

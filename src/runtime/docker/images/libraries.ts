@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { DevclusterError } from '../../../support/errors.ts';
 
 /** A file of this machine, and its path in an image. */
-export interface Placed {
+export interface ImageFile {
   source: string;
   path: string;
 }
@@ -14,34 +14,36 @@ export interface Placed {
 const extras = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2'];
 
 /** How many programs to pass to each `ldd`, which examines them one by one; several in parallel use all cores. */
-const atOnce = 32;
+const programsPerLdd = 32;
 
 /**
  * The shared libraries and the loader of programs, at the paths where the programs look for them in the image.
  * @returns the files, some of them repeatedly, and the folders that paths with `..` lead through
  * @throws DevclusterError missing
  */
-export async function librariesOf(programs: readonly Placed[]): Promise<{ files: Placed[]; folders: string[] }> {
+export async function findSharedLibraries(
+  programs: readonly ImageFile[],
+): Promise<{ files: ImageFile[]; folders: string[] }> {
   const sources = [...new Set(programs.map(({ source }) => source))];
-  const groups = Array.from({ length: Math.ceil(sources.length / atOnce) }, (_, i) =>
-    sources.slice(i * atOnce, (i + 1) * atOnce),
+  const groups = Array.from({ length: Math.ceil(sources.length / programsPerLdd) }, (_, i) =>
+    sources.slice(i * programsPerLdd, (i + 1) * programsPerLdd),
   );
-  const needs = new Map((await Promise.all(groups.map(askLdd))).flatMap((group) => [...group]));
-  const wanted = programs
-    .flatMap((program) => (needs.get(program.source) ?? []).flatMap((library) => placesOf(library, program)))
+  const needs = new Map((await Promise.all(groups.map(runLdd))).flatMap((group) => [...group]));
+  const libraries = programs
+    .flatMap((program) => (needs.get(program.source) ?? []).flatMap((library) => listImagePaths(library, program)))
     .filter(({ source }) => existsSync(source));
-  if (wanted.length === 0)
+  if (libraries.length === 0)
     throw new DevclusterError('missing', 'NO_LDD', "`ldd` can't list the libraries that Node.js needs", {
       hint: 'Use --runtime process.',
     });
-  const libc = wanted.find(({ source }) => basename(source).startsWith('libc.so'));
+  const libc = libraries.find(({ source }) => basename(source).startsWith('libc.so'));
   const loaded = (libc ? extras.map((name) => join(dirname(libc.source), name)) : []).filter(existsSync);
   return {
     files: [
-      ...wanted.map(({ source, path }) => ({ source, path: normalize(path) })),
+      ...libraries.map(({ source, path }) => ({ source, path: normalize(path) })),
       ...loaded.map((source) => ({ source, path: source })),
     ],
-    folders: wanted.flatMap(({ path }) =>
+    folders: libraries.flatMap(({ path }) =>
       [...path.matchAll(/(?<=[^/])\/\.\.(?=\/)/g)].map(({ index }) => normalize(path.slice(0, index))),
     ),
   };
@@ -51,7 +53,7 @@ export async function librariesOf(programs: readonly Placed[]): Promise<{ files:
  * A path that begins with the program's folder may come from `$ORIGIN` in its search path, as in conda's
  * `bin/../lib/libnode.so`, and then has to move with the program. It may also be a fixed one.
  */
-function placesOf(library: string, program: Placed): Placed[] {
+function listImagePaths(library: string, program: ImageFile): ImageFile[] {
   const origin = dirname(program.source);
   const moved = library.startsWith(`${origin}/`) ? [dirname(program.path) + library.slice(origin.length)] : [];
   return [...moved, library].map((path) => ({ source: library, path }));
@@ -61,7 +63,7 @@ function placesOf(library: string, program: Placed): Placed[] {
  * `ldd` fails if a script or a static program is among them; its output about the others is still valid.
  * @returns the libraries of each program
  */
-async function askLdd(programs: readonly string[]): Promise<Map<string, string[]>> {
+async function runLdd(programs: readonly string[]): Promise<Map<string, string[]>> {
   // Containers don't have these variables.
   const { LD_LIBRARY_PATH: _, LD_PRELOAD: __, ...env } = process.env;
   const { stdout } = await promisify(execFile)('ldd', programs, { env, maxBuffer: 16 << 20 }).catch(

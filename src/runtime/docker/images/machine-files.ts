@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { DevclusterError } from '../../../support/errors.ts';
 import type { TarEntry } from '../engine/archive.ts';
-import { librariesOf } from './libraries.ts';
+import { findSharedLibraries } from './libraries.ts';
 import { nodeDataFiles } from './node-data.ts';
 
 /**
@@ -55,21 +55,21 @@ function thisMachine(): Machine {
 /**
  * Collects the files that an image takes from this machine: the running Node.js, a shell, small tools, and all
  * libraries and data that they need.
- * @param places the paths in the image for Node.js and for Perl. Perl is only for the port forwarder, and comes without
+ * @param targets the paths in the image for Node.js and for Perl. Perl is only for the port forwarder, and comes without
  * its modules.
  * @throws DevclusterError missing
  */
-export async function machineFiles(
-  places: { node: string; perl: string },
+export async function collectMachineFiles(
+  targets: { node: string; perl: string },
   machine = thisMachine(),
 ): Promise<TarEntry[]> {
   const find = (name: string, path: string) => findProgram(name, machine.folders).map((source) => ({ source, path }));
-  const others = [...tools.flatMap((name) => find(name, `/usr/bin/${name}`)), ...find('perl', places.perl)];
+  const others = [...tools.flatMap((name) => find(name, `/usr/bin/${name}`)), ...find('perl', targets.perl)];
   if (!others.some(({ path }) => path === '/usr/bin/sh'))
     throw new DevclusterError('missing', 'NO_SHELL', 'This machine has no shell to put into an image', {
       hint: 'Use --runtime process.',
     });
-  const libraries = await librariesOf([{ source: machine.node, path: places.node }, ...others]);
+  const libraries = await findSharedLibraries([{ source: machine.node, path: targets.node }, ...others]);
   const sources = libraries.files.map(({ source }) => source);
   const data = [...systemFiles.filter(existsSync), ...nodeDataFiles(machine.defines, sources)];
   const node = await withoutSymbols(machine.node);
@@ -86,7 +86,7 @@ export async function machineFiles(
     ...libraries.folders.map((path): TarEntry => ({ path, folder: true })),
     ...data.map((path) => file(path, path, 0o644)),
     ...[...libraries.files, ...others].map(({ path, source }) => file(path, source, 0o755)),
-    node ? { path: places.node, content: node, mode: 0o755 } : file(places.node, machine.node, 0o755),
+    node ? { path: targets.node, content: node, mode: 0o755 } : file(targets.node, machine.node, 0o755),
   ]);
 }
 

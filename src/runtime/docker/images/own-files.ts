@@ -2,18 +2,18 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { DevclusterError } from '../../../support/errors.ts';
-import { packageRoot } from '../../../support/package-root.ts';
+import { packageRoot } from '../../../support/package/package-root.ts';
 import type { TarEntry } from '../engine/archive.ts';
 
 /**
  * devcluster's own files: the node host with its code caches, the console's page, the port forwarder, and the samples.
  */
-export function ownFiles(): TarEntry[] {
+export function readOwnFiles(): TarEntry[] {
   const root = packageRoot();
-  const below = (folder: string, wanted: (name: string) => boolean): TarEntry[] => {
+  const readFilesIn = (folder: string, isIncluded: (name: string) => boolean): TarEntry[] => {
     let names: string[];
     try {
-      names = readdirSync(join(root, folder)).filter(wanted).sort();
+      names = readdirSync(join(root, folder)).filter(isIncluded).sort();
     } catch {
       names = [];
     }
@@ -22,7 +22,7 @@ export function ownFiles(): TarEntry[] {
       content: readFileSync(join(root, folder, name)),
     }));
   };
-  const host = below('dist', (name) => /^(node-host|port-forwarder).*\.(cjs|cache)$/.test(name));
+  const host = readFilesIn('dist', (name) => /^(node-host|port-forwarder).*\.(cjs|cache)$/.test(name));
   if (host.length === 0)
     throw new DevclusterError(
       'missing',
@@ -34,12 +34,12 @@ export function ownFiles(): TarEntry[] {
     );
   return [
     ...host,
-    ...below('dist', (name) => name === 'build.json'),
-    ...below('dist/console', (name) => /\.html(\.br)?$/.test(name)),
-    ...below('dist/console/assets', () => true),
-    ...below('templates/samples', () => true),
+    ...readFilesIn('dist', (name) => name === 'build.json'),
+    ...readFilesIn('dist/console', (name) => /\.html(\.br)?$/.test(name)),
+    ...readFilesIn('dist/console/assets', () => true),
+    ...readFilesIn('templates/samples', () => true),
     // Programs find devcluster's folder by its package.json.
-    ...below('.', (name) => name === 'package.json'),
+    ...readFilesIn('.', (name) => name === 'package.json'),
   ];
 }
 

@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import type Docker from 'dockerode';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
-import { withLock } from '../../../support/lock.ts';
-import { containersOf } from '../containers-of.ts';
-import type { EngineFacts } from '../engine/client.ts';
-import { engineMessage, unlessStatus } from '../engine/errors.ts';
+import { withLock } from '../../../support/files/lock.ts';
+import { listClusterContainers } from '../cluster-containers.ts';
+import type { EngineInfo } from '../engine/client.ts';
+import { engineMessage, ignoreStatuses } from '../engine/errors.ts';
 import { buildImage } from './build.ts';
 import { checkImage, type ImageFailure } from './check.ts';
 import {
@@ -19,7 +19,7 @@ import { failureFile, readFailure, writeFailure } from './failed-checks.ts';
 
 interface Builder extends ImageOptions {
   docker: Docker;
-  facts: EngineFacts;
+  engineInfo: EngineInfo;
 }
 
 /**
@@ -31,11 +31,11 @@ interface Builder extends ImageOptions {
  */
 export async function provideImage(
   docker: Docker,
-  facts: EngineFacts,
+  engineInfo: EngineInfo,
   preferred: NodeImage,
   options: ImageOptions,
 ): Promise<string> {
-  const builder = { ...options, docker, facts };
+  const builder = { ...options, docker, engineInfo };
   if (preferred.source.kind !== 'machine') return provideOfficial(builder, preferred);
   const reason = await buildOnce(builder, preferred);
   if (reason === undefined) return preferred.reference;
@@ -59,14 +59,14 @@ export function describeUnusable(reason: string): string {
 async function provideOfficial(builder: Builder, image: NodeImage): Promise<string> {
   const reason = await buildOnce(builder, image);
   if (reason === undefined) return image.reference;
-  const file = failureFile(builder.paths, builder.facts, image.reference);
+  const file = failureFile(builder.paths, builder.engineInfo, image.reference);
   const { base } = officialSource;
   throw new DevclusterError('missing', 'IMAGE_UNUSABLE', `An image based on ${base} can't run devcluster: ${reason}`, {
-    hint: `Update it with 'docker pull ${base}', remove ${file} if it exists, and try again${otherWay(builder)}.`,
+    hint: `Update it with 'docker pull ${base}', remove ${file} if it exists, and try again${processRuntimeHint(builder)}.`,
   });
 }
 
-function otherWay({ existing }: Builder): string {
+function processRuntimeHint({ existing }: Builder): string {
   return existing ? '' : ', or use --runtime process';
 }
 
@@ -75,7 +75,7 @@ async function lastWorkingImage(builder: Builder, preferred: NodeImage): Promise
   const { docker, existing } = builder;
   if (!existing) return undefined;
   const reference = (await imageOfContainers(builder, existing.name)) ?? existing.image;
-  const found = reference && (await unlessStatus(docker.getImage(reference).inspect(), 404));
+  const found = reference && (await ignoreStatuses(docker.getImage(reference).inspect(), 404));
   if (!found) return undefined;
   if (found.Config.Labels?.[filesLabel] === preferred.files) return reference;
   const updated = imageFrom({ kind: 'earlier', base: found.Id }, preferred);
@@ -84,7 +84,7 @@ async function lastWorkingImage(builder: Builder, preferred: NodeImage): Promise
 
 async function imageOfContainers({ docker, paths }: Builder, cluster: string): Promise<string | undefined> {
   const { folder } = paths.cluster(cluster);
-  const containers = (await containersOf(docker, cluster)).filter((container) => container.folder === folder);
+  const containers = (await listClusterContainers(docker, cluster)).filter((container) => container.folder === folder);
   return containers.find(({ kind }) => kind === 'node' || kind === 'holder')?.image;
 }
 
@@ -93,8 +93,8 @@ async function imageOfContainers({ docker, paths }: Builder, cluster: string): P
  * @returns why it can't run devcluster; undefined if the engine has it now
  */
 function buildOnce(builder: Builder, image: NodeImage): Promise<string | undefined> {
-  const { docker, facts, paths } = builder;
-  const file = failureFile(paths, facts, image.reference);
+  const { docker, engineInfo, paths } = builder;
+  const file = failureFile(paths, engineInfo, image.reference);
   const build = async () => {
     if (await hasImage(docker, image.reference)) return undefined;
     const known = await readFailure(file);
@@ -103,7 +103,7 @@ function buildOnce(builder: Builder, image: NodeImage): Promise<string | undefin
     if (failure?.permanent) await writeFailure(file, failure.reason);
     return failure?.reason;
   };
-  const lock = { patienceMs: 10 * 60_000, holder: `building the image, pid ${process.pid}` };
+  const lock = { timeoutMs: 10 * 60_000, holder: `building the image, pid ${process.pid}` };
   return withLock(paths.locksDir, `image ${image.reference}`, build, lock);
 }
 
@@ -116,7 +116,7 @@ async function buildAndCheck(builder: Builder, image: NodeImage): Promise<ImageF
   try {
     await buildImage(docker, unchecked, image);
   } catch (error) {
-    if (image.source.kind === 'official') throw noBaseImage(builder, error);
+    if (image.source.kind === 'official') throw noBaseImageError(builder, error);
     if (error instanceof DevclusterError) return { reason: messageOf(error), permanent: true };
     throw error;
   }
@@ -126,16 +126,16 @@ async function buildAndCheck(builder: Builder, image: NodeImage): Promise<ImageF
     if (!failure) await docker.getImage(unchecked).tag({ repo, tag });
     return failure;
   } finally {
-    await unlessStatus(docker.getImage(unchecked).remove(), 404, 409);
+    await ignoreStatuses(docker.getImage(unchecked).remove(), 404, 409);
   }
 }
 
-function noBaseImage(builder: Builder, cause: unknown): DevclusterError {
+function noBaseImageError(builder: Builder, cause: unknown): DevclusterError {
   const { base } = officialSource;
   return new DevclusterError(
     'missing',
     'NO_BASE_IMAGE',
     `The image of devcluster can't be built on ${base}: ${engineMessage(cause)}`,
-    { hint: `Fetch it with 'docker pull ${base}'${otherWay(builder)}.`, cause },
+    { hint: `Fetch it with 'docker pull ${base}'${processRuntimeHint(builder)}.`, cause },
   );
 }

@@ -39,7 +39,7 @@ export interface PruneResult {
  * @param used ids of the images of all containers, running or not
  * @param keep how many of each group are always kept
  */
-export function oldTags(tags: readonly OwnTag[], used: ReadonlySet<string>, keep: number): OwnTag[] {
+export function findOldTags(tags: readonly OwnTag[], used: ReadonlySet<string>, keep: number): OwnTag[] {
   const groups = new Map<string, OwnTag[]>();
   for (const tag of tags) if (!tag.nameless) groups.set(tag.group, [...(groups.get(tag.group) ?? []), tag]);
   const older = [...groups.values()].flatMap((group) =>
@@ -51,12 +51,12 @@ export function oldTags(tags: readonly OwnTag[], used: ReadonlySet<string>, keep
 /** Removes old images that devcluster has built, and no others. */
 export async function pruneImages(docker: Docker, kinds: readonly OwnImages[]): Promise<PruneResult> {
   const [tagsOfKinds, containers] = await Promise.all([
-    Promise.all(kinds.map((kind) => ownTags(docker, kind))),
+    Promise.all(kinds.map((kind) => listOwnTags(docker, kind))),
     docker.listContainers({ all: true }),
   ]);
   const used = new Set(containers.map(({ ImageID }) => ImageID));
   const tags = tagsOfKinds.flat();
-  const old = tagsOfKinds.flatMap((found, i) => oldTags(found, used, kinds[i]!.keep));
+  const old = tagsOfKinds.flatMap((found, i) => findOldTags(found, used, kinds[i]!.keep));
   const removed: OwnTag[] = [];
   const refused: PruneResult['refused'] = [];
   let freed = 0;
@@ -73,18 +73,18 @@ export async function pruneImages(docker: Docker, kinds: readonly OwnImages[]): 
   return { removed, freed, refused, kept: tags.filter((tag) => !removed.includes(tag)) };
 }
 
-async function ownTags(docker: Docker, { label, repository }: OwnImages): Promise<OwnTag[]> {
+async function listOwnTags(docker: Docker, { label, repository }: OwnImages): Promise<OwnTag[]> {
   const found = await docker.listImages({ filters: { label: [label] } });
   const tags = await Promise.all(
     found.map(async ({ Id, RepoTags, Labels, Created, Size }): Promise<OwnTag[]> => {
       const group = Labels?.[label] ?? '';
-      const facts = { id: Id, group, created: Created, bytes: Size };
+      const common = { id: Id, group, created: Created, bytes: Size };
       const names = (RepoTags ?? []).filter((reference) => reference !== '<none>:<none>');
       if (names.length === 0)
-        return (await isOneLayer(docker, Id)) ? [{ ...facts, reference: Id, nameless: true }] : [];
+        return (await isOneLayer(docker, Id)) ? [{ ...common, reference: Id, nameless: true }] : [];
       return names
         .filter((reference) => reference.slice(0, reference.lastIndexOf(':')) === repository(group))
-        .map((reference) => ({ ...facts, reference }));
+        .map((reference) => ({ ...common, reference }));
     }),
   );
   return tags.flat();

@@ -1,12 +1,12 @@
 import type Docker from 'dockerode';
 import type { AuthConfig, ImageInspectInfo } from 'dockerode';
-import { computeBackoffDelay } from '../../../support/backoff.ts';
+import { computeBackoffDelay } from '../../../support/async/backoff.ts';
+import { sleep } from '../../../support/async/retry.ts';
 import { DevclusterError } from '../../../support/errors.ts';
-import { jsonLines } from '../../../support/json-lines.ts';
-import { sleep } from '../../../support/retry.ts';
-import { engineMessage, statusOf, unlessStatus } from '../engine/errors.ts';
-import { explainPull, isTransient, type PullRequest } from './explain.ts';
+import { parseJsonLines } from '../../../support/text/json-lines.ts';
+import { engineMessage, ignoreStatuses, statusOf } from '../engine/errors.ts';
 import { countLayers, type PullMessage, type PullState } from './layers.ts';
+import { createPullError, isTransient, type PullRequest } from './pull-errors.ts';
 import { nameOf, parseReference } from './reference.ts';
 
 export interface PullOptions extends Omit<PullRequest, 'loggedIn' | 'isStalled'> {
@@ -29,7 +29,7 @@ export interface PulledImage {
   bytes: number;
 }
 
-const mostAttempts = 4;
+const maxAttempts = 4;
 /**
  * Engines wait forever for a registry's response, or for the rest of a layer, so a pull without progress is aborted.
  */
@@ -38,7 +38,7 @@ const defaultSilenceMs = 120_000;
  * When a pull has failed after this time without receiving anything, it isn't retried: nobody should wait for several
  * such failures.
  */
-const longestVainMs = 20_000;
+const maxFruitlessMs = 20_000;
 
 /**
  * Pulls an image, with progress for its layers. Existing layers aren't downloaded again, so an interrupted pull
@@ -47,7 +47,7 @@ const longestVainMs = 20_000;
  */
 export async function pullImage(docker: Docker, options: PullOptions): Promise<PulledImage> {
   const { reference, platform, digest, auth, signal } = options;
-  const wanted = digest === undefined ? reference : `${nameOf(reference)}@${digest}`;
+  const pullReference = digest === undefined ? reference : `${nameOf(reference)}@${digest}`;
   const request = {
     reference,
     platform,
@@ -56,23 +56,23 @@ export async function pullImage(docker: Docker, options: PullOptions): Promise<P
     loggedIn: auth !== undefined,
   };
   for (let attempt = 1; ; attempt++) {
-    const begunAt = performance.now();
-    const { failure, received, isStalled } = await attemptPull(docker, wanted, options);
+    const startedMs = performance.now();
+    const { failure, received, isStalled } = await attemptPull(docker, pullReference, options);
     if (failure === undefined) break;
-    const inVain = !received && performance.now() - begunAt > longestVainMs;
-    const mayHelp = !inVain && (isStalled || isTransient(failure));
-    if (attempt === mostAttempts || !mayHelp) throw explainPull(failure, { ...request, isStalled });
+    const isFruitless = !received && performance.now() - startedMs > maxFruitlessMs;
+    const mayHelp = !isFruitless && (isStalled || isTransient(failure));
+    if (attempt === maxAttempts || !mayHelp) throw createPullError(failure, { ...request, isStalled });
     await sleep(computeBackoffDelay({ firstMs: options.retryDelayMs ?? 1000 }, attempt - 1), signal);
   }
   if (digest !== undefined) {
     const { tag = 'latest' } = parseReference(reference);
-    await docker.getImage(wanted).tag({ repo: nameOf(reference), tag });
+    await docker.getImage(pullReference).tag({ repo: nameOf(reference), tag });
   }
   let pulled = await findImage(docker, reference);
   // Newer engines keep several platforms under one name, and return their own by default.
   if (pulled && platform !== undefined && !samePlatform(pulled.platform, platform))
     pulled = (await findImage(docker, reference, platform)) ?? pulled;
-  if (!pulled) throw explainPull("Docker reported success, but doesn't have the image", request);
+  if (!pulled) throw createPullError("Docker reported success, but doesn't have the image", request);
   if (platform !== undefined && !samePlatform(pulled.platform, platform))
     throw new DevclusterError('missing', 'WRONG_PLATFORM', `${reference} is for ${pulled.platform}, not ${platform}`, {
       hint: 'Leave out --platform to use this one, or choose another image.',
@@ -89,36 +89,36 @@ interface Attempt {
   isStalled?: boolean;
 }
 
-async function attemptPull(docker: Docker, wanted: string, options: PullOptions): Promise<Attempt> {
+async function attemptPull(docker: Docker, pullReference: string, options: PullOptions): Promise<Attempt> {
   const { platform, auth, signal, onProgress, silenceMs = defaultSilenceMs } = options;
   signal.throwIfAborted();
   const layers = countLayers();
-  const silence = new AbortController();
-  let timer = setTimeout(() => silence.abort(), silenceMs);
-  const heard = () => {
+  const stall = new AbortController();
+  let timer = setTimeout(() => stall.abort(), silenceMs);
+  const resetStallTimer = () => {
     clearTimeout(timer);
     // Unpacking a layer may take long.
-    if (!layers.unpacking) timer = setTimeout(() => silence.abort(), silenceMs);
+    if (!layers.unpacking) timer = setTimeout(() => stall.abort(), silenceMs);
   };
   const ended = (failure: string | undefined): Attempt => ({ failure, received: layers.state.received > 0 });
   try {
-    const stream = await docker.pull(wanted, {
+    const stream = await docker.pull(pullReference, {
       ...(platform === undefined ? {} : { platform }),
       ...(auth ? { authconfig: auth } : {}),
-      abortSignal: AbortSignal.any([signal, silence.signal]),
+      abortSignal: AbortSignal.any([signal, stall.signal]),
     });
-    for await (const message of jsonLines<PullMessage>(stream)) {
+    for await (const message of parseJsonLines<PullMessage>(stream)) {
       // The response's status is sent before the pull begins, so later errors are in the stream.
       if (message.error !== undefined || message.errorDetail)
         return ended(message.errorDetail?.message ?? message.error ?? 'unknown');
       const state = layers.add(message);
       if (state) onProgress(state);
-      heard();
+      resetStallTimer();
     }
     return ended(undefined);
   } catch (error) {
     signal.throwIfAborted();
-    if (silence.signal.aborted)
+    if (stall.signal.aborted)
       return { ...ended(`it has sent nothing for ${silenceMs / 1000} s (timeout)`), isStalled: true };
     // A broken stream has no status: the engine is gone.
     if (statusOf(error) === undefined) throw error;
@@ -134,17 +134,17 @@ export async function findImage(
   reference: string,
   platform?: string,
 ): Promise<PulledImage | undefined> {
-  const found = await unlessStatus(
+  const found = await ignoreStatuses(
     platform === undefined ? docker.getImage(reference).inspect() : inspectPlatform(docker, reference, platform),
     404,
   );
   if (!found) return undefined;
   // A mirror may serve the same image with and without `library/`.
-  const placeOf = (text: string) => {
+  const repositoryOf = (text: string) => {
     const { registry, repository } = parseReference(text);
     return `${registry}/${repository}`.replace(/\/library(?=\/[^/]+$)/, '');
   };
-  const same = (found.RepoDigests ?? []).find((each) => placeOf(each) === placeOf(reference));
+  const same = (found.RepoDigests ?? []).find((each) => repositoryOf(each) === repositoryOf(reference));
   const digest = same && !wasBuilt(found) ? parseReference(same).digest : undefined;
   const variant = (found as { Variant?: string }).Variant;
   return {

@@ -6,7 +6,7 @@
 import type Docker from 'dockerode';
 import { labels, networkClaimName } from '../../../components/docker-names.ts';
 import { DevclusterError } from '../../../support/errors.ts';
-import { engineMessage, statusOf, unlessStatus } from '../engine/errors.ts';
+import { engineMessage, ignoreStatuses, statusOf } from '../engine/errors.ts';
 
 /** A cluster's name, and the folder of its record. */
 interface Claimant {
@@ -38,12 +38,12 @@ export async function releaseNamedNetworks(docker: Docker, { cluster, folder }: 
   for (const claim of own) {
     const name = claim.Labels[labels.claim] ?? '';
     // The claim goes first, so that the last of two clusters that go down together finds none.
-    await unlessStatus(docker.getVolume(claim.Name).remove(), 404);
+    await ignoreStatuses(docker.getVolume(claim.Name).remove(), 404);
     const network = (await findNetworks(docker, name)).find(isCreatedByDevcluster);
     if (!network || (await findVolumes(docker, [`${labels.claim}=${name}`])).length > 0) continue;
     const attached = await docker.listContainers({ all: true, filters: { network: [name, network.Id] } });
     // The engine answers 403 if a container has been attached meanwhile.
-    if (attached.length === 0) await unlessStatus(docker.getNetwork(network.Id).remove(), 403, 404);
+    if (attached.length === 0) await ignoreStatuses(docker.getNetwork(network.Id).remove(), 403, 404);
   }
 }
 
@@ -66,7 +66,7 @@ async function createNetwork(docker: Docker, name: string): Promise<void> {
   // Before version 25, Docker accepts simultaneous requests for one name, and then rejects that name as ambiguous.
   const [, ...duplicates] = await findNetworks(docker, name);
   for (const { Id } of duplicates.filter(isCreatedByDevcluster))
-    await unlessStatus(docker.getNetwork(Id).remove(), 403, 404);
+    await ignoreStatuses(docker.getNetwork(Id).remove(), 403, 404);
 }
 
 /** The networks with exactly this name, oldest first. The engine's own lookup would also match parts of names and ids. */

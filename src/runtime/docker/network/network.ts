@@ -2,24 +2,24 @@ import { readFileSync } from 'node:fs';
 import type Docker from 'dockerode';
 import type { NetworkInspectInfo } from 'dockerode';
 import { labels, networkName } from '../../../components/docker-names.ts';
+import { settleAll } from '../../../support/async/promises.ts';
+import { retry } from '../../../support/async/retry.ts';
 import { DevclusterError, valueOr } from '../../../support/errors.ts';
-import { retry } from '../../../support/retry.ts';
-import { settleAll } from '../../../support/settle.ts';
 import { busyEngineMs } from '../engine/engine.ts';
-import { engineMessage, unlessStatus } from '../engine/errors.ts';
+import { engineMessage, ignoreStatuses } from '../engine/errors.ts';
 import { upstreamResolvers } from './resolvers.ts';
 import {
   addressOf,
   candidateSubnets,
   formatSubnet,
   gatewayOf,
-  leastColliding,
+  type HostNetworks,
   overlap,
   parseRoutes,
   parseSubnet,
   poolOf,
+  rankSubnets,
   type Subnet,
-  type Surroundings,
 } from './subnets.ts';
 
 export interface NetworkRequest {
@@ -43,26 +43,26 @@ export interface NetworkRequest {
  * @throws DevclusterError conflict: the configured subnet is taken; usage: it is invalid
  */
 export async function ensureNetwork(docker: Docker, request: NetworkRequest): Promise<Subnet> {
-  const there = await inspectNetwork(docker, networkName(request.cluster));
-  const had = there?.IPAM?.Config?.[0]?.Subnet;
+  const existing = await inspectNetwork(docker, networkName(request.cluster));
+  const had = existing?.IPAM?.Config?.[0]?.Subnet;
   const subnet = had === undefined ? undefined : parseSubnet(had);
   if (subnet) return subnet;
-  const wanted = request.fixed ?? request.known;
-  if (wanted !== undefined) {
-    const parsed = parseSubnet(wanted);
+  const desired = request.fixed ?? request.known;
+  if (desired !== undefined) {
+    const parsed = parseSubnet(desired);
     if (!parsed)
-      throw new DevclusterError('usage', 'BAD_SUBNET', `network.subnet is '${wanted}', which is not a subnet`, {
+      throw new DevclusterError('usage', 'BAD_SUBNET', `network.subnet is '${desired}', which is not a subnet`, {
         hint: 'For instance: 10.231.7.0/24.',
       });
     const failure = await tryCreate(docker, request, parsed);
     if (failure === undefined) return parsed;
-    if (request.fixed !== undefined || !request.movable) throw await subnetInUse(docker, request, parsed, failure);
+    if (request.fixed !== undefined || !request.movable) throw await subnetInUseError(docker, request, parsed, failure);
   }
   let failure = 'this machine uses all of those tried';
-  for (const candidate of subnetsFor(request.cluster, surroundings(request.local))) {
-    const refused = await tryCreate(docker, request, candidate);
-    if (refused === undefined) return candidate;
-    failure = refused;
+  for (const candidate of subnetsFor(request.cluster, readHostNetworks(request.local))) {
+    const rejection = await tryCreate(docker, request, candidate);
+    if (rejection === undefined) return candidate;
+    failure = rejection;
   }
   throw new DevclusterError('missing', 'NO_SUBNET_LEFT', `There is no free subnet for the cluster: ${failure}`, {
     hint: 'Set network.subnet to one that is free, or use --runtime process, which needs no subnet.',
@@ -70,7 +70,7 @@ export async function ensureNetwork(docker: Docker, request: NetworkRequest): Pr
 }
 
 /** Names the network that has the subnet, if known, so that the user can remove it. */
-async function subnetInUse(
+async function subnetInUseError(
   docker: Docker,
   { cluster, fixed }: NetworkRequest,
   subnet: Subnet,
@@ -98,8 +98,8 @@ async function subnetInUse(
 }
 
 /** The subnets to try for a new cluster, in order. */
-export function subnetsFor(cluster: string, around: Surroundings): Subnet[] {
-  return leastColliding(candidateSubnets(cluster), around);
+export function subnetsFor(cluster: string, hostNetworks: HostNetworks): Subnet[] {
+  return rankSubnets(candidateSubnets(cluster), hostNetworks);
 }
 
 export function nodeAddress(subnet: Subnet, n: number): string {
@@ -116,7 +116,7 @@ export function nodeAddress(subnet: Subnet, n: number): string {
 }
 
 export function inspectNetwork(docker: Docker, name: string): Promise<NetworkInspectInfo | undefined> {
-  return unlessStatus<NetworkInspectInfo>(docker.getNetwork(name).inspect(), 404);
+  return ignoreStatuses<NetworkInspectInfo>(docker.getNetwork(name).inspect(), 404);
 }
 
 /**
@@ -129,7 +129,7 @@ export async function removeNetwork(docker: Docker, id: string): Promise<void> {
   const isUsed = (error: unknown) => /active endpoints/i.test(engineMessage(error));
   const remove = async () => {
     try {
-      await unlessStatus(network.remove(), 404);
+      await ignoreStatuses(network.remove(), 404);
     } catch (error) {
       if (!isUsed(error)) throw error;
       const endpoints = Object.values((await inspectNetwork(docker, id))?.Containers ?? {});
@@ -180,7 +180,7 @@ async function tryCreate(docker: Docker, request: NetworkRequest, subnet: Subnet
  * The networks that a subnet on this machine could hide; empty if they aren't known.
  * @param local whether the engine has the same routes as this machine
  */
-export function surroundings(local: boolean): Surroundings {
+export function readHostNetworks(local: boolean): HostNetworks {
   if (!local) return { routes: [], needed: [] };
   return valueOr(
     () => ({ routes: parseRoutes(readFileSync('/proc/net/route', 'latin1')), needed: upstreamResolvers() }),

@@ -1,30 +1,30 @@
 import type Docker from 'dockerode';
 import type { ContainerCreateOptions } from 'dockerode';
 import { labels, portForwarderName } from '../../../components/docker-names.ts';
-import { tasksAt } from '../../../plan/task-address.ts';
+import { publishedTaskHost } from '../../../plan/task-address.ts';
 import type { ClusterPlan, NodePlan } from '../../../plan/types.ts';
 import type { ForwardedNode, ForwarderSpec, ForwarderStatus } from '../../../protocols/port-forwarder.ts';
+import { retry } from '../../../support/async/retry.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
-import { retry } from '../../../support/retry.ts';
 import type { PortsStatus } from '../../types.ts';
+import { forEachContainer, isContainerAlive, listClusterContainers, removeContainer } from '../cluster-containers.ts';
 import {
   type ContainerContext,
   type ContainerSpec,
-  common,
-  finish,
+  commonHostConfig,
+  containerPaths,
+  finishContainerSpec,
   forwarderMount,
   hasHolder,
-  inContainer,
+  passSettingsByVariable,
   publishedPorts,
-  settingsOf,
-} from '../containers.ts';
-import { containersOf, forAll, isAlive, removeContainer } from '../containers-of.ts';
+} from '../container-specs.ts';
 import { createLineReader } from '../engine/log-stream.ts';
-import { inImage } from '../images/embedded-image.ts';
-import { ownState } from '../inspect.ts';
-import { inspectContainer } from '../inspected.ts';
-import { leaveDown, startContainer } from '../lifecycle.ts';
+import { imagePaths } from '../images/embedded-image.ts';
+import { containerState } from '../inspect.ts';
+import { inspectContainer } from '../inspect-container.ts';
+import { disableRestart, startContainer } from '../lifecycle.ts';
 
 /**
  * The port forwarder: a container in the network of the engine's machine that opens the nodes' ports there, instead of
@@ -36,31 +36,31 @@ export function forwarderContainer(context: ContainerContext): ContainerSpec {
   const owner = plan.portForwarder?.shared ? undefined : process.getuid?.();
   const spec: ForwarderSpec = {
     cluster: plan.name,
-    socketPath: inContainer.forwarderSocket,
+    socketPath: containerPaths.forwarderSocket,
     ...(owner === undefined ? {} : { owner }),
-    perl: inImage.perl,
+    perl: imagePaths.perl,
     nodes: plan.nodes.map(forwardedNode),
   };
   const options: ContainerCreateOptions = {
     Image: embeddedImage,
-    Entrypoint: [inImage.node, ...smallMemory, inImage.portForwarder],
-    ...settingsOf(spec),
+    Entrypoint: [imagePaths.node, ...smallMemory, imagePaths.portForwarder],
+    ...passSettingsByVariable(spec),
     HostConfig: {
-      ...common(),
+      ...commonHostConfig(),
       NetworkMode: 'host',
       CapDrop: ['ALL'],
       CapAdd: ['NET_BIND_SERVICE'],
       Mounts: [forwarderMount(plan)],
     },
   };
-  return finish(context, portForwarderName(plan.name), options, [], { [labels.kind]: 'port-forwarder' });
+  return finishContainerSpec(context, portForwarderName(plan.name), options, [], { [labels.kind]: 'port-forwarder' });
 }
 
 /** These Node.js options keep the forwarder small, since it only copies data. */
 const smallMemory = ['--v8-pool-size=1', '--max-semi-space-size=1'];
 
 function forwardedNode(node: NodePlan): ForwardedNode {
-  const { address, ports, published, taskPorts } = node.site;
+  const { address, ports, published, taskPorts } = node.allocation;
   return {
     name: node.name,
     address,
@@ -68,14 +68,14 @@ function forwardedNode(node: NodePlan): ForwardedNode {
       const { host, port } = published[name];
       return { protocol, at: { address: host, port }, port: ports[name] };
     }),
-    tasksAt: tasksAt(node.site),
+    tasksAt: publishedTaskHost(node.allocation),
     lasting: hasHolder(node),
     // Upstream agents don't report the ports of their tasks.
-    ...(hasRealAgent(node) ? { taskPorts } : {}),
+    ...(hasUpstreamAgent(node) ? { taskPorts } : {}),
   };
 }
 
-function hasRealAgent({ units }: NodePlan): boolean {
+function hasUpstreamAgent({ units }: NodePlan): boolean {
   const services = units.flatMap((unit) => unit.services);
   return services.some(({ component, engine }) => component === 'mesos-agent' && engine === 'mesos');
 }
@@ -90,20 +90,21 @@ export async function openPorts(
   spec: ContainerSpec,
   limits: { timeoutMs: number; signal?: AbortSignal },
 ): Promise<void> {
-  const there = await inspectContainer(docker, spec.name);
-  const isOwn = there?.cluster === spec.options.Labels?.[labels.cluster];
-  const outdated = there && isOwn && there.hash !== spec.hash;
-  if (outdated) await removeContainer(docker.getContainer(there.id));
+  const existing = await inspectContainer(docker, spec.name);
+  const isOwn = existing?.cluster === spec.options.Labels?.[labels.cluster];
+  const outdated = existing && isOwn && existing.hash !== spec.hash;
+  if (outdated) await removeContainer(docker.getContainer(existing.id));
   // A running forwarder has reported its ports before; the report of an earlier run doesn't count.
-  const before = !there || outdated || there.state === 'running' ? undefined : await readForwarder(docker, spec.name);
+  const before =
+    !existing || outdated || existing.state === 'running' ? undefined : await readForwarder(docker, spec.name);
   await startContainer(docker, spec, new Set());
   const notReady = new Error('the port forwarder has not reported yet');
-  const tried = async () => {
+  const readNewStatus = async () => {
     const latest = await readForwarder(docker, spec.name);
     if (!latest || latest.stamp === before?.stamp) throw notReady;
     return latest.status;
   };
-  const { services } = await retry(tried, { maxDelayMs: 50, ...limits }).catch(async (error: unknown) => {
+  const { services } = await retry(readNewStatus, { maxDelayMs: 50, ...limits }).catch(async (error: unknown) => {
     throw error === notReady ? await describeTimeout(docker, spec.name, limits.timeoutMs) : error;
   });
   if (services.length > 0)
@@ -134,16 +135,16 @@ async function describeTimeout(docker: Docker, name: string, timeoutMs: number):
 
 /** Stops the forwarder when no node is running; `openPorts` starts it again. */
 export async function closeIdlePorts(docker: Docker, plan: ClusterPlan): Promise<void> {
-  const alive = (await containersOf(docker, plan.name)).filter(isAlive);
+  const alive = (await listClusterContainers(docker, plan.name)).filter(isContainerAlive);
   if (alive.length !== 1 || alive[0]?.kind !== 'port-forwarder') return;
-  await forAll(docker, alive, (container) => container.stop({ t: 1 }));
-  await leaveDown(docker, alive);
+  await forEachContainer(docker, alive, (container) => container.stop({ t: 1 }));
+  await disableRestart(docker, alive);
 }
 
 export async function inspectPorts(docker: Docker, plan: ClusterPlan): Promise<PortsStatus> {
   const name = portForwarderName(plan.name);
-  const container = (await containersOf(docker, plan.name)).find((each) => each.name === name);
-  const state = ownState(container);
+  const container = (await listClusterContainers(docker, plan.name)).find((each) => each.name === name);
+  const state = containerState(container);
   const status = state === 'running' ? (await readForwarder(docker, name))?.status : undefined;
   return { name, state, problems: status ? [...status.services, ...status.tasks] : [] };
 }

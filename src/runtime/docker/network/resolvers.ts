@@ -2,7 +2,7 @@ import { Resolver } from 'node:dns';
 import { readFileSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
 import { valueOr } from '../../../support/errors.ts';
-import { nameserversIn } from '../../../support/resolv-conf.ts';
+import { parseNameservers } from '../../../support/net/resolv-conf.ts';
 
 /** Where systemd-resolved, NetworkManager and Debian's dnsmasq list the servers behind a stub resolver on loopback. */
 const upstreamFiles = [
@@ -25,6 +25,6 @@ export function upstreamResolvers(nodes: readonly string[] = []): string[] {
   // The default resolver keeps the servers from the start of the process.
   const own = usable(new Resolver().getServers());
   if (own.length > 0) return own;
-  const lists = upstreamFiles.map((file) => usable(nameserversIn(valueOr(() => readFileSync(file, 'utf8'), ''))));
+  const lists = upstreamFiles.map((file) => usable(parseNameservers(valueOr(() => readFileSync(file, 'utf8'), ''))));
   return lists.find((list) => list.length > 0) ?? [];
 }

@@ -1,12 +1,12 @@
 import { type PortName, portNames, standardPorts } from '../../../protocols/components.ts';
-import type { SiteRequest } from '../../types.ts';
+import type { AllocationRequest } from '../../types.ts';
 
 /**
  * The ports on which services listen inside their nodes. Tasks expect the standard ones, so `ports` normally moves only
  * the published port. A service also moves inside if `network.fixedPorts` gives its standard port to apps. Mesos-DNS
  * never does, because a container's resolver can only use port 53.
  */
-export function chooseServicePorts({ ports, fixedPorts = [] }: SiteRequest): Record<PortName, number> {
+export function chooseServicePorts({ ports, fixedPorts = [] }: AllocationRequest): Record<PortName, number> {
   const chosen = { ...standardPorts };
   for (const name of portNames) {
     let port = ports[name];

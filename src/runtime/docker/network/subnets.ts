@@ -30,7 +30,7 @@ export function candidateSubnets(cluster: string): Subnet[] {
 }
 
 /** The networks that this machine reaches. */
-export interface Surroundings {
+export interface HostNetworks {
   routes: readonly Subnet[];
   /** Addresses that must stay reachable, whatever the routes are: its resolvers. */
   needed: readonly string[];
@@ -41,16 +41,16 @@ export interface Surroundings {
  * machine come first. A subnet within a wider route, such as a VPN's to 10.0.0.0/8, works because the narrower route
  * wins, but it hides the VPN's hosts with the same addresses.
  */
-export function leastColliding(candidates: readonly Subnet[], { routes, needed }: Surroundings): Subnet[] {
+export function rankSubnets(candidates: readonly Subnet[], { routes, needed }: HostNetworks): Subnet[] {
   const hosts = needed.map((address) => ({ base: toNumber(address) ?? 0, bits: 32 }));
   const isTaken = (candidate: Subnet) =>
     [...hosts, ...routes.filter(({ bits }) => bits >= candidate.bits)].some((other) => overlap(other, candidate));
-  const width = (candidate: Subnet) => routeAround(candidate, routes)?.bits ?? 0;
+  const width = (candidate: Subnet) => findEnclosingRoute(candidate, routes)?.bits ?? 0;
   return candidates.filter((candidate) => !isTaken(candidate)).sort((a, b) => width(a) - width(b));
 }
 
 /** The narrowest route that includes the subnet, except for the parts of a default route. */
-export function routeAround(subnet: Subnet, routes: readonly Subnet[]): Subnet | undefined {
+export function findEnclosingRoute(subnet: Subnet, routes: readonly Subnet[]): Subnet | undefined {
   return routes
     .filter((route) => route.bits >= 8 && route.bits < subnet.bits && overlap(route, subnet))
     .sort((a, b) => b.bits - a.bits)[0];

@@ -90,8 +90,8 @@ export const apps: Area = {
         const taskId = app.tasks![0]!.id;
         master.update(taskId, 'TASK_FAILED', { message: 'it broke' });
         await events.next('status_update_event', (data) => data.taskId === taskId && data.taskStatus === 'TASK_FAILED');
-        const answer = await ask<{ apps: AppInfo[] }>('GET', `/v2/apps?embed=apps.lastTaskFailure&id=${app.id}`);
-        expect(answer.json.apps[0]?.lastTaskFailure).toEqual({
+        const response = await ask<{ apps: AppInfo[] }>('GET', `/v2/apps?embed=apps.lastTaskFailure&id=${app.id}`);
+        expect(response.json.apps[0]?.lastTaskFailure).toEqual({
           appId: app.id,
           host: expect.any(String),
           message: 'it broke',
@@ -106,8 +106,8 @@ export const apps: Area = {
     {
       fact: '`POST /v2/apps`: 201 with the app, four counters of 0 and its deployment',
       async run({ ask, fresh }) {
-        const answer = await ask('POST', '/v2/apps', { id: `${fresh()}/a`, ...small }, 201);
-        expect(answer.json).toMatchObject({
+        const response = await ask('POST', '/v2/apps', { id: `${fresh()}/a`, ...small }, 201);
+        expect(response.json).toMatchObject({
           tasksStaged: 0,
           tasksRunning: 0,
           tasksHealthy: 0,
@@ -161,7 +161,7 @@ export const apps: Area = {
         const { id } = await define(small);
         await ask('PATCH', '/v2/apps', [{ id, mem: 9 }], 200);
         expect(await marathon.app(String(id))).toMatchObject({ mem: 9 });
-        const answer = await ask(
+        const response = await ask(
           'PATCH',
           '/v2/apps',
           [
@@ -170,7 +170,7 @@ export const apps: Area = {
           ],
           404,
         );
-        expect(answer.json).toMatchObject({ message: "App '/nope' does not exist" });
+        expect(response.json).toMatchObject({ message: "App '/nope' does not exist" });
         expect(await marathon.app(String(id))).toMatchObject({ mem: 9 });
       },
     },
@@ -198,8 +198,8 @@ export const apps: Area = {
     {
       fact: '`PUT /v2/apps/{id}` creates (201)',
       async run({ ask, fresh }) {
-        const answer = await ask('PUT', `/v2/apps${fresh()}/a`, { cmd: 'x y', instances: 0 }, 201);
-        expect(answer.json).toEqual(deploymentResult);
+        const response = await ask('PUT', `/v2/apps${fresh()}/a`, { cmd: 'x y', instances: 0 }, 201);
+        expect(response.json).toEqual(deploymentResult);
       },
     },
     {
@@ -262,8 +262,8 @@ export const apps: Area = {
       path: '/v2/apps/idle',
       body: { version: '2000-01-01T00:00:00.000Z', cmd: 'x y' },
       status: 422,
-      check: (answer) =>
-        expect(errorsOf(answer)).toEqual({ '/': ["The 'version' field may only be combined with the 'id' field."] }),
+      check: (response) =>
+        expect(errorsOf(response)).toEqual({ '/': ["The 'version' field may only be combined with the 'id' field."] }),
     },
     {
       fact: '`version` is ignored where a definition creates or replaces an app',
@@ -343,8 +343,8 @@ export const apps: Area = {
       fact: '`DELETE …/tasks` ends them; the goal stays, the same instances come back with a higher number',
       async run({ ask, run, fresh, master, marathon }) {
         const app = await run({ id: `${fresh()}/a`, instances: 2 });
-        const answer = await ask<{ tasks: Task[] }>('DELETE', `/v2/apps${app.id}/tasks`, undefined, 200);
-        expect(idsOf(answer.json.tasks)).toEqual(idsOf(app.tasks));
+        const response = await ask<{ tasks: Task[] }>('DELETE', `/v2/apps${app.id}/tasks`, undefined, 200);
+        expect(idsOf(response.json.tasks)).toEqual(idsOf(app.tasks));
         const now = await master.until(() => {
           const ids = master.running(app.id).map(({ info }) => info.task_id.value);
           return ids.length === 2 && ids.every((id) => id.endsWith('.2')) && ids.sort();
@@ -362,8 +362,8 @@ export const apps: Area = {
       fact: '`host=*`: all of them',
       async run({ ask, run, fresh }) {
         const app = await run({ id: `${fresh()}/a`, instances: 2 });
-        const answer = await ask<{ tasks: Task[] }>('DELETE', `/v2/apps${app.id}/tasks?host=*`, undefined, 200);
-        expect(answer.json.tasks).toHaveLength(2);
+        const response = await ask<{ tasks: Task[] }>('DELETE', `/v2/apps${app.id}/tasks?host=*`, undefined, 200);
+        expect(response.json.tasks).toHaveLength(2);
       },
     },
     {
@@ -375,8 +375,8 @@ export const apps: Area = {
       fact: '`scale=true`: all the way down to 0, and 404 when there are no instances',
       async run({ ask, run, fresh, marathon, deployed }) {
         const app = await run({ id: `${fresh()}/a`, instances: 2 });
-        const answer = await ask<{ deploymentId: string }>('DELETE', `/v2/apps${app.id}/tasks?scale=true`);
-        await deployed(answer);
+        const response = await ask<{ deploymentId: string }>('DELETE', `/v2/apps${app.id}/tasks?scale=true`);
+        await deployed(response);
         expect(await marathon.app(app.id)).toMatchObject({ instances: 0 });
         const none = await ask('DELETE', `/v2/apps${app.id}/tasks?scale=true`, undefined, 404);
         expect(none.json).toEqual({ message: `Path '${app.id}' does not exist` });
@@ -483,8 +483,8 @@ export const groups: Area = {
       async run({ ask, fresh, marathon }) {
         const id = fresh();
         const app = { id: 'a', ...small, instances: 0 };
-        const answer = await ask('POST', '/v2/groups', { id, apps: [app], groups: [{ id: 'inner' }] }, 201);
-        expect(answer.json).toEqual(deploymentResult);
+        const response = await ask('POST', '/v2/groups', { id, apps: [app], groups: [{ id: 'inner' }] }, 201);
+        expect(response.json).toEqual(deploymentResult);
         expect(await marathon.app(`${id}/a`)).toMatchObject({ id: `${id}/a` });
         expect((await ask('GET', `/v2/groups${id}/inner`)).json).toMatchObject({ id: `${id}/inner` });
       },
@@ -748,8 +748,8 @@ export const others: Area = {
       async run({ ask, run, fresh, marathon }) {
         const app = await run({ id: `${fresh()}/a`, portDefinitions: [] });
         await ask('GET', `/v2/apps${app.id}/tasks`, undefined, 200);
-        const answer = await marathon.call('GET', `/v2/apps${app.id}/tasks`, undefined, { Accept: 'text/plain' });
-        expect(answer.text).toBe(`${app.id.slice(1).replaceAll('/', '_')}\t \t${app.tasks![0]!.host}\t\n`);
+        const response = await marathon.call('GET', `/v2/apps${app.id}/tasks`, undefined, { Accept: 'text/plain' });
+        expect(response.text).toBe(`${app.id.slice(1).replaceAll('/', '_')}\t \t${app.tasks![0]!.host}\t\n`);
       },
     },
     {
@@ -757,8 +757,8 @@ export const others: Area = {
       async run({ ask, run, fresh }) {
         const app = await run({ id: `${fresh()}/a`, instances: 2 });
         const ids = idsOf(app.tasks);
-        const answer = await ask<{ tasks: Task[] }>('POST', '/v2/tasks/delete', { ids }, 200);
-        expect(idsOf(answer.json.tasks)).toEqual(ids);
+        const response = await ask<{ tasks: Task[] }>('POST', '/v2/tasks/delete', { ids }, 200);
+        expect(idsOf(response.json.tasks)).toEqual(ids);
       },
     },
     {
@@ -766,9 +766,9 @@ export const others: Area = {
       async run({ ask, run, fresh, marathon, deployed }) {
         const app = await run({ id: `${fresh()}/a`, instances: 2 });
         const ids = [app.tasks![0]!.id];
-        const answer = await ask<{ deploymentId: string }>('POST', '/v2/tasks/delete?scale=true', { ids }, 200);
-        expect(answer.json).toEqual(deploymentResult);
-        await deployed(answer);
+        const response = await ask<{ deploymentId: string }>('POST', '/v2/tasks/delete?scale=true', { ids }, 200);
+        expect(response.json).toEqual(deploymentResult);
+        await deployed(response);
         expect(await marathon.app(app.id)).toMatchObject({ instances: 1, tasksRunning: 1 });
       },
     },

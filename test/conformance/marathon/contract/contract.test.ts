@@ -54,9 +54,9 @@ for (const { title, facts } of areas)
       if ('run' in each) test(each.fact, () => each.run(world));
       if ('path' in each)
         test(each.fact, async () => {
-          const { method = 'GET', path, body, headers, status, answer, check } = each;
+          const { method = 'GET', path, body, headers, status, answer: response, check } = each;
           const got = await world.ask(method, path, body, status, headers);
-          if (answer !== undefined) expect(got.json).toMatchObject(answer as object);
+          if (response !== undefined) expect(got.json).toMatchObject(response as object);
           check?.(got, world);
         });
     }

@@ -404,7 +404,7 @@ function malformed(fact: string, app: Record<string, unknown>, path: string): Fa
     path: '/v2/apps',
     body: { id: '/x', cmd, ...app },
     status: 422,
-    check: (answer) => expect(Object.keys(errorsOf(answer))).toEqual([path]),
+    check: (response) => expect(Object.keys(errorsOf(response))).toEqual([path]),
   };
 }
 
@@ -430,7 +430,7 @@ export const rules: Area = {
         path: '/v2/apps',
         body: { id, cmd },
         status: 422,
-        check: (answer) => expect(Object.keys(errorsOf(answer))).toContain('/id'),
+        check: (response) => expect(Object.keys(errorsOf(response))).toContain('/id'),
       }),
     ),
     ...['/a.b', '/a-b', '/0', 'relative'].map(
@@ -530,7 +530,7 @@ export const rules: Area = {
         path: '/v2/apps',
         body: { id: '/x', cmd, networks, container: { type: 'MESOS' } },
         status: 422,
-        check: (answer) => expect(Object.values(errorsOf(answer)).flat()).toContain(text),
+        check: (response) => expect(Object.values(errorsOf(response)).flat()).toContain(text),
       }),
     ),
     {
@@ -663,8 +663,8 @@ export const rules: Area = {
       path: '/v2/apps',
       body: { id: '/x', cmd, upgradeStrategy: { minimumHealthCapacity: 1.5, maximumOverCapacity: -1 } },
       status: 422,
-      check: (answer) =>
-        expect(Object.keys(errorsOf(answer)).sort()).toEqual([
+      check: (response) =>
+        expect(Object.keys(errorsOf(response)).sort()).toEqual([
           '/upgradeStrategy/maximumOverCapacity',
           '/upgradeStrategy/minimumHealthCapacity',
         ]),

@@ -10,8 +10,8 @@ type Steps = { action: string; app: string }[][];
 
 /** The steps that a change of a group would have, apps by their names in the group. */
 async function dryRun({ ask }: World, group: string, body: unknown): Promise<Steps> {
-  const answer = await ask<{ steps: { actions: Steps[0] }[] }>('PUT', `/v2/groups${group}?dryRun=true`, body, 200);
-  return answer.json.steps.map(({ actions }) =>
+  const response = await ask<{ steps: { actions: Steps[0] }[] }>('PUT', `/v2/groups${group}?dryRun=true`, body, 200);
+  return response.json.steps.map(({ actions }) =>
     actions
       .map(({ action, app }) => ({ action, app: app.slice(group.length + 1) }))
       .sort((a, b) => (a.app < b.app ? -1 : 1)),
@@ -79,8 +79,8 @@ export const deployments: Area = {
           apps.push(await marathon.app(`${group}/${name}`));
         }
         expect(apps.map((app) => app.portDefinitions?.[0]?.port)).toEqual([10000, 10001]);
-        const answer = await ask('PUT', `/v2/apps${group}/c`, { ...small, instances: 0 }, 500);
-        expect(answer.json.message).toBe('All ports in the range [10000-10002) are already in use');
+        const response = await ask('PUT', `/v2/apps${group}/c`, { ...small, instances: 0 }, 500);
+        expect(response.json.message).toBe('All ports in the range [10000-10002) are already in use');
       },
     },
     {

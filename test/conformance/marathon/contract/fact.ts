@@ -20,7 +20,7 @@ export interface Exchange {
   readonly status: number;
   /** The answer contains it. */
   readonly answer?: unknown;
-  readonly check?: (answer: Answer, world: World) => void;
+  readonly check?: (response: Answer, world: World) => void;
 }
 
 export interface Scenario {
@@ -61,7 +61,7 @@ export interface World extends Awaited<ReturnType<typeof startAll>> {
   /** Creates an app without instances, and returns it as the API writes it. */
   define(app: Record<string, unknown>): Promise<Record<string, unknown>>;
   /** Waits for the deployment that an answer names. */
-  deployed(answer: Answer<{ deploymentId?: string }>): Promise<void>;
+  deployed(response: Answer<{ deploymentId?: string }>): Promise<void>;
   /** What becomes of launched tasks of the apps below `prefix`. */
   behave(prefix: string, states: TaskState[]): void;
   /** Another server with these flags, shared by the facts that name the same ones. */
@@ -91,10 +91,10 @@ export async function startWorld(flags: Record<string, string | number> = {}): P
     return undefined;
   });
   const ask: World['ask'] = async (method, path, body, status, headers) => {
-    const answer = await marathon.call<never>(method, path, body, headers);
+    const response = await marathon.call<never>(method, path, body, headers);
     const wanted = status === undefined ? expect.toBeOneOf([200, 201]) : status;
-    expect({ status: answer.status, text: answer.text }).toEqual({ status: wanted, text: answer.text });
-    return answer;
+    expect({ status: response.status, text: response.text }).toEqual({ status: wanted, text: response.text });
+    return response;
   };
   const world: World = {
     ...all,
@@ -106,14 +106,14 @@ export async function startWorld(flags: Record<string, string | number> = {}): P
       return group;
     },
     async run(app) {
-      const answer = await ask<AppInfo>('POST', '/v2/apps', { ...small, ...app }, 201);
-      await marathon.deployed(answer.json.deployments?.[0]?.id);
-      return marathon.app(answer.json.id);
+      const response = await ask<AppInfo>('POST', '/v2/apps', { ...small, ...app }, 201);
+      await marathon.deployed(response.json.deployments?.[0]?.id);
+      return marathon.app(response.json.id);
     },
     async define(app) {
       const id = `${world.fresh()}/app`;
-      const answer = await ask('POST', '/v2/apps', { id, instances: 0, ...app }, 201);
-      return answer.json;
+      const response = await ask('POST', '/v2/apps', { id, instances: 0, ...app }, 201);
+      return response.json;
     },
     deployed: ({ json }) => marathon.deployed(json.deploymentId),
     behave: (prefix, states) => void behaviours.set(prefix.slice(1).replaceAll('/', '_'), states),
@@ -139,8 +139,8 @@ export async function startWorld(flags: Record<string, string | number> = {}): P
 }
 
 /** The error texts of an answer's details, by their paths. */
-export function errorsOf(answer: Answer): Record<string, string[]> {
-  const details = answer.json.details as { path: string; errors: string[] }[];
+export function errorsOf(response: Answer): Record<string, string[]> {
+  const details = response.json.details as { path: string; errors: string[] }[];
   return Object.fromEntries(details.map(({ path, errors }) => [path, errors]));
 }
 
@@ -152,10 +152,10 @@ export function refused(fact: string, path: string, text: string | RegExp, app: 
     path: '/v2/apps',
     body: { id: '/refused', ...app },
     status: 422,
-    check(answer) {
-      expect(answer.json.message).toBe('Object is not valid');
+    check(response) {
+      expect(response.json.message).toBe('Object is not valid');
       const wanted = typeof text === 'string' ? text : expect.stringMatching(text);
-      expect(errorsOf(answer)).toMatchObject({ [path]: expect.arrayContaining([wanted]) });
+      expect(errorsOf(response)).toMatchObject({ [path]: expect.arrayContaining([wanted]) });
     },
   };
 }

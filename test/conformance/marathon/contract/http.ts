@@ -105,10 +105,10 @@ export const http: Area = {
           ['POST', '/v2/groups', { id: `${group}/inner` }],
           ['DELETE', `/v2/groups${group}`, undefined],
         ] as const) {
-          const answer = await ask<{ deploymentId: string }>(method, path, body);
-          expect([method, path, answer.json]).toEqual([method, path, deploymentResult]);
-          expect(answer.headers['marathon-deployment-id']).toBe(answer.json.deploymentId);
-          await deployed(answer);
+          const response = await ask<{ deploymentId: string }>(method, path, body);
+          expect([method, path, response.json]).toEqual([method, path, deploymentResult]);
+          expect(response.headers['marathon-deployment-id']).toBe(response.json.deploymentId);
+          await deployed(response);
         }
       },
     },
@@ -116,8 +116,8 @@ export const http: Area = {
       fact: '`Location` of a created app is its id right below the server',
       async run({ ask, fresh, marathon }) {
         const id = `${fresh()}/a`;
-        const answer = await ask('POST', '/v2/apps', { ...small, id, instances: 0 }, 201);
-        expect(answer.headers.location).toBe(`${marathon.url}${id}`);
+        const response = await ask('POST', '/v2/apps', { ...small, id, instances: 0 }, 201);
+        expect(response.headers.location).toBe(`${marathon.url}${id}`);
       },
     },
     {
@@ -131,8 +131,8 @@ export const http: Area = {
       fact: '`Location` of a PUT that creates',
       async run({ ask, fresh, marathon }) {
         const id = `${fresh()}/a`;
-        const answer = await ask('PUT', `/v2/apps${id}`, { cmd: 'x y', instances: 0 }, 201);
-        expect(answer.headers.location).toBe(`${marathon.url}${id}`);
+        const response = await ask('PUT', `/v2/apps${id}`, { cmd: 'x y', instances: 0 }, 201);
+        expect(response.headers.location).toBe(`${marathon.url}${id}`);
       },
     },
     {
@@ -261,7 +261,7 @@ export const errors: Area = {
       path: '/v2/apps',
       body: { id: '/x', cmd: 7, instances: 'many', cpus: '1' },
       status: 422,
-      check: (answer) => expect(Object.keys(errorsOf(answer)).sort()).toEqual(['/cmd', '/cpus', '/instances']),
+      check: (response) => expect(Object.keys(errorsOf(response)).sort()).toEqual(['/cmd', '/cpus', '/instances']),
     },
     {
       fact: 'a missing required field: told with the object that lacks it',
@@ -280,8 +280,8 @@ export const errors: Area = {
       path: '/v2/apps',
       body: { id: '/x', cmd: 'x y', upgradeStrategy: { minimumHealthCapacity: 2, maximumOverCapacity: 1 } },
       status: 422,
-      check: (answer) =>
-        expect(errorsOf(answer)).toMatchObject({ '/upgradeStrategy/minimumHealthCapacity': [expect.any(String)] }),
+      check: (response) =>
+        expect(errorsOf(response)).toMatchObject({ '/upgradeStrategy/minimumHealthCapacity': [expect.any(String)] }),
     },
     {
       fact: 'rules on the whole object have the path `/`',
@@ -289,7 +289,7 @@ export const errors: Area = {
       path: '/v2/apps',
       body: { id: '/x' },
       status: 422,
-      check: (answer) => expect(Object.keys(errorsOf(answer))).toEqual(['/']),
+      check: (response) => expect(Object.keys(errorsOf(response))).toEqual(['/']),
     },
     {
       fact: 'elements of lists are counted in brackets: `/healthChecks(0)`',
@@ -297,7 +297,7 @@ export const errors: Area = {
       path: '/v2/apps',
       body: { id: '/x', cmd: 'x y', healthChecks: [{ protocol: 'HTTP', portIndex: 3 }] },
       status: 422,
-      check: (answer) => expect(Object.keys(errorsOf(answer))).toEqual(['/healthChecks(0)']),
+      check: (response) => expect(Object.keys(errorsOf(response))).toEqual(['/healthChecks(0)']),
     },
     {
       fact: 'a failed `require`: 422, `requirement failed: …`',
@@ -403,8 +403,8 @@ export const errors: Area = {
         const group = fresh();
         behave(group, ['TASK_STARTING']);
         await ask('PUT', `/v2/apps${group}/a`, small);
-        const answer = await ask('PUT', `/v2/apps${group}/b`, small, 403);
-        expect(answer.json.message).toMatch(/^Max number \(1\) of running deployments is achieved\. /);
+        const response = await ask('PUT', `/v2/apps${group}/b`, small, 403);
+        expect(response.json.message).toMatch(/^Max number \(1\) of running deployments is achieved\. /);
       },
     },
     {

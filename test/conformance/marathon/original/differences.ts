@@ -11,13 +11,18 @@ export interface Difference {
 
 /** Where the answers of two runs of the same case differ. */
 export function differencesOf(original: Case, other: Case): Difference[] {
-  const found = original.exchanges.flatMap(({ request, status, answer }, index) => {
+  const found = original.exchanges.flatMap(({ request, status, answer: response }, index) => {
     const { status: otherStatus, answer: otherAnswer } = other.exchanges[index]!;
     if (status !== otherStatus)
       return [
-        { request, at: 'status', original: { status, answer }, other: { status: otherStatus, answer: otherAnswer } },
+        {
+          request,
+          at: 'status',
+          original: { status, answer: response },
+          other: { status: otherStatus, answer: otherAnswer },
+        },
       ];
-    return compare(answer, otherAnswer, 'answer').map((each) => ({ request, ...each }));
+    return compare(response, otherAnswer, 'answer').map((each) => ({ request, ...each }));
   });
   return [...found, ...eventsOf(original, other)];
 }

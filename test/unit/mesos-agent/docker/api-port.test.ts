@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { openApiPort } from '../../../../src/embedded/mesos-agent/docker/api-port.ts';
-import { systemClock } from '../../../../src/support/clock.ts';
-import { createNetwork } from '../../../../src/support/network.ts';
+import { createNetwork } from '../../../../src/support/net/network.ts';
+import { systemClock } from '../../../../src/support/time/clock.ts';
 import { until } from '../../../support/eventually.ts';
 
 /** An engine that answers with what it got, once the client has ended its side. */

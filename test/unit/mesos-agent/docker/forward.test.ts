@@ -3,8 +3,8 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
 import { openForwards } from '../../../../src/embedded/mesos-agent/docker/forward.ts';
-import { systemClock } from '../../../../src/support/clock.ts';
-import { createNetwork } from '../../../../src/support/network.ts';
+import { createNetwork } from '../../../../src/support/net/network.ts';
+import { systemClock } from '../../../../src/support/time/clock.ts';
 
 const servers: Server[] = [];
 afterEach(() => {

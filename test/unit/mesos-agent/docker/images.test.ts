@@ -3,7 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { splitImage } from '../../../../src/embedded/mesos-agent/docker/engine.ts';
-import { authIn, registryAuth, registryOf } from '../../../../src/embedded/mesos-agent/docker/registry-auth.ts';
+import {
+  findAuthInConfig,
+  findRegistryAuth,
+  getImageRegistry,
+} from '../../../../src/embedded/mesos-agent/docker/registry-auth.ts';
 
 test.each([
   ['nginx', 'nginx', 'latest'],
@@ -22,21 +26,23 @@ test.each([
   ['registry:5000/app', 'registry:5000'],
   ['registry.example/a/b', 'registry.example'],
 ])('%s is of the registry %s', (image, registry) => {
-  expect(registryOf(image)).toBe(registry);
+  expect(getImageRegistry(image)).toBe(registry);
 });
 
 const auth = Buffer.from('me:pass:word').toString('base64');
 
 test('credentials are found in whichever form the registry is written', () => {
   for (const address of ['registry.example', 'https://registry.example', 'https://registry.example/v2/'])
-    expect(authIn({ auths: { other: {}, [address]: { auth } } }, 'registry.example/a')).toEqual({
+    expect(findAuthInConfig({ auths: { other: {}, [address]: { auth } } }, 'registry.example/a')).toEqual({
       username: 'me',
       password: 'pass:word',
       serveraddress: 'registry.example',
     });
-  expect(authIn({ auths: { 'https://index.docker.io/v1/': { auth } } }, 'nginx')).toMatchObject({ username: 'me' });
-  expect(authIn({ auths: { 'registry.example': { auth } } }, 'nginx')).toBeUndefined();
-  expect(authIn(undefined, 'nginx')).toBeUndefined();
+  expect(findAuthInConfig({ auths: { 'https://index.docker.io/v1/': { auth } } }, 'nginx')).toMatchObject({
+    username: 'me',
+  });
+  expect(findAuthInConfig({ auths: { 'registry.example': { auth } } }, 'nginx')).toBeUndefined();
+  expect(findAuthInConfig(undefined, 'nginx')).toBeUndefined();
 });
 
 let folder: string;
@@ -47,7 +53,7 @@ afterEach(() => rm(folder, { recursive: true }));
 
 test("credentials from a task's URIs have precedence over the flag, which is JSON or a file", async () => {
   const config = (user: string) => JSON.stringify({ auths: { 'r.io': { username: user, password: 'p' } } });
-  const find = async (flag?: string) => (await registryAuth('r.io/a', folder, flag))?.username;
+  const find = async (flag?: string) => (await findRegistryAuth('r.io/a', folder, flag))?.username;
   expect(await find()).toBeUndefined();
   expect(await find(config('flag'))).toBe('flag');
   await writeFile(join(folder, 'file.json'), config('file'));

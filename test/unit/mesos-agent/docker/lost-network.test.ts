@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ContainerInspect } from '../../../../src/embedded/mesos-agent/docker/engine.ts';
-import { dockerTask } from '../../../../src/embedded/mesos-agent/docker/task.ts';
+import { createDockerTaskRunner } from '../../../../src/embedded/mesos-agent/docker/task.ts';
 import type { DockerTools } from '../../../../src/embedded/mesos-agent/docker/tools.ts';
 import type { TaskTools } from '../../../../src/embedded/mesos-agent/tasks/prepare.ts';
 import type { TaskSpec } from '../../../../src/embedded/mesos-agent/tasks/task-spec.ts';
@@ -25,7 +25,10 @@ function takeOver(holder: ContainerInspect | undefined) {
     nameOf: (id: string) => id,
     discard: (id: string) => discarded.push(id),
   } as unknown as DockerTools;
-  const body = dockerTask({} as TaskTools, docker, { containerId: 'task', networks: [] } as unknown as TaskSpec);
+  const body = createDockerTaskRunner({} as TaskTools, docker, {
+    containerId: 'task',
+    networks: [],
+  } as unknown as TaskSpec);
   return { body, discarded, resumed: body.resume({ rebooted: false, stopped: false }) };
 }
 

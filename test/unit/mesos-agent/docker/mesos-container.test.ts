@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import {
+  buildMesosContainer,
   type MesosContainerContext,
-  mesosContainer,
 } from '../../../../src/embedded/mesos-agent/docker/mesos-container.ts';
-import { mesosNetwork } from '../../../../src/embedded/mesos-agent/docker/network.ts';
+import { selectMesosNetwork } from '../../../../src/embedded/mesos-agent/docker/network.ts';
 import type { CommandInfo, ContainerInfo, TaskInfo } from '../../../../src/protocols/mesos/types.ts';
 
 const placement = { cluster: 'c', node: 'node-1', network: 'devcluster-c', nodeContainer: 'devcluster-c-node-1' };
@@ -16,7 +16,7 @@ const context: MesosContainerContext = {
   labels: {},
   mounts: [],
   placement,
-  at: mesosNetwork([], placement),
+  at: selectMesosNetwork([], placement),
   user: undefined,
   ip: '127.0.0.1',
   limitCpus: false,
@@ -29,7 +29,7 @@ const request = (
   container: ContainerInfo = { type: 'MESOS' },
 ) => {
   const task: TaskInfo = { name: 't', task_id: { value: 't' }, agent_id: { value: 'a' }, command, container };
-  return mesosContainer(task, { ...context, ...more }).request;
+  return buildMesosContainer(task, { ...context, ...more }).request;
 };
 
 /** The table in Mesos' docs/container-image.md. */
@@ -86,18 +86,18 @@ test("it has its own shared memory or its node's, and can disable seccomp", () =
 
 describe('the network', () => {
   test("is the node's, or the one that is named", () => {
-    expect(mesosNetwork([], placement).network.mode).toBe('container:devcluster-c-node-1');
-    expect(mesosNetwork([{ name: 'mesos-bridge' }], placement).network.mode).toBe('devcluster-c');
-    expect(mesosNetwork([{ name: 'own' }], placement).network).toMatchObject({
+    expect(selectMesosNetwork([], placement).network.mode).toBe('container:devcluster-c-node-1');
+    expect(selectMesosNetwork([{ name: 'mesos-bridge' }], placement).network.mode).toBe('devcluster-c');
+    expect(selectMesosNetwork([{ name: 'own' }], placement).network).toMatchObject({
       mode: 'own',
       reachedIn: 'devcluster-c',
     });
-    expect(() => mesosNetwork([{}], placement)).toThrow('No network name found');
+    expect(() => selectMesosNetwork([{}], placement)).toThrow('No network name found');
   });
 
   test('has the ports that are mapped, by each protocol, and DNS servers of its kind', () => {
     const port_mappings = [{ host_port: 31000, container_port: 80, protocol: 'tcp,udp' }];
-    const at = mesosNetwork([{ name: 'mesos-bridge', port_mappings }], placement);
+    const at = selectMesosNetwork([{ name: 'mesos-bridge', port_mappings }], placement);
     const ports = { hostPort: 31000, containerPort: 80 };
     expect(at.forwards).toEqual([
       { protocol: 'tcp', ...ports },

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import {
+  buildDockerContainer,
   type TaskContainerContext,
-  taskContainer,
 } from '../../../../src/embedded/mesos-agent/docker/task-container.ts';
 import { findParameterProblems } from '../../../../src/protocols/docker-parameters.ts';
 import type { ContainerInfo, TaskInfo } from '../../../../src/protocols/mesos/types.ts';
@@ -43,11 +43,11 @@ function task(docker: ContainerInfo['docker'] | undefined, more: Partial<Contain
     ...rest,
   };
 }
-const hostConfig = (of: TaskInfo, context = onEngine) => taskContainer(of, context).request.HostConfig;
+const hostConfig = (of: TaskInfo, context = onEngine) => buildDockerContainer(of, context).request.HostConfig;
 
 describe('the command', () => {
   test('is run by the shell, whatever the entrypoint of the image', () => {
-    expect(taskContainer(task({ image: 'i' }), onEngine).request).toMatchObject({
+    expect(buildDockerContainer(task({ image: 'i' }), onEngine).request).toMatchObject({
       Image: 'i',
       Entrypoint: ['/bin/sh'],
       Cmd: ['-c', 'exit 3'],
@@ -55,24 +55,26 @@ describe('the command', () => {
   });
 
   test('or is passed to the entrypoint of the image', () => {
-    const { request } = taskContainer(
+    const { request } = buildDockerContainer(
       task({ image: 'i' }, { command: { shell: false, value: 'a', arguments: ['b', 'c d'] } }),
       onEngine,
     );
     expect(request.Cmd).toEqual(['a', 'b', 'c d']);
     expect(request.Entrypoint).toBeUndefined();
-    expect(taskContainer(task({ image: 'i' }, { command: { shell: false } }), onEngine).request.Cmd).toBeUndefined();
+    expect(
+      buildDockerContainer(task({ image: 'i' }, { command: { shell: false } }), onEngine).request.Cmd,
+    ).toBeUndefined();
   });
 
   test('is required for a shell', () => {
-    expect(() => taskContainer(task({ image: 'i' }, { command: {} }), onEngine)).toThrow(
+    expect(() => buildDockerContainer(task({ image: 'i' }, { command: {} }), onEngine)).toThrow(
       'Shell specified but no command value provided',
     );
   });
 
   test("has its own variables, and the agent's over them", () => {
     const context = { ...onEngine, variables: { A: '1', MESOS_SANDBOX: 'x' } };
-    expect(taskContainer(task({ image: 'i' }), context).request.Env).toEqual([
+    expect(buildDockerContainer(task({ image: 'i' }), context).request.Env).toEqual([
       'A=1',
       'MESOS_SANDBOX=/mnt/mesos/sandbox',
       'MESOS_CONTAINER_NAME=devcluster-task-1',
@@ -135,17 +137,17 @@ describe('the network', () => {
   });
 
   test("is both the named one and the cluster's, through which its node reaches it", () => {
-    expect(taskContainer(user('other'), onNode).network).toEqual({
+    expect(buildDockerContainer(user('other'), onNode).network).toEqual({
       mode: 'other',
       shared: false,
       kind: 'USER',
       others: [],
       reachedIn: 'devcluster-c',
     });
-    expect(taskContainer(user('devcluster-c'), onNode).network.reachedIn).toBe('devcluster-c');
-    expect(taskContainer(user('other'), onEngine).network.reachedIn).toBe('other');
-    expect(() => taskContainer(user(), onNode)).toThrow('No network name found in network info');
-    expect(() => taskContainer(task({ image: 'i', network: 'USER' }), onNode)).toThrow('No network info found');
+    expect(buildDockerContainer(user('devcluster-c'), onNode).network.reachedIn).toBe('devcluster-c');
+    expect(buildDockerContainer(user('other'), onEngine).network.reachedIn).toBe('other');
+    expect(() => buildDockerContainer(user(), onNode)).toThrow('No network name found in network info');
+    expect(() => buildDockerContainer(task({ image: 'i', network: 'USER' }), onNode)).toThrow('No network info found');
   });
 
   test('can be set by a parameter', () => {
@@ -178,7 +180,7 @@ describe('the network', () => {
 
   test("of the host implies the host's name", () => {
     const named = task({ image: 'i', network: 'HOST' }, { hostname: 'h' });
-    expect(() => taskContainer(named, onEngine)).toThrow('Unable to set hostname with host network mode');
+    expect(() => buildDockerContainer(named, onEngine)).toThrow('Unable to set hostname with host network mode');
   });
 });
 
@@ -191,13 +193,13 @@ describe('port mappings', () => {
     });
 
   test("are published by the engine at the agent's address", () => {
-    const { request } = taskContainer(mapped('BRIDGE', 31001, 'udp'), onEngine);
+    const { request } = buildDockerContainer(mapped('BRIDGE', 31001, 'udp'), onEngine);
     expect(request.ExposedPorts).toEqual({ '80/udp': {} });
     expect(request.HostConfig.PortBindings).toEqual({ '80/udp': [{ HostIp: '127.0.0.1', HostPort: '31001' }] });
   });
 
   test('are forwarded by the agent where it is on a node', () => {
-    const { request, forwards } = taskContainer(mapped('BRIDGE', 31001), onNode);
+    const { request, forwards } = buildDockerContainer(mapped('BRIDGE', 31001), onNode);
     expect(request.HostConfig.PortBindings).toBeUndefined();
     expect(forwards).toEqual([{ protocol: 'tcp', hostPort: 31001, containerPort: 80 }]);
   });
@@ -212,20 +214,22 @@ describe('port mappings', () => {
       { image: 'i', network: 'BRIDGE', port_mappings, parameters: [{ key, value }] },
       { hostname: 'h' },
     );
-    const { request, forwards } = taskContainer(front, context);
+    const { request, forwards } = buildDockerContainer(front, context);
     expect([request.HostConfig.NetworkMode, request.HostConfig.PortBindings, forwards]).toEqual([mode, undefined, []]);
     expect(request.Hostname).toBe(mode.startsWith('container:') ? undefined : 'h');
   });
 
   test('must be ports that the task was given, on a network of its own', () => {
-    expect(() => taskContainer(mapped('BRIDGE', 31010), onNode)).toThrow('Port [31010] not included in resources');
-    expect(() => taskContainer(mapped('HOST', 31001), onNode)).toThrow(
+    expect(() => buildDockerContainer(mapped('BRIDGE', 31010), onNode)).toThrow(
+      'Port [31010] not included in resources',
+    );
+    expect(() => buildDockerContainer(mapped('HOST', 31001), onNode)).toThrow(
       'Port mappings are only supported for bridge and user-defined networks',
     );
-    expect(() => taskContainer({ ...mapped('BRIDGE', 31001), resources: [] }, onNode)).toThrow(
+    expect(() => buildDockerContainer({ ...mapped('BRIDGE', 31001), resources: [] }, onNode)).toThrow(
       'Port mappings require port resources',
     );
-    expect(() => taskContainer(mapped('BRIDGE', 31001, 'sctp'), onNode)).toThrow("'sctp'");
+    expect(() => buildDockerContainer(mapped('BRIDGE', 31001, 'sctp'), onNode)).toThrow("'sctp'");
   });
 });
 
@@ -281,7 +285,7 @@ describe('volumes', () => {
 
 describe('parameters', () => {
   const withParameters = (...parameters: [string, string][]) =>
-    taskContainer(
+    buildDockerContainer(
       task({ image: 'i', network: 'BRIDGE', parameters: parameters.map(([key, value]) => ({ key, value })) }),
       onEngine,
     ).request;
@@ -377,9 +381,9 @@ describe('parameters', () => {
       { key: 'hostname', value: 'h' },
       { key: 'expose', value: '80' },
     ];
-    const { request } = taskContainer(task({ image: 'i', parameters }), onNode);
+    const { request } = buildDockerContainer(task({ image: 'i', parameters }), onNode);
     expect([request.Hostname, request.ExposedPorts]).toEqual([undefined, undefined]);
-    expect(taskContainer(task({ image: 'i', parameters }), onEngine).request.Hostname).toBe('h');
+    expect(buildDockerContainer(task({ image: 'i', parameters }), onEngine).request.Hostname).toBe('h');
     expect(findParameterProblems(parameters, true)).toMatchObject([{ key: 'hostname', effect: 'ignored' }]);
     expect(findParameterProblems([...parameters, { key: 'net', value: 'bridge' }], true)).toEqual([]);
   });
@@ -387,14 +391,14 @@ describe('parameters', () => {
   test('name host-gateway only on a bridge', () => {
     const parameters = [{ key: 'add-host', value: 'machine:host-gateway' }];
     expect(findParameterProblems(parameters, false)).toEqual([]);
-    expect(() => taskContainer(task({ image: 'i', parameters }), onNode)).toThrow('use a bridge network');
+    expect(() => buildDockerContainer(task({ image: 'i', parameters }), onNode)).toThrow('use a bridge network');
   });
 });
 
 test('a MAC address is where old and new versions of Docker read it', () => {
   const MacAddress = '02:42:ac:11:00:09';
   const docker = task({ image: 'i', network: 'BRIDGE', parameters: [{ key: 'mac-address', value: MacAddress }] });
-  expect(taskContainer(docker, onNode).request).toMatchObject({
+  expect(buildDockerContainer(docker, onNode).request).toMatchObject({
     MacAddress,
     NetworkingConfig: { EndpointsConfig: { 'devcluster-c': { MacAddress } } },
   });

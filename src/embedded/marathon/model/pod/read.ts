@@ -1,7 +1,7 @@
 import { completePod } from '../../../../protocols/marathon/definition/complete.ts';
-import { canonical } from '../../../../protocols/marathon/definition/path-id.ts';
+import { toAbsoluteId } from '../../../../protocols/marathon/definition/path-id.ts';
 import { checkPod } from '../../../../protocols/marathon/definition/pod-schema.ts';
-import { good, problems, type Result } from '../../../../protocols/marathon/definition/problem.ts';
+import { okResult, problems, type Result } from '../../../../protocols/marathon/definition/problem.ts';
 import type { PodDefinition } from '../../../../protocols/marathon/pods.ts';
 import type { PathId } from '../../../../protocols/marathon/types.ts';
 import { rolesFor } from '../group.ts';
@@ -13,11 +13,11 @@ import { type ReadContext, roleChangeErrors } from '../update.ts';
 export function readPod(json: unknown, context: ReadContext): Result<PodDefinition> {
   const raw = checkPod(json);
   if (!raw.ok) return raw;
-  const id: PathId = canonical(raw.value.id);
+  const id: PathId = toAbsoluteId(raw.value.id);
   const roles = rolesFor(context.root, id, context.config);
   const { config, now } = context;
   const pod = completePod(raw.value, config, { roles, now });
   if (!pod.ok) return pod;
   const errors = roleChangeErrors(context, id, pod.value);
-  return errors.length > 0 ? { ok: false, problem: problems.notValid(errors) } : good(pod.value);
+  return errors.length > 0 ? { ok: false, problem: problems.notValid(errors) } : okResult(pod.value);
 }

@@ -1,4 +1,4 @@
-import { serialisePod } from '../../../../protocols/marathon/definition/normalize-pod.ts';
+import { serializePod } from '../../../../protocols/marathon/definition/normalize-pod.ts';
 import type {
   InstanceJson,
   PodContainer,
@@ -14,8 +14,8 @@ import type {
 } from '../../../../protocols/marathon/pods.ts';
 import type { TaskFailure, Timestamp } from '../../../../protocols/marathon/types.ts';
 import { isTerminal, type TaskStatus } from '../../../../protocols/mesos/types.ts';
-import { defined } from '../../../../support/defined.ts';
-import { type ContainerTask, holdsNothing, type Instance } from '../instance.ts';
+import { omitUndefined } from '../../../../support/values/omit-undefined.ts';
+import { type ContainerTask, type Instance, isScheduledOrTerminal } from '../instance.ts';
 
 /**
  * Pods and their instances as the API shows them. Source: raml/{PodStatusConversion,InstanceConversion}.scala and
@@ -41,7 +41,7 @@ function stateOf({ status }: ContainerTask): string {
 }
 
 const beforeRunning = new Set(['TASK_STAGING', 'TASK_STARTING']);
-const terminal = ({ status }: ContainerTask) => status !== undefined && isTerminal(status.state);
+const hasEnded = ({ status }: ContainerTask) => status !== undefined && isTerminal(status.state);
 
 function healthEndpoint({ healthCheck }: PodContainer): string | undefined {
   return (healthCheck?.http ?? healthCheck?.tcp)?.endpoint;
@@ -49,12 +49,12 @@ function healthEndpoint({ healthCheck }: PodContainer): string | undefined {
 
 /** Lists endpoints in upstream's order: those with a host port first, and the health check's endpoint last. */
 function endpointsOf(container: PodContainer, task: ContainerTask): PodEndpointStatus[] {
-  if (terminal(task)) return [];
+  if (hasEnded(task)) return [];
   const { endpoints = [] } = container;
   const withHostPort = endpoints.filter(({ hostPort }) => hostPort !== undefined);
   const all: PodEndpointStatus[] = [
     ...withHostPort.map(({ name }, index) =>
-      defined<PodEndpointStatus>({ name, allocatedHostPort: task.hostPorts[index] }),
+      omitUndefined<PodEndpointStatus>({ name, allocatedHostPort: task.hostPorts[index] }),
     ),
     ...endpoints.filter(({ hostPort }) => hostPort === undefined).map(({ name }) => ({ name })),
   ];
@@ -71,7 +71,7 @@ function healthCondition(
   since: Timestamp,
 ): StatusCondition[] {
   if (!container.healthCheck || beforeRunning.has(stateOf(task))) return [];
-  if (terminal(task) && instance.reservation) return [];
+  if (hasEnded(task) && instance.reservation) return [];
   const healthy = task.status?.healthy;
   return [
     {
@@ -89,7 +89,7 @@ function terminationOf(status: TaskStatus | undefined): PodContainerStatus['term
   if (!status || !isTerminal(status.state)) return undefined;
   const code = /exited with status (\d+)/.exec(status.message ?? '')?.[1];
   const impliedCode = status.state === 'TASK_FINISHED' ? 0 : undefined;
-  return defined<NonNullable<PodContainerStatus['termination']>>({
+  return omitUndefined<NonNullable<PodContainerStatus['termination']>>({
     exitCode: code === undefined ? impliedCode : Number(code),
     message: status.message,
   });
@@ -98,14 +98,14 @@ function terminationOf(status: TaskStatus | undefined): PodContainerStatus['term
 function containerStatus(pod: PodDefinition, instance: Instance, task: ContainerTask): PodContainerStatus {
   const since = task.startedAt ?? task.stagedAt;
   const container = pod.containers.find(({ name }) => name === task.name);
-  return defined<PodContainerStatus>({
+  return omitUndefined<PodContainerStatus>({
     name: task.name,
     status: stateOf(task),
     statusSince: since,
     conditions: container ? healthCondition(container, task, instance, since) : [],
     containerId: task.id,
     endpoints: container ? endpointsOf(container, task) : [],
-    resources: terminal(task) && !instance.reservation ? undefined : container?.resources,
+    resources: hasEnded(task) && !instance.reservation ? undefined : container?.resources,
     termination: terminationOf(task.status),
     lastUpdated: since,
     lastChanged: since,
@@ -117,7 +117,8 @@ function instanceState(
   containers: readonly PodContainerStatus[],
 ): { readonly status: PodInstanceState; readonly message?: string } {
   const { condition, goal } = instance;
-  if (goal === 'Running' && (holdsNothing(instance) || condition === 'Provisioned')) return { status: 'PENDING' };
+  if (goal === 'Running' && (isScheduledOrTerminal(instance) || condition === 'Provisioned'))
+    return { status: 'PENDING' };
   switch (condition) {
     case 'Staging':
     case 'Starting':
@@ -126,10 +127,12 @@ function instanceState(
     case 'UnreachableInactive':
       return { status: 'DEGRADED', message: 'pod instance has become unreachable' };
     case 'Running': {
-      const ill = containers.some(({ conditions }) =>
+      const isUnhealthy = containers.some(({ conditions }) =>
         conditions.some(({ name, value }) => name === 'healthy' && value === 'false'),
       );
-      return ill ? { status: 'DEGRADED', message: 'at least one container is not healthy' } : { status: 'STABLE' };
+      return isUnhealthy
+        ? { status: 'DEGRADED', message: 'at least one container is not healthy' }
+        : { status: 'STABLE' };
     }
     default:
       return { status: 'TERMINAL' };
@@ -164,7 +167,7 @@ function podInstanceStatus(pod: PodDefinition, instance: Instance): PodInstanceS
   );
   const { placement, since } = instance;
   const { status, message } = instanceState(instance, containers);
-  return defined<PodInstanceStatus>({
+  return omitUndefined<PodInstanceStatus>({
     id: instance.id,
     status,
     statusSince: since,
@@ -200,7 +203,7 @@ function terminations({ lastFailure, instances }: PodState): PodTermination[] {
         terminatedAt: timestamp,
         message,
         containers: [
-          defined<PodTermination['containers'][number]>({
+          omitUndefined<PodTermination['containers'][number]>({
             containerId: taskId,
             lastKnownState: state,
             termination: task.id === taskId ? terminationOf(task.status) : undefined,
@@ -214,14 +217,14 @@ function terminations({ lastFailure, instances }: PodState): PodTermination[] {
 
 export function podStatus(pod: PodDefinition, state: PodState): PodStatus {
   // Instances that wait for their first launch are not shown.
-  const shown = state.instances.filter(({ condition, placement }) => !(condition === 'Scheduled' && !placement));
-  const instances = shown.map((instance) => podInstanceStatus(state.definitionOf(instance), instance));
+  const listed = state.instances.filter(({ condition, placement }) => !(condition === 'Scheduled' && !placement));
+  const instances = listed.map((instance) => podInstanceStatus(state.definitionOf(instance), instance));
   const stable = instances.filter(({ status }) => status === 'STABLE').length;
   const stability = stable >= pod.instances ? 'STABLE' : 'DEGRADED';
   const statusSince = instances.reduce((latest, each) => (each.statusSince > latest ? each.statusSince : latest), '');
   return {
     id: pod.id,
-    spec: serialisePod(pod),
+    spec: serializePod(pod),
     status: state.terminating ? 'TERMINAL' : stability,
     statusSince: statusSince || state.now,
     instances,
@@ -233,9 +236,9 @@ export function podStatus(pod: PodDefinition, state: PodState): PodStatus {
 
 export function instanceJson(pod: PodDefinition, instance: Instance): InstanceJson {
   const { placement } = instance;
-  return defined<InstanceJson>({
+  return omitUndefined<InstanceJson>({
     instanceId: instance.id,
-    state: defined<InstanceJson['state']>({
+    state: omitUndefined<InstanceJson['state']>({
       condition: instance.condition,
       since: instance.since,
       activeSince: instance.activeSince,
@@ -244,7 +247,7 @@ export function instanceJson(pod: PodDefinition, instance: Instance): InstanceJs
     }),
     agentInfo:
       placement &&
-      defined<NonNullable<InstanceJson['agentInfo']>>({
+      omitUndefined<NonNullable<InstanceJson['agentInfo']>>({
         host: placement.host,
         agentId: placement.agentId,
         region: placement.region,

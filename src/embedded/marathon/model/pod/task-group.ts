@@ -2,8 +2,8 @@ import { usesHostNetwork } from '../../../../protocols/marathon/definition/norma
 import { hostnameOf } from '../../../../protocols/marathon/definition/path-id.ts';
 import {
   type BoundEndpoint,
-  boundEndpoints,
-  containerEnvironment,
+  bindEndpoints,
+  buildContainerEnvironment,
   innerPort,
 } from '../../../../protocols/marathon/pod-environment.ts';
 import type { PodContainer, PodDefinition } from '../../../../protocols/marathon/pods.ts';
@@ -21,7 +21,7 @@ import type {
   TaskInfo,
   Volume,
 } from '../../../../protocols/mesos/types.ts';
-import { defined } from '../../../../support/defined.ts';
+import { omitUndefined } from '../../../../support/values/omit-undefined.ts';
 import { executorIdOf } from '../ids.ts';
 import type { OfferMatch } from '../offer-match.ts';
 import { checkCommandOf, labelsOf, limitsOf, linuxInfoOf, timingOf, urisOf } from '../task-builder.ts';
@@ -40,7 +40,7 @@ function discoveryPorts(pod: PodDefinition, endpoints: readonly BoundEndpoint[])
   return endpoints.flatMap((endpoint) => {
     const { name, labels = {}, protocol = ['tcp'], networkNames = [], bound } = endpoint;
     const port = (number: number, each: string, scope: Record<string, string>): DiscoveryPort =>
-      defined<DiscoveryPort>({ number, name, protocol: each, labels: labelsOf({ ...labels, ...scope }) });
+      omitUndefined<DiscoveryPort>({ number, name, protocol: each, labels: labelsOf({ ...labels, ...scope }) });
     return protocol.flatMap((each) => {
       if (bound !== undefined) return [port(bound, each, onHost ? {} : { 'network-scope': 'host' })];
       return (networkNames.length > 0 ? networkNames : containerNetworks).map((network) =>
@@ -60,7 +60,7 @@ function networkInfos(pod: PodDefinition, endpoints: readonly BoundEndpoint[], b
         const ports = { host_port: bound, container_port: containerPort === 0 ? bound : containerPort };
         return protocol ? protocol.map((each) => ({ ...ports, protocol: each })) : [ports];
       });
-      return defined<NetworkInfo>({
+      return omitUndefined<NetworkInfo>({
         name,
         labels: labelsOf(labels),
         port_mappings: mappings.length > 0 ? mappings : undefined,
@@ -100,7 +100,7 @@ function volumesOf(pod: PodDefinition, container: PodContainer): Volume[] {
 function containerInfo(pod: PodDefinition, container: PodContainer): ContainerInfo {
   const volumes = volumesOf(pod, container);
   const { image } = container;
-  return defined<ContainerInfo>({
+  return omitUndefined<ContainerInfo>({
     type: 'MESOS',
     volumes: volumes.length > 0 ? volumes : undefined,
     mesos: image && {
@@ -145,13 +145,13 @@ function healthCheck(
 const rounded = (value: number) => Math.round(value * 1000) / 1000;
 
 /** Returns a function that takes the given amounts out of the matched scalars, for the executor or one container. */
-function createShares(resources: readonly Resource[]) {
+function createResourceSplitter(resources: readonly Resource[]) {
   const left = resources
     .filter(({ scalar, disk }) => scalar && !disk?.persistence)
     .map((resource) => ({ resource, amount: resource.scalar?.value ?? 0 }));
-  return (wanted: Readonly<Record<string, number>>): Resource[] => {
+  return (amounts: Readonly<Record<string, number>>): Resource[] => {
     const shares: Resource[] = [];
-    for (const [name, amount] of Object.entries(wanted)) {
+    for (const [name, amount] of Object.entries(amounts)) {
       let missing = amount;
       for (const one of left) {
         if (one.resource.name !== name || missing <= 0 || one.amount <= 0) continue;
@@ -172,16 +172,16 @@ export function buildTaskGroup(
   match: OfferMatch,
   context: TaskGroupContext,
 ): OfferOperation {
-  const endpoints = boundEndpoints(pod, match.hostPorts);
+  const endpoints = bindEndpoints(pod, match.hostPorts);
   const executorId = executorIdOf(context.instanceId);
-  const share = createShares(match.resources);
-  const whole = match.resources.filter(({ ranges, disk }) => ranges !== undefined || disk?.persistence);
+  const takeResources = createResourceSplitter(match.resources);
+  const portsAndVolumes = match.resources.filter(({ ranges, disk }) => ranges !== undefined || disk?.persistence);
   const networks = networkInfos(pod, endpoints, context.config.mesosBridgeName);
-  const executor: ExecutorInfo = defined<ExecutorInfo>({
+  const executor: ExecutorInfo = omitUndefined<ExecutorInfo>({
     type: 'DEFAULT',
     executor_id: { value: executorId },
     framework_id: offer.framework_id,
-    resources: [...share(pod.executorResources), ...whole],
+    resources: [...takeResources(pod.executorResources), ...portsAndVolumes],
     container: {
       type: 'MESOS',
       ...(networks.length > 0 && { network_infos: networks }),
@@ -194,15 +194,15 @@ export function buildTaskGroup(
     const own = endpoints.filter((endpoint) => endpoint.container === container.name);
     const grace = container.lifecycle?.killGracePeriodSeconds;
     const { cpus, mem, disk, gpus } = container.resources;
-    return defined<TaskInfo>({
+    return omitUndefined<TaskInfo>({
       name: container.name,
       task_id: { value: taskId },
       agent_id: offer.agent_id,
-      resources: share({ cpus, mem, disk, gpus }),
-      command: defined<CommandInfo>({
+      resources: takeResources({ cpus, mem, disk, gpus }),
+      command: omitUndefined<CommandInfo>({
         ...commandOf(container),
         environment: {
-          variables: containerEnvironment(pod, container, offer.hostname, endpoints, {
+          variables: buildContainerEnvironment(pod, container, offer.hostname, endpoints, {
             ...context,
             taskId,
             executorId,

@@ -1,0 +1,32 @@
+import { findExpectedTypes } from '../../protocols/marathon/definition/schema.ts';
+import type { Json } from './template.ts';
+
+/** A scalar whose type differs from the type that Marathon expects at its path. */
+export interface TypeMismatch {
+  value: null | boolean | number | string;
+  expectedType: 'string' | 'number' | 'boolean';
+  path: readonly (string | number)[];
+}
+
+/** Replaces each scalar of the wrong type by the result of `replace`, in an app, a pod, a group or a list of them. */
+export function replaceMistypedValues(document: Json, replace: (mismatch: TypeMismatch) => Json): Json {
+  if (Array.isArray(document))
+    return document.map((entry, i) =>
+      replaceMistypedValues(entry, (mismatch) => replace({ ...mismatch, path: [i, ...mismatch.path] })),
+    );
+  if (document === null || typeof document !== 'object') return document;
+  const types = findExpectedTypes(document);
+  const visit = (value: Json, pointer: string, path: readonly (string | number)[]): Json => {
+    if (Array.isArray(value)) return value.map((item, i) => visit(item, `${pointer}(${i})`, [...path, i]));
+    if (value !== null && typeof value === 'object')
+      return Object.fromEntries(
+        Object.entries(value).map(([key, member]) => [key, visit(member as Json, `${pointer}/${key}`, [...path, key])]),
+      );
+    const expectedType = types.get(pointer);
+    // Other errors, such as a string in place of a map, are left for Marathon to report.
+    return expectedType === undefined || expectedType === typeof value
+      ? value
+      : replace({ value: value as null, expectedType, path });
+  };
+  return types.size === 0 ? document : visit(document, '', []);
+}

@@ -1,0 +1,43 @@
+import { isUnreachable, mayHaveBeenProcessed } from '../../clients/http.ts';
+import type { Force } from '../../clients/marathon.ts';
+import type { DeploymentResult, ErrorBody } from '../../protocols/marathon/types.ts';
+import { retry } from '../../support/async/retry.ts';
+import { DevclusterError } from '../../support/errors.ts';
+
+/** A change of apps, which can cancel conflicting deployments. */
+export type MarathonChange = (force: Force) => Promise<DeploymentResult>;
+
+/** How long it may take until another Marathon leads. */
+const takeoverMs = 30_000;
+
+/**
+ * Sends a change to Marathon. If running deployments lock its apps and all of them are abandoned, they are cancelled.
+ * If Marathon fails before it responds, the change is repeated on the next leader, where it does nothing if it was
+ * already applied.
+ * @param force cancels the locking deployments even if they aren't abandoned
+ * @throws DevclusterError conflict / MARATHON_CONFLICT if somebody still waits for a locking deployment
+ */
+export async function submitWhenUnlocked(
+  change: MarathonChange,
+  isAbandoned: (deployment: string) => boolean,
+  force = false,
+): Promise<DeploymentResult> {
+  const make = async () => {
+    try {
+      return await change(force ? { force } : {});
+    } catch (error) {
+      const locks = locksOf(error);
+      if (locks.length === 0 || !locks.every(isAbandoned)) throw error;
+      return change({ force: true });
+    }
+  };
+  return make().catch((error: unknown) => {
+    if (!mayHaveBeenProcessed(error)) throw error;
+    return retry(make, { timeoutMs: takeoverMs, retryable: isUnreachable });
+  });
+}
+
+function locksOf(error: unknown): string[] {
+  if (!(error instanceof DevclusterError) || error.code !== 'MARATHON_CONFLICT') return [];
+  return ((error.details as ErrorBody).deployments ?? []).map(({ id }) => id);
+}

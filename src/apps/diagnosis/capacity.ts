@@ -1,0 +1,92 @@
+// Compares the resources and ports that an app needs with those that the nodes have.
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import type { Amounts } from '../../protocols/mesos/types.ts';
+
+/** What determines an app's ports on its node. */
+export type PortDemand = Partial<Pick<AppInfo, 'container' | 'portDefinitions' | 'requirePorts'>>;
+
+/** A node's resources: all of them, and the unused ones. */
+export interface NodeCapacity {
+  /** The host name that Marathon reports for the node's tasks. */
+  host?: string | undefined;
+  total: Amounts;
+  free: Amounts;
+  /** The port ranges that the node offers to tasks, such as `31000-32000`. */
+  ports?: string | undefined;
+}
+
+const units = { cpus: 'cpus', gpus: 'gpus', mem: 'MB of memory', disk: 'MB of disk' } as const;
+const names = Object.keys(units) as (keyof Amounts)[];
+
+type Resources = Amounts & { ports?: string };
+
+/** An agent as a master lists it in `/state` and `/slaves`. */
+interface ListedAgent {
+  hostname?: string;
+  resources?: Resources;
+  used_resources?: Amounts;
+  unreserved_resources?: Resources;
+  reserved_resources?: Record<string, Resources>;
+}
+
+export function listNodeCapacities(agents: readonly ListedAgent[]): NodeCapacity[] {
+  return agents.map((agent) => {
+    const { hostname: host, resources: total = {}, used_resources: used = {} } = agent;
+    return {
+      host,
+      total: isListedTwice(agent) ? { ...total, ...halve(total) } : total,
+      ports: total.ports?.replace(/[[\]]/g, ''),
+      free: Object.fromEntries(names.map((name) => [name, (total[name] ?? 0) - (used[name] ?? 0)])),
+    };
+  });
+}
+
+/** With `platform: dcos`, an agent offers its node to each of two roles. Only then do both roles have the same ports. */
+function isListedTwice({ resources, unreserved_resources, reserved_resources }: ListedAgent): boolean {
+  return unreserved_resources?.ports !== undefined && reserved_resources?.slave_public?.ports === resources?.ports;
+}
+
+const halve = ({ cpus = 0, mem = 0, disk = 0 }: Amounts): Amounts => ({ cpus: cpus / 2, mem: mem / 2, disk: disk / 2 });
+
+/**
+ * Explains why no node has these resources, as the end of a sentence: `needs 9 cpus, no node has more than 4`.
+ * @param free a suffix for the sentence, such as ` free`
+ * @returns undefined if a node has them, or if no nodes are known
+ */
+export function explainResourceShortage(demand: Amounts, nodes: readonly Amounts[], free = ''): string | undefined {
+  const fits = (node: Amounts, name: keyof Amounts) => (demand[name] ?? 0) <= (node[name] ?? 0);
+  if (nodes.length === 0 || nodes.some((node) => names.every((name) => fits(node, name)))) return undefined;
+  const amount = (name: keyof Amounts) => `${demand[name]} ${units[name]}`;
+  const scarce = names.find((name) => !nodes.some((node) => fits(node, name)));
+  if (scarce === undefined)
+    return `needs ${names
+      .filter((name) => (demand[name] ?? 0) > 0)
+      .map(amount)
+      .join(' and ')} on one node, no node has all of it${free}`;
+  const most = Math.max(...nodes.map((node) => node[scarce] ?? 0));
+  return `needs ${amount(scarce)}, no node has more than ${Math.round(most * 100) / 100}${free}`;
+}
+
+/** Lists the fixed host ports that each instance of an app needs. */
+export function fixedPorts({ container, portDefinitions = [], requirePorts }: PortDemand): number[] {
+  const mapped = (container?.portMappings ?? []).map(({ hostPort = 0 }) => hostPort);
+  const own = requirePorts ? portDefinitions.map(({ port }) => port) : [];
+  return [...mapped, ...own].filter((port) => port !== 0);
+}
+
+/**
+ * Explains why no node offers the fixed ports. Returns undefined if they are offered, or if the ranges aren't known.
+ */
+export function explainPortShortage(ports: readonly number[], nodes: readonly NodeCapacity[]): string | undefined {
+  const offered = [...new Set(nodes.flatMap((node) => node.ports ?? []))];
+  const isOffered = (port: number) =>
+    offered.some((ranges) =>
+      ranges.split(',').some((range) => {
+        const [begin = 0, end = begin] = range.split('-').map(Number);
+        return begin <= port && port <= end;
+      }),
+    );
+  const missing = ports.find((port) => !isOffered(port));
+  if (missing === undefined || offered.length === 0) return undefined;
+  return `needs port ${missing}, nodes have only ${offered.join(' and ')} for tasks`;
+}

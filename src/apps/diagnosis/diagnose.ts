@@ -1,0 +1,155 @@
+// Explains why apps and pods don't run, for `status`, `apps`, `deploy` and the console. It finds each cause in
+// Marathon's responses, adds evidence from Mesos, and puts the result into one sentence.
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { explainPortShortage, explainResourceShortage, fixedPorts, type NodeCapacity } from './capacity.ts';
+import { anOffer, type Cause, findAppCause, type MarathonResponses, type UnreachableNode } from './cause.ts';
+import { diagnoseLostNode, type FindTaskNode } from './lost-nodes.ts';
+import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
+import { demandOfPod, findPodCause } from './pod-cause.ts';
+import type { HttpCheck } from './readiness.ts';
+import { type Demand, describeCause } from './text.ts';
+
+/** The sources of information besides Marathon. The optional ones aren't available everywhere. */
+export interface Evidence {
+  /** The last lines that a task wrote. */
+  lines(taskId: string): Promise<readonly string[]>;
+  nodes(): Promise<readonly NodeCapacity[]>;
+  /** Tells how earlier tasks ended. Without this, a crash no longer counts once the next task runs. */
+  ends?(): Promise<FindPastEnd>;
+  /**
+   * Probes which nodes respond, and returns a function that finds a task's node.
+   * @returns where tasks are
+   */
+  createNodeFinder?(): Promise<FindTaskNode | undefined>;
+  /** Lists the nodes and agents that are down. `isAll` means that no agent is left. */
+  absent?(): Promise<{ names: readonly string[]; partitioned?: readonly string[] | undefined; isAll: boolean }>;
+  /** The name of the node with a task's host and ports. */
+  nodeAt?(host: string, ports: readonly number[]): string | undefined;
+  /** Whether a host isn't one of the cluster's any more. */
+  hasLeft?(host: string, ports: readonly number[]): boolean;
+  /** Repeats an HTTP check, and describes what is wrong. Returns undefined if nothing is known to be wrong. */
+  faultOf?(check: HttpCheck): Promise<string | undefined>;
+  /** Returns the last failure of a health check that Mesos runs, if the task's agent has recorded it. */
+  checkFailure?(taskId: string): Promise<string | undefined>;
+}
+
+/** Why one app or pod doesn't run. JSON output has this object as `trouble` or in `diagnoses`, with all its fields. */
+export type Diagnosis = Cause & {
+  app: string;
+  /** The explanation for people, which is shown after the app's id and a colon. */
+  sentence: string;
+  /** Whether further retries are unlikely to help. */
+  hopeless: boolean;
+};
+
+/** After this many crashes, an app isn't just waiting for something that it needs, such as its database. */
+const hopelessCrashes = 5;
+
+/** Returns one diagnosis for each app or pod that doesn't run as it should. */
+export async function diagnoseApps(responses: MarathonResponses, evidence: Evidence): Promise<Diagnosis[]> {
+  const queued = new Map(responses.queue.flatMap((item) => ('pod' in item ? [[item.pod.id, item] as const] : [])));
+  const isFirst = ({ tasks = [] }: AppInfo) => tasks.every(({ id }) => startsOf(id) === 1);
+  const mayHaveCrashed = !responses.apps.every(isFirst) || responses.pods.length > 0;
+  const endOf = mayHaveCrashed ? await evidence.ends?.().catch(() => undefined) : undefined;
+  const causes = [
+    ...responses.apps.map((app) => ({ demand: app, cause: findAppCause(app, responses, endOf) })),
+    ...responses.pods.map((pod) => ({ demand: demandOfPod(pod), cause: findPodCause(pod, queued.get(pod.id)) })),
+  ];
+  const diagnoses = await Promise.all(
+    causes.map(
+      async ({ demand, cause }) => cause && toDiagnosis(demand, await withEvidence(cause, demand, evidence), endOf),
+    ),
+  );
+  const findNode = await evidence.createNodeFinder?.();
+  return [...responses.apps, ...responses.pods].flatMap(
+    (demand, i) => (findNode && diagnoseLostNode(demand, diagnoses[i], findNode)) ?? diagnoses[i] ?? [],
+  );
+}
+
+async function withEvidence(cause: Cause, demand: Demand, evidence: Evidence): Promise<Cause> {
+  switch (cause.kind) {
+    case 'ended':
+      return { ...cause, lines: await evidence.lines(cause.taskId).catch(() => []) };
+    case 'starting':
+      return explainStart(cause, evidence);
+    case 'unhealthy': {
+      const { checked, ...rest } = cause;
+      return { ...rest, answer: (checked && (await evidence.checkFailure?.(checked))) || cause.answer };
+    }
+    case 'unplaced':
+      return cause.away
+        ? explainUnreachableNode(cause, cause.away, evidence)
+        : explainShortage(cause, demand, evidence);
+    default:
+      return cause;
+  }
+}
+
+type UnschedulableCause = Extract<Cause, { kind: 'unplaced' }>;
+
+/** Adds whether any node could ever run the app, and which nodes are down. */
+async function explainShortage(cause: UnschedulableCause, demand: Demand, evidence: Evidence): Promise<Cause> {
+  const nodes = await evidence.nodes().catch(() => []);
+  const totals = nodes.map(({ total }) => total);
+  const tooLarge = explainResourceShortage(demand, totals) ?? explainPortShortage(fixedPorts(demand), nodes);
+  const absent = await evidence.absent?.();
+  const blamesRole = cause.reasons.some(({ reason }) => reason === 'UnfulfilledRole');
+  const unused = nodes.map(({ free }) => free);
+  const full = blamesRole ? explainResourceShortage(demand, unused, ' free') : undefined;
+  return { ...cause, tooLarge, ...(full && { full }), ...(absent && absentIn(absent)) };
+}
+
+/** Adds the name and state of the node that the app is bound to. */
+async function explainUnreachableNode(
+  cause: UnschedulableCause,
+  bound: UnreachableNode,
+  evidence: Evidence,
+): Promise<Cause> {
+  const { host, ports } = bound;
+  const nodes = await evidence.nodes().catch(() => []);
+  const node = evidence.nodeAt?.(host, ports);
+  // The node's agent is back, and will soon make an offer or report what became of the task.
+  if (nodes.some((each) => each.host === host && !explainPortShortage(ports, [each])))
+    return { kind: 'starting', awaits: node ?? host };
+  const isPartitioned = node !== undefined && (await evidence.absent?.())?.partitioned?.includes(node);
+  const hasLeft = evidence.hasLeft?.(host, ports);
+  return { ...cause, away: { ...bound, node, hasLeft, ...(isPartitioned && { isPartitioned }) } };
+}
+
+async function explainStart(cause: Extract<Cause, { kind: 'starting' }>, evidence: Evidence): Promise<Cause> {
+  const { awaits, on, first, checked, readiness } = cause;
+  const waitFor = (what: string): Cause => ({ kind: 'starting', awaits: what });
+  if (awaits === anOffer) {
+    const absent = await evidence.absent?.();
+    return absent?.isAll ? { kind: 'unplaced', reasons: [], ...absentIn(absent) } : cause;
+  }
+  if (on) return waitFor(`${awaits} on ${evidence.nodeAt?.(on.host, on.ports) ?? on.host}`);
+  const failure = checked ? await evidence.checkFailure?.(checked) : readiness && (await evidence.faultOf?.(readiness));
+  if (failure) return waitFor(`${awaits} ${failure}`);
+  const fault = first && (await evidence.faultOf?.(first));
+  if (!fault) return waitFor(awaits);
+  const untold = `Marathon ignores that for ${first.graceSeconds} s (gracePeriodSeconds)`;
+  return waitFor(`a good answer to its health check: GET ${first.path} ${fault}; ${untold}`);
+}
+
+function absentIn({ names, partitioned = [] }: Awaited<ReturnType<Required<Evidence>['absent']>>) {
+  return { ...(names.length > 0 && { absent: names }), ...(partitioned.length > 0 && { partitioned }) };
+}
+
+function toDiagnosis(app: Demand & { id: string }, cause: Cause, endOf: FindPastEnd | undefined): Diagnosis {
+  return { app: app.id, ...cause, sentence: describeCause(app, cause), hopeless: isHopeless(cause, endOf) };
+}
+
+function isHopeless(cause: Cause, endOf: FindPastEnd | undefined): boolean {
+  // A node that is down may be larger than the others. A node that was removed only comes back with another `up`.
+  if (cause.kind === 'unplaced') return (cause.tooLarge !== undefined && !cause.absent) || cause.away?.hasLeft === true;
+  if (cause.kind !== 'ended') return false;
+  // A task's status has no error code, so match the messages of shells, Docker and the agents.
+  const noProgram =
+    /^exited with 12[67]$/.test(cause.end) || cause.lines.some((line) => /^Failed to execute/.test(line));
+  const noImage = /\bimage\b|\bpull\b/.test(cause.end) && /not found|unknown|does not exist|needs the/.test(cause.end);
+  const noUser = /No such user/.test(cause.end);
+  const tooLong = /too long for the system/.test(cause.end);
+  if (noProgram || noImage || noUser || tooLong) return true;
+  return (endOf ? countConsecutiveCrashes(cause.taskId, endOf) : cause.starts) >= hopelessCrashes;
+}

@@ -1,0 +1,81 @@
+// Diagnoses apps whose tasks are on nodes that devcluster knows to be down. Mesos and Marathon only notice that later.
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import type { Cause } from './cause.ts';
+import { describeUnreachableNode } from './text.ts';
+
+/** The node that a task runs on. */
+export interface TaskNode {
+  name: string;
+  address: string;
+  /** Whether the node is known to be unresponsive. */
+  down: boolean;
+  /** Whether the node was removed from the cluster. */
+  hasLeft?: boolean;
+}
+
+/** Finds a task's node, or returns undefined if it isn't known. */
+export type FindTaskNode = (
+  host: string | undefined,
+  agentId?: string,
+  ports?: readonly number[],
+) => TaskNode | undefined;
+
+/** States of tasks that have ended. */
+export const terminalStatePattern = /^TASK_(FINISHED|FAILED|KILLED|ERROR|LOST|DROPPED|GONE|GONE_BY_OPERATOR)$/;
+
+/** Whether a task has neither ended nor become unreachable, and so uses a node's resources. */
+export function usesResources({ state }: { state: string }): boolean {
+  return state !== 'TASK_UNREACHABLE' && !terminalStatePattern.test(state);
+}
+
+interface Located {
+  host: string | undefined;
+  agentId?: string;
+  ports?: readonly number[];
+  localVolumes?: readonly unknown[];
+}
+
+/**
+ * Diagnoses an app or pod that lacks an instance because its node is down. The result overrides an earlier diagnosis of
+ * `starting` or `unhealthy`.
+ */
+export function diagnoseLostNode(
+  item: AppInfo | PodStatus,
+  diagnosis: Cause | undefined,
+  findNode: FindTaskNode,
+): (Cause & { app: string; sentence: string; hopeless: boolean }) | undefined {
+  if (diagnosis && diagnosis.kind !== 'starting' && diagnosis.kind !== 'unhealthy') return undefined;
+  const [tasks, desired]: [Located[], number] =
+    'spec' in item
+      ? [item.instances.map((instance) => ({ ...instance, host: instance.agentHostname })), item.spec.scaling.instances]
+      : [
+          (item.tasks ?? []).filter(usesResources).map((task) => ({ ...task, agentId: task.slaveId ?? '' })),
+          item.instances,
+        ];
+  const nodeOf = ({ host, agentId, ports }: Located) => findNode(host, agentId, ports);
+  const onLost = tasks.filter((task) => nodeOf(task)?.down);
+  // Enough instances are on other nodes: the lost ones were replaced, or the app was scaled down.
+  if (tasks.length - onLost.length >= desired) return undefined;
+  const unhealthy = diagnosis?.kind === 'unhealthy' ? diagnosis : undefined;
+  const lost = unhealthy ? onLost.find(({ host }) => host === unhealthy.host) : onLost[0];
+  const node = lost && nodeOf(lost);
+  if (!node) return undefined;
+  const { host = '', ports = [], localVolumes = [] } = lost;
+  const keepsData = localVolumes.length > 0;
+  if (node.hasLeft && keepsData) {
+    const unreachable = { host, ports, hasLeft: true, holds: 'data' } as const;
+    return {
+      app: item.id,
+      kind: 'unplaced',
+      reasons: [],
+      away: unreachable,
+      sentence: describeUnreachableNode(unreachable),
+      hopeless: true,
+    };
+  }
+  // An instance with persistent volumes can't move to another node.
+  const state = node.hasLeft ? 'has left the cluster' : 'is unreachable';
+  const awaits = keepsData ? `${node.name}, which ${state}` : `its task to be rescheduled: ${node.name} ${state}`;
+  return { app: item.id, kind: 'starting', awaits, sentence: `waits for ${awaits}`, hopeless: false };
+}

@@ -1,0 +1,93 @@
+import type { PodInstanceStatus, PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import {
+  anOffer,
+  type Cause,
+  describeEnd,
+  findDeclinedOffers,
+  findUnreachableNode,
+  type InstanceLocation,
+  lostStates,
+} from './cause.ts';
+import type { Demand } from './text.ts';
+
+/** Sums up the resources and ports that one instance of a pod needs, in the form that an app has. */
+export function demandOfPod({ id, spec }: PodStatus): Demand & Pick<AppInfo, 'id'> {
+  const sum = (name: 'cpus' | 'mem' | 'disk' | 'gpus') =>
+    spec.containers.reduce((total, { resources }) => total + resources[name], 0);
+  const ports = spec.containers.flatMap(({ endpoints = [] }) => endpoints.map(({ hostPort = 0 }) => hostPort));
+  return {
+    id,
+    cpus: sum('cpus'),
+    mem: sum('mem'),
+    disk: sum('disk'),
+    gpus: sum('gpus'),
+    role: spec.role,
+    portDefinitions: ports.map((port) => ({ port, protocol: 'tcp' })),
+    requirePorts: true,
+  };
+}
+
+/** Why a pod isn't running as it should, without the output of its containers. */
+export function findPodCause(pod: PodStatus, queued: QueuePodItem | undefined): Cause | undefined {
+  if (isPodWell(pod)) return undefined;
+  return (
+    findUnreachableNode(pod.instances.map(locateInstance), false, queued) ??
+    findDeclinedOffers(queued) ??
+    findPodCrash(pod, queued) ?? { kind: 'starting', awaits: queued ? anOffer : 'its start' }
+  );
+}
+
+function locateInstance({ agentHostname: host = '', containers, localVolumes }: PodInstanceStatus): InstanceLocation {
+  const ports = containers.flatMap(({ endpoints = [] }) =>
+    endpoints.map(({ allocatedHostPort = 0 }) => allocatedHostPort),
+  );
+  const lost = containers.find(({ status }) => status === 'TASK_UNREACHABLE');
+  return { host, ports, state: (lost ?? containers[0])?.status, localVolumes };
+}
+
+/**
+ * Lists the containers that should be running. Marathon lets a container exit with 0 while others go on. Source:
+ * core/instance/Instance.scala of Marathon.
+ */
+function listUnfinishedContainers({ containers }: PodInstanceStatus): PodInstanceStatus['containers'] {
+  const others = containers.filter(({ status }) => status !== 'TASK_FINISHED');
+  return others.some(({ termination }) => !termination) ? others : containers;
+}
+
+/** Whether as many instances run as requested, each with all of its unfinished containers. */
+function isPodWell({ instances, spec }: PodStatus): boolean {
+  const whole = instances.filter((each) =>
+    listUnfinishedContainers(each).every(({ status }) => status === 'TASK_RUNNING'),
+  );
+  return whole.length >= spec.scaling.instances;
+}
+
+/**
+ * Reports the container that failed: the others were stopped because of it, and the next ones may already be starting.
+ */
+function findPodCrash(pod: PodStatus, queued: QueuePodItem | undefined): Cause | undefined {
+  const now = pod.instances.flatMap((instance) =>
+    listUnfinishedContainers(instance).flatMap(({ containerId, status, termination }) =>
+      termination && containerId !== undefined ? [{ containerId, state: status, message: termination.message }] : [],
+    ),
+  );
+  const before = pod.terminationHistory.flatMap(({ containers, message }) =>
+    containers.map(({ containerId, lastKnownState: state }) => ({ containerId, state, message })),
+  );
+  const all = [...now, ...before].filter(({ state }) => !lostStates.has(state));
+  const end = all.find(({ state }) => state === 'TASK_FAILED') ?? all.find(({ state }) => state !== 'TASK_KILLED');
+  if (!end) return undefined;
+  const { containerId: taskId, message = '' } = end;
+  // Task ids of pods end in the container's name and a number.
+  const [, name = taskId, starts = 1] = /\.([^.]+)\.(\d+)$/.exec(taskId) ?? [];
+  const mem = pod.spec.containers.find((container) => container.name === name)?.resources.mem;
+  return {
+    kind: 'ended',
+    end: `${name} ${describeEnd(message, mem) || 'ended'}`,
+    taskId,
+    starts: Number(starts),
+    nextTrySeconds: queued?.delay.timeLeftSeconds ?? 0,
+    lines: [],
+  };
+}

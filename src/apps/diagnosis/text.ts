@@ -1,0 +1,114 @@
+import type { AppInfo, DeclinedOfferStep } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { findErrorLine } from '../../support/text/error-line.ts';
+import { fixedPorts, type PortDemand } from './capacity.ts';
+import type { Cause, UnreachableNode } from './cause.ts';
+
+/** The resources that an app needs on a node. */
+export type Demand = Pick<AppInfo, 'cpus' | 'mem' | 'disk' | 'gpus' | 'role'> &
+  Partial<Pick<AppInfo, 'constraints'>> &
+  PortDemand;
+
+/** Formats a cause as the text that follows the app's id and a colon. */
+export function describeCause(app: Demand, cause: Cause): string {
+  switch (cause.kind) {
+    case 'ended':
+      return describeEnding(cause);
+    case 'unhealthy': {
+      const status = /^(?:got )?HTTP status (\d+)/.exec(cause.answer)?.[1];
+      return `unhealthy: ${cause.check}${status ? ` answers ${status}` : `: ${cause.answer || 'it fails'}`}`;
+    }
+    case 'unplaced':
+      return cause.away ? describeUnreachableNode(cause.away) : describeLack(app, cause);
+    case 'held':
+      return `held by the deployment of ${cause.by.join(', ')}`;
+    case 'starting':
+      return `waits for ${cause.awaits}`;
+  }
+}
+
+/** Formats how many nodes were declined for this reason, unless it is the only reason and applies to all nodes. */
+function shareOf({ declined, processed }: DeclinedOfferStep, all: readonly DeclinedOfferStep[]): string {
+  return all.length === 1 && declined === processed ? '' : ` (${declined} of ${processed} nodes)`;
+}
+
+function describeLack(app: Demand, cause: Extract<Cause, { kind: 'unplaced' }>): string {
+  const { reasons, tooLarge, full, absent = [], partitioned } = cause;
+  const down = absent.length > 0 ? [describeAbsent(absent, partitioned)] : [];
+  if (tooLarge === undefined && reasons.length === 0) return `no Mesos agent runs, since ${down}`;
+  const lacks = reasons.map((step) => describeDeclineReason(app, step) + shareOf(step, reasons));
+  return [tooLarge ?? `waits: ${full ?? lacks.join('; ')}`, ...down].join('; ');
+}
+
+/**
+ * Describes the nodes and agents that are down or partitioned. The result is empty if there are none.
+ * @param names of nodes and agents that don't answer; '' for none
+ */
+export function describeAbsent(names: readonly string[], partitioned: readonly string[] = []): string {
+  const down = names.filter((name) => !partitioned.includes(name));
+  const cutOff = names.filter((name) => partitioned.includes(name)).map((name) => `${name} ${partitionOf(name)}`);
+  return [...(down.length > 0 ? [describeDown(down)] : []), ...cutOff].join('; ');
+}
+
+const partitionOf = (node: string) => adaptCommands`is partitioned: \`devcluster node heal ${node}\` reconnects it`;
+
+function describeDown(names: readonly string[]): string {
+  const last = names.at(-1);
+  return names.length > 1
+    ? adaptCommands`${names.slice(0, -1).join(', ')} and ${last} are down: \`devcluster start\` brings them back`
+    : adaptCommands`${last} is down: \`devcluster start ${last}\` brings it back`;
+}
+
+export function describeUnreachableNode({ host, node, hasLeft, isPartitioned, holds }: UnreachableNode): string {
+  if (hasLeft)
+    return adaptCommands`its ${holds} is on ${host}, which has left the cluster: \`devcluster up\` with the same nodes as before brings it back`;
+  const subject = `its ${holds} is on ${node ?? host}, which`;
+  if (isPartitioned && node) return `${subject} ${partitionOf(node)}`;
+  return node === undefined
+    ? `${subject} Mesos can't reach`
+    : adaptCommands`${subject} is down: \`devcluster start ${node}\` brings it back`;
+}
+
+/** How the last task ended, and when the next one will start. */
+function describeEnding({ end, starts, nextTrySeconds, lines }: Extract<Cause, { kind: 'ended' }>): string {
+  const after = starts > 1 ? ` after ${starts} starts` : '';
+  const next = nextTrySeconds > 0 ? `; next try in ${nextTrySeconds} s` : '';
+  return `${end}${after}${quoteOutput(lines)}${next}`;
+}
+
+function quoteOutput(lines: readonly string[]): string {
+  const last = lines.at(-1);
+  const informative = findErrorLine(lines);
+  if (informative === undefined) return '';
+  return informative === last ? `, last line: \`${last}\`` : `, it wrote: \`${informative}\``;
+}
+
+function describeDeclineReason(app: Demand, { reason }: DeclinedOfferStep): string {
+  switch (reason) {
+    case 'InsufficientCpus':
+      return `no node has ${app.cpus} cpus free`;
+    case 'InsufficientMemory':
+      return `no node has ${app.mem} MB of memory free`;
+    case 'InsufficientDisk':
+      return `no node has ${app.disk} MB of disk free`;
+    case 'InsufficientGpus':
+      return `no node has ${app.gpus} gpus free`;
+    case 'InsufficientPorts':
+      return `no node has ${portsOf(app)} free`;
+    case 'UnfulfilledConstraint':
+      return `no node satisfies its constraints${formatConstraints(app.constraints)}`;
+    case 'UnfulfilledRole':
+      return `no node offers resources for its role ${app.role}`;
+    default:
+      return reason;
+  }
+}
+
+function portsOf(app: Demand): string {
+  const ports = fixedPorts(app);
+  return ports.length === 0 ? 'enough ports' : `port ${ports.join(' and ')}`;
+}
+
+function formatConstraints(constraints: AppInfo['constraints'] = []): string {
+  return constraints.length > 0 ? `: ${constraints.map((words) => `\`${words.join(' ')}\``).join(', ')}` : '';
+}

@@ -1,0 +1,122 @@
+// Builds the entries of `devcluster apps` from Marathon's apps and pods.
+import type { PodContainerStatus, PodInstanceStatus, PodStatus } from '../protocols/marathon/pods.ts';
+import type { AppInfo, Task } from '../protocols/marathon/types.ts';
+import { unhealthyTasks } from './diagnosis/cause.ts';
+import type { Diagnosis } from './diagnosis/diagnose.ts';
+
+/** An entry of `apps --json`. */
+interface ListedApp {
+  id: string;
+  /** Set only for a pod. A pod's tasks are the containers of its instances. */
+  pod?: true | undefined;
+  instances: number;
+  tasksRunning: number;
+  tasksHealthy: number;
+  tasksUnhealthy: number;
+  version: string | undefined;
+  deployments: string[];
+  tasks: ListedTask[];
+  /** The diagnosis, if the app doesn't run as it should. */
+  trouble?: Diagnosis | undefined;
+}
+
+export interface ListedTask {
+  id: string;
+  /** The address at which the host machine reaches the task's ports. Where possible, this is its node's address. */
+  host: string | undefined;
+  /** The name of the task's node. It is undefined for a remote target, and if all nodes share an address. */
+  node?: string | undefined;
+  ports: readonly number[];
+  state: string;
+  /** Undefined if the task has no health checks, or no result yet. */
+  healthy: boolean | undefined;
+}
+
+/** An app's JSON entry, with the extra values that the table needs. */
+export interface AppListing {
+  document: ListedApp;
+  /** For an app, its running tasks; for a pod, the instances whose containers all run. */
+  instancesRunning: number;
+  /** Whether the app or pod has health checks. */
+  checked: boolean;
+}
+
+/** Maps the host that Marathon reports for a task to a reachable address and a node name. */
+export type LocateTask = (host: string, ports: readonly number[]) => Pick<ListedTask, 'host' | 'node'>;
+
+export function toAppListing(app: AppInfo, diagnosis: Diagnosis | undefined, locate: LocateTask): AppListing {
+  const tasksRunning = app.tasksRunning ?? 0;
+  const unhealthy = unhealthyTasks(app);
+  const document = {
+    id: app.id,
+    instances: app.instances,
+    tasksRunning,
+    // Marathon goes on counting the last results of unreachable tasks.
+    tasksHealthy: Math.min(app.tasksHealthy ?? 0, app.tasks?.filter(isHealthy).length ?? tasksRunning),
+    tasksUnhealthy: unhealthy.length,
+    version: app.version,
+    deployments: (app.deployments ?? []).map(({ id }) => id),
+    tasks: (app.tasks ?? []).map((task) => ({
+      id: task.id,
+      ...locate(task.host, task.ports),
+      ports: task.ports,
+      state: task.state,
+      // Tasks that are being stopped fail their checks on purpose.
+      healthy: unhealthy.includes(task) ? false : isHealthy(task) || undefined,
+    })),
+    trouble: diagnosis,
+  };
+  return { document, instancesRunning: tasksRunning, checked: (app.healthChecks ?? []).length > 0 };
+}
+
+function isHealthy(task: Task): boolean | undefined {
+  const hasResult = task.healthCheckResults.some(({ alive, lastFailure }) => alive || lastFailure !== undefined);
+  if (!hasResult || task.state !== 'TASK_RUNNING') return undefined;
+  return task.healthCheckResults.every(({ alive }) => alive);
+}
+
+/** @param deployments the deployments that are in progress */
+export function toPodListing(
+  pod: PodStatus,
+  diagnosis: Diagnosis | undefined,
+  deployments: readonly { readonly id: string; readonly affectedPods?: readonly string[] }[],
+  locate: LocateTask,
+): AppListing {
+  const tasks = pod.instances.flatMap((instance) =>
+    instance.containers.map((each) => toListedTask(instance, each, locate)),
+  );
+  const count = (fits: (task: ListedTask) => boolean) => tasks.filter(fits).length;
+  const document = {
+    id: pod.id,
+    pod: true as const,
+    instances: pod.spec.scaling.instances,
+    tasksRunning: count(({ state }) => state === 'TASK_RUNNING'),
+    tasksHealthy: count(({ healthy }) => healthy === true),
+    tasksUnhealthy: count(({ healthy }) => healthy === false),
+    version: pod.spec.version,
+    deployments: deployments.filter(({ affectedPods }) => affectedPods?.includes(pod.id)).map(({ id }) => id),
+    tasks,
+    trouble: diagnosis,
+  };
+  return {
+    document,
+    instancesRunning: pod.instances.filter(areAllContainersRunning).length,
+    checked: pod.spec.containers.some(({ healthCheck }) => healthCheck !== undefined),
+  };
+}
+
+function areAllContainersRunning({ containers }: PodInstanceStatus): boolean {
+  return containers.length > 0 && containers.every(({ status }) => status === 'TASK_RUNNING');
+}
+
+function toListedTask(instance: PodInstanceStatus, container: PodContainerStatus, locate: LocateTask): ListedTask {
+  const health = container.conditions.find(({ name }) => name === 'healthy');
+  const ports = container.endpoints.flatMap(({ allocatedHostPort }) => allocatedHostPort ?? []);
+  return {
+    id: container.containerId ?? `${instance.id}.${container.name}`,
+    ...(instance.agentHostname === undefined ? { host: undefined } : locate(instance.agentHostname, ports)),
+    ports,
+    state: container.status,
+    healthy: health && health.reason !== 'health-unreported-by-mesos' ? health.value === 'true' : undefined,
+  };
+}

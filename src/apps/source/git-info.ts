@@ -1,0 +1,21 @@
+/** The git state of a source folder, for templates and labels. */
+export interface GitInfo {
+  /** The full hash of HEAD. */
+  commit: string;
+  short: string;
+  /** `HEAD` if no branch is checked out. */
+  branch: string;
+  /** Whether the folder has uncommitted changes. */
+  dirty: boolean;
+  /**
+   * Identifies the folder's content. It is the last commit that changed the folder, followed by `-dirty.<content hash>`
+   * if there are uncommitted changes.
+   */
+  version: string;
+  /** The working tree's top folder. */
+  root: string;
+  /** Name of that folder. */
+  name: string;
+  /** The folder's path in the working tree, such as `services/web`; '' for its top folder. */
+  path: string;
+}

@@ -1,0 +1,91 @@
+/** What the commands that change apps share: their options, the confirmation, and the printed outcome. */
+
+import type { DeploymentOutcome } from '../../apps/deployments/deployment.ts';
+import { loadDeploymentTimeout } from '../../config/load.ts';
+import { settings } from '../../config/settings.ts';
+import { type Deployed, type Deployment, type DeployOptions, runDeployment } from '../../operations/deploy/deploy.ts';
+import type { Destination } from '../../operations/destination.ts';
+import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { exitCodes } from '../../support/errors.ts';
+import type { WaitingOptions } from '../app-commands.ts';
+import { configSources } from '../configuration.ts';
+import type { CommandContext } from '../spec.ts';
+import { confirmChange } from './destination.ts';
+
+/** Reads a deployment's options. The timeout comes from --timeout, else the configuration file, else the last `up`. */
+export async function readDeployOptions(
+  context: CommandContext<WaitingOptions & { rollback?: boolean }>,
+  { cluster }: Destination,
+): Promise<DeployOptions> {
+  const { timeout, wait, force, rollback } = context.options;
+  const timeoutSeconds =
+    timeout ??
+    (await loadDeploymentTimeout(configSources(context))) ??
+    cluster?.record.config.timeouts.deployment ??
+    settings['timeouts.deployment'].default;
+  // A terminal shows the instance counts in a step that is redrawn, whereas a log needs a line for each change.
+  return { timeoutSeconds, wait, force, rollback, logsInstanceChanges: !process.stderr.isTTY };
+}
+
+/**
+ * Asks for confirmation if needed, makes the command's change, and prints the outcome.
+ * @param change its title says what is done: `scale /shop/web to 3`
+ * @returns the exit code
+ */
+export async function changeApps(
+  context: CommandContext<WaitingOptions>,
+  destination: Destination,
+  change: Deployment,
+  removed?: string,
+): Promise<number> {
+  await confirmChange(context, destination, `${change.title.charAt(0).toUpperCase()}${change.title.slice(1)}`);
+  const options = await readDeployOptions(context, destination);
+  return reportDeployments(context, [await runDeployment(context, destination, change, options)], removed);
+}
+
+/**
+ * Prints the outcomes of deployments.
+ * @param removed the app or group that was removed; other apps whose upgrade the removal completed aren't named
+ * @param defined the ids of all deployed apps, so that unchanged ones can be listed if there are several deployments
+ * @returns the exit code
+ */
+export function reportDeployments(
+  context: CommandContext,
+  results: readonly Deployed[],
+  removed?: string,
+  defined: readonly string[] = [],
+): number {
+  const deployments = results.map((result) =>
+    'state' in result ? result : { id: result.deploymentId, version: result.version, state: 'submitted' },
+  );
+  const failed = results.filter(
+    (result): result is DeploymentOutcome => 'state' in result && result.state === 'failed',
+  );
+  const isByApp = results.length > 1 && defined.length > 0 && results.every((result) => 'state' in result);
+  const changed = new Set(results.flatMap((result) => ('state' in result ? result.apps : [])));
+  const unchanged = isByApp ? defined.filter((id) => !changed.has(id)).map((id) => `unchanged: ${id}`) : [];
+  const reported = isByApp ? results.filter(({ state, apps }) => state === 'failed' || apps.length > 0) : results;
+  const text = reported.map((result) =>
+    'state' in result
+      ? describeOutcome(result, removed)
+      : adaptCommands`deployment ${result.deploymentId} goes on; see \`devcluster apps\``,
+  );
+  context.output.result({ deployments }, [...text, ...unchanged].join('\n'));
+  return failed.length > 0 ? exitCodes.deployment : exitCodes.ok;
+}
+
+function describeOutcome({ state, apps, removed = [], reason }: DeploymentOutcome, root: string | undefined): string {
+  const own = apps.filter((app) => root === undefined || isWithin(app, root));
+  const line = (verb: string, ids: readonly string[]) => `${verb}: ${ids.join(', ') || 'nothing to change'}`;
+  if (state === 'failed') return `${line('failed', own)}${reason ? ` (${reason})` : ''}`;
+  if (root !== undefined) return line('removed', own);
+  const deployed = own.filter((app) => !removed.includes(app));
+  if (removed.length === 0) return line('deployed', deployed);
+  return [...(deployed.length > 0 ? [line('deployed', deployed)] : []), line('removed', removed)].join('\n');
+}
+
+/** `shop/web` → `/shop/web`. */
+export function toAbsoluteAppId(text: string): string {
+  return `/${text.split('/').filter(Boolean).join('/')}`;
+}

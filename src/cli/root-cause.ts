@@ -1,0 +1,61 @@
+import { mayHaveBeenProcessed } from '../clients/http.ts';
+import { outageOf } from '../cluster/status.ts';
+import type { Outage } from '../protocols/outage.ts';
+import { adaptCommands } from '../support/command-lines.ts';
+import { DevclusterError } from '../support/errors.ts';
+import { findSelectedTarget } from './deploying/destination.ts';
+import { findClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.ts';
+import { openCluster } from './open-cluster.ts';
+import type { CommandContext } from './spec.ts';
+
+const usesTarget = (context: CommandContext) => 'target' in context.options && findSelectedTarget(context);
+
+/** Replaces a command's error by one that names the root cause: a stopped cluster, lost nodes or a full disk. */
+export async function explainRootCause(thrown: unknown, context: CommandContext): Promise<unknown> {
+  const error = await explainUnreachable(thrown, context);
+  if (!mayComeFromFullDisk(error)) return error;
+  try {
+    if (await usesTarget(context)) return error;
+    const cluster = await openCluster(context).catch(() => undefined);
+    const disk = await findClusterDisk(context, cluster?.plan.runtime ?? 'process');
+    return disk ? withFullDisk(error, disk) : error;
+  } catch {
+    return error;
+  }
+}
+
+/** Adds the outage behind the servers' errors to the message. The code and exit code stay, since scripts use them. */
+function withOutage(error: DevclusterError, outage: Outage | undefined): DevclusterError {
+  if (!outage) return error;
+  // The first line has the servers' errors, and any further lines say what became of the change.
+  const [firstLine = '', ...outcome] = error.message.split('\n');
+  const cause = outage.leaderless ? [`${firstLine.split(': ')[0]}: ${outage.message}`] : [firstLine, outage.message];
+  const message = [...cause, ...outcome].join('\n');
+  const after = mayHaveBeenProcessed(error)
+    ? adaptCommands(' After that, `devcluster apps` shows whether the change was stored.')
+    : '';
+  return new DevclusterError(error.kind, error.code, message, {
+    hint: outage.hint + after,
+    details: { ...(error.details as object | undefined), outage },
+    cause: error,
+  });
+}
+
+/**
+ * If a service doesn't answer because nodes are down or Docker isn't running, returns an error that says so.
+ */
+async function explainUnreachable(error: unknown, context: CommandContext): Promise<unknown> {
+  if (!(error instanceof DevclusterError) || error.code !== 'SERVICE_UNREACHABLE') return error;
+  try {
+    if (await usesTarget(context)) return error;
+    const { plan, runtime } = await openCluster(context);
+    const units = await runtime.inspect(plan);
+    if (units.some(({ state }) => state !== 'stopped')) return withOutage(error, outageOf(plan, units));
+    return new DevclusterError('missing', 'CLUSTER_STOPPED', `The cluster '${plan.name}' is stopped`, {
+      hint: adaptCommands('Run `devcluster start` first.'),
+      cause: error,
+    });
+  } catch (failure) {
+    return failure instanceof DevclusterError && failure.code === 'NO_DOCKER' ? failure : error;
+  }
+}

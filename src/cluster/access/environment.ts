@@ -1,0 +1,34 @@
+import { componentDefinitions } from '../../components/index.ts';
+import { componentsIn } from '../../plan/services.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { portNames, portTable } from '../../protocols/components.ts';
+import type { Endpoints } from '../status.ts';
+import { credentialsOf } from './credentials.ts';
+import { findLocalAddressFor } from './local-address.ts';
+
+/**
+ * The variables by which tools and tests find a cluster: what `devcluster env` prints and `run` exports. Addresses
+ * include the credentials if the cluster requires some.
+ */
+export function clusterEnvironment(plan: ClusterPlan, endpoints: Endpoints = {}): Record<string, string> {
+  const credentials = credentialsOf(plan);
+  const login = credentials && `${credentials.user}:${credentials.password}`;
+  const withLogin = (url: string) => (login ? url.replace('://', `://${login}@`) : url);
+  const addresses = portNames.flatMap((port): [string, string][] => {
+    const { endpoint, variable } = portTable[port];
+    const address = endpoint && endpoints[endpoint];
+    return variable && address ? [[variable, address]] : [];
+  });
+  const others = componentsIn(plan).flatMap((component) =>
+    Object.entries(componentDefinitions[component].variables?.(plan.endpoints.zookeeper) ?? {}),
+  );
+  // A scheduler that uses libmesos announces LIBPROCESS_IP, and the masters connect back to it. The default would be
+  // the machine's host name, which is a loopback address on Debian.
+  const own = componentsIn(plan).includes('mesos-master') && findLocalAddressFor(plan.nodes[0]!.allocation.address);
+  return {
+    DEVCLUSTER_NAME: plan.name,
+    ...Object.fromEntries([...addresses, ...others].map(([name, address]) => [name, withLogin(address)])),
+    ...(own ? { LIBPROCESS_IP: own } : {}),
+    ...(login ? { ZK_AUTH: login } : {}),
+  };
+}

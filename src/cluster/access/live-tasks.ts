@@ -1,0 +1,23 @@
+import { requestAnyInstance } from '../../clients/http.ts';
+import { hasService } from '../../plan/services.ts';
+import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+import { type AgentTasks, listRunningTaskIds } from '../../protocols/mesos/agent-state.ts';
+import type { Runtime } from '../../runtime/types.ts';
+import { createLostNodesQuery } from '../status.ts';
+
+/**
+ * The ids of the tasks that run according to their own agents. Marathon still lists the tasks of a node that was lost or
+ * restarted as running, until Mesos tells it otherwise.
+ */
+export async function fetchLiveTaskIds(cluster: { plan: ClusterPlan; runtime: Runtime }): Promise<Set<string>> {
+  const lost = await createLostNodesQuery(cluster)(false);
+  const nodes = cluster.plan.nodes.filter((node) => hasService(node, 'mesos-agent') && !lost.has(node.name));
+  const lists = await Promise.all(nodes.map((node) => fetchTaskIdsOn(node).catch(() => [])));
+  return new Set(lists.flat());
+}
+
+async function fetchTaskIdsOn({ name, allocation }: NodePlan): Promise<string[]> {
+  const { host, port } = allocation.published['mesos-agent'];
+  const reply = await requestAnyInstance(`The agent of ${name}`, { urls: [`http://${host}:${port}`] }, '/state');
+  return listRunningTaskIds(JSON.parse(reply.body.toString('utf8')) as AgentTasks);
+}

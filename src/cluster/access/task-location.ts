@@ -1,0 +1,34 @@
+import { nodeOfTask, publishedTaskHost } from '../../plan/task-address.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { findLocalAddressFor } from './local-address.ts';
+
+/** Where a task runs, as seen from the host machine. */
+export interface TaskLocation {
+  /**
+   * The address at which the host machine reaches the task's ports. If the machine is connected to the cluster's
+   * network, this is the node's own address. Otherwise it is the address at which Docker publishes the ports, which is
+   * usually the same for all nodes.
+   */
+  host: string;
+  /**
+   * The node's name. It is undefined for a host outside the cluster, and for a task without ports if all nodes share
+   * one address.
+   */
+  node?: string;
+}
+
+/** @param host the task's host as Marathon names it */
+export function locateTask(
+  plan: ClusterPlan,
+  host: string,
+  ports: readonly number[] = [],
+  findLocalAddress = findLocalAddressFor,
+): TaskLocation {
+  const first = plan.nodes.find(({ allocation }) => allocation.address === host);
+  if (!first) return { host };
+  const published = publishedTaskHost(first.allocation);
+  // An engine on another machine may have the same subnet as a network of this one.
+  const isConnected = plan.runtime === 'process' || (published === '127.0.0.1' && findLocalAddress(host) !== undefined);
+  const node = nodeOfTask(plan, host, ports);
+  return { host: isConnected ? host : published, ...(node ? { node: node.name } : {}) };
+}

@@ -1,0 +1,125 @@
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { FoundCluster } from '../../runtime/types.ts';
+import { adaptCommands, verbatim } from '../../support/command-lines.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import type { ClusterContext } from '../context.ts';
+import { down } from '../down.ts';
+import { withClusterLock } from '../state/lock.ts';
+import { isOwnerAlive } from '../state/owner.ts';
+
+/** A cluster that nobody uses any more. */
+export interface OrphanedCluster {
+  name: string;
+  /** The reason, as a part of a sentence. */
+  why: string;
+  /** What a removal means for the apps' data: there is none, it is kept, or these kinds of volumes are deleted. */
+  data: 'none' | 'kept' | 'persistent volumes' | 'Docker volumes';
+}
+
+type Reason = Pick<OrphanedCluster, 'why'> & { keepData?: boolean };
+
+/**
+ * Finds the clusters that crashed commands and tests left behind: those that were never ready, whose record is missing
+ * or damaged, or whose test has ended. It skips clusters that a command is changing right now, and never looks at
+ * clusters of other state folders, such as other users'.
+ */
+export async function findOrphanedClusters(context: ClusterContext): Promise<OrphanedCluster[]> {
+  // The runtimes are listed first. A new cluster gets its record before any parts, so it can't look orphaned.
+  const found = await findClustersInRuntimes(context);
+  const listed = await context.records.names();
+  const orphans = await Promise.all(
+    [...new Set([...listed, ...found.map(({ name }) => name)])].map(async (name): Promise<OrphanedCluster[]> => {
+      const own = found.filter((cluster) => cluster.name === name);
+      const reason: Reason | undefined = listed.includes(name)
+        ? await findOrphanReason(context, name)
+        : { why: `its record is gone, but not ${own.map(({ parts }) => parts).join(', ')}` };
+      if (!reason || !(await isUnlocked(context, name))) return [];
+      return [{ name, why: reason.why, data: reason.keepData ? 'kept' : await findVolumeKind(context, name, own) }];
+    }),
+  );
+  return orphans.flat();
+}
+
+/** Formats a line that says why the cluster would be removed, and what happens to its data. */
+export function describeOrphanedCluster({ name, why, data }: OrphanedCluster): string {
+  const effects = {
+    none: '',
+    kept: '; its data is kept',
+    'persistent volumes': '; its persistent volumes will be deleted',
+    'Docker volumes': '; its Docker volumes will be deleted, with any data of its apps',
+  };
+  return `${name}: ${why}${effects[data]}`;
+}
+
+/** @returns false if the cluster is left alone, because another command changed it while the user was prompted */
+export async function removeOrphanedCluster(
+  context: ClusterContext,
+  { name, data }: OrphanedCluster,
+): Promise<boolean> {
+  const keepData = data === 'kept';
+  let isOrphaned = false;
+  const onlyIf = async () => {
+    const reason = await findOrphanReason(context, name);
+    isOrphaned = reason !== undefined && (reason.keepData === true) === keepData;
+    return isOrphaned;
+  };
+  await down(context, name, { keepData, wait: false, onlyIf });
+  return isOrphaned;
+}
+
+/**
+ * Lists the clusters of which a runtime has any parts, with or without a record. In Docker, only clusters of this
+ * user's state folder count, so other people's containers and those of `generate compose` are never touched.
+ */
+async function findClustersInRuntimes(context: ClusterContext): Promise<FoundCluster[]> {
+  const docker = await context.detectDocker({ runtime: 'auto' });
+  const kinds = docker?.available ? (['process', 'docker'] as const) : (['process'] as const);
+  const found: FoundCluster[] = [];
+  for (const kind of kinds) found.push(...(await (await context.runtime(kind)).clusters()));
+  return found;
+}
+
+async function findOrphanReason(context: ClusterContext, name: string): Promise<Reason | undefined> {
+  try {
+    const record = await context.records.read(name);
+    if (!record) return { why: `it has a folder, but no record${repairHint(name)}` };
+    if (record.owner && !isOwnerAlive(record.owner)) return { why: 'the test that created it has ended' };
+    if (record.phase !== 'creating') return undefined;
+    // The `up` didn't finish, but the nodes may have started anyway, and been used since.
+    const keepData = record.hasData === true || (await hasPersistentVolumes(context, name));
+    return { why: `its \`up\` did not finish${repairHint(name)}`, keepData };
+  } catch (error) {
+    if (error instanceof DevclusterError && error.code === 'RECORD_DAMAGED') return { why: error.message };
+    // The record of a newer version, or one that can't be read right now, may belong to a cluster that is in use.
+    context.progress.warn(`'${name}' is left alone: ${messageOf(error)}`);
+    return undefined;
+  }
+}
+
+const repairHint = (name: string) => adaptCommands` (\`devcluster up -c ${name}\` would repair it)`;
+
+async function findVolumeKind(
+  context: ClusterContext,
+  name: string,
+  found: readonly FoundCluster[],
+): Promise<OrphanedCluster['data']> {
+  if (found.some(({ hasVolumes }) => hasVolumes)) return 'Docker volumes';
+  return (await hasPersistentVolumes(context, name)) ? 'persistent volumes' : 'none';
+}
+
+/** This only finds the volumes of nodes that are local processes. */
+async function hasPersistentVolumes({ records }: ClusterContext, name: string): Promise<boolean> {
+  const list = (folder: string) => readdir(folder).catch(() => []);
+  const { nodesDir } = records.paths.cluster(name);
+  for (const node of await list(nodesDir)) {
+    const roles = join(nodesDir, node, 'data', 'mesos-agent', 'volumes', 'roles');
+    for (const role of await list(roles)) if ((await list(join(roles, role))).length > 0) return true;
+  }
+  return false;
+}
+
+async function isUnlocked({ records }: ClusterContext, name: string): Promise<boolean> {
+  const options = { command: verbatim('devcluster prune'), wait: false, freesSpace: true };
+  return withClusterLock(records.paths, name, options, async () => true).catch(() => false);
+}

@@ -1,0 +1,75 @@
+import { join } from 'node:path';
+import type { NodePlan } from '../../plan/types.ts';
+import type { EndedSandboxes } from '../../protocols/budgets.ts';
+import {
+  findSandboxes,
+  measureFolders,
+  removeEmptyParents,
+  removeFoldersWithoutMounts,
+  splitIntoBatches,
+} from '../../protocols/mesos/ended-sandboxes.ts';
+import { findTaskRecords } from '../../protocols/mesos/task-processes.ts';
+import { verbatim } from '../../support/command-lines.ts';
+import { isAlive } from '../../support/processes/process.ts';
+import type { ClusterContext } from '../context.ts';
+import { withClusterLock } from '../state/lock.ts';
+import { isPlanned } from '../state/record.ts';
+
+/** The sandboxes of a node's ended tasks. */
+export interface NodeSandboxes {
+  node: string;
+  count: number;
+  bytes: number;
+  /** Removes the counted sandboxes, but not those of tasks that have ended since. */
+  remove(): Promise<Omit<EndedSandboxes, 'until'>>;
+}
+
+/** Whether a cluster of local processes is stopped or kept, so that no agent uses its sandboxes. */
+export async function isStoppedLocalCluster(context: ClusterContext, name: string): Promise<boolean> {
+  const record = await context.records.read(name);
+  if (!isPlanned(record) || record.runtime !== 'process' || !['stopped', 'kept'].includes(record.phase)) return false;
+  const units = await (await context.runtime('process')).inspect(record.plan);
+  return !units.some(({ state }) => state === 'running' || state === 'paused');
+}
+
+/** Finds the sandboxes of ended tasks on the disk, for a node of a stopped cluster of local processes. */
+export async function findSandboxesOnDisk(
+  context: ClusterContext,
+  name: string,
+  node: NodePlan,
+): Promise<NodeSandboxes> {
+  const { signal, records } = context;
+  const workDir = join(node.allocation.dataDir, 'mesos-agent');
+  const running = (await findTaskRecords(workDir)).filter(({ record }) => !record.end && isAlive(record.leader));
+  const ended: string[] = [];
+  for await (const directory of findSandboxes(workDir, signal))
+    if (!running.some(({ sandbox }) => `${sandbox}/`.startsWith(`${directory}/`))) ended.push(directory);
+  const sizes = new Map<string, number>();
+  for (const batch of splitIntoBatches(ended, signal))
+    for (const [directory, bytes] of await measureFolders(batch, signal)) sizes.set(directory, bytes);
+  const lock = { command: verbatim('devcluster prune'), wait: false, freesSpace: true };
+  const remove = async () => {
+    if (!(await isStoppedLocalCluster(context, name))) throw new Error('the cluster was started or removed meanwhile');
+    return removeAll(workDir, sizes, signal);
+  };
+  return {
+    node: node.name,
+    count: sizes.size,
+    bytes: [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0),
+    remove: () => withClusterLock(records.paths, name, lock, remove),
+  };
+}
+
+async function removeAll(workDir: string, sizes: ReadonlyMap<string, number>, signal: AbortSignal) {
+  const result: Omit<EndedSandboxes, 'until'> = { count: 0, bytes: 0 };
+  for (const batch of splitIntoBatches([...sizes.keys()], signal)) {
+    const left = await removeFoldersWithoutMounts(workDir, batch, signal);
+    for (const reason of left.values()) result.failure ??= reason;
+    for (const directory of batch.filter((each) => !left.has(each))) {
+      removeEmptyParents(directory);
+      result.count++;
+      result.bytes += sizes.get(directory) ?? 0;
+    }
+  }
+  return result;
+}

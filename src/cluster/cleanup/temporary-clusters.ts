@@ -1,0 +1,49 @@
+import { readdir } from 'node:fs/promises';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { removeAbandonedTickets } from '../../support/files/lock.ts';
+import type { ClusterContext } from '../context.ts';
+import { down } from '../down.ts';
+import { type ClusterOwner, isOwnerAlive } from '../state/owner.ts';
+
+export interface PrunedClusters {
+  removed: string[];
+  /** Clusters that could not be removed, and why. */
+  failed: { name: string; reason: string }[];
+}
+
+/**
+ * Removes the temporary clusters whose owner has abandoned them; by default, those whose owner's process has ended. If
+ * another command is changing such a cluster, this waits for that command.
+ */
+export async function pruneTemporaryClusters(
+  context: ClusterContext,
+  isAbandoned: (owner: ClusterOwner) => boolean = (owner) => !isOwnerAlive(owner),
+): Promise<PrunedClusters> {
+  const result: PrunedClusters = { removed: [], failed: [] };
+  const names = await context.records.names();
+  await Promise.all(
+    names.map(async (name) => {
+      try {
+        const record = await context.records.read(name);
+        if (record ? !record.owner || !isAbandoned(record.owner) : !(await hasOnlyTemporaryFiles(context, name)))
+          return;
+        // `up` holds the lock from the start, so a cluster without a record and with a free lock is abandoned.
+        await down(context, name, { keepData: false, wait: record !== undefined });
+        result.removed.push(name);
+      } catch (error) {
+        if (error instanceof DevclusterError && error.code === 'CLUSTER_LOCKED') return;
+        result.failed.push({ name, reason: messageOf(error) });
+      }
+    }),
+  );
+  // A process that was killed before it wrote a record may have left a lock.
+  await removeAbandonedTickets(context.records.paths.locksDir);
+  result.removed.sort();
+  return result;
+}
+
+/** Whether the cluster has a folder, but no record yet. */
+async function hasOnlyTemporaryFiles({ records }: ClusterContext, name: string): Promise<boolean> {
+  const files = await readdir(records.paths.cluster(name).folder).catch(() => ['']);
+  return files.every((file) => file.endsWith('.tmp'));
+}

@@ -1,0 +1,24 @@
+import type { ClusterConfig } from '../config/types.ts';
+import { makePlan } from '../plan/plan.ts';
+import type { ComposeProject } from '../runtime/docker/compose.ts';
+import { composeCluster, previewAllocation } from '../runtime/docker/compose-inputs.ts';
+import type { ClusterContext } from './context.ts';
+import { isPlanned } from './state/record.ts';
+import { buildAllocationRequest } from './up/allocate.ts';
+
+/**
+ * Describes a cluster as a Docker Compose file. If the cluster doesn't exist in Docker, this describes the one that `up
+ * --runtime docker` would create.
+ * @throws DevclusterError missing when no Docker engine answers
+ */
+export async function buildComposeProject(
+  context: ClusterContext,
+  config: ClusterConfig,
+  env: Readonly<Record<string, string | undefined>>,
+): Promise<ComposeProject> {
+  const record = await context.records.read(config.name);
+  if (isPlanned(record) && record.runtime === 'docker') return composeCluster(env, record.plan, record.allocation);
+  const engine = config.engine === 'auto' ? 'embedded' : config.engine;
+  const allocation = await previewAllocation(env, buildAllocationRequest(config, engine));
+  return composeCluster(env, makePlan({ config, allocation, runtime: 'docker', engine }), allocation);
+}

@@ -1,0 +1,133 @@
+// The client for the agents' trash, in which each embedded agent keeps the persistent volumes of removed apps.
+import { join } from 'node:path';
+import { servicesOf } from '../../plan/services.ts';
+import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+import { deleteEntry, measureEntry, readEntries } from '../../protocols/mesos/trash-folder.ts';
+import { type SwapRequest, type TrashContent, type TrashEntry, trashPath } from '../../protocols/trash.ts';
+import { retry } from '../../support/async/retry.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { httpCall, httpJson, httpStream } from '../../support/http/client.ts';
+
+/** The trash of a node. If its agent is unreachable, the entries are only known for a node that is a local process. */
+export interface NodeTrash extends TrashContent {
+  node: string;
+  /** `upstream` and `older` agents have no trash. */
+  state: 'ready' | 'unreachable' | 'upstream' | 'older';
+  url: string;
+  /** The agent's work folder, if it is on this machine. */
+  workDir: string | undefined;
+}
+
+/** A working agent responds to `/health` within this time; a paused one never does. */
+const healthTimeoutMs = 3000;
+/** Measuring and deleting may mean millions of files. */
+const workTimeoutMs = 600_000;
+/** A copy fails if no data moves for this long. */
+const stallMs = 60_000;
+
+/** Fetches the trash of every agent. */
+export async function readTrashes(plan: ClusterPlan, signal: AbortSignal): Promise<NodeTrash[]> {
+  const found = await Promise.all(plan.nodes.map((node) => readTrash(plan, node, signal)));
+  signal.throwIfAborted();
+  return found.flatMap((trash) => trash ?? []);
+}
+
+async function readTrash(plan: ClusterPlan, node: NodePlan, signal: AbortSignal): Promise<NodeTrash | undefined> {
+  const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
+  if (!agent) return undefined;
+  const { host, port } = node.allocation.published['mesos-agent'];
+  const base = `http://${host}:${port}`;
+  const workDir = plan.runtime === 'process' ? join(node.allocation.dataDir, 'mesos-agent') : undefined;
+  const empty = { node: node.name, url: `${base}${trashPath}`, workDir, entries: [], volumes: [] };
+  if (agent.engine !== 'embedded') return { ...empty, state: 'upstream' };
+  const response = await httpCall(`${base}/health`, { timeoutMs: healthTimeoutMs, signal })
+    .then(() => httpJson<TrashContent>(empty.url, { timeoutMs: workTimeoutMs, signal }))
+    .catch(() => undefined);
+  if (response?.status === 404) return { ...empty, state: 'older' };
+  if (response?.status === 200) return { ...empty, ...response.json, state: 'ready' };
+  return { ...empty, state: 'unreachable', entries: workDir ? await readEntriesFromDisk(workDir, signal) : [] };
+}
+
+function readEntriesFromDisk(workDir: string, signal: AbortSignal): Promise<TrashEntry[]> {
+  return Promise.all(
+    readEntries(workDir).map(async (entry) => ({
+      ...entry,
+      bytes: entry.bytes ?? (await measureEntry(workDir, entry.id, signal)),
+    })),
+  );
+}
+
+/** The size of the cluster's trash, as far as it is known. */
+export async function trashBytes(plan: ClusterPlan, signal: AbortSignal): Promise<number> {
+  const entries = (await readTrashes(plan, signal)).flatMap((trash) => trash.entries);
+  return entries.reduce((sum, { bytes = 0, restore }) => sum + (restore?.into === undefined ? bytes : 0), 0);
+}
+
+export function setPaused(trash: NodeTrash, isPaused: boolean, signal: AbortSignal): Promise<void> {
+  return sendTrashRequest(trash, { method: isPaused ? 'PUT' : 'DELETE', path: '/pause' }, signal);
+}
+
+export function putEntry(trash: NodeTrash, entry: TrashEntry, signal: AbortSignal): Promise<void> {
+  return sendTrashRequest(trash, { method: 'PUT', path: `/${entry.id}`, json: entry }, signal);
+}
+
+export function removeEntry(trash: NodeTrash, id: string, signal: AbortSignal): Promise<void> {
+  if (trash.state === 'unreachable' && trash.workDir) return deleteEntry(trash.workDir, id, signal);
+  return sendTrashRequest(trash, { method: 'DELETE', path: `/${id}` }, signal);
+}
+
+export function removeMark(trash: NodeTrash, id: string, signal: AbortSignal): Promise<void> {
+  return sendTrashRequest(trash, { method: 'DELETE', path: `/${id}/mark` }, signal);
+}
+
+/** Swaps an entry's data with that of a volume, and retries while a task still uses the volume. */
+export function swapEntry(trash: NodeTrash, id: string, swap: SwapRequest, timeoutMs: number, signal: AbortSignal) {
+  const retryable = (error: unknown) => error instanceof DevclusterError && error.kind === 'conflict';
+  return retry(() => sendTrashRequest(trash, { method: 'POST', path: `/${id}/swap`, json: swap }, signal), {
+    retryable,
+    timeoutMs,
+    signal,
+  });
+}
+
+/** Copies an entry with its data, through this process: the nodes needn't reach each other. */
+export async function copyEntry(from: NodeTrash, to: NodeTrash, entry: TrashEntry, signal: AbortSignal): Promise<void> {
+  await putEntry(to, entry, signal);
+  const path = `/${entry.id}/data`;
+  const fail = (why: unknown) => {
+    signal.throwIfAborted();
+    const message = `The copy from ${from.node} to ${to.node} failed: ${messageOf(why)}`;
+    throw new DevclusterError('missing', 'TRASH_FAILED', message, {
+      hint: "The agents' logs may say why.",
+      cause: why,
+    });
+  };
+  const body = await httpStream(`${from.url}${path}`, { timeoutMs: workTimeoutMs, signal }).catch(fail);
+  try {
+    if (body.statusCode !== 200) fail(`${from.node} answered ${body.statusCode}`);
+    // A node that is paused or cut off doesn't close its connection.
+    body.setTimeout(stallMs, () => body.destroy(new Error(`no data for ${stallMs / 1000} s`)));
+    const reply = await httpCall(`${to.url}${path}`, { method: 'PUT', stream: body, signal }).catch(fail);
+    if (reply.status !== 200) fail(reply.body.toString('utf8'));
+  } finally {
+    body.destroy();
+  }
+}
+
+async function sendTrashRequest(
+  { node, url }: NodeTrash,
+  { method, path, json }: { method: string; path: string; json?: unknown },
+  signal: AbortSignal,
+) {
+  const hint = adaptCommands('See `devcluster status`.');
+  const { status, text } = await httpJson(`${url}${path}`, { method, json, timeoutMs: workTimeoutMs, signal }).catch(
+    (cause: unknown) => {
+      signal.throwIfAborted();
+      const message = `The agent of ${node} does not answer: ${messageOf(cause)}`;
+      throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, { hint, cause });
+    },
+  );
+  if (status === 200) return;
+  throw new DevclusterError(status === 409 ? 'conflict' : 'missing', 'TRASH_FAILED', `${node}: ${text}`, { hint });
+}

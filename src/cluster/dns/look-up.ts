@@ -1,0 +1,126 @@
+// `devcluster dns`: queries the cluster's Mesos-DNS, and explains why a name wasn't resolved.
+import type { RecordType } from 'dns-packet';
+import { createNotInClusterError } from '../../clients/http.ts';
+import { servicesOf } from '../../plan/services.ts';
+import type { Allocation, ClusterPlan } from '../../plan/types.ts';
+import { type DnsReply, parseDnsServer, queryDns } from '../../protocols/dns-query.ts';
+import { isDcosName, isExtraName } from '../../protocols/extra-names.ts';
+import { readServerSettings } from '../../protocols/server-settings.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { mayLackUdp } from './udp-check.ts';
+
+interface Cluster {
+  plan: ClusterPlan;
+  allocation: Allocation;
+}
+
+/** This is long enough for Mesos-DNS to get past two unresponsive nameservers. */
+const forwardedTimeoutMs = 4800;
+
+/**
+ * Looks a name up at the first Mesos-DNS that responds. For a forwarded name, queries for one of the cluster's own
+ * names before and after show whether Mesos-DNS itself works.
+ * @throws DevclusterError DNS_NO_ANSWER, which says whether Mesos-DNS or a nameserver behind it is unresponsive
+ */
+export async function lookUpName(cluster: Cluster, name: string, type: RecordType): Promise<DnsReply> {
+  const { plan } = cluster;
+  // Mesos-DNS forwards a question by the transport that it came by, and some nameservers serve only UDP.
+  const forwarded = { transport: mayLackUdp(plan) ? 'tcp' : 'udp', timeoutMs: forwardedTimeoutMs } as const;
+  let failure: unknown = createNotInClusterError('Mesos-DNS');
+  for (const address of plan.endpoints.dns) {
+    const server = parseDnsServer(address);
+    const queryOwnName = () => queryDns(server, { name: `leader.${readForwardingSettings(plan).domain}`, type: 'A' });
+    try {
+      if (!isForwarded(plan, name)) return await queryDns(server, { name, type });
+      await queryOwnName();
+      const reply = await queryDns(server, { name, type }, forwarded).catch(() => undefined);
+      if (reply) return reply;
+      await queryOwnName();
+    } catch (error) {
+      const message = `No DNS answer for ${name} ${type}: Mesos-DNS at ${address} doesn't answer`;
+      const hint = adaptCommands('See `devcluster status`.');
+      failure = isForwarded(plan, name)
+        ? new DevclusterError('timeout', 'DNS_NO_ANSWER', message, { hint, cause: error })
+        : error;
+      continue;
+    }
+    const { upstream, hint } = describeUpstream(cluster, name);
+    const message = `No DNS answer for ${name} ${type}: Mesos-DNS works, but got no answer from ${upstream}`;
+    throw new DevclusterError('timeout', 'DNS_NO_ANSWER', message, { hint });
+  }
+  throw failure;
+}
+
+/** Why an alias or a name outside the cluster's domain wasn't resolved; undefined if there is nothing to add. */
+export function explainLookupFailure(cluster: Cluster, name: string, rcode: string): string | undefined {
+  const { plan, allocation } = cluster;
+  const explanation = rcode === 'NOERROR' ? undefined : explainExtraName(plan, name.toLowerCase());
+  if (explanation) return explanation;
+  if (!['SERVFAIL', 'REFUSED'].includes(rcode) || !isForwarded(plan, name)) return undefined;
+  if (!readForwardingSettings(plan).enabled)
+    return allocation.resolvers?.length === 0
+      ? adaptCommands(
+          'Mesos-DNS forwards no names: at the last `up`, this machine had no nameserver that containers can use (IPv4, not loopback). Run `devcluster up` when it has one, or set network.resolvers.',
+        )
+      : 'Mesos-DNS forwards no names: externalOn is false in its flags.';
+  const { upstream, hint } = describeUpstream(cluster, name);
+  return `Mesos-DNS works, but got no usable answer from ${upstream}. ${hint}`;
+}
+
+function explainExtraName(plan: ClusterPlan, name: string): string | undefined {
+  const { dcos, aliases = {} } = readForwardingSettings(plan).extraNames ?? {};
+  if (Object.hasOwn(aliases, name))
+    return adaptCommands`${name} is an alias of ${aliases[name]}, which has no running task. See \`devcluster apps\`.`;
+  if (!dcos && isDcosName(name))
+    return "DC/OS' names need `platform: dcos` in devcluster.yml, and the embedded Mesos-DNS.";
+  return undefined;
+}
+
+function describeUpstream({ plan, allocation }: Cluster, name: string): { upstream: string; hint: string } {
+  const { resolvers, zones } = readForwardingSettings(plan);
+  const [, ofZone] = Object.entries(zones).find(([zone]) => isWithin(name, zone)) ?? [];
+  const servers = ofZone ?? resolvers;
+  if (servers.length === 0)
+    return {
+      upstream: 'the nameservers in /etc/resolv.conf',
+      hint: "Check this machine's network, and that the file lists any.",
+    };
+  const upstream = servers.join(', ');
+  return !ofZone && upstream === allocation.resolvers?.join(', ')
+    ? {
+        upstream,
+        hint: adaptCommands(
+          "Check this machine's network. If it has changed, `devcluster up` takes its new nameservers.",
+        ),
+      }
+    : { upstream, hint: "Check this machine's network, and the resolvers in devcluster.yml." };
+}
+
+/** Reads the settings from the planned `config.json` of Mesos-DNS, whose keys may have any case. */
+function readForwardingSettings(plan: ClusterPlan) {
+  const service = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-dns');
+  const entries = Object.entries(JSON.parse(service?.files[0]?.content ?? '{}') as object);
+  const settings: {
+    domain?: string;
+    externalon?: boolean;
+    resolvers?: string[];
+    zoneresolvers?: Record<string, string[]>;
+  } = Object.fromEntries(entries.map(([key, value]) => [key.toLowerCase(), value]));
+  return {
+    domain: settings.domain ?? plan.domain,
+    enabled: settings.externalon !== false,
+    resolvers: settings.resolvers ?? ['8.8.8.8'],
+    zones: settings.zoneresolvers ?? {},
+    extraNames: readServerSettings(service?.env ?? {}).extraNames,
+  };
+}
+
+function isForwarded(plan: ClusterPlan, name: string): boolean {
+  const { domain, extraNames } = readForwardingSettings(plan);
+  return !isWithin(name, domain) && !isExtraName(name, extraNames);
+}
+
+function isWithin(name: string, zone: string): boolean {
+  return `.${name}`.toLowerCase().endsWith(`.${zone.replace(/\.$/, '')}`.toLowerCase());
+}

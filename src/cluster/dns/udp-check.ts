@@ -1,0 +1,26 @@
+import type { ClusterPlan } from '../../plan/types.ts';
+import { parseDnsServer, queryDns } from '../../protocols/dns-query.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+
+/** Whether Docker publishes the cluster's ports. If it runs in a virtual machine, they may then carry only TCP. */
+export function mayLackUdp({ runtime, portForwarder }: ClusterPlan): boolean {
+  return runtime === 'docker' && !portForwarder;
+}
+
+/** Explains that Mesos-DNS can be reached over TCP but not over UDP; undefined if that isn't so. */
+export async function describeMissingUdp(plan: ClusterPlan): Promise<{ title: string; hint: string } | undefined> {
+  if (!mayLackUdp(plan)) return undefined;
+  const question = { name: `leader.${plan.domain}`, type: 'A' } as const;
+  const responds = (transport: 'tcp' | 'udp') =>
+    Promise.any(plan.endpoints.dns.map((address) => queryDns(parseDnsServer(address), question, { transport }))).then(
+      () => true,
+      () => false,
+    );
+  if (!(await responds('tcp')) || (await responds('udp'))) return undefined;
+  return {
+    title: "Docker doesn't forward UDP to this machine, so Mesos-DNS answers here only over TCP (dig +tcp)",
+    hint: adaptCommands(
+      "Tasks and `devcluster dns` aren't affected, but this machine's resolver needs UDP. Colima forwards it when started with --port-forwarder grpc.",
+    ),
+  };
+}

@@ -1,0 +1,49 @@
+// The two controls that make tests repeatable, a random seed and an adjustable clock. Only embedded servers support
+// them.
+import type { ClusterConfig, Engine } from '../../config/types.ts';
+import { servicesOf } from '../../plan/services.ts';
+import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
+import { appComponents } from '../../protocols/components.ts';
+import type { Runtime } from '../../runtime/types.ts';
+import { settleAll } from '../../support/async/promises.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { listUpstreamComponents } from '../up/choose-runtime.ts';
+
+/**
+ * Rejects a seed for a cluster with upstream programs, which draw their own random numbers.
+ * @throws DevclusterError missing
+ */
+export function assertSeedIsSupported(config: ClusterConfig, engine: Engine): void {
+  const upstream = config.seed === undefined ? [] : listUpstreamComponents(config, engine);
+  if (upstream.length > 0)
+    throw new DevclusterError(
+      'missing',
+      'SEED_NOT_POSSIBLE',
+      `A seed can't fix the choices of upstream programs (${upstream.join(', ')})`,
+      { hint: 'Leave the seed out, or use `engine: embedded`.', details: { components: upstream } },
+    );
+}
+
+/**
+ * Advances the app clock by the same amount on all of these nodes. That clock drives the delays, checks and timeouts of
+ * Marathon, the masters and the agents. Sessions, elections and connections keep using real time.
+ * @throws DevclusterError missing for a cluster with an upstream Marathon or upstream agents
+ */
+export async function advanceTime(
+  runtime: Runtime,
+  plan: ClusterPlan,
+  nodes: readonly NodePlan[],
+  ms: number,
+): Promise<void> {
+  const upstream = plan.nodes
+    .flatMap(servicesOf)
+    .find(({ component, engine }) => engine !== 'embedded' && appComponents.includes(component));
+  if (upstream)
+    throw new DevclusterError(
+      'missing',
+      'CLOCK_NOT_POSSIBLE',
+      `The time of an upstream ${upstream.component} can't be advanced`,
+      { hint: 'Wait for it, shorten its interval in the app, or use `engine: embedded`.' },
+    );
+  await settleAll(nodes.map((node) => runtime.advance(plan, node, ms)));
+}

@@ -1,0 +1,32 @@
+import type { Allocation, ClusterPlan } from '../../plan/types.ts';
+import type { Runtime } from '../../runtime/types.ts';
+import type { Progress } from '../../support/logging/progress.ts';
+import type { ClusterContext } from '../context.ts';
+
+/**
+ * Reports parts of a cluster that were removed without devcluster, before they are recreated.
+ * @returns whether there were any
+ */
+export async function reportMissingParts(
+  { progress }: Pick<ClusterContext, 'progress'>,
+  runtime: Runtime,
+  plan: ClusterPlan,
+): Promise<boolean> {
+  const missing = await runtime.missingParts?.(plan);
+  if (!missing) return false;
+  const { parts, dataOf } = missing;
+  if (parts.length > 0) progress.note(`recreating missing parts of '${plan.name}': ${parts.join(', ')}`);
+  if (dataOf.length > 0) {
+    const keepers = plan.nodes.filter(({ name, control }) => control && !dataOf.includes(name));
+    const effect =
+      keepers.length > 0 ? `the cluster's state is still on ${keepers[0]!.name}` : 'the apps are lost with it';
+    progress.warn(`the data of ${dataOf.join(', ')} was removed: ${effect}`);
+  }
+  return parts.length + dataOf.length > 0;
+}
+
+/** Warns if the nodes had to move to another subnet. */
+export function reportSubnetChange(progress: Progress, before: Allocation, after: Allocation): void {
+  if (before.subnet !== undefined && before.subnet !== after.subnet)
+    progress.warn(`another network has ${before.subnet} now: the nodes get addresses in ${after.subnet}`);
+}

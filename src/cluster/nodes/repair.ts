@@ -1,0 +1,28 @@
+import { makePlan } from '../../plan/plan.ts';
+import type { ClusterContext, OpenCluster } from '../context.ts';
+import type { PlannedRecord } from '../state/record.ts';
+import { buildAllocationRequest } from '../up/allocate.ts';
+import { pullImages } from '../up/pull-images.ts';
+import { reportMissingParts, reportSubnetChange } from './missing-parts.ts';
+
+/**
+ * Replaces parts of a cluster that were removed without devcluster, so that it can be started, and reports them.
+ * @returns the cluster to start: its nodes may have new addresses
+ * @throws DevclusterError when a part can't be replaced
+ */
+export async function repairMissingParts(context: ClusterContext, cluster: OpenCluster): Promise<OpenCluster> {
+  const { record, runtime } = cluster;
+  if (!(await reportMissingParts(context, runtime, record.plan))) return cluster;
+  const { config, engine } = record;
+  const allocation = await runtime.reserve(buildAllocationRequest(config, engine), record.allocation);
+  await pullImages(context, runtime, record);
+  if (allocation.subnet === record.allocation.subnet) return cluster;
+  reportSubnetChange(context.progress, record.allocation, allocation);
+  const moved: PlannedRecord = {
+    ...record,
+    allocation,
+    plan: makePlan({ config, allocation, runtime: record.runtime, engine }),
+  };
+  await context.records.write(moved);
+  return { ...cluster, record: moved };
+}

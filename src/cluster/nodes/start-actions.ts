@@ -1,0 +1,81 @@
+import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
+import type { Component } from '../../protocols/components.ts';
+import type { Runtime, UnitStatus } from '../../runtime/types.ts';
+import { settleAll } from '../../support/async/promises.ts';
+import { startUnits } from './start-units.ts';
+
+/** One action that brings a cluster closer to running as planned. `heal` ends a partition. */
+export type StartAction =
+  | { kind: 'start'; unit: UnitPlan }
+  | { kind: 'resume'; node: NodePlan }
+  | { kind: 'heal'; node: NodePlan }
+  | { kind: 'start-services'; node: NodePlan; components: readonly Component[] };
+
+/**
+ * Lists what must be started, resumed or reconnected on these nodes.
+ * @param statuses what the runtime reports for each unit; a unit without a status isn't running
+ */
+export function findStartActions(nodes: readonly NodePlan[], statuses: readonly UnitStatus[]): StartAction[] {
+  const byId = new Map(statuses.map((status) => [status.id, status]));
+  const actions: StartAction[] = [];
+  for (const node of nodes) {
+    const own = node.units.flatMap((unit) => byId.get(unit.id) ?? []);
+    if (own.some(({ partitioned }) => partitioned)) actions.push({ kind: 'heal', node });
+    if (own.some(({ state }) => state === 'paused')) actions.push({ kind: 'resume', node });
+    for (const unit of node.units) {
+      const status = byId.get(unit.id);
+      if (status?.state !== 'running' && status?.state !== 'paused') actions.push({ kind: 'start', unit });
+      else if (status.stoppedServices.length > 0) {
+        const components = status.stoppedServices.map(({ component }) => component);
+        actions.push({ kind: 'start-services', node, components });
+      }
+    }
+  }
+  return actions;
+}
+
+/**
+ * Resumes paused nodes, and reconnects partitioned ones.
+ * @returns the remaining actions. They include the stopped services of the resumed nodes, which these couldn't report
+ * while they were paused.
+ */
+export async function resumeNodes(
+  runtime: Runtime,
+  plan: ClusterPlan,
+  actions: readonly StartAction[],
+): Promise<StartAction[]> {
+  await settleAll(
+    actions.map(async (action) => {
+      if (action.kind === 'resume') await runtime.resume(plan, action.node);
+      if (action.kind === 'heal') await runtime.partition(plan, action.node, false);
+    }),
+  );
+  const resumed = actions.flatMap((action) => (action.kind === 'resume' ? action.node : []));
+  const found =
+    resumed.length > 0 ? findStartActions(resumed, await runtime.inspect(plan, { servicesOn: resumed })) : [];
+  return [
+    ...actions.filter(
+      (action) => action.kind === 'start' || (action.kind === 'start-services' && !resumed.includes(action.node)),
+    ),
+    ...found.filter(({ kind }) => kind === 'start-services'),
+  ];
+}
+
+/** Carries out the actions. Paused and partitioned nodes come back first, since the others may need them. */
+export async function runStartActions(
+  runtime: Runtime,
+  plan: ClusterPlan,
+  actions: readonly StartAction[],
+  options: { signal: AbortSignal; onBeforeStart?: () => void; onStarted?: (unit: UnitPlan) => void },
+): Promise<void> {
+  const rest = await resumeNodes(runtime, plan, actions);
+  options.onBeforeStart?.();
+  const units = rest.flatMap((action) => (action.kind === 'start' ? [action.unit] : []));
+  await settleAll([
+    startUnits(runtime, plan, units, options),
+    ...rest.map(async (action) => {
+      if (action.kind !== 'start-services') return;
+      for (const component of action.components) await runtime.startService(plan, action.node, component);
+    }),
+  ]);
+}

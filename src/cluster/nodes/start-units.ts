@@ -1,0 +1,41 @@
+import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
+import { components, componentTable } from '../../protocols/components.ts';
+import type { Runtime } from '../../runtime/types.ts';
+import { createLimiter } from '../../support/async/limiter.ts';
+import { settleAll } from '../../support/async/promises.ts';
+
+/**
+ * Sorts units so that those which others wait for come first: upstream ZooKeepers, which then boot while the other
+ * containers are created, then masters, and so on. Node hosts with embedded servers rank first too, unless they only
+ * run devcluster's own additions, such as the console.
+ */
+export function sortByStartOrder(units: readonly UnitPlan[]): UnitPlan[] {
+  const rank = ({ services }: UnitPlan) =>
+    services.some(({ component, engine }) => engine === 'embedded' && !componentTable[component].own)
+      ? 0
+      : Math.min(...services.map(({ component }) => components.indexOf(component)));
+  return [...units].sort((a, b) => rank(a) - rank(b));
+}
+
+/** Starts units in dependency order, as many in parallel as the runtime allows. After a failure no more are started. */
+export async function startUnits(
+  runtime: Runtime,
+  plan: ClusterPlan,
+  units: readonly UnitPlan[],
+  options: { signal: AbortSignal; onStarted?: (unit: UnitPlan) => void },
+): Promise<void> {
+  const limiter = createLimiter(runtime.startsAtOnce ?? units.length);
+  let failed = false;
+  const start = async (unit: UnitPlan) => {
+    if (failed) return;
+    try {
+      options.signal.throwIfAborted();
+      await runtime.start(plan, unit);
+      options.onStarted?.(unit);
+    } catch (error) {
+      failed = true;
+      throw error;
+    }
+  };
+  await settleAll(sortByStartOrder(units).map((unit) => limiter(() => start(unit))));
+}

@@ -1,0 +1,57 @@
+import { readdir } from 'node:fs/promises';
+import type { StatePaths } from '../../runtime/paths.ts';
+import { DevclusterError, systemCode } from '../../support/errors.ts';
+import { withLock } from '../../support/files/lock.ts';
+import { toStateFolderError } from './record.ts';
+
+export interface LockOptions {
+  /** The command that holds the lock, such as `devcluster up`. Other commands show it in their error. */
+  command: string;
+  /** Whether to wait for the lock instead of failing at once. */
+  wait: boolean;
+  signal?: AbortSignal | undefined;
+  /**
+   * Marks work that frees space or stops writers. If the disk is too full for a lock file, and nobody holds any lock,
+   * such work runs without the lock.
+   */
+  freesSpace?: boolean;
+}
+
+/** How long `--wait` waits for one command. */
+const waitTimeoutMs = 10 * 60_000;
+
+/**
+ * Runs `work` while no other command can change the cluster.
+ * @throws DevclusterError conflict, naming the holder; missing when the state folder can't be written
+ */
+export async function withClusterLock<T>(
+  paths: StatePaths,
+  name: string,
+  options: LockOptions,
+  work: () => Promise<T>,
+): Promise<T> {
+  let held = false;
+  const locked = async () => {
+    held = true;
+    return work();
+  };
+  try {
+    return await withLock(paths.locksDir, `cluster ${name}`, locked, {
+      timeoutMs: options.wait ? waitTimeoutMs : 0,
+      holder: `${options.command}, pid ${process.pid}`,
+      signal: options.signal,
+    });
+  } catch (error) {
+    if (held) throw error;
+    const isFull = ['ENOSPC', 'EDQUOT'].includes(systemCode(error) ?? '');
+    if (isFull && options.freesSpace && (await readdir(paths.locksDir).catch(() => [])).length === 0) return work();
+    if (!(error instanceof DevclusterError) || error.code !== 'LOCK_HELD') throw toStateFolderError(error, paths.root);
+    const { holder } = error.details as { holder?: string };
+    throw new DevclusterError(
+      'conflict',
+      'CLUSTER_LOCKED',
+      `The cluster '${name}' is being changed by another command${holder ? ` (${holder})` : ''}`,
+      { hint: 'Wait until it is done, or add --wait.', details: { cluster: name, ...(holder ? { holder } : {}) } },
+    );
+  }
+}

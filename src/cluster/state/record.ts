@@ -1,0 +1,196 @@
+import { randomUUID } from 'node:crypto';
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { clusterNamePattern } from '../../config/names.ts';
+import type { ClusterConfig, Engine, RawConfig, RuntimeKind } from '../../config/types.ts';
+import { migrateClusterRecord } from '../../migrations/cluster-record.ts';
+import type { Stamped } from '../../migrations/stored.ts';
+import type { Allocation, ClusterPlan, NodeAllocation } from '../../plan/types.ts';
+import { type StatePaths, statePaths } from '../../runtime/paths.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
+import { makeFolder, overwriteJson, readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
+import { removeTree } from '../../support/files/remove-tree.ts';
+import { type Build, describeBuild, thisBuild } from '../../support/package/build-info.ts';
+import { registerServiceCredentials } from '../access/credentials.ts';
+import type { ClusterOwner } from './owner.ts';
+import { fromStoredNames, toStoredNames } from './stored-names.ts';
+
+/**
+ * The stored record of a cluster, `<state>/<name>/cluster.json`. It is written before anything is started, so that the
+ * cluster can be removed whatever happens. `migrations/cluster-record.ts` brings the records of earlier releases to
+ * this form, and `stored-names.ts` lists the fields whose stored keys differ from their names here.
+ */
+export interface ClusterRecord extends Stamped {
+  /** Older releases reject a higher number, so raise it only if they would damage the cluster's data. */
+  format: 1;
+  name: string;
+  /** Distinguishes clusters of the same name. */
+  id: string;
+  createdAt: string;
+  /**
+   * - `creating`: the cluster has never been ready.
+   * - `stopped`: the whole cluster was stopped on request.
+   * - `kept`: the cluster was removed, except for its data.
+   */
+  phase: 'creating' | 'up' | 'stopped' | 'kept';
+  runtime: RuntimeKind;
+  engine: Engine;
+  config: ClusterConfig;
+  /** The folder of the cluster's configuration file, which also holds the lock file with the image digests. */
+  configFolder?: string | undefined;
+  /** The configuration file. Its patches also apply to deployments from other folders. */
+  configFile?: string | undefined;
+  /** Settings from flags and variables, so that a plain `up` keeps them. */
+  overrides?: RawConfig;
+  /** The reserved addresses, ports and folders; undefined until the first `up` has reserved them. */
+  allocation?: Allocation;
+  /** The allocations of nodes that left the cluster. An agent that returns needs its old ports to open its data. */
+  removedNodeAllocations?: readonly NodeAllocation[] | undefined;
+  plan?: ClusterPlan;
+  /** The ids of units that still run with an earlier plan, for example because an `up` was interrupted. */
+  outdatedUnits?: readonly string[];
+  /** Is set in the phase `creating` if the cluster has data from before, which a failed `up` must not remove. */
+  hasData?: boolean;
+  /** The owner of a temporary cluster, which is removed when its owner ends. */
+  owner?: ClusterOwner;
+  /** How long the last `up` or `start` took. */
+  readyInSeconds?: number;
+}
+
+/** The record of a cluster that has an allocation and a plan. */
+export type PlannedRecord = ClusterRecord & { allocation: Allocation; plan: ClusterPlan };
+
+export function isPlanned(record: ClusterRecord | undefined): record is PlannedRecord {
+  return record?.plan !== undefined && record.allocation !== undefined;
+}
+
+export interface RecordStore {
+  readonly paths: StatePaths;
+  /** @throws DevclusterError when it can't be read or understood */
+  read(name: string): Promise<ClusterRecord | undefined>;
+  /** Creates the cluster's folder if needed. @throws DevclusterError missing when it can't be written */
+  write(record: ClusterRecord): Promise<void>;
+  /** Removes the cluster's folder with everything in it. */
+  remove(name: string): Promise<void>;
+  /** Names of all clusters that have a folder, sorted. */
+  names(): Promise<string[]>;
+}
+
+export function newRecord(details: Pick<ClusterRecord, 'name' | 'runtime' | 'engine' | 'config'>): ClusterRecord {
+  return { format: 1, id: randomUUID(), createdAt: new Date().toISOString(), phase: 'creating', ...details };
+}
+
+export function createRecordStore(env: Readonly<Record<string, string | undefined>>): RecordStore {
+  const paths = statePaths(env);
+  const fileOf = (name: string) => join(paths.cluster(name).folder, 'cluster.json');
+  return {
+    paths,
+    async read(name) {
+      const text = await readTextIfExists(fileOf(name)).catch((error: unknown) => {
+        throw toStateFolderError(error, fileOf(name));
+      });
+      const record = text === undefined ? undefined : parseRecord(text, name, fileOf(name));
+      if (record?.plan) registerServiceCredentials(record.plan, paths.cluster(name));
+      return record;
+    },
+    async write(record) {
+      if (record.plan) registerServiceCredentials(record.plan, paths.cluster(record.name));
+      const json = `${JSON.stringify(toStoredNames({ ...record, writtenBy: thisBuild() }))}\n`;
+      try {
+        await makeFolder(paths.cluster(record.name).folder);
+        await writeFileAtomic(fileOf(record.name), json).catch((error: unknown) => {
+          // `stop` and `down --keep-data` must work on a full disk.
+          const isFull = ['ENOSPC', 'EDQUOT'].includes(systemCode(error) ?? '');
+          if (!isFull || !['stopped', 'kept'].includes(record.phase)) throw error;
+          overwriteJson(fileOf(record.name), json);
+        });
+      } catch (error) {
+        throw toStateFolderError(error, paths.cluster(record.name).folder);
+      }
+    },
+    async remove(name) {
+      try {
+        await removeTree(paths.cluster(name).folder);
+      } catch (error) {
+        throw toStateFolderError(error, paths.cluster(name).folder);
+      }
+    },
+    async names() {
+      const entries = await readdir(paths.root, { withFileTypes: true }).catch((error: unknown) => {
+        if (systemCode(error) === 'ENOENT') return [];
+        throw toStateFolderError(error, paths.root);
+      });
+      return entries
+        .filter((entry) => entry.isDirectory() && clusterNamePattern.test(entry.name))
+        .map((entry) => entry.name)
+        .sort();
+    },
+  };
+}
+
+function parseRecord(text: string, name: string, file: string): ClusterRecord {
+  let record: Partial<ClusterRecord>;
+  try {
+    record = JSON.parse(text) as Partial<ClusterRecord>;
+  } catch (error) {
+    throw recordDamagedError(name, file, messageOf(error));
+  }
+  if (typeof record?.format === 'number' && record.format > 1) throw recordTooNewError(name, record.writtenBy);
+  if (record?.format !== 1 || record.name !== name || !record.config?.components || !record.phase)
+    throw recordDamagedError(name, file, "it isn't the record of a cluster");
+  return migrateClusterRecord(fromStoredNames(record) as ClusterRecord);
+}
+
+function recordTooNewError(name: string, by: Build | undefined): DevclusterError {
+  const maker = by ? adaptCommands`devcluster ${describeBuild(by)}` : 'a newer devcluster';
+  return new DevclusterError('unexpected', 'RECORD_TOO_NEW', `The cluster '${name}' was last changed by ${maker}`, {
+    hint: `This is ${describeBuild(thisBuild())}, which can't read its record: use that version, or a newer one.`,
+  });
+}
+
+function recordDamagedError(name: string, file: string, why: string): DevclusterError {
+  return new DevclusterError(
+    'unexpected',
+    'RECORD_DAMAGED',
+    `The record of '${name}' can't be read: ${why} (${file})`,
+    {
+      hint: adaptCommands`Restore that file from a backup if there is one. \`devcluster down -c ${name}\` removes the cluster with all of its data.`,
+    },
+  );
+}
+
+/** Turns the system's error about the state folder into one that says what to do. */
+export function toStateFolderError(error: unknown, path: string): unknown {
+  const code = systemCode(error);
+  if (code === 'ENOSPC' || code === 'EDQUOT')
+    return new DevclusterError('missing', 'DISK_FULL', `The disk is full: ${path} can't be written`, {
+      hint: 'Free some space, or choose another place with XDG_STATE_HOME.',
+      cause: error,
+    });
+  if (['EACCES', 'EPERM', 'EROFS', 'ENOENT', 'ENOTDIR', 'EEXIST', 'ENAMETOOLONG', 'ELOOP'].includes(code ?? ''))
+    return new DevclusterError('missing', 'STATE_NOT_WRITABLE', `${path} can't be used: ${messageOf(error)}`, {
+      hint: 'devcluster keeps its records there: change the permissions, or set XDG_STATE_HOME to another folder.',
+      cause: error,
+    });
+  return error;
+}
+
+/**
+ * Rejects working as root in another user's state folder. New files would belong to root, and lock that user out of
+ * their own cluster. This happens easily, since some configurations of `sudo` keep HOME.
+ * @throws DevclusterError conflict
+ */
+export async function assertOwnStateFolder({ root }: StatePaths): Promise<void> {
+  if (process.getuid?.() !== 0) return;
+  const uid = (await stat(root).catch(() => undefined))?.uid ?? 0;
+  if (uid === 0) return;
+  throw new DevclusterError(
+    'conflict',
+    'OTHERS_FOLDER',
+    `The clusters in ${root} belong to another user (uid ${uid})`,
+    {
+      hint: `Leave out sudo, or run as that user (sudo -u '#${uid}'). For clusters of root's own set XDG_STATE_HOME.`,
+    },
+  );
+}

@@ -1,0 +1,172 @@
+// Compares a new configuration with an existing cluster: which changes `up` must reject, and which nodes and units the
+// others affect.
+import { chooseComponentEngine } from '../../components/image-sets.ts';
+import { listEnabledComponents } from '../../config/enabled-components.ts';
+import type { ClusterConfig, Engine, RuntimeKind } from '../../config/types.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { type Component, components } from '../../protocols/components.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import type { ClusterRecord } from '../state/record.ts';
+
+/** What `up` has to change in an existing cluster. */
+export interface PlanChanges {
+  /** Units of the new plan with services whose configuration has changed. */
+  changedUnits: ReadonlySet<string>;
+  /** Nodes that are not configured any more. */
+  removedNodes: readonly string[];
+  addedNodes: readonly string[];
+}
+
+/**
+ * Rejects a configuration that changes settings which are fixed for as long as the cluster exists.
+ * @throws DevclusterError conflict
+ */
+export function assertClusterCanChange(record: ClusterRecord, config: ClusterConfig): void {
+  const assertUnchanged = (what: string, existing: RuntimeKind | Engine, requested: string) => {
+    if (requested !== 'auto' && requested !== existing)
+      throw clusterDiffersError(record.name, `${what} '${existing}'`, `the configuration asks for '${requested}'`);
+  };
+  assertUnchanged('the runtime', record.runtime, config.runtime);
+  assertUnchanged('the engine', record.engine, config.engine);
+  assertSameEngines(record, config);
+  assertAgentsDoNotShrink(record, config);
+  // The load balancer keeps no data, so it may come and go.
+  const isFixed = (component: Component) =>
+    component !== 'load-balancer' && record.config.components[component].leftOut !== 'newer';
+  const [had, desired] = [
+    listEnabledComponents(record.config).filter(isFixed),
+    listEnabledComponents(config).filter(isFixed),
+  ];
+  if (had.join() !== desired.join())
+    throw clusterDiffersError(
+      record.name,
+      `the components ${had.join(', ')}`,
+      `the configuration asks for ${desired.join(', ')}`,
+      recreateWithDataHint(record.name),
+    );
+  const control = (of: ClusterConfig) => of.nodes.filter((node) => node.control).map((node) => node.name);
+  const [existing, requested] = [control(record.config), control(config)];
+  if (existing.join() !== requested.join())
+    throw clusterDiffersError(
+      record.name,
+      `the control nodes ${existing.join(', ')}`,
+      `the configuration has ${requested.join(', ') || 'none'}`,
+      `${dataLossHint(record.name)} Agents can be added: list them under \`nodes\` with \`control: true\` on the present control nodes.`,
+    );
+  const network = (of: ClusterConfig) => JSON.stringify([of.network.addresses, of.network.subnet, of.network.publish]);
+  if (network(record.config) !== network(config))
+    throw clusterDiffersError(
+      record.name,
+      'its own addresses',
+      'the configuration changes `network`',
+      recreateWithDataHint(record.name),
+    );
+}
+
+/**
+ * Rejects a configuration that couldn't use the data that `down --keep-data` has kept. Another runtime stores its files
+ * elsewhere, and another engine can't read them.
+ * @throws DevclusterError conflict
+ */
+export function assertKeptDataIsUsable(record: ClusterRecord, config: ClusterConfig): void {
+  if (config.runtime !== 'auto' && config.runtime !== record.runtime)
+    throw clusterDiffersError(
+      record.name,
+      `the runtime '${record.runtime}'`,
+      `the configuration asks for '${config.runtime}'`,
+    );
+  assertSameEngines(record, config);
+  assertAgentsDoNotShrink(record, config);
+}
+
+function assertSameEngines(record: ClusterRecord, config: ClusterConfig): void {
+  const requested = config.engine === 'auto' ? record.engine : config.engine;
+  for (const component of components) {
+    const suitable = record.allocation?.imageSet;
+    const existing = chooseComponentEngine(record.config, record.engine, component, suitable);
+    const now = chooseComponentEngine(config, requested, component, suitable);
+    if (existing !== now)
+      throw clusterDiffersError(
+        record.name,
+        `${component} of the engine '${existing}'`,
+        `the configuration asks for '${now}'`,
+      );
+  }
+}
+
+/** An agent refuses to start with fewer resources than before, since its tasks may be using all of them. */
+function assertAgentsDoNotShrink(record: ClusterRecord, config: ClusterConfig): void {
+  if (record.config.components['mesos-agent'].leftOut) return;
+  if (record.config.platform === 'dcos' && config.platform !== 'dcos')
+    throw clusterDiffersError(
+      record.name,
+      '`platform: dcos`',
+      'the configuration lacks it, and agents keep their roles',
+    );
+  const port = record.config.network.fixedPorts?.find((each) => !config.network.fixedPorts?.includes(each));
+  if (port !== undefined)
+    throw clusterDiffersError(
+      record.name,
+      `the fixed port ${port}`,
+      '`network.fixedPorts` lacks it, and agents keep their ports',
+      ' To keep the cluster, put the port back.',
+    );
+  for (const had of record.config.nodes) {
+    const node = config.nodes.find(({ name }) => name === had.name);
+    if (!node) continue;
+    const less = (['cpus', 'mem', 'disk', 'gpus'] as const).find((resource) => node[resource] < had[resource]);
+    if (less)
+      throw clusterDiffersError(
+        record.name,
+        `${less}: ${had[less]} on ${had.name}`,
+        `the configuration has ${node[less]}, and agents can only get more`,
+      );
+    const lost = Object.entries(had.attributes).find(([name, value]) => node.attributes[name] !== value);
+    if (lost)
+      throw clusterDiffersError(
+        record.name,
+        `the attribute ${lost.join(': ')} on ${had.name}`,
+        `the configuration has ${node.attributes[lost[0]] ?? 'none'}, and agents keep theirs`,
+      );
+  }
+}
+
+const recreateWithDataHint = (name: string) =>
+  adaptCommands`Run \`devcluster down --keep-data -c ${name}\`, then this command again; its apps and their data are kept.`;
+
+const dataLossHint = (name: string) =>
+  adaptCommands`Undo that change, or use another name with -c. This cluster can only get it after \`devcluster down -c ${name}\`, which deletes its data for good.`;
+
+function clusterDiffersError(
+  name: string,
+  madeWith: string,
+  requested: string,
+  hint = dataLossHint(name),
+): DevclusterError {
+  return new DevclusterError(
+    'conflict',
+    'CLUSTER_DIFFERS',
+    `The cluster '${name}' was created with ${madeWith}, but ${requested}`,
+    {
+      hint,
+      details: { cluster: name },
+    },
+  );
+}
+
+export function comparePlans(before: ClusterPlan | undefined, after: ClusterPlan): PlanChanges {
+  const unitsBefore = new Map((before?.nodes ?? []).flatMap((node) => node.units.map((unit) => [unit.id, unit])));
+  const units = after.nodes.flatMap((node) => node.units);
+  const names = new Set(after.nodes.map((node) => node.name));
+  const namesBefore = new Set((before?.nodes ?? []).map((node) => node.name));
+  return {
+    changedUnits: new Set(
+      units
+        .filter((unit) => unitsBefore.has(unit.id) && JSON.stringify(unitsBefore.get(unit.id)) !== JSON.stringify(unit))
+        .map((unit) => unit.id),
+    ),
+    removedNodes: [...namesBefore].filter((name) => !names.has(name)),
+    addedNodes: [...names].filter((name) => !namesBefore.has(name)),
+  };
+}

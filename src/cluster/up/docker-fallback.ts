@@ -1,0 +1,41 @@
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
+import type { ClusterRecord } from '../state/record.ts';
+import { chooseRuntimeAndEngine, type RuntimeChoice } from './choose-runtime.ts';
+
+/**
+ * Whether a cluster may fall back from Docker to local processes. It may not if it already has an allocation or data in
+ * Docker, or if the user asked for Docker, either by name or through a setting that needs it.
+ * @param existed whether the cluster existed before this command
+ */
+export function canFallBack(record: ClusterRecord, existed: boolean): boolean {
+  const isNew = !existed && !record.allocation && !record.hasData;
+  if (!isNew || record.runtime !== 'docker' || record.config.runtime !== 'auto') return false;
+  return (
+    valueOr(() => chooseWithoutDocker(record, new DevclusterError('missing', 'NO_DOCKER', '')), undefined) !== undefined
+  );
+}
+
+/**
+ * Switches a record to local processes, after Docker had no addresses or no working image for the cluster.
+ * @returns undefined if Docker isn't the cause of the error
+ */
+export function fallBackToProcesses(
+  record: ClusterRecord,
+  error: unknown,
+): { record: ClusterRecord; explanation: string } | undefined {
+  const isDockerAtFault =
+    error instanceof DevclusterError && (error.kind === 'missing' || error.code === 'DOCKER_REFUSED');
+  if (!isDockerAtFault) return undefined;
+  const { runtime, engine, explanation = '' } = chooseWithoutDocker(record, error);
+  return { record: { ...record, runtime, engine }, explanation };
+}
+
+/** @throws DevclusterError when the configuration needs Docker */
+function chooseWithoutDocker({ config }: ClusterRecord, error: DevclusterError): RuntimeChoice {
+  const next =
+    error.code === 'IMAGE_UNUSABLE'
+      ? adaptCommands('see `devcluster doctor`')
+      : 'use --runtime docker to see how to solve it';
+  return chooseRuntimeAndEngine(config, { available: false, reason: `${error.message}; ${next}`, error });
+}

@@ -1,0 +1,23 @@
+import { listNeededImages } from '../../components/image-sets.ts';
+import type { PullPolicy, Runtime } from '../../runtime/types.ts';
+import { trace } from '../../support/logging/trace.ts';
+import type { ClusterContext } from '../context.ts';
+import type { PlannedRecord } from '../state/record.ts';
+
+/**
+ * Pulls the images of the cluster's upstream programs; by default only the missing ones.
+ * @returns the seconds that it took; they don't count as the cluster's start-up time
+ */
+export async function pullImages(
+  { progress, signal }: ClusterContext,
+  runtime: Runtime,
+  { config, configFolder, engine, allocation }: PlannedRecord,
+  policy: PullPolicy = 'missing',
+): Promise<number> {
+  const images = listNeededImages(config, engine, allocation.imageSet ?? 'clusterd');
+  if (!runtime.ensureImages || images.length === 0) return 0;
+  const startedMs = performance.now();
+  const pulled = await runtime.ensureImages({ images, policy, configFolder, progress, signal });
+  trace('images are available');
+  return pulled ? (performance.now() - startedMs) / 1000 : 0;
+}

@@ -1,0 +1,98 @@
+import { nodeOf } from '../../plan/services.ts';
+import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
+import type { UnitStatus } from '../../runtime/types.ts';
+import { settleAll } from '../../support/async/promises.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import type { Progress } from '../../support/logging/progress.ts';
+import { describeBuild, thisBuild } from '../../support/package/build-info.ts';
+import { defectDescriptions } from '../nodes/node-failure.ts';
+import { resumeNodes, runStartActions, type StartAction } from '../nodes/start-actions.ts';
+import { startAndWait, type WaitOptions } from '../readiness/wait.ts';
+
+/** A running unit that has to restart, and why. */
+export interface UnitRestart {
+  unit: UnitPlan;
+  title: string;
+  /** Whether the unit's node host has lost its control socket, and so can't receive requests. */
+  isUnreachable?: boolean;
+}
+
+/**
+ * Finds the running units that need a restart: those with an outdated configuration, an older devcluster, or a defect.
+ * Units of a newer devcluster are left alone, and returned as `newer`.
+ * @param changed ids of the units whose configuration has changed
+ */
+export function findUnitsToRestart(
+  plan: ClusterPlan,
+  statuses: readonly UnitStatus[],
+  changed: readonly string[],
+): { restarts: UnitRestart[]; newer: string[] } {
+  const running = plan.nodes
+    .flatMap((node) => node.units)
+    .flatMap((unit) => {
+      const status = statuses.find(({ id }) => id === unit.id);
+      return status?.state === 'running' || status?.state === 'paused'
+        ? [{ unit, age: status.other?.age, defect: status.defect }]
+        : [];
+    });
+  return {
+    newer: running.flatMap(({ unit, age }) => (age === 'newer' ? [unit.id] : [])),
+    restarts: running.flatMap(({ unit, age, defect }): UnitRestart[] => {
+      if (defect && age !== 'newer')
+        return [
+          {
+            unit,
+            title: `Restarting ${unit.id}: ${defectDescriptions[defect]}`,
+            isUnreachable: defect === 'no-control-socket',
+          },
+        ];
+      if (age === 'newer' || (!age && !changed.includes(unit.id))) return [];
+      const reason = changed.includes(unit.id)
+        ? 'its new configuration'
+        : adaptCommands`devcluster ${describeBuild(thisBuild())}`;
+      return [{ unit, title: `Restarting ${unit.id} with ${reason}` }];
+    }),
+  };
+}
+
+/**
+ * Restarts units one after the other, which keeps a quorum for most of the time. A restarted unit may need the other
+ * nodes to get ready, so everything that is partitioned, paused or down is brought back along with the first unit.
+ * @returns the remaining actions: stopped services are started once more, since their nodes may only be able to start
+ * them after the restart
+ */
+export async function runRollingRestart(
+  restarts: readonly UnitRestart[],
+  actions: readonly StartAction[],
+  options: Omit<WaitOptions, 'nodes'>,
+  onRestarted: (unit: UnitPlan) => Promise<void>,
+): Promise<readonly StartAction[]> {
+  if (restarts.length === 0) return actions;
+  const { runtime, plan, signal, progress } = options;
+  // A host without a control socket only learns at its start that a partition has ended. So all such hosts restart
+  // along with the first unit.
+  const unreachable = actions.some(({ kind }) => kind === 'heal')
+    ? restarts.filter(({ isUnreachable }) => isUnreachable)
+    : [];
+  await settleAll(unreachable.map(({ unit }) => runtime.stop(plan, nodeOf(plan, unit), unit)));
+  const rest = await resumeNodes(runtime, plan, actions);
+  const only = (desiredKind: StartAction['kind']) => rest.filter(({ kind }) => kind === desiredKind);
+  await runStartActions(runtime, plan, only('start-services'), { signal }).catch(() => {});
+  let down = [...only('start'), ...unreachable.map(({ unit }): StartAction => ({ kind: 'start', unit }))];
+  for (const { unit, title } of restarts) {
+    const node = nodeOf(plan, unit);
+    const [step] = progress.steps([title]);
+    await runtime.stop(plan, node, unit);
+    await startAndWait({ ...options, nodes: [node], progress: withoutSteps(progress) }, async (limitedRuntime) => {
+      await settleAll([runStartActions(limitedRuntime, plan, down, { signal }), runtime.start(plan, unit)]);
+    });
+    down = [];
+    step?.done();
+    await onRestarted(unit);
+  }
+  return only('start-services');
+}
+
+export function withoutSteps(progress: Progress): Progress {
+  return { ...progress, steps: (titles) => titles.map(() => ({ update() {}, done() {}, fail() {} })) };
+}

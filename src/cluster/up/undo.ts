@@ -1,0 +1,85 @@
+import { readdir } from 'node:fs/promises';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { messageOf } from '../../support/errors.ts';
+import type { ClusterContext } from '../context.ts';
+import { down } from '../down.ts';
+import type { ClusterRecord } from '../state/record.ts';
+
+/**
+ * What existed of a cluster before an `up`, and therefore stays if that `up` fails or is interrupted: nothing, only its
+ * data, or the whole cluster.
+ */
+export type ExistingState = 'nothing' | 'data' | 'cluster';
+
+/** @param record the record with which `up` begins, before it has changed anything */
+export function findExistingState(record: ClusterRecord): ExistingState {
+  if (record.phase !== 'creating') return 'cluster';
+  if (record.hasData) return 'data';
+  // The nodes of an earlier `up` that failed or was killed may have been used since.
+  return record.plan ? 'cluster' : 'nothing';
+}
+
+/** Whether an earlier cluster of this name, whose record is lost, has left files or Docker volumes. */
+export async function hasDataWithoutRecord(
+  context: ClusterContext,
+  { name, runtime }: Pick<ClusterRecord, 'name' | 'runtime'>,
+): Promise<boolean> {
+  const files = await readdir(context.records.paths.cluster(name).folder).catch(() => []);
+  if (files.some((file) => !file.endsWith('.tmp'))) return true;
+  if (runtime !== 'docker') return false;
+  const found = await (await context.runtime('docker')).clusters().catch(() => []);
+  return found.some((cluster) => cluster.name === name && cluster.hasVolumes);
+}
+
+/**
+ * Rolls back a failed `up` if the cluster is new and `keepFailed` isn't set. The caller still holds the cluster's lock.
+ * @param record the record with which `up` began
+ */
+export async function cleanUpAfterFailure(
+  context: ClusterContext,
+  record: ClusterRecord,
+  { keepFailed }: { keepFailed: boolean },
+): Promise<void> {
+  const existing = findExistingState(record);
+  if (existing !== 'cluster' && !keepFailed) await rollBack(context, record, existing);
+  else if (record.phase === 'creating')
+    context.progress.warn(
+      adaptCommands`kept as it is: see \`devcluster status\` and \`devcluster logs\`, then \`${downCommand(record.name, existing)}\``,
+    );
+}
+
+/** Removes what a failed `up` has created. Whatever can't be removed is reported, and left for `down`. */
+async function rollBack(context: ClusterContext, record: ClusterRecord, existing: 'nothing' | 'data'): Promise<void> {
+  const keepData = existing === 'data';
+  const now = await context.records.read(record.name).catch(() => undefined);
+  const title = `Removing the failed cluster${keepData ? ', except for its data' : ''}`;
+  const [step] = now?.plan ? context.progress.steps([title]) : [];
+  try {
+    const runtime = await context.runtime((now ?? record).runtime);
+    await runtime.remove(record.name, { keepData });
+    if (keepData) await context.records.write({ ...(now ?? record), phase: 'kept' });
+    else await context.records.remove(record.name);
+    step?.done();
+  } catch (error) {
+    step?.fail(messageOf(error));
+    context.progress.warn(`something may be left; run \`${downCommand(record.name, existing)}\``);
+  }
+}
+
+/** Removes what a successful `up` has created, unless another command has replaced the cluster since. */
+export async function undoUp(
+  context: ClusterContext,
+  { record, existing }: { record: ClusterRecord; existing: ExistingState },
+): Promise<void> {
+  if (existing === 'cluster') return;
+  const onlyIf = async () => {
+    const now = await context.records.read(record.name);
+    return now?.id === record.id && now.phase === 'up';
+  };
+  await down(context, record.name, { keepData: existing === 'data', wait: true, onlyIf });
+}
+
+/** The command that removes what an `up` has created, and no data from before. */
+function downCommand(name: string, existing: ExistingState): string {
+  return adaptCommands`devcluster down${existing === 'nothing' ? '' : ' --keep-data'} -c ${name}`;
+}

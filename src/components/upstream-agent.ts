@@ -1,0 +1,52 @@
+// The two shell scripts that devcluster puts into the container of an upstream Mesos agent: a supervisor, and a wrapper
+// for the docker command.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { packageRoot } from '../support/package/package-root.ts';
+import { quoteShellWord } from '../support/processes/shell-quoting.ts';
+
+/** Paths of devcluster's files in an upstream agent's container. */
+export const agentContainerPaths = {
+  supervisor: '/etc/devcluster/supervise',
+  docker: '/etc/devcluster/docker',
+  /** The docker command there takes precedence over the one in the agent's image; the script contains the same path. */
+  programs: '/opt/devcluster',
+  /** The supervisor's file; its script contains the same path. */
+  stoppedFile: '/tmp/.devcluster-stopped',
+} as const;
+
+/**
+ * Values for the docker command of one agent. They are part of the script, since executors run it with a clean
+ * environment.
+ */
+export interface AgentDockerValues {
+  cluster: string;
+  node: string;
+  /** The cluster's network. */
+  network: string;
+  /** The container that owns the node's network namespace. */
+  holder: string;
+  /** Addresses of Mesos-DNS. */
+  nameservers: readonly string[];
+}
+
+/** The script that upstream agents run as `docker`: templates/docker/agent-docker.sh with these values. */
+export function renderAgentDockerScript(values: AgentDockerValues): string {
+  const assignments = [
+    ['cluster', values.cluster],
+    ['node', values.node],
+    ['network', values.network],
+    ['holder', values.holder],
+    ['nameservers', values.nameservers.join(' ')],
+  ].map(([name, value = '']) => `${name}=${quoteShellWord(value)}`);
+  return readTemplate('agent-docker.sh').replace(/^# VALUES$/m, () => assignments.join('\n'));
+}
+
+/** The script that keeps an upstream agent running inside its container. */
+export function readAgentSupervisorScript(): string {
+  return readTemplate('agent-supervise.sh');
+}
+
+function readTemplate(name: string): string {
+  return readFileSync(join(packageRoot(), 'templates', 'docker', name), 'utf8');
+}

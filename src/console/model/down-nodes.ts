@@ -1,0 +1,53 @@
+// Mesos reports the tasks of a dead node as unreachable only after a timeout. The console sees sooner that a node is
+// down, so these functions show its tasks as Mesos will report them.
+import { type FindTaskNode, type TaskNode, usesResources } from '../../apps/diagnosis/lost-nodes.ts';
+import type { ConsoleNode } from '../../protocols/console.ts';
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
+
+/**
+ * Decides whether a node is down. The state of a node that is a container is unknown, so it is down if none of its
+ * services responds.
+ */
+export function toNodeState({ name, address, state, services }: ConsoleNode): TaskNode {
+  return { name, address, down: state === undefined ? isUnresponsive({ services }) : state !== 'running' };
+}
+
+export function isUnresponsive({ services }: Pick<ConsoleNode, 'services'>): boolean {
+  return services.length > 0 && services.every(({ state }) => state === 'down');
+}
+
+/** @param agentNames the names of nodes, which may share an address, by the ids of their agents */
+export function createNodeFinder(nodes: readonly TaskNode[], agentNames: ReadonlyMap<string, string>): FindTaskNode {
+  return (host, agentId = '') => {
+    const atHost = nodes.filter(({ name, address }) => address === host || name === host);
+    return nodes.find(({ name }) => name === agentNames.get(agentId)) ?? (atHost.length === 1 ? atHost[0] : undefined);
+  };
+}
+
+const unreachable = 'TASK_UNREACHABLE';
+
+/** An app with the tasks of nodes that are down as Mesos will report them; none of these counts as healthy. */
+export function markLostTasks(app: AppInfo, findNode: FindTaskNode): AppInfo {
+  const isLost = (task: Task) =>
+    task.state === unreachable || (usesResources(task) && findNode(task.host, task.slaveId)?.down === true);
+  if (!app.tasks?.some(isLost)) return app;
+  const tasks = app.tasks.map((task) =>
+    isLost(task) ? { ...task, state: unreachable, healthCheckResults: [] } : task,
+  );
+  const running = tasks.filter(({ state }) => state === 'TASK_RUNNING');
+  const isHealthy = ({ healthCheckResults: results }: Task) =>
+    results.length > 0 && results.every(({ alive }) => alive);
+  return { ...app, tasks, tasksRunning: running.length, tasksHealthy: running.filter(isHealthy).length };
+}
+
+/** A pod with the containers of nodes that are down as Mesos will report them. */
+export function markLostContainers(pod: PodStatus, findNode: FindTaskNode): PodStatus {
+  const isLost = ({ agentHostname, agentId }: PodStatus['instances'][number]) => findNode(agentHostname, agentId)?.down;
+  if (!pod.instances.some(isLost)) return pod;
+  const instances = pod.instances.map((instance) => {
+    if (!isLost(instance)) return instance;
+    return { ...instance, containers: instance.containers.map((each) => ({ ...each, status: unreachable })) };
+  });
+  return { ...pod, instances };
+}

@@ -1,0 +1,135 @@
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { restartsOf } from '../../apps/activity/restarts.ts';
+import { type Activity, buildActivityPath } from '../../protocols/marathon/activity.ts';
+import type { AppInfo, QueueItem } from '../../protocols/marathon/types.ts';
+import { resetLaunchDelay } from '../data/actions.ts';
+import { findNodeName } from '../data/addresses.ts';
+import { getJson } from '../data/requests.ts';
+import type { TimedDiagnosis } from '../data/store.ts';
+import { apps, cluster, diagnoses, pods, queue } from '../data/store.ts';
+import { readVersions } from '../data/versions.ts';
+import { describeDeclinedOffer } from '../model/declined-offers.ts';
+import { toNodeState } from '../model/down-nodes.ts';
+import { formatDate, plural } from '../model/format.ts';
+import { formatRoute } from '../model/routes.ts';
+import { lastVersionThatRan, type MesosTask } from '../model/tasks.ts';
+import { performAction } from '../parts/notices.tsx';
+import { restore } from '../parts/restore.ts';
+import { DiagnosisText, NextTry, toneOf } from '../parts/sentence.tsx';
+import { useResource } from '../parts/use-resource.ts';
+
+interface DiagnosisProps {
+  id: string;
+  /** The tasks that Mesos remembers. */
+  remembered: readonly MesosTask[];
+}
+
+/** Why an app doesn't run, with the last output of its latest task, and what can be done about it. */
+export function DiagnosisPanel({ id, remembered }: DiagnosisProps) {
+  const diagnosis = diagnoses.value.get(id);
+  if (!diagnosis || toneOf(diagnosis) === 'starting') return null;
+  return <Panel id={id} remembered={remembered} diagnosis={diagnosis} />;
+}
+
+function Panel({ id, remembered, diagnosis }: DiagnosisProps & { diagnosis: TimedDiagnosis }) {
+  const box = useRef<HTMLElement>(null);
+  useKeptHeight(box);
+  const app = apps.value.get(id);
+  const lines = diagnosis.kind === 'ended' ? diagnosis.lines : [];
+  return (
+    <section ref={box} class={`why ${toneOf(diagnosis)}`} aria-label="Why it doesn’t run as it should">
+      <p>
+        <DiagnosisText diagnosis={diagnosis} />
+      </p>
+      {lines.length > 1 && <pre>{lines.join('\n')}</pre>}
+      {app && diagnosis.kind === 'unplaced' && <DeclinedOffers app={app} />}
+      <div class="line">
+        <a class="button small" href={formatRoute({ page: 'app', id, tab: 'definition' })}>
+          Edit the definition
+        </a>
+        {diagnosis.kind === 'ended' && (
+          <button
+            type="button"
+            class="button small"
+            disabled={diagnosis.nextTrySeconds === 0}
+            onClick={() => performAction(`${id} is tried now`, () => resetLaunchDelay(id))}
+          >
+            Try now
+          </button>
+        )}
+        {app && <RollbackButton app={app} remembered={remembered} />}
+        {diagnosis.kind === 'ended' && (
+          <span class="soft count">
+            <NextTry diagnosis={diagnosis} />
+            <CrashCount id={id} diagnosis={diagnosis} />
+          </span>
+        )}
+      </div>
+    </section>
+  );
+}
+
+/** The crashes of all instances of the current version, as the Activity page and `devcluster apps` count them. */
+function CrashCount({
+  id,
+  diagnosis: { taskId, starts },
+}: {
+  id: string;
+  diagnosis: { taskId: string; starts: number };
+}) {
+  const definition = apps.value.get(id) ?? pods.value.get(id)?.spec;
+  const path = `marathon${buildActivityPath({ app: id, type: 'crash' })}`;
+  // A remote target's Marathon has no activity log, so it isn't requested.
+  const isTarget = cluster.value?.target !== undefined;
+  const { value } = useResource(async (signal) => (isTarget ? undefined : getJson<Activity>(path, signal)), [taskId]);
+  const crashes = definition && value && restartsOf(definition, value);
+  return <>{crashes ? plural(crashes.count, 'crash', 'crashes') : starts > 1 && `start ${starts}`}</>;
+}
+
+/** Keeps an element from shrinking, so that the content below doesn't jump when its text is briefly shorter. */
+function useKeptHeight(box: { readonly current: HTMLElement | null }): void {
+  const kept = useRef({ width: 0, height: 0 });
+  useLayoutEffect(() => {
+    const element = box.current as HTMLElement;
+    const { offsetWidth: width } = element;
+    if (kept.current.width !== width) element.style.minHeight = '';
+    kept.current = { width, height: element.offsetHeight };
+    element.style.minHeight = `${kept.current.height}px`;
+  });
+}
+
+/** The nodes that couldn't take the next instance. */
+function DeclinedOffers({ app }: { app: AppInfo }) {
+  const { value: offers = [] } = useResource(
+    async (signal) => {
+      const path = 'marathon/v2/queue?embed=lastUnusedOffers';
+      const { queue: items } = await getJson<{ queue: QueueItem[] }>(path, signal);
+      return items.find((item) => item.app?.id === app.id)?.lastUnusedOffers ?? [];
+    },
+    [app.id, queue.value],
+  );
+  const byNode = new Map(offers.map((each) => [findNodeName(each.offer.hostname), describeDeclinedOffer(each, app)]));
+  for (const { name, down } of cluster.value?.nodes.map(toNodeState) ?? [])
+    if (down) byNode.set(name, 'doesn’t answer');
+  return (
+    <ul class="refusals" aria-label="Nodes that can’t take it">
+      {[...byNode].sort().map(([node, why]) => (
+        <li key={node}>
+          <strong>{node}</strong> {why}
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function RollbackButton({ app, remembered }: { app: AppInfo; remembered: readonly MesosTask[] }) {
+  const { id, version } = app;
+  const { value: versions = [] } = useResource((signal) => readVersions(id, false, signal), [id, version]);
+  const good = lastVersionThatRan(app, versions, remembered);
+  if (good === undefined) return null;
+  return (
+    <button type="button" class="button small" title={`That of ${formatDate(good)}`} onClick={() => restore(app, good)}>
+      Go back to the last version that ran
+    </button>
+  );
+}

@@ -1,0 +1,39 @@
+import type { NetlinkLookup } from './netlink-lookup.ts';
+import { createSocketLookup, readSystemTable, type SocketLookup } from './socket-lookup.ts';
+
+/**
+ * This length is about 1000 rows. Reading more for each connection costs more than a helper process that queries single
+ * sockets.
+ */
+const maxTableLength = 150_000;
+/** The helper process ends after being idle for this long. By then, closed connections have left the table. */
+const idleMs = 60_000;
+
+/**
+ * Finds sockets in the system's table as long as the table is short, which it is on most machines. While it is long, as
+ * after a load test, single sockets are queried by netlink.
+ * @param perl without it, everything is looked up in the table
+ */
+export function createAdaptiveSocketLookup(perl = 'perl', readTable = readSystemTable): SocketLookup {
+  let netlink: Promise<NetlinkLookup> | undefined;
+  let idle: NodeJS.Timeout | undefined;
+  const stop = () => {
+    void netlink?.then(({ close }) => close());
+    netlink = undefined;
+  };
+  const lookUpInTable = createSocketLookup(async (table) => {
+    const text = await readTable(table);
+    if (text.length > maxTableLength && !netlink) {
+      netlink = import('./netlink-lookup.ts').then(({ createNetlinkLookup }) =>
+        createNetlinkLookup(perl, lookUpInTable),
+      );
+      idle = setTimeout(stop, idleMs).unref();
+    }
+    return text;
+  });
+  return async (local, remote) => {
+    if (!netlink) return lookUpInTable(local, remote);
+    idle?.refresh();
+    return (await netlink).lookup(local, remote);
+  };
+}

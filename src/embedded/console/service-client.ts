@@ -1,0 +1,203 @@
+import type { IncomingMessage } from 'node:http';
+import type { ConsoleSettings } from '../../protocols/console.ts';
+import { unknownAgentCode } from '../../protocols/console-errors.ts';
+import { messageOf, systemCode } from '../../support/errors.ts';
+import { getRedirectLocation, type HttpCall, httpStream, keepsCredentials } from '../../support/http/client.ts';
+import { HttpError } from '../../support/http/server.ts';
+import type { Network } from '../../support/net/network.ts';
+
+export type ServiceCall = Pick<HttpCall, 'method' | 'headers' | 'body' | 'signal' | 'findLeader'>;
+
+/**
+ * A client for the cluster's services, which tries their instances in turn. All methods throw HttpError 503 if no
+ * instance responds.
+ */
+export interface ServiceClient {
+  /** Sends a request to any Marathon, which forwards it to the leading one. */
+  marathon(path: string, call?: ServiceCall): Promise<IncomingMessage>;
+  /** Sends a request to the leading master. */
+  mesos(path: string, call?: ServiceCall): Promise<IncomingMessage>;
+  /**
+   * Sends a request to this URL.
+   * @param serviceName the service's name for error messages
+   */
+  at(serviceName: string, url: string, call?: ServiceCall): Promise<IncomingMessage>;
+  /** Returns the leading Marathon's `host:port`, or undefined while none leads. */
+  leadingMarathon(signal?: AbortSignal): Promise<string | undefined>;
+  /** The base URL of the leading master. */
+  leadingMaster(signal?: AbortSignal): Promise<string>;
+  agents(signal?: AbortSignal): Promise<readonly RegisteredAgent[]>;
+  /** Sends a request to the agent with this id. @throws HttpError 404 */
+  agent(id: string, path: string, call?: ServiceCall): Promise<IncomingMessage>;
+}
+
+/** An agent as the leading master knows it. */
+export interface RegisteredAgent {
+  id: string;
+  hostname: string;
+  /** `slave(1)@ip:port` */
+  pid: string;
+  attributes?: Record<string, unknown>;
+}
+
+/** If no response begins within this time, the request fails. */
+const responseTimeoutMs = 30_000;
+/** How long to wait for a master to name the leader before trying another. */
+const redirectTimeoutMs = 2_000;
+const connectErrorCodes = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']);
+
+/** A request that may have been processed isn't repeated, unless it only reads. */
+const mayRetry = (error: unknown, { method = 'GET', signal }: ServiceCall) =>
+  !signal?.aborted && (connectErrorCodes.has(systemCode(error) ?? '') || method === 'GET' || method === 'HEAD');
+
+export function createServiceClient(settings: ConsoleSettings, network: Network): ServiceClient {
+  const { authorization, ca, proxy } = settings;
+  /** The last known leader is tried first. */
+  let [master] = settings.mesos;
+  /** The last known addresses of agents. */
+  const addresses = new Map<string, string>();
+
+  const open = (url: string, call: ServiceCall, { maxRedirects = 0, timeoutMs = responseTimeoutMs } = {}) =>
+    httpStream(url, {
+      ...call,
+      headers: { ...call.headers, ...(authorization === undefined ? {} : { Authorization: authorization }) },
+      agent: network.httpAgent,
+      timeoutMs,
+      maxRedirects,
+      ca,
+      proxy,
+    });
+
+  const requestFromAny = async (
+    serviceName: string,
+    urls: readonly string[],
+    call: ServiceCall,
+  ): Promise<IncomingMessage> => {
+    let failure: unknown;
+    for (const url of urls) {
+      try {
+        return await open(url, call, { maxRedirects: 3 });
+      } catch (error) {
+        failure = error;
+        if (!mayRetry(error, call)) break;
+      }
+    }
+    throw createUnreachableError(serviceName, failure);
+  };
+
+  const listMasterUrls = async (signal: AbortSignal | undefined): Promise<readonly string[]> => {
+    if (settings.mesos.length > 0) return settings.mesos;
+    const info = await readJsonResponse<MarathonInfo>(await services.marathon('/v2/info', signal ? { signal } : {}));
+    const url = info.marathon_config?.mesos_leader_ui_url?.replace(/\/+$/, '');
+    return url ? [url] : [];
+  };
+
+  const marathonUrls = (path: string) => settings.marathon.map((url) => url + path);
+  const services: ServiceClient = {
+    marathon: (path, call = {}) => requestFromAny('Marathon', marathonUrls(path), call),
+    async leadingMarathon(signal) {
+      const response = await services.marathon('/v2/leader', signal ? { signal } : {});
+      if (response.statusCode === 200) return (await readJsonResponse<{ leader: string }>(response)).leader;
+      response.destroy();
+      return undefined;
+    },
+    at: (serviceName, url, call = {}) => requestFromAny(serviceName, [url], call),
+    async leadingMaster(signal) {
+      const urls = [...new Set([...(master === undefined ? [] : [master]), ...(await listMasterUrls(signal))])];
+      let failure: unknown = 'none of them leads';
+      for (const url of urls) {
+        try {
+          const response = await open(`${url}/master/redirect`, signal ? { signal } : {}, {
+            timeoutMs: redirectTimeoutMs,
+          });
+          // Destroying the response would close its connection, which is worth keeping: this runs before each request
+          // to the master.
+          if (response.complete) response.resume();
+          else response.destroy();
+          const location = getRedirectLocation(response);
+          if (location !== undefined && keepsCredentials(location, url))
+            return (master = new URL(location, url).origin);
+        } catch (error) {
+          if (signal?.aborted) throw error;
+          failure = error;
+        }
+      }
+      throw createUnreachableError('The Mesos masters', failure);
+    },
+    async mesos(path, call = {}) {
+      for (let attempt = 0; ; attempt++) {
+        const url = await services.leadingMaster(call.signal);
+        try {
+          const response = await open(url + path, call);
+          // The master didn't lead any more, and has done nothing.
+          if (getRedirectLocation(response) === undefined || attempt > 0) return response;
+          response.destroy();
+        } catch (error) {
+          if (attempt > 0 || !mayRetry(error, call)) throw createUnreachableError('The leading master', error);
+        }
+      }
+    },
+    async agents(signal) {
+      const { slaves } = await readJsonResponse<{ slaves: RegisteredAgent[] }>(
+        await services.mesos('/slaves', signal ? { signal } : {}),
+      );
+      for (const agent of slaves) addresses.set(agent.id, getAgentAddress(agent));
+      return slaves;
+    },
+    async agent(id, path, call = {}) {
+      if (!addresses.has(id)) await services.agents(call.signal);
+      const address = addresses.get(id);
+      if (address === undefined)
+        throw new HttpError(404, {
+          message: `The node can't be reached: the leading master has no agent '${id}'`,
+          code: unknownAgentCode,
+        });
+      try {
+        return await services.at('The agent', `http://${address}${path}`, call);
+      } catch (error) {
+        // The agent may have another address by now.
+        addresses.delete(id);
+        throw error;
+      }
+    },
+  };
+  return services;
+}
+
+interface MarathonInfo {
+  marathon_config?: { mesos_leader_ui_url?: string };
+}
+
+/** An agent's `host:port`. */
+export function getAgentAddress({ pid }: Pick<RegisteredAgent, 'pid'>): string {
+  return pid.slice(pid.indexOf('@') + 1);
+}
+
+export function splitAddress(address: string): [host: string, port: number] {
+  const colon = address.lastIndexOf(':');
+  return [address.slice(0, colon), Number(address.slice(colon + 1))];
+}
+
+/** @throws HttpError 502 for invalid JSON */
+export async function readJsonResponse<T>(response: IncomingMessage): Promise<T> {
+  const text = await readResponseText(response);
+  try {
+    if (response.statusCode === 200) return JSON.parse(text) as T;
+  } catch {
+    // Reported below.
+  }
+  throw new HttpError(502, { message: `A service answered ${response.statusCode}: ${text.slice(0, 200)}` });
+}
+
+export async function readResponseText(response: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of response) chunks.push(chunk as Buffer);
+  return Buffer.concat(chunks).toString('utf8');
+}
+
+function createUnreachableError(serviceName: string, failure: unknown): HttpError {
+  return new HttpError(503, {
+    message: `${serviceName} can't be reached: ${messageOf(failure)}`,
+    hint: 'See `devcluster status`; `devcluster up` repairs what failed.',
+  });
+}

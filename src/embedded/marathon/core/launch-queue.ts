@@ -1,0 +1,96 @@
+import type { OfferDeclineReason, PathId, Timestamp, UnusedOffer } from '../../../protocols/marathon/types.ts';
+import type { Offer, Resource } from '../../../protocols/mesos/types.ts';
+import type { Instance } from '../model/instance.ts';
+import { markDemandChanged } from './offer-demand.ts';
+import { currentTimestamp, type MarathonState } from './state.ts';
+
+/** The launch queue: the instances that wait for an offer, by app, with the statistics that GET /v2/queue shows. */
+
+const noInstances: ReadonlySet<string> = new Set();
+
+/** Returns the ids of an app's queued instances, oldest first. */
+export function queuedInstanceIdsOf(marathon: MarathonState, appId: PathId): ReadonlySet<string> {
+  return marathon.queue.get(appId)?.ids ?? noInstances;
+}
+
+export function addToLaunchQueue(marathon: MarathonState, { id, appId }: Instance): void {
+  let waiting = marathon.queue.get(appId);
+  if (!waiting) {
+    const record = {
+      since: currentTimestamp(marathon),
+      processed: 0,
+      unused: 0,
+      declineCounts: {},
+      lastOffers: new Map(),
+    };
+    marathon.queue.set(appId, (waiting = { ids: new Set(), record }));
+  }
+  if (waiting.ids.has(id)) return;
+  waiting.ids.add(id);
+  markDemandChanged(marathon, true);
+}
+
+export function removeFromLaunchQueue(marathon: MarathonState, { id, appId }: Instance): void {
+  const waiting = marathon.queue.get(appId);
+  if (!waiting?.ids.delete(id)) return;
+  if (waiting.ids.size === 0) marathon.queue.delete(appId);
+  markDemandChanged(marathon, false);
+}
+
+export function recordOfferUsed(marathon: MarathonState, appId: PathId): void {
+  const waiting = marathon.queue.get(appId);
+  if (!waiting) return;
+  waiting.record.processed++;
+  waiting.record.lastUsedAt = currentTimestamp(marathon);
+  // Move the app to the end of the queue, so that the apps take turns.
+  marathon.queue.delete(appId);
+  marathon.queue.set(appId, waiting);
+}
+
+export function recordOfferMismatch(
+  marathon: MarathonState,
+  appId: PathId,
+  offer: Offer,
+  reasons: readonly OfferDeclineReason[],
+): void {
+  const record = marathon.queue.get(appId)?.record;
+  if (!record) return;
+  const now = currentTimestamp(marathon);
+  record.processed++;
+  record.unused++;
+  record.lastUnusedAt = now;
+  const first = reasons[0] ?? 'DeclinedScarceResources';
+  record.declineCounts[first] = (record.declineCounts[first] ?? 0) + 1;
+  // An agent is offered to each role in turn. Only the offer to the app's own role tells what the agent lacks.
+  const isForOthers = first === 'UnfulfilledRole' && offer.allocation_info?.role !== marathon.specs.get(appId)?.role;
+  if (isForOthers && record.lastOffers.has(offer.agent_id.value)) return;
+  record.lastOffers.set(offer.agent_id.value, toUnusedOffer(offer, reasons, now));
+}
+
+function toUnusedOffer(offer: Offer, reasons: readonly OfferDeclineReason[], at: Timestamp): UnusedOffer {
+  return {
+    offer: {
+      id: offer.id.value,
+      agentId: offer.agent_id.value,
+      hostname: offer.hostname,
+      resources: offer.resources.map((resource) => ({ ...toResourceJson(resource), role: roleOf(resource) })),
+      attributes: (offer.attributes ?? []).map(toResourceJson),
+    },
+    reason: reasons,
+    timestamp: at,
+  };
+}
+
+function toResourceJson(value: Resource | NonNullable<Offer['attributes']>[number]) {
+  return {
+    name: value.name,
+    ...('text' in value && value.text ? { text: value.text.value } : {}),
+    ...(value.scalar ? { scalar: value.scalar.value } : {}),
+    ...(value.ranges ? { ranges: value.ranges.range } : {}),
+    ...(value.set ? { set: value.set.item } : {}),
+  };
+}
+
+function roleOf(resource: Resource): string {
+  return resource.reservations?.at(-1)?.role ?? resource.role ?? '*';
+}

@@ -1,0 +1,61 @@
+import { type FSWatcher, lstatSync, readlinkSync, watch } from 'node:fs';
+import { basename, dirname, isAbsolute, join } from 'node:path';
+import { valueOr } from '../../../support/errors.ts';
+
+/** Linux follows at most this many links in one path. Source: path_resolution(7). */
+const maxLinks = 40;
+
+/**
+ * Reports when what is at one of these absolute paths is written, replaced, removed or created, also behind symbolic
+ * links and in folders that don't exist yet. After a report the paths may lead elsewhere, so watch them again.
+ * @returns a function that stops watching
+ */
+export function watchPaths(paths: readonly string[], onChange: () => void): () => void {
+  const findAll = () => [...new Set(paths.flatMap(listDecidingEntries))];
+  const entries = findAll();
+  const watchers = entries.flatMap((entry) => {
+    const folder = dirname(entry);
+    // The folder's own name is reported when it is moved or removed.
+    const names = [basename(entry), basename(folder)];
+    // A file that is a mount point, as in containers, is written without an event in its folder.
+    const isFile = valueOr(() => lstatSync(entry).isFile(), false);
+    return [
+      ...tryWatch(folder, (name) => names.includes(name) && onChange()),
+      ...(isFile ? tryWatch(entry, onChange) : []),
+    ];
+  });
+  if (findAll().join() !== entries.join()) queueMicrotask(onChange);
+  return () => {
+    for (const watcher of watchers) watcher.close();
+  };
+}
+
+/** The directory entries that decide what a path leads to: each link on the way, and the file or the first missing one. */
+function listDecidingEntries(path: string): string[] {
+  const links: string[] = [];
+  const rest = path.split('/');
+  let at = '/';
+  while (rest.length > 0 && links.length < maxLinks) {
+    const entry = join(at, rest.shift()!);
+    try {
+      if (lstatSync(entry).isSymbolicLink()) {
+        const target = readlinkSync(entry);
+        links.push(entry);
+        rest.unshift(...target.split('/'));
+        if (isAbsolute(target)) at = '/';
+      } else at = entry;
+    } catch {
+      return [...links, entry];
+    }
+  }
+  return [...links, at];
+}
+
+function tryWatch(path: string, onEvent: (name: string) => void): FSWatcher[] {
+  try {
+    return [watch(path, { persistent: false }, (_, name) => onEvent(name ?? '')).on('error', () => {})];
+  } catch {
+    // Changes go unnoticed then, as when the system has no watches left.
+    return [];
+  }
+}

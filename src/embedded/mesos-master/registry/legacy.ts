@@ -1,0 +1,103 @@
+import { mkdir } from 'node:fs/promises';
+import { masterAddress } from '../../../protocols/mesos/leader.ts';
+import type { MasterInfo } from '../../../protocols/mesos/types.ts';
+import { createLimiter } from '../../../support/async/limiter.ts';
+import { writeFileAtomic } from '../../../support/files/file-io.ts';
+import { httpCall } from '../../../support/http/client.ts';
+import { HttpError, type Route } from '../../../support/http/server.ts';
+import type { Logger } from '../../../support/logging/logger.ts';
+import type { Network } from '../../../support/net/network.ts';
+import type { Clock } from '../../../support/time/clock.ts';
+import { parseRegistryState, type RegistryState, readRegistryFile, registryFile, toAgentRecords } from './file.ts';
+import type { AgentRecords } from './records.ts';
+
+/**
+ * Supports the registry of the releases 57d14b0 and b77af15. There, each master had a copy of the registry in a file,
+ * and the leader sent it to this path of the others at each change. Masters still accept such copies, since `up`
+ * replaces the nodes of a running cluster one at a time. The first leader of a later release imports the latest copy.
+ */
+const path = '/internal/registry';
+const requestTimeoutMs = 1000;
+
+/** The largest expected difference of the masters' clocks, in milliseconds. */
+const clockToleranceMs = 24 * 60 * 60_000;
+
+export interface LegacyRegistryOptions {
+  workDir: string;
+  /** How many masters are a majority. */
+  quorum: number;
+  /** Resolves with the other masters as soon as there are at least `count` of them. */
+  waitForOthers: (count: number) => Promise<readonly MasterInfo[]>;
+  network: Network;
+  clock: Clock;
+  log: Logger;
+}
+
+/**
+ * Reads the latest copy among a majority of the masters, because this master may have missed changes. If this master
+ * has no file, the cluster is new and the registry is empty.
+ */
+export async function readLegacyRegistry({
+  workDir,
+  quorum,
+  waitForOthers,
+  ...options
+}: LegacyRegistryOptions): Promise<AgentRecords> {
+  let latest = await readRegistryFile(workDir, options.log);
+  if (!latest) return new Map();
+  const { network, clock } = options;
+  for (const copy of await Promise.all(
+    (await waitForOthers(quorum - 1)).map((master) => fetchRegistryCopy(master, network)),
+  ))
+    if (copy && isLater(copy, latest, clock.now())) latest = copy;
+  return toAgentRecords(latest);
+}
+
+async function fetchRegistryCopy(master: MasterInfo, { httpAgent }: Network): Promise<RegistryState | undefined> {
+  const { ip, port } = masterAddress(master);
+  const reply = await httpCall(`http://${ip}:${port}${path}`, { agent: httpAgent, timeoutMs: requestTimeoutMs }).catch(
+    () => undefined,
+  );
+  return reply?.status === 200 ? parseRegistryState(reply.body.toString('utf8')) : undefined;
+}
+
+function isLater({ revision: a }: RegistryState, { revision: b }: RegistryState, now: number): boolean {
+  // A copy that is dated in the future would stay the latest forever.
+  if (a.elected > now + clockToleranceMs) return false;
+  return a.elected > b.elected || (a.elected === b.elected && a.count > b.count);
+}
+
+/** The routes by which other masters read and replace this master's copy. */
+export function legacyRegistryRoutes(
+  workDir: string,
+  leader: () => unknown,
+  { clock, log }: Pick<LegacyRegistryOptions, 'clock' | 'log'>,
+): Route[] {
+  const oneAtATime = createLimiter(1);
+  return [
+    {
+      method: 'GET',
+      path: new RegExp(`^${path}$`),
+      async handler() {
+        const state = await readRegistryFile(workDir, log);
+        return state ? { status: 200, body: state } : { status: 404 };
+      },
+    },
+    {
+      method: 'PUT',
+      path: new RegExp(`^${path}$`),
+      async handler(request) {
+        const state = parseRegistryState((await request.body()).toString('utf8'));
+        if (!state) throw new HttpError(400, 'Expecting a registry');
+        return oneAtATime(async () => {
+          const own = await readRegistryFile(workDir, log);
+          if (leader() || (own && !isLater(state, own, clock.now())))
+            throw new HttpError(409, 'This master has a later registry');
+          await mkdir(workDir, { recursive: true, mode: 0o700 });
+          await writeFileAtomic(registryFile(workDir), JSON.stringify(state));
+          return { status: 200 };
+        });
+      },
+    },
+  ];
+}

@@ -1,0 +1,68 @@
+import { existsSync } from 'node:fs';
+import { allApps, type Definitions } from '../../apps/definitions/definition.ts';
+import { ownUserName } from '../../support/processes/user.ts';
+import type { Destination } from '../destination.ts';
+
+type Cluster = Pick<NonNullable<Destination['cluster']>, 'plan' | 'runtime'>;
+
+/** The fields of an app or a pod that matter here. They haven't been validated yet. */
+interface UncheckedRunSpec {
+  user?: unknown;
+  container?: { type?: unknown; volumes?: { hostPath?: unknown }[] };
+  containers?: { user?: unknown }[];
+  volumes?: { host?: unknown }[];
+}
+
+/** Returns warnings about fields that this cluster can't honour, though a production cluster would. */
+export async function describeLocalDifferences(
+  cluster: Cluster,
+  definitions: readonly Definitions[],
+): Promise<string[]> {
+  const users = process.getuid?.() === 0 ? [] : describeIgnoredUsers(cluster.plan.runtime, definitions, ownUserName());
+  return [...users, ...(await describeInvisibleFolders(cluster, definitions))];
+}
+
+/**
+ * Returns a warning for each `user` that is ignored, since only clusters that root owns can switch users.
+ * @param own the cluster's owner
+ */
+export function describeIgnoredUsers(
+  runtime: Cluster['plan']['runtime'],
+  definitions: readonly Definitions[],
+  own: string,
+): string[] {
+  const actual = runtime === 'docker' ? 'root' : own;
+  return definitions.flatMap(allApps).flatMap(({ id, definition }) => {
+    const { user, container, containers = [] } = definition as UncheckedRunSpec;
+    // Docker's own containers have the user of their image, here as elsewhere.
+    if (container?.type === 'DOCKER') return [];
+    const others = new Set([user, ...containers.map((each) => each.user)].filter((name) => name !== undefined));
+    return [...others]
+      .filter((name) => name !== own && name !== actual)
+      .map(
+        (name) => `${id} runs as ${actual}, not as '${name}': only clusters that root made run tasks as other users`,
+      );
+  });
+}
+
+/** Returns a warning for each host volume below a definition's folder that the Docker engine can't see. */
+async function describeInvisibleFolders(
+  { plan, runtime }: Cluster,
+  definitions: readonly Definitions[],
+): Promise<string[]> {
+  const users = new Map<string, string>();
+  for (const each of definitions)
+    for (const { id, definition } of allApps(each)) {
+      const { container, volumes = [] } = definition as UncheckedRunSpec;
+      const paths = [...(container?.volumes ?? []).map(({ hostPath }) => hostPath), ...volumes.map(({ host }) => host)];
+      for (const path of paths)
+        if (typeof path === 'string' && each.sources && `${path}/`.startsWith(`${each.sources}/`) && existsSync(path))
+          users.set(path, id);
+    }
+  const sentences = [...users].map(async ([folder, id]) =>
+    (await runtime.seesFolder?.(plan, folder).catch(() => undefined)) === false
+      ? `${id} won't find your files: the Docker engine can't see ${folder}, since it is on another machine or doesn't share that folder`
+      : '',
+  );
+  return (await Promise.all(sentences)).filter(Boolean);
+}

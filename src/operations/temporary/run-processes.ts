@@ -1,0 +1,50 @@
+import type { ClusterOwner } from '../../cluster/state/owner.ts';
+import { awaitEnd, hostVariable, killAll, signalAll } from '../../runtime/process/processes.ts';
+import { valueOr } from '../../support/errors.ts';
+import type { ProcessIdentity } from '../../support/processes/process.ts';
+import { findTreeMembers, listProcesses, type TaggedProcess } from '../../support/processes/process-tree.ts';
+import { reaperVariable } from './reaper.ts';
+import { runVariable } from './test-run.ts';
+
+/** The time between SIGTERM and SIGKILL. */
+const graceMs = 2_000;
+
+type Scope = 'all' | 'group';
+
+/**
+ * Finds the processes of a test run: the command of `devcluster run`, the workers of test runners, and their
+ * descendants. They are recognised by the run's environment variable, since a recorded pid may have been reused. Nodes
+ * and reapers that they have started are left out, so that their clusters are kept or removed properly.
+ * @param ownerId the id of the run's owner
+ * @param known processes to include with their descendants, even if their variables can't be read
+ * @param scope `group` limits the result to the process group of this process
+ */
+export async function findRunProcesses(
+  ownerId: string,
+  known: readonly ProcessIdentity[],
+  scope: Scope = 'all',
+): Promise<TaggedProcess[]> {
+  const all = await listProcesses([hostVariable, reaperVariable, runVariable]);
+  // Nodes and reapers are recognised by their tag, which is a path, whereas the tag of a run is JSON.
+  const others = all.filter(({ pid, tag }) => pid !== process.pid && !tag?.startsWith('/'));
+  const members = findTreeMembers(others, { leaders: known, tagged: (tag) => ownerIn(tag) === ownerId });
+  const own = all.find(({ pid }) => pid === process.pid);
+  return scope === 'all' ? members : members.filter(({ group }) => group === own?.group);
+}
+
+/** Ends what `findRunProcesses` finds, when a run was interrupted or its owner has ended. */
+export async function endRunProcesses(
+  ownerId: string,
+  known: readonly ProcessIdentity[] = [],
+  scope?: Scope,
+): Promise<void> {
+  const commands = await findRunProcesses(ownerId, known, scope);
+  if (commands.length === 0) return;
+  signalAll(commands, 'SIGTERM');
+  await awaitEnd(commands, graceMs);
+  await killAll(() => findRunProcesses(ownerId, commands, scope));
+}
+
+function ownerIn(tag: string): string | undefined {
+  return valueOr(() => (JSON.parse(tag) as { owner?: ClusterOwner }).owner?.id, undefined);
+}

@@ -1,0 +1,23 @@
+import { readServerSettings } from '../server-settings.ts';
+import type { TaskInfo } from './types.ts';
+
+/**
+ * How tasks that run as processes resolve the cluster's names: by nameservers on the standard port or, if Mesos-DNS
+ * uses another one, by a hosts file. `fallbackHosts` has the cluster's addresses for a machine without resolv.conf.
+ */
+export type TaskNameResolution =
+  | { nameservers: readonly string[]; fallbackHosts?: string | undefined }
+  | { hostsFile: string };
+
+export function readTaskNameResolution(env: Readonly<Record<string, string>>): TaskNameResolution | undefined {
+  const { hostsFile, nameservers, fallbackHosts } = readServerSettings(env);
+  return hostsFile ? { hostsFile } : nameservers && { nameservers, fallbackHosts };
+}
+
+/**
+ * Whether a task resolves names like its machine, as requested by the label `devcluster.names: host`. Then it can run
+ * programs that change the user, such as `sudo`.
+ */
+export function usesHostNameResolution({ labels }: Pick<TaskInfo, 'labels'>): boolean {
+  return labels?.labels?.some(({ key, value }) => key === 'devcluster.names' && value === 'host') ?? false;
+}

@@ -1,0 +1,94 @@
+import type Docker from 'dockerode';
+import type { ContainerInfo } from 'dockerode';
+import { labels } from '../../components/docker-names.ts';
+import { compareProgram, type OtherProgram } from '../../migrations/node-programs.ts';
+import { settleAll } from '../../support/async/promises.ts';
+import { retry } from '../../support/async/retry.ts';
+import type { Build } from '../../support/package/build-info.ts';
+import { engineMessage, ignoreStatuses, statusOf } from './engine/errors.ts';
+
+type ContainerKind = 'node' | 'holder' | 'service' | 'port-forwarder' | 'task';
+
+/** The kinds of containers that the runtime creates. Agents create the containers of tasks. */
+const ownKinds: readonly ContainerKind[] = ['node', 'holder', 'service', 'port-forwarder'];
+
+/** A container of a cluster, as the engine's list shows it. */
+export interface ClusterContainer {
+  id: string;
+  name: string;
+  kind: ContainerKind;
+  node: string;
+  /** For a service's container. */
+  component: string;
+  /** `created`, `running`, `paused`, `restarting`, `exited`, `removing` or `dead`. */
+  state: string;
+  /** Is only set if the container has exited. */
+  exitCode: number | undefined;
+  image: string;
+  hash: string | undefined;
+  folder: string | undefined;
+  /** The devcluster that a node runs, if it isn't this one. */
+  other: OtherProgram | undefined;
+  /** The networks that it is connected to. */
+  networks: readonly string[];
+}
+
+/** All containers of a cluster, in any state, whether devcluster or an agent has created them. */
+export async function listClusterContainers(docker: Docker, cluster: string): Promise<ClusterContainer[]> {
+  const found = await docker.listContainers({ all: true, filters: { label: [`${labels.cluster}=${cluster}`] } });
+  return found.map(toClusterContainer);
+}
+
+function toClusterContainer(info: ContainerInfo): ClusterContainer {
+  const kind = info.Labels[labels.kind];
+  const code = /^Exited \((\d+)\)/.exec(info.Status)?.[1];
+  return {
+    id: info.Id,
+    name: info.Names[0]?.slice(1) ?? info.Id,
+    kind: ownKinds.find((own) => own === kind) ?? 'task',
+    node: info.Labels[labels.node] ?? '',
+    component: info.Labels[labels.component] ?? '',
+    state: info.State,
+    exitCode: code === undefined ? undefined : Number(code),
+    image: info.Image,
+    hash: info.Labels[labels.configHash],
+    folder: info.Labels[labels.folder],
+    other: otherProgram(info),
+    networks: Object.entries(info.NetworkSettings?.Networks ?? {})
+      .filter(([, network]) => network.NetworkID !== '')
+      .map(([name]) => name),
+  };
+}
+
+/** Nodes of the first release got their settings in a file, and those of the second release have no build label. */
+function otherProgram({ Command, Labels }: ContainerInfo): OtherProgram | undefined {
+  if (!Command.includes('/node-host.cjs')) return undefined;
+  if (Command.includes('/etc/devcluster/unit.json')) return { age: 'first' };
+  const build = Labels[labels.build];
+  return compareProgram(build === undefined ? undefined : (JSON.parse(build) as Build));
+}
+
+export const isContainerAlive = ({ state }: ClusterContainer): boolean =>
+  state === 'running' || state === 'paused' || state === 'restarting';
+
+/**
+ * Stops and removes a container with its anonymous volumes. An engine (28.5) may refuse that while it is restarting the
+ * container, so this retries.
+ */
+export async function removeContainer(container: Docker.Container): Promise<void> {
+  await retry(() => container.remove({ force: true, v: true }), {
+    delayMs: 50,
+    timeoutMs: 10_000,
+    retryable: (error) => statusOf(error) === 500 && /could not kill/i.test(engineMessage(error)),
+  });
+}
+
+/** Applies `work` to containers in parallel; one that is gone or already in the wanted state counts as done. */
+export async function forEachContainer(
+  docker: Docker,
+  containers: readonly Pick<ClusterContainer, 'id'>[],
+  work: (container: Docker.Container) => Promise<unknown>,
+): Promise<void> {
+  // 304: already in that state; 404: gone; 409: it has ended, or is being removed.
+  await settleAll(containers.map(({ id }) => ignoreStatuses(work(docker.getContainer(id)), 304, 404, 409)));
+}

@@ -1,0 +1,348 @@
+// Pure functions that turn a plan into container specifications. A node with only embedded services is one container,
+// the node host. A node with upstream programs has one container for each, and a "holder": an idle container that owns
+// the node's address, and whose network the others join.
+import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
+import type { ContainerCreateOptions } from 'dockerode';
+import {
+  engineSocket,
+  labels,
+  networkName,
+  nodeContainerName,
+  portForwarderName,
+  serviceContainerName,
+  volumeName,
+} from '../../components/docker-names.ts';
+import { hasService, nodeOf, servicesOf } from '../../plan/services.ts';
+import { publishedTaskHost } from '../../plan/task-address.ts';
+import type { ClusterPlan, ContainerPlan, NodePlan, ServicePlan, UnitPlan } from '../../plan/types.ts';
+import { type PortName, portTable } from '../../protocols/components.ts';
+import type { HostSpec } from '../../protocols/control.ts';
+import type { ForwarderSpec } from '../../protocols/port-forwarder.ts';
+import { thisBuild } from '../../support/package/build-info.ts';
+import type { TarEntry } from './engine/archive.ts';
+import { imagePaths } from './images/embedded-image.ts';
+import { gatewayOf, parseSubnet } from './network/subnets.ts';
+
+/** Describes the container for one part of a plan. */
+export interface ContainerSpec {
+  name: string;
+  /** The options for the engine's API. */
+  options: ContainerCreateOptions;
+  /** Copied into the container before it starts. */
+  files: readonly TarEntry[];
+  /** A hash of everything that determines how it runs, except secrets: if it differs, the container is replaced. */
+  hash: string;
+}
+
+export interface ContainerContext {
+  plan: ClusterPlan;
+  /** Reference of the embedded image. */
+  embeddedImage: string;
+  /** The path of the engine's socket on the engine's machine. It replaces the usual path, which plans contain. */
+  engineSocket: string;
+  /** Folder of the cluster's record. */
+  folder: string;
+  /** The secrets for the agent, to be written to `secretsDir`. */
+  secrets: readonly TarEntry[];
+}
+
+/** Paths inside of our own containers. */
+export const containerPaths = {
+  controlSocket: '/run/devcluster/control.sock',
+  statusFile: '/run/devcluster/status.json',
+  pidFile: '/run/devcluster/pid.json',
+  /** In the port forwarder's volume. */
+  forwarderSocket: '/run/devcluster/ports/forwarder.sock',
+} as const;
+
+/** The variable with the settings of our own programs. */
+export const unitVariable = 'DEVCLUSTER_UNIT';
+
+/**
+ * Passes a program its settings by a variable: copying a file into a container takes the engine longer than creating
+ * it.
+ */
+export function passSettingsByVariable(spec: HostSpec | ForwarderSpec): Pick<ContainerCreateOptions, 'Cmd' | 'Env'> {
+  return { Cmd: ['--variable', unitVariable], Env: ['LANG=C.UTF-8', `${unitVariable}=${JSON.stringify(spec)}`] };
+}
+
+/** Whether the node's services have containers of their own, so that another container must hold its network. */
+export function hasHolder(node: NodePlan): boolean {
+  return node.units.length !== 1 || !isHost(node.units[0]!);
+}
+
+/** Whether the unit is a node host with embedded services. */
+export function isHost(unit: UnitPlan): boolean {
+  return unit.id === unit.node;
+}
+
+export function containerName(plan: ClusterPlan, unit: UnitPlan): string {
+  if (isHost(unit))
+    return hasHolder(nodeOf(plan, unit))
+      ? serviceContainerName(plan.name, unit.node, 'host')
+      : nodeContainerName(plan.name, unit.node);
+  return serviceContainerName(plan.name, unit.node, unit.services[0]?.component ?? 'service');
+}
+
+/** Describes the container of a unit. If the node has a holder, the container joins the holder's network. */
+export function unitContainer(context: ContainerContext, node: NodePlan, unit: UnitPlan): ContainerSpec {
+  const joined = hasHolder(node);
+  const base = isHost(unit) ? hostContainer(context, node, unit) : serviceContainer(context, node, unit.services[0]!);
+  const options: ContainerCreateOptions = joined
+    ? { ...base.options, HostConfig: { ...base.options.HostConfig, ...joinHolderNetwork(context.plan, node) } }
+    : withNetwork(context, node, base.options);
+  return finishContainerSpec(context, containerName(context.plan, unit), options, base.files, {
+    [labels.node]: node.name,
+    [labels.component]: unit.services.map(({ component }) => component).join(','),
+    [labels.kind]: joined ? 'service' : 'node',
+    ...(isHost(unit) ? { [labels.build]: JSON.stringify(thisBuild()) } : {}),
+  });
+}
+
+/** The container that holds a node's network if its services have containers of their own. */
+export function holderContainer(context: ContainerContext, node: NodePlan): ContainerSpec {
+  const options = withNetwork(context, node, {
+    Image: context.embeddedImage,
+    Entrypoint: ['/bin/sh', '-c', 'trap "exit 0" TERM; sleep infinity & wait'],
+    HostConfig: { Init: true, ...commonHostConfig() },
+  });
+  return finishContainerSpec(context, nodeContainerName(context.plan.name, node.name), options, [], {
+    [labels.node]: node.name,
+    [labels.kind]: 'holder',
+  });
+}
+
+/** Adds the name, the labels and the hash. */
+export function finishContainerSpec(
+  { plan, folder, secrets }: ContainerContext,
+  name: string,
+  options: ContainerCreateOptions,
+  files: readonly TarEntry[],
+  own: Record<string, string>,
+): ContainerSpec {
+  const hash = createHash('sha256');
+  hash.update(
+    JSON.stringify([
+      options,
+      files
+        .filter((entry) => !secrets.includes(entry))
+        .map((entry) => ('content' in entry ? [entry.path, entry.content.toString('base64')] : entry)),
+    ]),
+  );
+  const digest = hash.digest('hex').slice(0, 16);
+  const all = { [labels.cluster]: plan.name, [labels.folder]: folder, ...own, [labels.configHash]: digest };
+  return { name, files, hash: digest, options: { ...options, name, Labels: { ...options.Labels, ...all } } };
+}
+
+function hostContainer(
+  { plan, embeddedImage, engineSocket: source, secrets }: ContainerContext,
+  node: NodePlan,
+  unit: UnitPlan,
+) {
+  const hasAgent = unit.services.some(({ component }) => component === 'mesos-agent');
+  const spec: HostSpec = {
+    cluster: plan.name,
+    node: node.name,
+    address: node.allocation.address,
+    ...accessOf(plan),
+    services: unit.services.map(({ component, args, env }) => ({ component, argv: args, env })),
+    controlSocket: containerPaths.controlSocket,
+    pidFile: containerPaths.pidFile,
+    statusFile: containerPaths.statusFile,
+    alone: true,
+    cut: [],
+    keepFresh: [],
+    files: unit.services.flatMap(({ files }) => files),
+    seed: plan.seed,
+  };
+  const { dataDir } = node.allocation;
+  const options: ContainerCreateOptions = {
+    Image: embeddedImage,
+    Entrypoint: [imagePaths.node, '--v8-pool-size=1', imagePaths.host],
+    ...passSettingsByVariable(spec),
+    WorkingDir: '/',
+    HostConfig: {
+      Init: true,
+      ...commonHostConfig(),
+      Mounts: [
+        { Type: 'volume', Source: volumeName(plan.name, node.name), Target: dataDir },
+        // Access to the engine's socket means full control of the engine's machine, so only agents get it.
+        ...(hasAgent ? [{ Type: 'bind' as const, Source: source, Target: engineSocket }] : []),
+        ...(plan.portForwarder ? [forwarderMount(plan)] : []),
+      ],
+    },
+  };
+  return { options, files: secrets };
+}
+
+/** The folder with the socket for nodes and the port forwarder. */
+export function forwarderMount(plan: ClusterPlan) {
+  return {
+    Type: 'volume' as const,
+    Source: portForwarderName(plan.name),
+    Target: posix.dirname(containerPaths.forwarderSocket),
+  };
+}
+
+/** Who may connect to embedded services. Through a port published by the engine, the other end can't be identified. */
+function accessOf({ portForwarder }: ClusterPlan): Pick<HostSpec, 'access' | 'forwarderSocket'> {
+  if (!portForwarder) return { access: { to: 'everybody' } };
+  const { subnet, shared } = portForwarder;
+  const parsed = parseSubnet(subnet);
+  return {
+    access: shared || !parsed ? { to: 'everybody' } : { to: 'network', subnet, gateway: gatewayOf(parsed) },
+    forwarderSocket: containerPaths.forwarderSocket,
+  };
+}
+
+/**
+ * Java 8 allocates a table for all files that it may open, and aborts where Docker's default is a billion, as on Fedora.
+ * The number is low because an engine without CAP_SYS_RESOURCE can't grant more than it has.
+ */
+const maxOpenFiles = 16_384;
+
+/** Describes the container of an upstream program, set up as its image expects. */
+function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node: NodePlan, service: ServicePlan) {
+  const { container: own } = service;
+  const kept = (own?.volumes ?? []).map((target) => ({
+    Type: 'volume' as const,
+    Source: `${volumeName(plan.name, node.name)}-${service.component}${target.replaceAll('/', '-')}`,
+    Target: target,
+    VolumeOptions: {
+      NoCopy: false,
+      Labels: { [labels.cluster]: plan.name, [labels.node]: node.name, [labels.kind]: 'volume' },
+      DriverConfig: localDriver,
+    },
+  }));
+  const options: ContainerCreateOptions = {
+    Image: service.image,
+    platform: own?.platform,
+    Entrypoint: own?.entrypoint && [...own.entrypoint],
+    // The image's stop signal is for its own entry point: mesos-mini has that of systemd.
+    StopSignal: own?.entrypoint && 'SIGTERM',
+    User: own?.user,
+    Cmd: service.args.length > 0 ? [...service.args] : undefined,
+    Env: Object.entries(service.env).map(([name, value]) => `${name}=${value}`),
+    HostConfig: {
+      Init: own?.init ?? false,
+      ...commonHostConfig(own?.restart ?? true),
+      Mounts: [
+        { Type: 'volume', Source: volumeName(plan.name, node.name), Target: node.allocation.dataDir },
+        ...kept,
+        ...programMounts(plan, own),
+        ...(own?.binds ?? []).map(({ source, target, readOnly }) => ({
+          Type: 'bind' as const,
+          Source: source === engineSocket ? socket : source,
+          Target: target,
+          ReadOnly: readOnly,
+        })),
+      ],
+      // In its own cgroup namespace, the program would see other cgroups as paths that begin with `/../`.
+      ...(own?.hostPid ? { PidMode: 'host', CgroupnsMode: 'host' } : {}),
+      CapAdd: own?.capabilities.add.length ? own.capabilities.add : undefined,
+      CapDrop: own?.capabilities.drop.length ? own.capabilities.drop : undefined,
+      SecurityOpt: own?.mountsFileSystems && ['apparmor=unconfined'],
+      Ulimits: [{ Name: 'nofile', Soft: maxOpenFiles, Hard: maxOpenFiles }],
+      Memory: own?.memory,
+    },
+  };
+  return { options, files: filesOf([service]) };
+}
+
+/** The volume with the programs is created and filled beforehand, never by this mount. */
+function programMounts(plan: ClusterPlan, own: ContainerPlan | undefined) {
+  if (!own?.programs) return [];
+  const { volume, target } = own.programs;
+  const VolumeOptions = { NoCopy: true, Labels: programLabels(plan.name), DriverConfig: localDriver };
+  return [{ Type: 'volume' as const, Source: volume, Target: target, ReadOnly: true, VolumeOptions }];
+}
+
+/** Labels of the volume with programs for a cluster's containers. */
+export function programLabels(cluster: string): Record<string, string> {
+  return { [labels.cluster]: cluster, [labels.kind]: 'volume' };
+}
+
+export const localDriver = { Name: 'local', Options: {} };
+
+function filesOf(services: readonly ServicePlan[]): TarEntry[] {
+  return services.flatMap(({ files }) =>
+    files.map(
+      ({ path, content, mode }): TarEntry => ({
+        path,
+        content: Buffer.from(content),
+        ...(mode === undefined ? {} : { mode }),
+      }),
+    ),
+  );
+}
+
+/** Settings of all our containers. `disableRestart` removes the restart policy from stopped ones. */
+export function commonHostConfig(restart = true) {
+  return {
+    RestartPolicy: { Name: restart ? 'always' : 'no' },
+    LogConfig: { Type: 'json-file', Config: { 'max-size': '10m', 'max-file': '3' } },
+  };
+}
+
+function joinHolderNetwork(plan: ClusterPlan, node: NodePlan) {
+  return { NetworkMode: `container:${nodeContainerName(plan.name, node.name)}` };
+}
+
+const nodeSharedMemory = 2 ** 30;
+
+/**
+ * Adds the node's network identity: its name and address, the names of all nodes, its resolvers and published ports.
+ */
+function withNetwork(
+  { plan }: ContainerContext,
+  node: NodePlan,
+  options: ContainerCreateOptions,
+): ContainerCreateOptions {
+  const { address, published, publishedAt, ports, taskPorts } = node.allocation;
+  const network = networkName(plan.name);
+  const bindings: Record<string, { HostIp: string; HostPort: string }[]> = {};
+  const publish = (port: number, protocol: string, host: string, hostPort: number) => {
+    bindings[`${port}/${protocol}`] = [{ HostIp: host, HostPort: String(hostPort) }];
+  };
+  if (!plan.portForwarder) {
+    for (const { name, protocol } of publishedPorts(node)) {
+      const { host, port } = published[name];
+      publish(ports[name], protocol, publishedAt ?? host, port);
+    }
+    for (let port = taskPorts.begin; port <= taskPorts.end; port++)
+      publish(port, 'tcp', publishedAt ?? publishedTaskHost(node.allocation), port);
+  }
+  const others = plan.nodes.filter(({ name }) => name !== node.name).map(({ allocation }) => allocation.address);
+  return {
+    ...options,
+    Hostname: node.name,
+    ExposedPorts: Object.fromEntries(Object.keys(bindings).map((port) => [port, {}])),
+    HostConfig: {
+      ...options.HostConfig,
+      // Containers of tasks may use the node's shared memory, as on a machine; only what is used takes memory.
+      IpcMode: 'shareable',
+      ShmSize: nodeSharedMemory,
+      NetworkMode: network,
+      PortBindings: bindings,
+      // With the engine's DNS, the name of a stopped node would disappear, and programs on the other nodes would fail.
+      ExtraHosts: plan.nodes.map(({ name, allocation }) => `${name}:${allocation.address}`),
+      // A node without Mesos-DNS uses the engine's own resolver.
+      ...(hasService(node, 'mesos-dns') ? { Dns: [address, ...others].slice(0, 3) } : {}),
+    },
+    NetworkingConfig: {
+      EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: address }, Aliases: [node.name] } },
+    },
+  };
+}
+
+/** Ports between services aren't published: they use the nodes' own addresses. */
+export function publishedPorts(node: NodePlan): { name: PortName; protocol: 'tcp' | 'udp' }[] {
+  return servicesOf(node)
+    .flatMap((service) => service.ports)
+    .filter((name) => !portTable[name].internal)
+    .flatMap((name) => [
+      { name, protocol: 'tcp' as const },
+      ...(portTable[name].udp ? [{ name, protocol: 'udp' as const }] : []),
+    ]);
+}

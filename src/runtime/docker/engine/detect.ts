@@ -1,0 +1,111 @@
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { type EngineTraits, readCgroupVersion } from '../../../components/image-sets.ts';
+import { withDeadline } from '../../../support/async/deadline.ts';
+import { withResolvers } from '../../../support/async/promises.ts';
+import { DevclusterError, messageOf } from '../../../support/errors.ts';
+import { noProgress, type Progress } from '../../../support/logging/progress.ts';
+import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
+import { busyEngineMs, type DockerEngine, openEngine } from './engine.ts';
+import { engineError } from './errors.ts';
+
+/** The state of this user's Docker engine. */
+export type DockerDetection =
+  | { available: true; version: string; traits: EngineTraits; images: ReadonlySet<string> }
+  /** @property error thrown if Docker was requested by name */
+  | { available: false; reason: string; error: unknown };
+
+export interface DetectDockerOptions {
+  /** With `auto`, the command can do without Docker. */
+  runtime?: 'auto' | 'docker';
+  progress?: Progress;
+  /** Ends the wait for a slow engine. */
+  signal?: AbortSignal;
+  timeoutMs?: number;
+}
+
+/** An idle engine responds well within this time. */
+const idleResponseMs = 1_000;
+
+/**
+ * Finds out whether Docker is available, and reads its version, traits and images. The only connection is the one to
+ * the engine.
+ * @throws only the signal's reason
+ */
+export async function detectDocker(
+  env: Readonly<Record<string, string | undefined>>,
+  options: DetectDockerOptions = {},
+): Promise<DockerDetection> {
+  const { runtime = 'auto', signal } = options;
+  try {
+    // The requests get no timeout of their own, since the client would report it as a broken connection.
+    const engine = openEngine(env, 0);
+    if (runtime === 'auto') await assertReachable(engine.endpoint);
+    // The client is loaded before the timeout starts, since slow loading on a busy machine isn't Docker's fault.
+    await engine.query(async () => {});
+    signal?.throwIfAborted();
+    const interrupted = withResolvers<never>();
+    const abort = () => interrupted.reject(signal?.reason);
+    signal?.addEventListener('abort', abort);
+    try {
+      return await waitForDetection(engine, interrupted.promise, options);
+    } finally {
+      signal?.removeEventListener('abort', abort);
+      engine.close();
+    }
+  } catch (error) {
+    signal?.throwIfAborted();
+    return { available: false, reason: messageOf(error), error };
+  }
+}
+
+/** A machine that doesn't even accept a connection isn't worth the wait for a busy engine. */
+async function assertReachable(endpoint: EngineEndpoint): Promise<void> {
+  if (endpoint.kind === 'unix') return;
+  const socket = connect({ host: endpoint.host, port: endpoint.port });
+  const timedOut = () => Object.assign(new Error('it accepts no connection'), { code: 'ETIMEDOUT' });
+  try {
+    await withDeadline(once(socket, 'connect'), performance.now() + idleResponseMs, timedOut);
+  } catch (error) {
+    throw engineError(error, endpoint);
+  } finally {
+    socket.destroy();
+  }
+}
+
+async function waitForDetection(
+  engine: DockerEngine,
+  interrupted: Promise<never>,
+  options: DetectDockerOptions,
+): Promise<DockerDetection> {
+  const { runtime = 'auto', progress = noProgress } = options;
+  // A user who asks for Docker by name has no alternative to waiting.
+  const { timeoutMs = runtime === 'auto' ? busyEngineMs : 4 * busyEngineMs } = options;
+  const limit = `${timeoutMs / 1000} s`;
+  const notice = setTimeout(() => progress.note(`Docker is slow to answer; waiting up to ${limit}`), idleResponseMs);
+  try {
+    return await withDeadline(
+      Promise.race([fetchEngineState(engine), interrupted]),
+      performance.now() + timeoutMs,
+      () => {
+        if (runtime === 'auto') progress.warn('Docker is there but does not answer, so this command does without it');
+        const message = `The Docker engine at ${describeEndpoint(engine.endpoint)} does not answer within ${limit}`;
+        const hint = 'Check it (docker version) or restart it, or use --runtime process for a new cluster.';
+        return new DevclusterError('missing', 'NO_DOCKER', message, { hint });
+      },
+    );
+  } finally {
+    clearTimeout(notice);
+  }
+}
+
+async function fetchEngineState(engine: DockerEngine): Promise<DockerDetection> {
+  const engineInfo = await engine.version();
+  const [info, images] = await Promise.all([engine.info(), engine.query((docker) => docker.listImages())]);
+  return {
+    available: true,
+    version: engineInfo.version,
+    traits: { arch: engineInfo.arch, cgroups: readCgroupVersion(info) },
+    images: new Set(images.flatMap(({ RepoTags }) => RepoTags ?? [])),
+  };
+}

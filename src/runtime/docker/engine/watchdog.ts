@@ -1,0 +1,77 @@
+import { withResolvers } from '../../../support/async/promises.ts';
+import { sleep } from '../../../support/async/retry.ts';
+
+export interface EngineWatchdogOptions {
+  /** Resolves with whether the engine responds within the timeout. */
+  ping(timeoutMs: number): Promise<boolean>;
+  /** Aborts all pending requests. */
+  cut(): void;
+  /** Creates the error for those who wait. */
+  error(): Error;
+  /** How long to wait before checking whether the engine is there, and between checks. */
+  everyMs?: number;
+  /** The timeout for one ping. */
+  timeoutMs?: number;
+}
+
+/**
+ * Pings the engine while requests are pending, and ends them if the engine stops responding. The requests can't have
+ * timeouts of their own, since some rightly take long.
+ */
+export interface EngineWatchdog {
+  /**
+   * Runs `work`, and rejects with the result of `error()` if the engine stops responding meanwhile.
+   * @throws the error for an engine that doesn't answer any more
+   */
+  during<T>(work: () => Promise<T>): Promise<T>;
+}
+
+/** How many checks in a row must fail; a single failure may only mean that the machine was suspended or busy. */
+const maxFailedPings = 3;
+const retryPingMs = 1_000;
+
+export function createEngineWatchdog(options: EngineWatchdogOptions): EngineWatchdog {
+  const { ping, cut, error, everyMs = 2_000, timeoutMs = 3_000 } = options;
+  const waiting = new Set<(reason: unknown) => void>();
+  let watch: AbortController | undefined;
+  let lost = false;
+
+  const failPendingRequests = () => {
+    lost = true;
+    for (const reject of waiting) reject(error());
+    cut();
+  };
+  const pingUntilLost = async (signal: AbortSignal) => {
+    let failedPings = 0;
+    await sleep(everyMs, signal);
+    while (failedPings < maxFailedPings) {
+      failedPings = (await ping(timeoutMs)) ? 0 : failedPings + 1;
+      signal.throwIfAborted();
+      await sleep(failedPings === 0 ? everyMs : Math.min(retryPingMs, everyMs), signal);
+    }
+    failPendingRequests();
+  };
+
+  return {
+    async during(work) {
+      // Don't wait for a second timeout.
+      if (lost && !(await ping(timeoutMs))) throw error();
+      lost = false;
+      const engineLost = withResolvers<never>();
+      waiting.add(engineLost.reject);
+      if (!watch) {
+        watch = new AbortController();
+        pingUntilLost(watch.signal).catch(() => {});
+      }
+      try {
+        return await Promise.race([work(), engineLost.promise]);
+      } finally {
+        waiting.delete(engineLost.reject);
+        if (waiting.size === 0) {
+          watch?.abort();
+          watch = undefined;
+        }
+      }
+    },
+  };
+}

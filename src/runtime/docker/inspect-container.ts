@@ -1,0 +1,31 @@
+import type Docker from 'dockerode';
+import { labels } from '../../components/docker-names.ts';
+import { hasLostNetwork, psArguments, type StartedContainer } from '../../protocols/docker-network.ts';
+import { ignoreStatuses } from './engine/errors.ts';
+
+export interface InspectedContainer extends StartedContainer {
+  state: string;
+  hash: string | undefined;
+  /** The engine's restart policy for it. */
+  restart: string | undefined;
+  /** From its label. */
+  cluster: string | undefined;
+}
+
+export async function inspectContainer(docker: Docker, name: string): Promise<InspectedContainer | undefined> {
+  const found = await ignoreStatuses(docker.getContainer(name).inspect(), 404);
+  if (!found) return undefined;
+  const { Id, State, Config, HostConfig } = found;
+  const { [labels.configHash]: hash, [labels.cluster]: cluster } = Config.Labels;
+  const restart = HostConfig.RestartPolicy?.Name;
+  return { id: Id, state: State.Status, hash, cluster, restart, startedAt: State.StartedAt, pid: State.Pid };
+}
+
+/** Whether a container has lost its network for good. @param holder the container whose network it joined */
+export function hasLostHolderNetwork(
+  docker: Docker,
+  own: InspectedContainer,
+  holder: InspectedContainer,
+): Promise<boolean> {
+  return hasLostNetwork(own, holder, (id) => docker.getContainer(id).top({ ps_args: psArguments }));
+}

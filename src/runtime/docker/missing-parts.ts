@@ -1,0 +1,33 @@
+import type Docker from 'dockerode';
+import { labels, networkName, portForwarderName, volumeName } from '../../components/docker-names.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import type { MissingParts } from '../types.ts';
+import { listClusterContainers } from './cluster-containers.ts';
+import { containerName } from './container-specs.ts';
+
+/**
+ * The parts of an existing cluster that the engine doesn't have any more: `docker system prune` removes everything that
+ * isn't running.
+ */
+export async function findMissingParts(docker: Docker, plan: ClusterPlan): Promise<MissingParts> {
+  const filters = { label: [`${labels.cluster}=${plan.name}`] };
+  const [containers, networks, { Volumes }] = await Promise.all([
+    listClusterContainers(docker, plan.name),
+    docker.listNetworks({ filters }),
+    docker.listVolumes({ filters }),
+  ]);
+  const made = new Set(containers.map(({ name }) => name));
+  const kept = new Set(Volumes?.map(({ Name }) => Name));
+  const incompleteNodes = plan.nodes.filter(({ units }) => units.some((unit) => !made.has(containerName(plan, unit))));
+  const forwarder = portForwarderName(plan.name);
+  return {
+    parts: [
+      ...(networks.some(({ Name }) => Name === networkName(plan.name)) ? [] : ['its network']),
+      ...(plan.portForwarder && !(made.has(forwarder) && kept.has(forwarder)) ? ['its port forwarder'] : []),
+      ...(incompleteNodes.length > 0
+        ? [`the containers of ${incompleteNodes.map(({ name }) => name).join(', ')}`]
+        : []),
+    ],
+    dataOf: plan.nodes.map(({ name }) => name).filter((name) => !kept.has(volumeName(plan.name, name))),
+  };
+}

@@ -1,0 +1,23 @@
+import type { Endpoints } from '../plan/types.ts';
+
+/**
+ * If a proxy is set, this returns `no_proxy` and `NO_PROXY` with the cluster's hosts added, so that requests to the
+ * cluster bypass the proxy. Both variables get the whole list: curl and Python prefer the first, and Go the second.
+ * @param addresses the addresses of the nodes
+ */
+export function buildNoProxyVariables(
+  env: Readonly<Record<string, string | undefined>>,
+  { addresses, endpoints, domain }: { addresses: readonly string[]; endpoints: Endpoints; domain: string },
+): Record<string, string> {
+  if (!Object.entries(env).some(([name, value]) => value && /^(https?|all)_proxy$/i.test(name))) return {};
+  const present = [env.no_proxy, env.NO_PROXY].flatMap((list) => list?.split(/[\s,]+/).filter(Boolean) ?? []);
+  // In Docker, this machine may reach the nodes at other addresses than their own.
+  const published = Object.values(endpoints)
+    .flat()
+    .flatMap((url) => (URL.canParse(url) ? new URL(url).hostname : []));
+  // Some clients, such as axios, match the names below a domain only if its entry begins with a dot.
+  const hosts = new Set([...present, ...addresses, ...published, domain, `.${domain}`]);
+  // `*` stands for all hosts, but curl only understands it as the sole entry.
+  const list = hosts.has('*') ? '*' : [...hosts].filter(Boolean).join(',');
+  return { no_proxy: list, NO_PROXY: list };
+}

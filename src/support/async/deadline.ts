@@ -1,0 +1,17 @@
+/** A request that is in flight when a timeout ends gets this much longer, since its response often names the cause. */
+export const graceMs = 2000;
+
+/** Node.js runs timers with a longer delay at once. */
+const maxTimerMs = 2 ** 31 - 1;
+
+/**
+ * Waits for a promise, but rejects with a new error at the deadline. The work behind the promise isn't stopped.
+ * @param deadline a time on the scale of `performance.now()`
+ */
+export function withDeadline<T>(promise: Promise<T>, deadline: number, createError: () => Error): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const delayMs = Math.min(Math.max(0, deadline - performance.now()), maxTimerMs);
+    const timer = setTimeout(() => reject(createError()), delayMs);
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}

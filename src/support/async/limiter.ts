@@ -1,0 +1,42 @@
+import type { Clock } from '../time/clock.ts';
+
+/** How long a job may wait in the queue, and the error if it would wait longer. */
+interface QueueTimeout {
+  clock: Pick<Clock, 'after'>;
+  ms: number;
+  error(): Error;
+}
+
+/** Runs a job when it is its turn. By default it waits without a limit. */
+export type Limiter = <T>(job: () => Promise<T>, queueTimeout?: QueueTimeout) => Promise<T>;
+
+/** Creates a limiter that runs at most `concurrency` jobs at a time, in order. */
+export function createLimiter(concurrency: number): Limiter {
+  const waiting = new Set<() => void>();
+  let running = 0;
+  const waitForTurn = (queueTimeout: QueueTimeout | undefined) =>
+    new Promise<void>((resolve, reject) => {
+      const cancel = queueTimeout?.clock.after(queueTimeout.ms, () => {
+        waiting.delete(start);
+        reject(queueTimeout.error());
+      });
+      const start = () => {
+        cancel?.();
+        resolve();
+      };
+      waiting.add(start);
+    });
+  return async (job, queueTimeout) => {
+    if (running >= concurrency) await waitForTurn(queueTimeout);
+    else running++;
+    try {
+      return await job();
+    } finally {
+      const [next] = waiting;
+      if (next) {
+        waiting.delete(next);
+        next();
+      } else running--;
+    }
+  };
+}

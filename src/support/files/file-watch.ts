@@ -1,0 +1,75 @@
+import { statSync } from 'node:fs';
+import { createAutoResetEvent } from '../async/promises.ts';
+import { valueOr } from '../errors.ts';
+import { refreshPath, unwatchPath, type WatchedTree, watchTree } from './watched-tree.ts';
+
+/** Watches files, and folders with everything in them. */
+export interface FileWatch {
+  /** @param since files that have changed after this time count as saved */
+  add(paths: readonly string[], since?: Date): void;
+  /** The files that were saved, added or removed since the last call; resolves when there are any. */
+  next(): Promise<string[]>;
+  close(): void;
+}
+
+/** Editors and programs write several files together, or one in several steps. */
+const debounceMs = 50;
+/** A file that is written all the time, such as a log, must not hold back the others. */
+const maxDebounceMs = 1000;
+
+/**
+ * Follows symbolic links. In folders, it ignores `node_modules`, names that begin with a dot, and editors' temporary
+ * files.
+ * @param ignored another folder to ignore
+ * @param warn called once for each reason why changes will be missed
+ */
+export function watchFiles(paths: readonly string[], ignored: string, warn: (text: string) => void): FileWatch {
+  const trees = new Map<string, { tree: WatchedTree; touched: Set<string> }>();
+  const saved = new Set<string>();
+  const warned = new Set<string>();
+  const hasChanges = createAutoResetEvent();
+  let debounce: { timer: NodeJS.Timeout; until: number } | undefined;
+  const report = (files: readonly string[]) => {
+    for (const file of files) saved.add(file);
+    if (saved.size > 0) hasChanges.set();
+  };
+  const flushEvents = () => {
+    debounce = undefined;
+    for (const { tree, touched } of trees.values()) {
+      for (const path of touched) report(refreshPath(tree, path));
+      touched.clear();
+    }
+  };
+  const warnOnce = (text: string) => {
+    if (!warned.has(text)) warn(text);
+    warned.add(text);
+  };
+  const add: FileWatch['add'] = (roots, since) => {
+    for (const root of roots) {
+      if (trees.has(root)) continue;
+      const touched = new Set<string>();
+      const onEvent = (path: string) => {
+        touched.add(path);
+        debounce ??= { timer: setTimeout(flushEvents, debounceMs), until: performance.now() + maxDebounceMs };
+        if (performance.now() < debounce.until) debounce.timer.refresh();
+      };
+      const { tree, files } = watchTree({ root, ignored, onEvent, warn: warnOnce });
+      trees.set(root, { tree, touched });
+      if (since) report(files.filter((file) => valueOr(() => statSync(file).ctimeMs > since.getTime(), false)));
+    }
+  };
+  add(paths);
+  return {
+    add,
+    async next() {
+      await hasChanges.wait();
+      const files = [...saved];
+      saved.clear();
+      return files;
+    },
+    close() {
+      clearTimeout(debounce?.timer);
+      for (const { tree } of trees.values()) unwatchPath(tree, tree.root);
+    },
+  };
+}

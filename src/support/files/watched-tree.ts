@@ -1,0 +1,167 @@
+// Keeps the file system watchers for one root path up to date as folders and symbolic links come and go. `watchFiles`
+// debounces the events and is the interface for other code.
+import { type Dirent, type FSWatcher, lstatSync, readdirSync, type Stats, statSync, watch } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { messageOf, systemCode, valueOr } from '../errors.ts';
+import { isWithin, resolveLinks } from './links.ts';
+
+/**
+ * A watched file, or a folder with everything in it. Each folder uses one watcher of the system, however many files it
+ * has. All paths begin with `root`, even those behind symbolic links.
+ */
+export interface WatchedTree extends TreeOptions {
+  folders: Map<string, { realPath: string; names: Set<string> }>;
+  /** Real paths of the folders, so that each is watched once. */
+  seen: Set<string>;
+  /** The open watchers, by the path for which they were opened. */
+  watchers: Map<string, FSWatcher[]>;
+}
+
+export interface TreeOptions {
+  root: string;
+  /** A folder to leave out. */
+  ignored: string;
+  /** Called when something has happened to a path. `refreshPath` finds the affected files. */
+  onEvent(path: string): void;
+  warn(text: string): void;
+}
+
+/** Autosave, backup and swap files of Emacs, Vim, JetBrains' editors and browsers. */
+const editorFile = /^#.*#$|~$|\.sw[nopx]$|___jb_\w+___$|\.crswap$/;
+
+const isSkipped = (name: string) => name.startsWith('.') || name === 'node_modules' || editorFile.test(name);
+
+/** A link may lead to a whole disk. */
+const maxFilesBehindLink = 100_000;
+
+/** What a scan of folders has found. Links are followed last, so that folders are first seen under their real paths. */
+interface Scan {
+  files: string[];
+  links: string[];
+  /** No more folders are read once the scan has this many files. */
+  maxFiles: number;
+}
+
+/** @returns the tree, and the files in it */
+export function watchTree(options: TreeOptions): { tree: WatchedTree; files: string[] } {
+  const tree: WatchedTree = { ...options, folders: new Map(), seen: new Set(), watchers: new Map() };
+  return { tree, files: refreshPath(tree, tree.root) };
+}
+
+/**
+ * Scans a path again, and updates its watchers.
+ * @returns the files that were or are there; none for a file that has come and gone
+ */
+export function refreshPath(tree: WatchedTree, path: string): string[] {
+  const parent = tree.folders.get(dirname(path));
+  if (!parent && path !== tree.root) return [];
+  const scan: Scan = { files: [], links: [], maxFiles: Number.POSITIVE_INFINITY };
+  const before = !parent || parent.names.delete(basename(path)) ? unwatchPath(tree, path) : [];
+  const stats = valueOr(() => lstatSync(path), undefined);
+  if (!parent) followLink(tree, path, scan);
+  else if (stats) addEntry(tree, path, stats, scan);
+  for (const link of scan.links) followLink(tree, link, scan);
+  // A folder that is still there, or was, is only reported by its files.
+  return [...new Set([...before, ...scan.files])].filter((file) => !tree.folders.has(file));
+}
+
+/** Stops watching a path. @returns the files that were there */
+export function unwatchPath(tree: WatchedTree, path: string): string[] {
+  for (const watcher of tree.watchers.get(path) ?? []) watcher.close();
+  tree.watchers.delete(path);
+  const folder = tree.folders.get(path);
+  if (!folder) return [path];
+  tree.folders.delete(path);
+  tree.seen.delete(folder.realPath);
+  return [...folder.names].flatMap((name) => unwatchPath(tree, join(path, name)));
+}
+
+function addEntry(tree: WatchedTree, path: string, type: Dirent | Stats, scan: Scan): void {
+  const parent = tree.folders.get(dirname(path));
+  if (!parent || path === tree.ignored) return;
+  const name = basename(path);
+  parent.names.add(name);
+  if (type.isSymbolicLink()) scan.links.push(path);
+  else if (type.isDirectory()) addFolder(tree, path, join(parent.realPath, name), scan);
+  else scan.files.push(path);
+}
+
+function addFolder(tree: WatchedTree, path: string, realPath: string, scan: Scan): void {
+  if (scan.files.length >= scan.maxFiles) return;
+  tree.folders.set(path, { realPath, names: new Set() });
+  tree.seen.add(realPath);
+  if (!watchesRecursively()) watchFolder(tree, path, realPath);
+  // A folder that can't be read has nothing that could be run.
+  for (const entry of valueOr(() => readdirSync(realPath, { withFileTypes: true }), []))
+    if (!isSkipped(entry.name)) addEntry(tree, `${path}/${entry.name}`, entry, scan);
+}
+
+/** Watches what the root or a link leads to, and each link on the way, since it may be pointed elsewhere. */
+function followLink(tree: WatchedTree, path: string, scan: Scan): void {
+  const parent = tree.folders.get(dirname(path));
+  const { links, end } = resolveLinks(parent ? join(parent.realPath, basename(path)) : path);
+  const isFolder = valueOr(() => statSync(path).isDirectory(), false);
+  const isNew = isFolder && !tree.seen.has(end);
+  if (!isNew) scan.files.push(path);
+  const reason = parent && findReasonNotToFollow(tree, [...links, end], isNew);
+  if (reason) {
+    tree.warn(`The link ${path} is not followed, so changes behind it are missed: ${reason}`);
+    return;
+  }
+  // Editors replace files, which would end a watch of the file itself.
+  for (const each of new Set([...links, end]))
+    openWatcher(
+      tree,
+      path,
+      { folder: dirname(each), recursive: false },
+      (name) => name === basename(each) && tree.onEvent(path),
+    );
+  if (!isNew) return;
+  const maxFiles = parent ? scan.files.length + maxFilesBehindLink : Number.POSITIVE_INFINITY;
+  if (watchesRecursively()) watchFolder(tree, path, end);
+  // The copy shares the scan's lists, and has a limit of its own.
+  addFolder(tree, path, end, { ...scan, maxFiles });
+  if (scan.files.length >= maxFiles)
+    tree.warn(`The link ${path} is followed for only ${maxFilesBehindLink} files, so some changes are missed`);
+}
+
+/**
+ * Returns the reason not to follow a link, if there is one.
+ * @param way the links on the way, followed by the final target
+ */
+function findReasonNotToFollow(tree: WatchedTree, way: readonly string[], isNewFolder: boolean): string | undefined {
+  const end = way.at(-1) ?? '/';
+  if (way.some((path) => /^\/(proc|sys|dev(?!\/shm))\//.test(`${path}/`))) return 'it leads to a file of the system';
+  if (isWithin(tree.ignored, end)) return "it leads into the clusters' state";
+  const top = tree.folders.get(tree.root)?.realPath ?? tree.root;
+  return isNewFolder && isWithin(end, top) ? 'it leads to a folder above the watched one' : undefined;
+}
+
+/** macOS watches a folder with all that is in it as one. */
+const watchesRecursively = () => process.platform === 'darwin';
+
+function watchFolder(tree: WatchedTree, path: string, realPath: string): void {
+  openWatcher(tree, path, { folder: realPath, recursive: watchesRecursively() }, (name) => {
+    if (!name.split('/').some(isSkipped)) tree.onEvent(join(path, name));
+  });
+}
+
+function openWatcher(
+  tree: WatchedTree,
+  path: string,
+  { folder, recursive }: { folder: string; recursive: boolean },
+  onChange: (name: string) => void,
+): void {
+  const onError = (error: unknown) => {
+    const code = systemCode(error) ?? '';
+    // The folder's name is cut from the message, so that the same failure for further folders gives only one warning.
+    if (['EMFILE', 'ENFILE', 'ENOSPC'].includes(code))
+      tree.warn(`Not everything is watched, so some changes will be missed: ${messageOf(error).split(', watch ')[0]}`);
+  };
+  try {
+    const watcher = watch(folder, { recursive }, (_event, name) => onChange(name ?? '')).on('error', onError);
+    tree.watchers.set(path, [...(tree.watchers.get(path) ?? []), watcher]);
+  } catch (error) {
+    onError(error);
+  }
+}

@@ -1,0 +1,42 @@
+/** An operation in progress, as it is shown. */
+export interface Step {
+  /** Sets what it is waiting for. */
+  update(text: string): void;
+  /** @param text the result, shown after the title */
+  done(text?: string): void;
+  fail(text?: string): void;
+}
+
+/** Progress messages of long operations. They never contain results, so all of them may be dropped. */
+export interface Progress {
+  /** Starts parallel steps, which are shown in this order. */
+  steps(titles: readonly string[]): Step[];
+  /** Shows a sentence, whatever is in progress. */
+  note(text: string): void;
+  /** Like `note`, for a problem that doesn't end the operation. */
+  warn(text: string): void;
+  /** Only shown with --verbose. */
+  detail(text: string): void;
+}
+
+/** Shows work as a step. */
+export async function runAsStep<T>(progress: Progress, title: string, work: () => Promise<T>): Promise<T> {
+  const [step] = progress.steps([title]);
+  try {
+    const result = await work();
+    step?.done();
+    return result;
+  } catch (error) {
+    step?.fail();
+    throw error;
+  }
+}
+
+const noStep: Step = { update() {}, done() {}, fail() {} };
+
+export const noProgress: Progress = {
+  steps: (titles) => titles.map(() => noStep),
+  note() {},
+  warn() {},
+  detail() {},
+};

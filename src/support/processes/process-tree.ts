@@ -1,0 +1,200 @@
+// Finds all processes that belong to a task or a node, even those that have left their parent. Such processes are
+// recognised by a tag: the value of an environment variable that they inherited.
+import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
+import { groupBy } from '../values/group-by.ts';
+import { type ProcessIdentity, type ProcessStat, parseStat } from './process.ts';
+import { lsof, parsePsTable, ps, psTableArguments } from './ps.ts';
+
+/** A process with the value of one variable in its initial environment. */
+export interface TaggedProcess extends ProcessStat {
+  tag?: string;
+}
+
+/**
+ * Known tags, by pid. A tag is remembered until its process has ended; a missing one isn't, since the process may still
+ * get one by executing another program.
+ */
+export type KnownTags = Map<number, { startTime: string; tag: string | undefined }>;
+
+/**
+ * Lists all running processes except zombies. Each is tagged with the value of `variable`, or of the first of several
+ * variables that it has. Processes of other users, and those that wipe their environment, have no tag, but can be found
+ * by their group, session and parents.
+ * @param known a cache that halves the cost of repeated calls; it is updated
+ */
+export async function listProcesses(
+  variable: string | readonly string[],
+  known: KnownTags = new Map(),
+): Promise<TaggedProcess[]> {
+  const variables = typeof variable === 'string' ? [variable] : variable;
+  return process.platform === 'linux' ? listLinux(variables, known) : listByPs(variables, known);
+}
+
+function listLinux(variables: readonly string[], known: KnownTags): TaggedProcess[] {
+  const needles = variables.map((variable) => Buffer.from(`${variable}=`));
+  const processes: TaggedProcess[] = [];
+  const tagged = new Set<number>();
+  for (const entry of readdirSync('/proc')) {
+    if (entry.charCodeAt(0) > 0x39 || entry.charCodeAt(0) < 0x30) continue;
+    const stat = parseStat(readProcFile(`/proc/${entry}/stat`).toString('latin1'));
+    if (!stat || stat.state === 'Z' || stat.state === 'X') continue;
+    const { pid, startTime } = stat;
+    const before = known.get(pid);
+    const tag = before?.startTime === startTime ? before.tag : readTag(entry, needles);
+    processes.push(tag === undefined ? stat : { ...stat, tag });
+    if (tag === undefined) continue;
+    tagged.add(pid);
+    if (before?.startTime !== startTime) known.set(pid, { startTime, tag });
+  }
+  for (const pid of known.keys()) if (!tagged.has(pid)) known.delete(pid);
+  return processes;
+}
+
+let readBuffer = Buffer.allocUnsafe(64 << 10);
+
+/**
+ * Reads a file of /proc, without the system calls that only ordinary files need; empty if it can't be read. The result
+ * is valid until the next call.
+ */
+function readProcFile(path: string): Buffer {
+  let file: number;
+  try {
+    file = openSync(path, 'r');
+  } catch {
+    return readBuffer.subarray(0, 0);
+  }
+  let length = 0;
+  try {
+    for (;;) {
+      length += readSync(file, readBuffer, length, readBuffer.length - length, null);
+      if (length < readBuffer.length) return readBuffer.subarray(0, length);
+      readBuffer = Buffer.concat([readBuffer, Buffer.allocUnsafe(readBuffer.length)]);
+    }
+  } catch {
+    return readBuffer.subarray(0, 0);
+  } finally {
+    closeSync(file);
+  }
+}
+
+function readTag(pid: string, needles: readonly Buffer[]): string | undefined {
+  if (needles.length === 0) return undefined;
+  const environment = readProcFile(`/proc/${pid}/environ`);
+  for (const needle of needles)
+    for (let at = environment.indexOf(needle); at >= 0; at = environment.indexOf(needle, at + 1)) {
+      if (at > 0 && environment[at - 1] !== 0) continue;
+      const end = environment.indexOf(0, at);
+      return environment.toString('utf8', at + needle.length, end < 0 ? environment.length : end);
+    }
+  return undefined;
+}
+
+/**
+ * Lists processes without /proc, by two runs of ps. The second prints the environment after each command, which macOS
+ * only does for the user's own processes.
+ */
+async function listByPs(variables: readonly string[], known: KnownTags): Promise<TaggedProcess[]> {
+  const [plain, wide] = await Promise.all([
+    ps(psTableArguments),
+    // This run uses the caller's locale, since in the C locale ps would escape non-ASCII letters in paths.
+    ps(['-axEwwo', 'pid=,command='], {}),
+  ]);
+  const processes = parsePsRuns(plain, wide, variables);
+  await tagDaemons(processes, known);
+  return processes;
+}
+
+/** Parses the output of both runs of ps. @internal */
+export function parsePsRuns(plain: string, wide: string, variables: readonly string[]): TaggedProcess[] {
+  const tags = new Map<number, string>();
+  const patterns = variables.map((name) => new RegExp(`\\s${name}=(.*?)(?=\\s[A-Za-z_][A-Za-z0-9_]*=|$)`));
+  for (const line of wide.split('\n')) {
+    const tag = patterns.map((pattern) => pattern.exec(line)?.[1]).find((value) => value !== undefined);
+    if (tag !== undefined) tags.set(Number.parseInt(line, 10), tag);
+  }
+  return parsePsTable(plain).map((entry) => {
+    const tag = tags.get(entry.pid);
+    // These entries are never stored, so `startTime` can be in UTC as well.
+    return { ...entry, session: -1, startTime: entry.utc, ...(tag === undefined ? {} : { tag }) };
+  });
+}
+
+/**
+ * macOS hides the environment of its own programs. A daemon has also left the parent and the group by which others are
+ * found, but usually still writes to its task's `stdout` or `stderr`: the folder of these becomes its tag. Each one
+ * is looked up once, when it is first seen.
+ */
+async function tagDaemons(processes: readonly TaggedProcess[], known: KnownTags): Promise<void> {
+  const daemons = processes.filter(({ parent, tag }) => parent === 1 && tag === undefined);
+  const unseen = daemons.filter(({ pid, startTime }) => known.get(pid)?.startTime !== startTime);
+  const folders = readOutputFolders(await lsof(unseen.map(({ pid }) => pid)));
+  for (const { pid, startTime } of unseen) known.set(pid, { startTime, tag: folders.get(pid) });
+  const left = new Set(known.keys());
+  for (const daemon of daemons) {
+    left.delete(daemon.pid);
+    const tag = known.get(daemon.pid)?.tag;
+    if (tag !== undefined) daemon.tag = tag;
+  }
+  for (const pid of left) known.delete(pid);
+}
+
+/** Parses the output of lsof into the folder of each process's `stdout` or `stderr` file. @internal */
+export function readOutputFolders(text: string): Map<number, string> {
+  const folders = new Map<number, string>();
+  let pid = 0;
+  for (const line of text.split('\n')) {
+    if (line.startsWith('p')) pid = Number(line.slice(1));
+    const folder = /^n(\/.*)\/std(?:out|err)$/.exec(line)?.[1];
+    if (folder !== undefined) folders.set(pid, folder);
+  }
+  return folders;
+}
+
+/** The leader of a process group or session. Members may remain after the leader has ended. */
+export interface Leader extends ProcessIdentity {
+  /** Milliseconds since 1970. */
+  endedAt?: number;
+}
+
+/** The processes from which to search. */
+export interface TreeRoots {
+  leaders?: readonly Leader[];
+  /** Selects processes by their tag. */
+  tagged?: (tag: string) => boolean;
+}
+
+/**
+ * Finds the processes in `table` that belong to the roots: the leaders, the members of their groups and sessions, the
+ * tagged processes, and all descendants of these.
+ */
+export function findTreeMembers<P extends TaggedProcess>(table: readonly P[], roots: TreeRoots): P[] {
+  const leaderPids = findLeaderPids(table, roots.leaders ?? []);
+  const belongsToRoots = ({ pid, group, session, tag }: P) =>
+    leaderPids.has(pid) ||
+    leaderPids.has(group) ||
+    leaderPids.has(session) ||
+    (tag !== undefined && roots.tagged?.(tag));
+  const members = new Set(table.filter(belongsToRoots));
+  const children = groupBy(table, ({ parent }) => parent);
+  // Iterating over a Set includes elements that are added on the way, so this ends when there are no new descendants.
+  for (const member of members) for (const child of children.get(member.pid) ?? []) members.add(child);
+  return [...members];
+}
+
+/**
+ * Finds the pids of the leaders, except those that the system has reused. A pid was reused if another process has it
+ * now, or if all members of its group started after the leader's known end.
+ */
+function findLeaderPids(table: readonly TaggedProcess[], leaders: readonly Leader[]): Set<number> {
+  const byPid = new Map(table.map((entry) => [entry.pid, entry]));
+  const pids = new Set<number>();
+  for (const leader of leaders) {
+    const { pid, endedAt } = leader;
+    const current = byPid.get(pid);
+    if (current && (current.utc ?? current.startTime) !== (leader.utc ?? leader.startTime)) continue;
+    const startedBeforeEnd = ({ group, utc }: TaggedProcess) =>
+      group === pid && Date.parse(`${utc} UTC`) <= (endedAt ?? 0);
+    if (endedAt === undefined || table.some(startedBeforeEnd)) pids.add(pid);
+  }
+  return pids;
+}

@@ -1,0 +1,57 @@
+import fc from 'fast-check';
+import { test } from 'vitest';
+import { skipped } from '../support/skipped.ts';
+import { goingThrough, laptopConditions } from './conditions.ts';
+import { playDay } from './day.ts';
+import type { Step } from './known.ts';
+import { repairBy, stopAndStart } from './nodes.ts';
+import { canCreateSandbox } from './sandbox.ts';
+import { slowSteps, steps } from './steps.ts';
+import { trashSteps } from './trash.ts';
+import type { Machine } from './user.ts';
+
+const seconds = Number(process.env.DEVCLUSTER_CHAOS_SECONDS ?? 0);
+const firstSeed = Number(process.env.DEVCLUSTER_CHAOS_SEED ?? 1);
+const inDocker = process.env.DEVCLUSTER_CHAOS_RUNTIME === 'docker';
+
+const needs = 'they need nodes as processes, root on Linux, util-linux and iproute2';
+const noLaptop = skipped(!inDocker && canCreateSandbox(), 'a lost network and a full disk', needs);
+
+/** For finding the shortest list of steps that still fails. */
+const shrinkMs = 1200_000;
+
+async function playAtRandom(machine: Machine, seed: number, choice: fc.Arbitrary<Step>[], maxCommands: number) {
+  // Damage to what the nodes have stored only shows when they start again.
+  const last = seconds > 0 ? [repairBy('restart')] : [];
+  const commands = fc.commands(choice, { maxCommands, size: 'max' });
+  const day = fc.asyncProperty(commands, (all) => playDay(machine, [...all, ...last]));
+  await fc.assert(day, { seed, numRuns: 1, unbiased: true, skipAllAfterTimeLimit: shrinkMs });
+}
+
+const title = 'whatever a user does, and whichever node is lost meanwhile, the cluster has all that it was given';
+
+if (seconds > 0)
+  test(title, { timeout: 0 }, async () => {
+    const machine = inDocker ? 'docker' : noLaptop ? 'process' : 'laptop';
+    const choice = [...steps, ...slowSteps, ...trashSteps, ...(noLaptop ? [] : Array(12).fill(laptopConditions))];
+    const end = performance.now() + seconds * 1000;
+    for (let seed = firstSeed; performance.now() < end; seed++) {
+      process.stdout.write(`seed ${seed}\n`);
+      await playAtRandom(machine, seed, choice, 24);
+    }
+  });
+else {
+  // These short days have steps of all kinds.
+  test.each([8, 24, 86])(`${title}: seed %i`, { timeout: 0 }, (seed) => playAtRandom('process', seed, steps, 8));
+
+  test('a pod with volumes runs after its node was missed, and after the next restart', { timeout: 0 }, () =>
+    playDay('process', [stopAndStart('nothing', 'when it is missed'), repairBy('restart')]),
+  );
+
+  test.skipIf(noLaptop)('a cluster recovers by itself from a lost network and a full disk', { timeout: 0 }, () =>
+    playDay('laptop', [
+      goingThrough('no network, then another one', 'the leaders stay'),
+      goingThrough('no inodes', 'Marathon abdicates'),
+    ]),
+  );
+}

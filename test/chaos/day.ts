@@ -1,0 +1,46 @@
+import fc from 'fast-check';
+import { expect } from 'vitest';
+import { processesNaming } from '../integration/workspace.ts';
+import { deploy, kinds } from './apps.ts';
+import { addEntry } from './catalog.ts';
+import { joinNetwork } from './conditions.ts';
+import { deployGroup } from './groups.ts';
+import { newCluster, type Step } from './known.ts';
+import { deployDataPod, deployPod } from './pods.ts';
+import { seesEverything } from './sights.ts';
+import { createUser, type Machine, type User } from './user.ts';
+
+/** Deploys without starting a process for each command, which would take longer than the steps of a short day. */
+const inProcess = (user: User): User => ({
+  ...user,
+  async does(...args) {
+    const result = await user.workspace.run(...args, '--timeout', '900', '--json').json();
+    return { code: 0, stdout: JSON.stringify(result), stderr: '' };
+  },
+});
+
+/** Creates a cluster with apps of all kinds, takes the steps, and removes it. */
+export async function playDay(machine: Machine, commands: Iterable<Step>): Promise<void> {
+  const user = await createUser(machine);
+  const known = newCluster();
+  try {
+    if (user.laptop) await joinNetwork(known, user.laptop);
+    await user.does('up', '--no-samples');
+    const preparing = machine === 'process' ? inProcess(user) : user;
+    const all = [
+      ...kinds.map((kind) => deploy(known, preparing, kind, 2)),
+      deployGroup(known, preparing, 2),
+      deployPod(known, preparing, 1),
+      deployDataPod(known, preparing),
+      addEntry(known, preparing),
+    ];
+    for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason;
+    await fc.asyncModelRun(() => ({ model: known, real: user }), commands);
+    if (!known.stopped) await seesEverything(known, user);
+  } finally {
+    await user.does('down');
+    const left = processesNaming(`${user.workspace.environment.XDG_STATE_HOME}/devcluster`);
+    await user.workspace.close().finally(() => user.laptop?.close());
+    expect(left, 'processes after down').toEqual([]);
+  }
+}

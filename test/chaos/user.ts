@@ -1,0 +1,110 @@
+import type { Component } from '../../src/protocols/components.ts';
+import { sleep } from '../../src/support/async/retry.ts';
+import { observe, type Status } from '../integration/observe.ts';
+import type { Result } from '../integration/shell.ts';
+import { createWorkspace, type Workspace } from '../integration/workspace.ts';
+import { findTaskWithoutProcess } from './processes.ts';
+import { createSandbox, type Sandbox } from './sandbox.ts';
+
+/** Commands whose usual time limit is too short for a machine with ten times too much to do. */
+const patient: ReadonlySet<string | undefined> = new Set(['deploy', 'scale', 'restart-app', 'remove']);
+
+/** Ends a wait that is in vain. What takes too long for people, runs by hand tell. */
+const limitMs = 150_000;
+
+/** Without `fetch`, whose first use takes five times as long as starting Node.js. */
+const printResponse = `const options = { method: process.argv[1], signal: AbortSignal.timeout(10_000) };
+  http.request(process.argv[2], options, (response) => response.pipe(process.stdout)).end()`;
+
+/** Where the nodes run: a runtime on this machine, or processes in namespaces of their own. */
+export type Machine = 'process' | 'docker' | 'laptop';
+
+/** A user with a cluster of their own, who works with commands and sees only what everybody sees. */
+export interface User {
+  readonly workspace: Workspace;
+  readonly laptop: Sandbox | undefined;
+  /** Prints what has been done, if the run is by hand. */
+  notes(text: string): void;
+  /** Runs a command that has to succeed, and checks that each task that is then reported as running has a process. */
+  does(...args: string[]): Promise<Result>;
+  /** Runs a command that has to end with that code. */
+  fails(code: number, ...args: string[]): Promise<Result>;
+  /** Runs a command that may fail, but not by an error that devcluster doesn't know. */
+  tries(...args: string[]): Promise<Result>;
+  /** @returns the body of the response */
+  request(method: string, url: string): Promise<string>;
+  /** Asks the service whose address `env` prints under that name. */
+  asks<T>(variable: string, path: string): Promise<T>;
+  status(): Promise<Status>;
+  /** The node whose service leads, or one that leads nothing if there is any. */
+  nodeThatLeads(component: Component | 'nothing'): Promise<string>;
+  /** Repeats a look until there is no complaint. */
+  sees(what: string, complaint: () => Promise<string | undefined>): Promise<void>;
+}
+
+export async function createUser(machine: Machine): Promise<User> {
+  const sandbox = machine === 'laptop' ? await createSandbox() : undefined;
+  const env = {
+    DEVCLUSTER_RUNTIME: machine === 'docker' ? 'docker' : 'process',
+    DEVCLUSTER_ENGINE: 'embedded',
+    ...(sandbox && { XDG_STATE_HOME: sandbox.disk.path }),
+  };
+  const workspace = await createWorkspace({ env, prefix: sandbox?.prefix ?? [] });
+  const { status, variables } = observe(workspace);
+  /** What `env` printed. It is asked again after each command, and after each look that had a complaint. */
+  let services: Record<string, string> | undefined;
+  const user: User = {
+    workspace,
+    laptop: sandbox,
+    status,
+    notes(text) {
+      if (process.env.DEVCLUSTER_CHAOS_SECONDS) process.stdout.write(`  ${text}\n`);
+    },
+    async does(...args) {
+      const result = await user.fails(0, ...args);
+      const isOff = args[0] === 'down' || args.join(' ') === 'stop';
+      // A task that has just ended is reported as running for a moment. Containers' processes may be in another machine.
+      if (!isOff && machine !== 'docker')
+        await user.sees(`after ${args.join(' ')}`, () => findTaskWithoutProcess(user));
+      return result;
+    },
+    async fails(code, ...args) {
+      const result = await workspace.spawn(...args, ...(patient.has(args[0]) ? ['--timeout', '900'] : []));
+      services = undefined;
+      if (result.code === code) return result;
+      throw new Error(`devcluster ${args.join(' ')} ended with ${result.code}\n${result.stdout}${result.stderr}`);
+    },
+    async tries(...args) {
+      const result = await workspace.spawn(...args);
+      services = undefined;
+      if (!/^\s+at .*:\d+:\d+\)?$/m.test(result.stderr)) return result;
+      throw new Error(`devcluster ${args.join(' ')} ended with a stack trace\n${result.stderr}`);
+    },
+    async request(method, url) {
+      if (sandbox) return sandbox.run(process.execPath, '-e', printResponse, method, url);
+      return (await fetch(url, { method, signal: AbortSignal.timeout(10_000) })).text();
+    },
+    async asks<T>(variable: string, path: string) {
+      services ??= await variables();
+      return JSON.parse(await user.request('GET', `${services[variable]}${path}`)) as T;
+    },
+    async nodeThatLeads(component) {
+      const { nodes } = await status();
+      const leads = (node: (typeof nodes)[number]) =>
+        node.services.some((service) => service.leader && (component === 'nothing' || service.component === component));
+      const found = component === 'nothing' ? nodes.find((node) => !leads(node)) : nodes.find(leads);
+      return (found ?? nodes[0]!).name;
+    },
+    async sees(what, complaint) {
+      const end = performance.now() + limitMs;
+      for (;;) {
+        const found = await complaint().catch((error: unknown) => String(error));
+        if (found === undefined) return;
+        if (performance.now() > end) throw new Error(`${what}: ${found}`);
+        services = undefined;
+        await sleep(250);
+      }
+    },
+  };
+  return user;
+}

@@ -1,0 +1,109 @@
+import { existsSync } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
+import { createServer, type Server } from 'node:net';
+import { afterEach, describe, expect, it } from 'vitest';
+import { systemCode } from '../../src/support/errors.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
+
+/** Somebody without rights: where the tests are root's, a user whom the password file doesn't know. */
+const plain = process.getuid?.() === 0 ? { uid: 54_321 } : {};
+
+interface Status {
+  state: string;
+  endpoints: Record<string, string>;
+  nodes: { address: string; services: { component: string; url?: string; ready: boolean; pid?: number }[] }[];
+}
+interface App {
+  id: string;
+  instances: number;
+  tasksHealthy: number;
+  tasks: { host: string; ports: number[] }[];
+}
+
+const workspaces: Workspace[] = [];
+const servers: Server[] = [];
+afterEach(async () => {
+  await Promise.all(workspaces.splice(0).map((workspace) => workspace.close()));
+  for (const server of servers.splice(0)) server.close();
+});
+
+async function createTrackedWorkspace(options: { uid?: number } = {}, addresses?: string): Promise<Workspace> {
+  const workspace = await createWorkspace({
+    ...options,
+    ...(addresses === undefined ? {} : { env: { DEVCLUSTER_ADDRESSES: addresses } }),
+  });
+  workspaces.push(workspace);
+  return workspace;
+}
+
+/** Runs `up` with the samples until they are healthy; @returns the status, and the output of `up`. */
+async function up(workspace: Workspace): Promise<{ status: Status; apps: App[]; said: string }> {
+  const result = await workspace.spawn('up');
+  expect(result.code, result.stderr).toBe(0);
+  const status = await workspace.run('status', '--json').json<Status>();
+  expect(status.state).toBe('running');
+  const apps = await workspace.run('apps', '--json').json<App[]>();
+  for (const id of ['/samples/hello', '/samples/shop/web'])
+    expect(apps.find((app) => app.id === id)?.tasksHealthy, id).toBeGreaterThan(0);
+  for (const { id, tasks } of apps)
+    for (const { host, ports } of tasks)
+      if (id === '/samples/hello') expect((await fetch(`http://${host}:${ports[0]}/`)).status).toBe(200);
+  return { status, apps, said: result.stderr + result.stdout };
+}
+
+async function expectNothingLeft(workspace: Workspace): Promise<void> {
+  expect((await workspace.spawn('down')).code).toBe(0);
+  expect(workspace.leftovers()).toEqual([]);
+  if (existsSync(workspace.stateHome)) expect(await readdir(workspace.stateHome)).toEqual([]);
+}
+
+describe('an unprivileged user', () => {
+  it('has a whole cluster with the samples, and leaves nothing behind', async () => {
+    const workspace = await createTrackedWorkspace(plain);
+    const { status, said } = await up(workspace);
+    const [pid] = status.nodes.flatMap(({ services }) => services.flatMap((service) => service.pid ?? []));
+    if (plain.uid !== undefined && pid !== undefined) expect((await stat(`/proc/${pid}`)).uid).toBe(plain.uid);
+    const [address, port] = status.endpoints.dns!.split(':');
+    // In a block no port is the standard one, which needs no explanation.
+    if (address !== '127.0.0.1' && port !== '53') expect(said).toContain('Port 53 (dns)');
+    await expectNothingLeft(workspace);
+  });
+});
+
+describe('nodes that share 127.0.0.1', () => {
+  it('carry a cluster with the samples, beside one whose Marathons move away from what is on 0.0.0.0:8080', async () => {
+    const shared = await createTrackedWorkspace(plain, 'port-blocks');
+    const first = await up(shared);
+    const isAlone = await takeMarathonsPort();
+    const own = await createTrackedWorkspace({}, 'per-node');
+    const second = await up(own);
+    expect(new Set(first.status.nodes.map(({ address }) => address))).toEqual(new Set(['127.0.0.1']));
+    expect(second.status.nodes.map(({ address }) => address)).not.toContain('127.0.0.1');
+    const ports = ({ apps }: { apps: App[] }) => apps.flatMap(({ tasks }) => tasks.flatMap((task) => task.ports));
+    expect(ports(first).filter((port) => ports(second).includes(port))).toEqual([]);
+
+    const marathons = second.status.nodes.flatMap(({ services }) =>
+      services.flatMap(({ component, url }) => (component === 'marathon' ? [new URL(url!).port] : [])),
+    );
+    expect(new Set(marathons).size).toBe(1);
+    if (isAlone) {
+      expect(marathons[0]).not.toBe('8080');
+      expect(second.said).toContain('Port 8080 (marathon) is in use by');
+      expect(second.said).toContain(`(process ${process.pid})`);
+    }
+
+    await expectNothingLeft(shared);
+    expect((await own.run('status', '--json').json<Status>()).state).toBe('running');
+    await expectNothingLeft(own);
+  });
+});
+
+/** @returns false when something else has it already: a cluster, as a rule, which keeps others from nothing */
+async function takeMarathonsPort(): Promise<boolean> {
+  const server = createServer();
+  servers.push(server);
+  return new Promise((resolve, reject) => {
+    server.once('error', (error) => (systemCode(error) === 'EADDRINUSE' ? resolve(false) : reject(error)));
+    server.listen(8080, '0.0.0.0', () => resolve(true));
+  });
+}

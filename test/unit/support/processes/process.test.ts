@@ -1,0 +1,51 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import {
+  identifyProcess,
+  isAlive,
+  parseStat,
+  signalPid,
+  signalProcess,
+} from '../../../../src/support/processes/process.ts';
+
+describe('process identities', () => {
+  it('recognises a running process, and notices its end', async () => {
+    const child = spawn('sleep', ['100']);
+    const identity = identifyProcess(child.pid!);
+    expect(identity?.pid).toBe(child.pid);
+    expect(isAlive(identity!)).toBe(true);
+    signalProcess(identity!, 'SIGKILL');
+    await once(child, 'exit');
+    expect(isAlive(identity!)).toBe(false);
+    expect(signalProcess(identity!, 'SIGKILL')).toBe(false);
+  });
+
+  it('is not fooled by a reused pid', () => {
+    const own = identifyProcess(process.pid)!;
+    expect(isAlive({ ...own, startTime: '1' })).toBe(false);
+    expect(signalProcess({ ...own, startTime: '1' }, 'SIGKILL')).toBe(false);
+  });
+
+  it('treats a group of zombies as ended, for which macOS reports EPERM', () => {
+    const kill = vi.spyOn(process, 'kill').mockImplementation(() => {
+      throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' });
+    });
+    onTestFinished(() => kill.mockRestore());
+    expect(signalPid(-4_194_305, 'SIGKILL')).toBe(false);
+    expect(() => signalPid(4_194_305, 'SIGKILL')).toThrow('EPERM');
+  });
+
+  it('reads stat lines whatever the command is called', () => {
+    const rest = `S 1 42 42 ${Array.from({ length: 15 }, (_, i) => i).join(' ')} 777 0`;
+    expect(parseStat(`42 (a) b (c) ${rest}`)).toEqual({
+      pid: 42,
+      startTime: '777',
+      state: 'S',
+      parent: 1,
+      group: 42,
+      session: 42,
+    });
+    expect(parseStat('garbage')).toBeUndefined();
+  });
+});
