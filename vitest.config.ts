@@ -35,6 +35,8 @@ export default defineConfig({
     hookTimeout: 60_000,
     sequence: { sequencer: InOrder },
     expect: { poll: { timeout: 30_000 } },
+    // Only code that runs in the tests' own processes is counted, not that of spawned commands and nodes.
+    coverage: { include: ['src/**/*.ts'], reporter: ['text-summary', 'html'] },
     tags: [{ name: 'slow', description: "Takes many seconds, or needs another project's server" }],
     projects: [
       {

@@ -26,3 +26,9 @@ it("down warns when DEVCLUSTER_NAME overrides the file's name, but not when -c d
   expect((await workspace.run('down')).stderr).toContain(`DEVCLUSTER_NAME selects '${workspace.cluster}', not 'shop'`);
   expect((await workspace.run('down', '-c', workspace.cluster)).stderr).toBe('');
 });
+
+it('list shows a running cluster, and no longer after `down`', async ({ workspace, cluster }) => {
+  expect((await workspace.run('list')).stdout).toContain(cluster.name);
+  await workspace.run('down', '--json').json();
+  expect((await workspace.run('list')).stdout).not.toContain(cluster.name);
+});
