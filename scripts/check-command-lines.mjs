@@ -23,7 +23,7 @@ const exemptFiles = /^(embedded\/|console\/|cli\/((app-|setup-)?commands\.ts|ini
  */
 export function findUnmarkedCommandLines(source, commandNames) {
   // A literal part that ends with the program's name is followed by an interpolated command.
-  const pattern = new RegExp(`(?<![\\w./-]|npx )devcluster (\\[|--help|$|(${commandNames.join('|')})(?![\\w-]))`);
+  const pattern = new RegExp(`(?<![\\w./-]|npx )devcluster (\\[|--help|-c |$|(${commandNames.join('|')})(?![\\w-]))`);
   const hasCommandLine = (node) => {
     if (node.type === 'Literal') return typeof node.value === 'string' && pattern.test(node.value);
     return node.type === 'TemplateLiteral' && node.quasis.some(({ value }) => pattern.test(value.cooked));

@@ -38,7 +38,10 @@ export function createCommandLineAdapter(
   cluster?: string,
   target?: { name: string; commands: readonly string[] },
 ): TemplateTag {
-  const pattern = new RegExp(`(?<![\\w./-]|npx )devcluster (\\[|--help|(?:${commands.join('|')})(?![\\w-]))`, 'g');
+  const pattern = new RegExp(
+    `(?<![\\w./-]|npx )devcluster (\\[|--help|-c(?= )|(?:${commands.join('|')})(?![\\w-]))`,
+    'g',
+  );
   // After `--`, options belong to another program.
   const namesCluster = /^(?:(?! -- )[^`\n])* -c /;
   const namesDestination = /^(?:(?! -- )[^`\n])* (-c|--target) /;

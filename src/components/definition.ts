@@ -67,8 +67,8 @@ export interface ComponentDefinition<At extends Probe = Probe> {
   registration?: Registration;
   /** Fetches the counts that `status` shows. `leader` is undefined if there is none. */
   figures?(leader: { url: string; register?: MasterRegistry } | undefined, limits: ProbeLimits): Promise<StatusCounts>;
-  /** Known failures of its upstream program; the first match counts. */
-  signs?: readonly KnownFailure[];
+  /** Lists known failures of its upstream program; the first match counts. Hints are adapted when this is called. */
+  listSigns?(): KnownFailure[];
   /**
    * Variables for the user's programs, besides the addresses of the component's ports. `zookeeper` is `host:port,…`.
    */

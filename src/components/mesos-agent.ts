@@ -221,8 +221,8 @@ async function probe({ url }: { url: string }, limits: ProbeLimits): Promise<Hea
   return notReady('it is not registered with a master');
 }
 
-/** Known failures of an upstream agent. */
-const signs: readonly KnownFailure[] = [
+/** Lists the known failures of an upstream agent. */
+const listSigns = (): KnownFailure[] => [
   {
     code: 'NO_DOCKER_CLI',
     text: /there is no docker command in this image|Failed to get docker version/,
@@ -252,7 +252,7 @@ const signs: readonly KnownFailure[] = [
 export const mesosAgent: ComponentDefinition<{ url: string }> = {
   plan,
   probe,
-  signs,
+  listSigns,
   registration: {
     each: true,
     isIn: ({ agents }, { address, ports }) => agents.has(`${address}:${ports['mesos-agent']}`),

@@ -82,7 +82,7 @@ async function probe({ host, port, name }: Question, limits: ProbeLimits): Promi
   return reply.answers.length > 0 ? { ready: true, leader: false } : notReady(`it knows no ${name} yet`);
 }
 
-const signs: readonly KnownFailure[] = [
+const listSigns = (): KnownFailure[] => [
   {
     code: 'MESOS_DNS_TOO_OLD',
     text: /Failed to fetch state\.json.*invalid character 'N' after top-level value/,
@@ -90,4 +90,4 @@ const signs: readonly KnownFailure[] = [
   },
 ];
 
-export const mesosDns: ComponentDefinition<Question> = { plan, probe, signs };
+export const mesosDns: ComponentDefinition<Question> = { plan, probe, listSigns };

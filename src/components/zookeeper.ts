@@ -133,7 +133,7 @@ async function probe({ host, port }: Address, limits: ProbeLimits): Promise<Heal
 export const zookeeper: ComponentDefinition<Address> = {
   plan,
   probe,
-  signs: [
+  listSigns: () => [
     {
       code: 'CONFIG_REJECTED',
       text: /Invalid config, exiting abnormally|Error processing .*\.cfg/,

@@ -45,7 +45,7 @@ const listGeneralSigns = (): KnownFailure[] => [
 
 /** Searches a failure's reason and the service's last log lines for a known cause. */
 export function findKnownCause(component: Component, lines: readonly string[]): Omit<KnownFailure, 'text'> | undefined {
-  const signs = [...(componentDefinitions[component].signs ?? []), ...listGeneralSigns()];
+  const signs = [...(componentDefinitions[component].listSigns?.() ?? []), ...listGeneralSigns()];
   const sign = signs.find(({ text }) => text.test(lines.join('\n')));
   return sign && { code: sign.code, hint: sign.hint };
 }

@@ -19,14 +19,15 @@ const missingFile = new RegExp(
 const missingProgram = /: not found|no such program/i;
 const permissionDenied = /EACCES|permission denied/i;
 
-const advice = {
+const listAdvice = () => ({
   variable:
     'A secret can be a file instead of a variable: `"container": { "type": "MESOS", "volumes": [{ "containerPath": "secrets/x", "secret": "{{secret.NAME}}" }] }`.',
   user: "The app's user can't pass the folders above its sandbox, which are only root's, so absolute paths fail there. Copy what it needs: `d=$(mktemp -d) && cp -R . $d && cd $d && …`.",
   process: 'Tasks start in an empty folder; `cd {{folder}} && …` runs a command beside its definition.',
-  docker:
+  docker: adaptCommands(
     'Nodes in Docker have none of your files and few programs. Give the app an image and your folder: `"container": { "type": "DOCKER", "docker": { "image": "node:20", "parameters": [{ "key": "init", "value": "true" }] }, "volumes": [{ "hostPath": "{{folder}}", "containerPath": "/app", "mode": "RW" }] }`, with a command that begins with `cd /app && …`. Or build an image with your files, which {{image}} does, or use a cluster of local processes beside this one: `devcluster -c processes up --runtime process`.',
-};
+  ),
+});
 
 function lacksFiles(output: string, runtime: ClusterPlan['runtime']): boolean {
   return missingFile.test(output) || (runtime === 'docker' && missingProgram.test(output));
@@ -70,7 +71,8 @@ export async function withStartAdvice(
   const { troubles: diagnoses } = error.details;
   for (const diagnosis of diagnoses) {
     if (diagnosis.kind !== 'ended') continue;
-    if (/variable.* too long for the system/.test(diagnosis.end)) return withHint(error, [advice.variable, error.hint]);
+    if (/variable.* too long for the system/.test(diagnosis.end))
+      return withHint(error, [listAdvice().variable, error.hint]);
     const output = diagnosis.lines.join('\n');
     const lacksFile = lacksFiles(output, runtime);
     const isDenied = runtime === 'process' && isOwnedByRoot && permissionDenied.test(output);
@@ -79,7 +81,7 @@ export async function withStartAdvice(
     const changesFolder = runtime === 'process' && /^\s*cd ['"]?\//.test(app?.cmd ?? '');
     const topic = isDenied && app?.user ? 'user' : lacksFile && runtime;
     if (!app?.cmd || app.container?.docker || changesFolder || !topic) continue;
-    return withHint(error, [advice[topic], error.hint]);
+    return withHint(error, [listAdvice()[topic], error.hint]);
   }
   return error;
 }

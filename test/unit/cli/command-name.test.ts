@@ -47,6 +47,11 @@ it('command lines name the cluster that -c named, once', () => {
   );
 });
 
+it('command lines that begin with -c get the name of the program, and keep their cluster', () => {
+  const asTyped = createCommandLineAdapter('npx devcluster', ['up'], 'shop');
+  expect(asTyped`Run \`devcluster -c ${'other'} up\`.`).toBe('Run `npx devcluster -c other up`.');
+});
+
 it('command lines name the target that --target named, if they can have one', () => {
   const target = { name: 'shared', commands: ['scale', 'restart-app'] };
   const asTyped = createCommandLineAdapter('devcluster', ['scale', 'restart', 'restart-app'], undefined, target);

@@ -1,6 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { createCommandLineAdapter } from '../../../src/cli/command-name.ts';
 import { findKnownCause, removeLogNoise } from '../../../src/cluster/readiness/known-causes.ts';
 import type { Component } from '../../../src/protocols/components.ts';
+import { joinTemplate, setCommandAdapter } from '../../../src/support/command-lines.ts';
 
 describe("the known causes of an upstream program's failure", () => {
   it.each<[Component, string, string]>([
@@ -37,6 +39,13 @@ describe("the known causes of an upstream program's failure", () => {
     ['mesos-master', 'UNKNOWN_FLAG', "Failed to load unknown flag 'agent_ping_timeouts'"],
   ])('%s: %s', (component, code, line) => {
     expect(findKnownCause(component, ['it ended', 'something else', line])?.code).toBe(code);
+  });
+
+  it("name the user's cluster in their commands", () => {
+    setCommandAdapter(createCommandLineAdapter('npx devcluster', ['down'], 'shop'));
+    onTestFinished(() => setCommandAdapter(joinTemplate));
+    const cause = findKnownCause('mesos-agent', ['Incompatible agent info detected']);
+    expect(cause?.hint).toContain('`npx devcluster -c shop down`');
   });
 
   it('only apply to the program that shows them', () => {

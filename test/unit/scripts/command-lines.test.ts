@@ -6,6 +6,7 @@ const interpolate = (expression: string) => `$\{${expression}}`;
 
 it.each([
   "const hint = 'Run `devcluster down`.';",
+  "const hint = 'Run `devcluster -c other up`.';",
   `const hint = \`Run 'devcluster ${interpolate('command')}'.\`;`,
   `const hint = adaptCommands(\`Run 'devcluster up ${interpolate('name')}'.\`);`,
   `const hint = adaptCommands\`Try ${interpolate("'devcluster down'")}.\`;`,
