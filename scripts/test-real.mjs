@@ -58,7 +58,7 @@ if (existsSync(resultsFile)) {
       results: JSON.parse(readFileSync(resultsFile, 'utf8')),
       images: references,
       about: `devcluster ${version}, Node.js ${process.version}`,
-      doctor: devcluster('doctor').stdout,
+      doctor: devcluster('doctor', '--verbose').stdout,
     }),
   );
   process.stdout.write(`\nWhat came of it, to send back: ${report}\n`);

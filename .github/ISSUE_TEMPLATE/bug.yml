@@ -17,7 +17,7 @@ body:
   - type: textarea
     id: doctor
     attributes:
-      label: Output of `devcluster doctor`
+      label: Output of `devcluster doctor --verbose`
       render: text
     validations:
       required: true

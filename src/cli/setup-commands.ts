@@ -33,6 +33,7 @@ export const setupCommands = [
     group: 'setup',
     summary: 'check this machine for what clusters need',
     options: [{ flags: '--network', summary: 'check the registries too' }],
+    details: 'It shows the checks that concern your cluster, and every problem. --verbose and --json list all checks.',
   },
   {
     name: 'support-bundle',

@@ -1,6 +1,7 @@
 import { toDefinitions } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import type { Json } from '../apps/definitions/template.ts';
+import { planChanges } from '../apps/deployments/plan-changes.ts';
 import type { ClusterConfig } from '../config/types.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { addEntry, checkEntries, entryTimeoutSeconds } from './catalog.ts';
@@ -22,6 +23,7 @@ import type { Destination } from './destination.ts';
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
 export interface Project {
   catalog: readonly string[];
+  labelledFile?: string | undefined;
   definitionsFor(cluster: ClusterValues): Promise<RenderedDefinitions[]>;
 }
 
@@ -32,17 +34,19 @@ export interface ProjectOptions {
   containers: boolean;
   lenient?: boolean;
   configFile?: string | undefined;
+  /** The absolute path of a file whose apps get source labels as from `deploy`, which then has no reason to restart them. */
+  labelledFile?: string | undefined;
 }
 
 /**
- * Reads a configuration's apps and builds their images, which works before the cluster exists. The apps get no source
- * labels, because new labels would make every `up` start a deployment.
+ * Reads a configuration's apps and builds their images, which works before the cluster exists. By default, the apps
+ * get no source labels, because new labels would make every `up` start a deployment.
  * @throws DevclusterError for invalid apps, and for entries that the catalog lacks
  */
 export async function loadProject(
   context: OperationContext,
   config: ClusterConfig,
-  { apps, configFile, ...options }: ProjectOptions,
+  { apps, configFile, labelledFile, ...options }: ProjectOptions,
 ): Promise<Project> {
   const cluster = { ...configuredValues(config), ...placeholderEndpoints };
   const local = { patches: config.patches, apps: config.apps, file: configFile, usage: new Map() };
@@ -58,10 +62,12 @@ export async function loadProject(
     cluster,
     local: apps.length > 0 ? local : undefined,
     image: { build: 'missing' },
+    shouldLabel: (file) => file === labelledFile,
   });
   await checkEntries(context, config.catalog);
   return {
     catalog: config.catalog,
+    labelledFile,
     definitionsFor: async (values) => [...(await fillIn(values)), ...loadObjects(values, () => {})],
   };
 }
@@ -91,11 +97,14 @@ export async function deployProject(
 export async function checkProject(
   context: OperationContext,
   destination: Destination,
-  { catalog, definitionsFor }: Project,
+  { catalog, labelledFile, definitionsFor }: Project,
 ): Promise<CheckedProject> {
   const definitions = await definitionsFor(clusterValuesOf(destination));
   if (definitions.length > 0) await checkDefinitions(context, destination, definitions);
-  return { catalog, definitions };
+  // An app that hasn't changed keeps the source labels that it has, and with them its tasks.
+  const keepLabels = async (file: RenderedDefinitions) =>
+    file.source === labelledFile ? (await planChanges(destination.marathon, file)).definitions : file;
+  return { catalog, definitions: await Promise.all(definitions.map(keepLabels)) };
 }
 
 /** Adds the catalog entries first, and then deploys the apps. */

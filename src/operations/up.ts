@@ -18,10 +18,12 @@ import { trace } from '../support/logging/trace.ts';
 import type { OperationContext } from './context.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
 import { createClusterDestination, type Destination } from './destination.ts';
-import type { Project } from './project.ts';
+import type { Project, ProjectOptions } from './project.ts';
 import { planSampleRepair, renderSampleGroup } from './samples.ts';
 
-export type BringUpOptions = UpOptions & Pick<DeployOptions, 'logsInstanceChanges'>;
+export type BringUpOptions = UpOptions &
+  Pick<DeployOptions, 'logsInstanceChanges'> &
+  Pick<ProjectOptions, 'labelledFile'>;
 
 export type BringUpResult = UpResult & { deployed: Deployed[] };
 
@@ -40,11 +42,11 @@ interface UpRun {
  */
 export async function bringUp(
   context: OperationContext,
-  { logsInstanceChanges = false, ...options }: BringUpOptions,
+  { logsInstanceChanges = false, labelledFile, ...options }: BringUpOptions,
 ): Promise<BringUpResult> {
   const { loaded } = options;
   const clusters = createClusterContext(context);
-  const project = await loadConfiguredProject(context, clusters, loaded);
+  const project = await loadConfiguredProject(context, clusters, loaded, labelledFile);
   const cluster = await up(clusters, options);
   const run: UpRun = { context, cluster, loaded, logsInstanceChanges };
   try {
@@ -64,12 +66,13 @@ async function loadConfiguredProject(
   context: OperationContext,
   clusters: ClusterContext,
   { config, file }: LoadedConfig,
+  labelledFile: string | undefined,
 ): Promise<Project | undefined> {
   if (config.apps.length + config.catalog.length === 0) return undefined;
   const { loadProject } = await import('./project.ts');
   const containers =
     config.apps.length > 0 && chooseRuntimeAndEngine(config, await clusters.detectDocker(config)).runtime !== 'process';
-  return loadProject(context, config, { apps: config.apps, configFile: file, containers });
+  return loadProject(context, config, { apps: config.apps, configFile: file, containers, labelledFile });
 }
 
 async function storeSecretsOrWarn({ context, cluster, loaded }: UpRun): Promise<void> {

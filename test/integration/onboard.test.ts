@@ -1,8 +1,11 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { skipped } from '../support/skipped.ts';
+import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest';
+import { skipped, skippedWithout } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
+import { it } from './fixture.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 const missing = noTerminal();
@@ -69,4 +72,61 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
     await workspace.spawn('onboard', '--yes', '--json').json();
     expect(await listApps(workspace)).toEqual(['/hello']);
   });
+});
+
+async function writeProject(folder: string, file: string): Promise<void> {
+  const config = { version: 1, nodes: 1, samples: false, engine: 'embedded', apps: [file] };
+  const app = { id: '/shop/checkout-service', cmd: 'cd {{folder}} && exec sleep 1000', cpus: 0.1, mem: 16 };
+  await writeFile(join(folder, 'devcluster.yml'), JSON.stringify(config));
+  await writeFile(join(folder, file), JSON.stringify(app));
+}
+
+it('adds no example to the configured apps, and suggests commands that fit them', async ({ workspace }) => {
+  await writeProject(workspace.folder, 'checkout.json');
+  const { code, stdout, stderr } = await workspace.spawn('onboard', '--yes');
+  expect(code, stderr).toBe(0);
+  expect.soft(existsSync(join(workspace.folder, 'marathon.json'))).toBe(false);
+  expect.soft(await workspace.run('apps', '--json').json()).toMatchObject([{ id: '/shop/checkout-service' }]);
+  expect.soft(stdout).not.toContain('marathon.json');
+  // The program is called by its path here, which makes the commands longer, as npx does.
+  expect.soft(stderr).toMatch(/devcluster\.js -c \S+-mesos up --engine mesos/);
+  const rows = stdout.split('\n').filter((line) => line.startsWith('  '));
+  expect(rows).toHaveLength(6);
+  expect(new Set(rows.map((row) => row.lastIndexOf('  '))).size, stdout).toBe(1);
+});
+
+it.skipIf(skippedWithout('git', 'onboarding to a git project'))(
+  "restarts a git project's app only when its files have changed",
+  { timeout: 120_000 },
+  async ({ workspace }) => {
+    const project = join(workspace.folder, 'shop');
+    await mkdir(project);
+    await writeProject(project, 'marathon.json');
+    const git = (...args: string[]) =>
+      execFileSync('git', ['-C', project, '-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args]);
+    git('init', '--quiet');
+    git('add', '.');
+    git('commit', '--quiet', '--message', 'Add the app');
+    const shell = workspace.with({ folder: project });
+    const onboardAndListVersions = async () => {
+      await shell.spawn('onboard', '--yes', '--json').json();
+      return shell.run('history', '/shop/checkout-service', '--json').json();
+    };
+    expect(await onboardAndListVersions()).toHaveLength(1);
+    expect(await onboardAndListVersions()).toHaveLength(1);
+    await writeFile(join(project, 'server.js'), '// A change.\n');
+    expect(await onboardAndListVersions()).toHaveLength(2);
+  },
+);
+
+it('doctor mentions the upstream programs only on request, or if they are configured', async ({ workspace }) => {
+  const shell = workspace.with({ env: { DOCKER_HOST: `unix://${join(workspace.folder, 'no-engine.sock')}` } });
+  const { stdout } = await shell.spawn('doctor');
+  expect(stdout).not.toContain('ZooKeeper');
+  expect(stdout).toContain('doctor --verbose` adds the checks');
+  for (const option of ['--verbose', '--json'])
+    expect((await shell.run('doctor', option)).stdout).toContain('ZooKeeper');
+  const upstream = await shell.with({ env: { DEVCLUSTER_ENGINE: 'mesos' } }).run('doctor');
+  expect(upstream.stdout).toContain('ZooKeeper');
+  expect(upstream.stdout).not.toContain('--verbose');
 });

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { projectNames } from '../../apps/definitions/files.ts';
 import { hasDefinitions } from '../../apps/definitions/folders.ts';
 import { extractSecret } from '../../apps/secrets/configured.ts';
@@ -9,10 +9,11 @@ import { storeSecrets } from '../../operations/secrets.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { configSources } from '../configuration.ts';
+import { configSources, readConfiguration } from '../configuration.ts';
 import { readSecretSources } from '../deploying/destination.ts';
 import { openCluster } from '../open-cluster.ts';
 import type { CommandContext, Output } from '../spec.ts';
+import { formatTable } from '../terminal/table.ts';
 import { canPrompt, readSecretInput, runPrompts } from '../terminal/user-input.ts';
 
 /** The result of a step. */
@@ -70,24 +71,28 @@ export async function run(context: Context<'onboard'>): Promise<number> {
   } else reports.push({ step: 'init', state: 'skipped' });
 
   if (context.options.images === true) {
-    heading('Images of the upstream programs');
+    heading('Docker images of the upstream Mesos, Marathon and ZooKeeper');
     const missing = await step('images', await import('./images.ts'), { action: 'pull' });
     if (missing !== 0) return printConclusion(context, reports, missing);
   }
 
   heading('3. Cluster');
-  const down = await step('up', await import('./up.ts'), {});
+  const up = await import('./up.ts');
+  const definition = from ? undefined : findProjectDefinition(context);
+  const down = await step('up', { run: (stepContext) => up.run(stepContext, definition) }, {});
   if (down !== 0) return printConclusion(context, reports, down);
   if (canPrompt(context)) await promptForSecrets(context);
 
-  if (from) return printConclusion(context, [...reports, { step: 'deploy', state: 'skipped' }], 0);
+  // `up` has deployed the configuration's apps, so a project that has some needs no example.
+  const hasOnlyConfiguredApps = !definition && (await readConfiguration(context)).config.apps.length > 0;
+  if (from || hasOnlyConfiguredApps)
+    return printConclusion(context, [...reports, { step: 'deploy', state: 'skipped' }], 0);
 
   heading('4. First app');
-  const hasApp = () => projectNames.some((name) => existsSync(join(context.cwd, name)));
-  if (!hasApp() && (await confirmOrAssumeYes(context, 'Write a small app into marathon.json?')))
+  if (!definition && (await confirmOrAssumeYes(context, 'Write a small example app into marathon.json, and run it?')))
     await writeFile(join(context.cwd, 'marathon.json'), `${JSON.stringify(firstApp, undefined, 2)}\n`, { flag: 'wx' });
   let code = 0;
-  if (hasApp()) code = await step('deploy', await import('./deploy.ts'), { file: [] });
+  if (findProjectDefinition(context)) code = await step('deploy', await import('./deploy.ts'), { file: [] });
   else reports.push({ step: 'deploy', state: 'skipped' });
   return printConclusion(context, reports, code);
 }
@@ -97,22 +102,33 @@ async function printConclusion(
   steps: readonly StepReport[],
   code: number,
 ): Promise<number> {
-  const app = code === exitCodes.ok ? await findExampleApp(context) : undefined;
-  const next =
-    code === exitCodes.ok
-      ? [
-          '',
-          'You are set up. Try next:',
-          adaptCommands('  devcluster open                  the cluster in your browser'),
-          adaptCommands('  devcluster apps                  what runs'),
-          ...(app ? [`  ${adaptCommands`devcluster logs ${app} -f`.padEnd(32)} what an app writes`] : []),
-          adaptCommands('  devcluster deploy                after a change of marathon.json'),
-          adaptCommands('  devcluster secret set NAME       for {{secret.NAME}} in a definition'),
-          adaptCommands('  devcluster down                  remove the cluster and its data'),
-        ]
-      : ['', adaptCommands('Fix what is reported above, then run `devcluster onboard` again; it keeps what is done.')];
-  context.output.result({ steps, ok: code === exitCodes.ok }, next.join('\n'));
+  const ok = code === exitCodes.ok;
+  const text = ok
+    ? `You are set up. Try next:\n${await formatNextCommands(context)}`
+    : adaptCommands('Fix what is reported above, then run `devcluster onboard` again; it keeps what is done.');
+  context.output.result({ steps, ok }, `\n${text}`);
   return code;
+}
+
+async function formatNextCommands(context: Context<'onboard'>): Promise<string> {
+  const app = await findExampleApp(context);
+  const definition = findProjectDefinition(context);
+  const rows = [
+    [adaptCommands('devcluster open'), 'see the cluster in your browser'],
+    [adaptCommands('devcluster apps'), 'list the apps'],
+    ...(app ? [[adaptCommands`devcluster logs ${app} -f`, "follow an app's output"]] : []),
+    definition
+      ? [adaptCommands('devcluster deploy'), `apply your changes to ${basename(definition)}`]
+      : [adaptCommands('devcluster up'), 'apply your changes to devcluster.yml and its apps'],
+    [adaptCommands('devcluster secret set NAME'), 'store a value that apps use as {{secret.NAME}}'],
+    [adaptCommands('devcluster down'), 'remove the cluster and its data'],
+  ];
+  return formatTable(rows, '  ');
+}
+
+/** Returns the path of the folder's marathon.json (.yml, .yaml), which is what `deploy` reads by default. */
+function findProjectDefinition({ cwd }: Context<'onboard'>): string | undefined {
+  return projectNames.map((name) => join(cwd, name)).find((path) => existsSync(path));
 }
 
 /** Returns the id of a deployed app, preferring the user's own apps to the samples. */
@@ -134,7 +150,7 @@ async function offerDefinitions(context: Context<'onboard'>): Promise<string[] |
   for (const folder of definitionFolders) {
     if (!(await hasDefinitions(join(context.cwd, folder)))) continue;
     const where = folder === '.' ? 'This folder' : `The folder ${folder}`;
-    const message = `${where} has Marathon definitions. Fit the cluster to them, and run them on this machine?`;
+    const message = `${where} has Marathon definitions. Configure the cluster for them, and run them on this machine?`;
     return (await runPrompts((prompts, on) => prompts.confirm({ message, default: false }, on))) ? [folder] : undefined;
   }
   return undefined;
@@ -167,7 +183,7 @@ async function promptForSecrets(context: CommandContext, needed: readonly string
   const missing: string[] = [];
   for (const name of new Set([...Object.keys(sources), ...needed])) if (!(await store.has(name))) missing.push(name);
   if (missing.length === 0) return;
-  context.progress.note(`These secrets are needed, and kept for this cluster only: ${missing.join(', ')}`);
+  context.progress.note(`Enter the missing secrets, which are stored for this cluster only: ${missing.join(', ')}`);
   for (const name of missing) {
     const value = extractSecret(await readSecretInput(context, `Value of ${name}:`));
     if (value.length > 0) await store.set(name, value);

@@ -15,11 +15,14 @@ import { toClusterContext } from '../open-cluster.ts';
 import { settingValues } from '../setting-options.ts';
 import { formatUpSummary } from '../status/up-summary.ts';
 
-/** `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it. */
-export async function run(context: Context<'up'>): Promise<number> {
+/**
+ * `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it.
+ * @param labelledFile the definition that `onboard` passes to `deploy` next
+ */
+export async function run(context: Context<'up'>, labelledFile?: string): Promise<number> {
   trace('up begins');
   const loaded = await loadConfiguration(context);
-  const result = await bringUp(context, toBringUpOptions(context, loaded));
+  const result = await bringUp(context, { ...toBringUpOptions(context, loaded), labelledFile });
   await warnOfLostResolver(toClusterContext(context), result.record.name);
   await printResult(context, result);
   trace('done');

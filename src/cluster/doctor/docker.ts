@@ -146,11 +146,9 @@ export function checkDockerHost(info: DockerHostInfo, { cgroups }: EngineTraits)
   if (info.Driver === 'vfs')
     hints.push('The storage driver vfs copies whole images for each container: slow and large.');
   if (info.Driver === 'devicemapper') hints.push('The storage driver devicemapper is no longer part of newer engines.');
-  if (rootless) hints.push('Rootless Docker publishes on 127.0.0.1 only, so each node has a block of ports there.');
+  if (rootless) hints.push('Rootless Docker opens ports only on 127.0.0.1, so each node has a block of ports there.');
   if (cgroups === 'none')
-    hints.push(
-      "Without cgroups it can't limit resources or end all processes of upstream agents, so these are refused.",
-    );
+    hints.push("Without cgroups, Docker can't limit the CPU and memory of apps, and --engine mesos doesn't work.");
   else if (info.MemoryLimit === false) hints.push("It can't limit the memory of tasks.");
   if (desktop) hints.push("Nodes' own addresses can't be reached from this machine; published ports can.");
   if (hints.length === 0) return { state: 'ok', title };
@@ -161,12 +159,12 @@ function checkPortForwarding(sharesNetwork: boolean): DoctorFinding {
   if (sharesNetwork)
     return {
       state: 'ok',
-      title: "A cluster's ports are opened by its port forwarder, a container in this machine's own network",
+      title: 'All ports of a cluster in Docker can be reached from this machine',
     };
   return {
     state: 'note',
-    title: "Docker publishes a cluster's ports, by default 10 per node for tasks (see `ports`)",
-    hint: "Docker's containers can't join this machine's own network, so everybody who is logged in here can use clusters.",
+    title: 'In Docker, each node has 10 ports for apps by default; `ports` in devcluster.yml changes that',
+    hint: 'This Docker opens ports to all users of this machine, so any of them can run commands in your cluster.',
   };
 }
 
@@ -227,7 +225,7 @@ async function checkSystemLimits(): Promise<DoctorFinding | undefined> {
 }
 
 export function judgeLimits(instances: number | undefined, files: number | undefined): DoctorFinding {
-  const title = `Limits: ${files ?? '?'} open files, ${instances ?? '?'} inotify instances per user`;
+  const title = `The system allows ${files ?? '?'} open files and ${instances ?? '?'} file watchers (inotify instances)`;
   const hints = [
     ...(files !== undefined && files < 1024 ? ['Raise the number of open files (ulimit -n 4096).'] : []),
     ...(instances !== undefined && instances < 128

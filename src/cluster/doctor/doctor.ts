@@ -28,7 +28,7 @@ export interface DoctorInput {
   /** Whether registries may be contacted; no other check uses the network. */
   network?: boolean;
   /** The configured images; default: those of an empty configuration. */
-  config?: Pick<ClusterConfig, 'components' | 'images' | 'network'>;
+  config?: Pick<ClusterConfig, 'components' | 'images' | 'network'> | undefined;
 }
 
 const megabyte = 1024 * 1024;
@@ -69,7 +69,7 @@ async function checkStateFolder(root: string): Promise<DoctorFinding> {
   try {
     if (!(await stat(folder)).isDirectory()) throw new Error(`${folder} is not a folder`);
     await access(folder, constants.W_OK | constants.X_OK);
-    return { state: 'ok', title: `${root} can be written` };
+    return { state: 'ok', title: `Clusters can keep their data in ${root}` };
   } catch (error) {
     return {
       state: 'failure',
@@ -126,14 +126,15 @@ function checkAccess(config: DoctorInput['config']): DoctorFinding {
   if (config?.network.share)
     return {
       state: 'note',
-      title: 'Everybody who reaches its ports may use the cluster',
-      hint: 'Because of network.share, or an address in network.publish that others can reach.',
+      title: 'Anyone who can reach the ports of the cluster can run commands in it',
+      hint: 'Your configuration allows that, by network.share or by an address in network.publish.',
     };
-  if (canIdentifyPeers()) return { state: 'ok', title: 'Local clusters answer only your own processes' };
+  if (canIdentifyPeers())
+    return { state: 'ok', title: 'A cluster of local processes rejects requests from other users of this machine' };
   return {
     state: 'note',
-    title: 'Others who are logged in here can use local clusters',
-    hint: "This system doesn't show which user makes a connection.",
+    title: 'Other users of this machine can run commands as you, through a cluster that runs as local processes',
+    hint: "This system doesn't show which user makes a connection. If you share the machine, set network.credentials in devcluster.yml.",
   };
 }
 
@@ -153,8 +154,8 @@ async function checkLoopback(): Promise<DoctorFinding> {
   if (!failure) return { state: 'ok', title: 'Every node gets a loopback address of its own' };
   return {
     state: 'note',
-    title: 'All nodes share 127.0.0.1, each with a block of ports',
-    hint: 'This system has only one loopback address.',
+    title: 'All nodes share the address 127.0.0.1, so each node gets its own range of ports',
+    hint: adaptCommands('This system has only one loopback address. `devcluster status` shows the ports.'),
   };
 }
 
@@ -165,10 +166,11 @@ async function checkDnsPort(plan: ClusterPlan | undefined): Promise<DoctorFindin
     if (missingUdp) return { state: 'note', ...missingUdp };
     if (port === 53) return { state: 'ok', title: `Mesos-DNS of '${plan.name}' has port 53` };
   }
-  const hint = "This only affects tools that can't use another port.";
+  const hint =
+    "Mesos-DNS is the cluster's name server. Its port only matters to tools that can't query any port but 53.";
   if (plan) return { state: 'note', title: `Mesos-DNS of '${plan.name}' has port ${port}, not 53`, hint };
   const failure = await findBindError('127.1.2.3', 53, 'tcp');
-  if (!failure) return { state: 'ok', title: 'Mesos-DNS may listen on port 53' };
+  if (!failure) return { state: 'ok', title: "The cluster's name server, Mesos-DNS, can use the standard port 53" };
   return { state: 'note', title: `As a local process, Mesos-DNS will use a port other than 53 (${failure})`, hint };
 }
 
@@ -178,13 +180,13 @@ async function checkDnsPort(plan: ClusterPlan | undefined): Promise<DoctorFindin
 async function checkNames({ PATH = '' }: DoctorInput['env']): Promise<DoctorFinding> {
   try {
     (await openFileView([{ source: '/dev/null', target: '/etc/hosts' }], PATH)).close();
-    return { state: 'ok', title: "Tasks of local clusters resolve the cluster's DNS names like any others" };
+    return { state: 'ok', title: 'Apps that run as local processes can look up names such as web.marathon.mesos' };
   } catch (error) {
     return {
       state: 'note',
-      title: `Tasks of local clusters can resolve the cluster's DNS names only by asking $MESOS_DNS_SERVER (${messageOf(error)})`,
+      title: `Apps that run as local processes must query $MESOS_DNS_SERVER for names such as web.marathon.mesos (${messageOf(error)})`,
       hint: adaptCommands(
-        "This system doesn't allow private mounts. `devcluster resolver install` sets up the names for the whole machine.",
+        "This system can't give apps their own DNS settings. `devcluster resolver install` makes the names work on the whole machine.",
       ),
     };
   }

@@ -15,11 +15,11 @@ export async function checkNodeImage(
   const { reference, source } = preferredImage(engineInfo);
   const origin = source.kind === 'machine' ? "with this machine's Node.js" : `based on ${source.base}`;
   if (await engine.with((docker) => hasImage(docker, reference)))
-    return { state: 'ok', title: `The nodes' image ${origin} has passed its check (${reference})` };
+    return { state: 'ok', title: `The Docker image for nodes, ${origin}, works (${reference})` };
   const file = failureFile(paths, engineInfo, reference);
   const reason = await readFailure(file);
   if (reason === undefined)
-    return { state: 'note', title: `The nodes' image ${origin} is built and checked by the next \`up\` in Docker` };
+    return { state: 'note', title: `The next \`up\` in Docker builds the image for nodes, ${origin}` };
   const retry = `To check it again, remove ${file}.`;
   if (source.kind !== 'machine')
     return { state: 'warning', title: `An image ${origin} can't run devcluster: ${reason}`, hint: retry };

@@ -36,8 +36,8 @@ export interface LoadOptions {
   containers: boolean;
   /** If this is a function, it returns the image's name for a file, and nothing is built. */
   image: ImageOptions | ((file: string) => string);
-  /** Whether to label apps with the commit. */
-  label?: boolean;
+  /** Whether to label the apps of a file with the commit. By default, none are labelled. */
+  shouldLabel?(file: string): boolean;
   /** Accepts files without an app, and a group that is split over files, as the library and `generate` always have. */
   lenient?: boolean;
   plainSecret?: ((name: string) => Promise<string>) | undefined;
@@ -69,7 +69,7 @@ export interface LoadedDefinitions {
  * @throws DevclusterError usage with the location of the error; missing / NO_CONTAINERS
  */
 export async function loadDefinitions(context: OperationContext, options: LoadOptions): Promise<LoadedDefinitions> {
-  const { image, label, lenient, plainSecret, local } = options;
+  const { image, shouldLabel, lenient, plainSecret, local } = options;
   const written = await readDefinitionFiles(options.paths);
   const files = local ? await patchFiles(context, written, local, options.cluster) : written;
   const raw = files.map(({ path, document }) => toDefinitions(path, document));
@@ -79,7 +79,7 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
   const getGitInfo = memoize((folder) => readGitInfo(folder, (text) => context.progress.warn(text)));
   const git = (folder: string) => getGitInfo(resolve(context.cwd, folder));
   const unreadFolders = new Set<string>();
-  const source = memoize((folder) =>
+  const readSource = memoize((folder) =>
     git(folder).catch((error: unknown) => {
       if (isUnversioned(error, folder)) return undefined;
       unreadFolders.add(folder);
@@ -97,15 +97,16 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
           ? image(file)
           : resolveImage(context, resolve(context.cwd, file), image, { git, built: images }),
     },
-    source: async (folder: string) => (label ? source(folder) : undefined),
     now: new Date(),
     plainSecret,
   };
   const fillIn = async (cluster: ClusterValues) => {
     const filled: RenderedDefinitions[] = [];
     // One after the other, so that images are built only once and their output is readable.
-    for (const file of files)
-      filled.push(await renderDefinitions(file, { ...sources, values: { cluster, env: context.env } }));
+    for (const file of files) {
+      const source = shouldLabel?.(file.path) ? readSource : async () => undefined;
+      filled.push(await renderDefinitions(file, { ...sources, source, values: { cluster, env: context.env } }));
+    }
     return filled;
   };
   const definitions = await fillIn(options.cluster);

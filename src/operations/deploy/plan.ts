@@ -55,7 +55,7 @@ export async function planDeployment(
     local: await destination.readPatches?.(),
     containers: destination.cluster?.plan.runtime !== 'process',
     image,
-    label: true,
+    shouldLabel: () => true,
     plainSecret: plain?.read,
   });
   const findings = await checkDefinitions(context, destination, definitions, { force });
