@@ -1,4 +1,5 @@
 import type { TaskStatus } from '../../../protocols/mesos/types.ts';
+import { computeBackoffDelay } from '../../../support/async/backoff.ts';
 import type { Cancel, Clock } from '../../../support/time/clock.ts';
 import type { AgentTask } from '../records.ts';
 
@@ -20,8 +21,7 @@ export interface StatusUpdateManager {
   pause(): void;
 }
 
-const firstRetryMs = 10_000;
-const maxRetryMs = 600_000;
+const resendPolicy = { firstMs: 10_000, maxMs: 600_000 };
 
 export function createStatusUpdateManager(
   clock: Clock,
@@ -34,29 +34,29 @@ export function createStatusUpdateManager(
     timers.get(task)?.();
     timers.delete(task);
   };
-  const sendFirst = (task: AgentTask, retryMs = firstRetryMs) => {
+  const sendOldestPending = (task: AgentTask, resends = 0) => {
     const [status] = task.pending;
     if (paused || !status) return;
     timers.set(
       task,
-      clock.after(retryMs, () => sendFirst(task, Math.min(2 * retryMs, maxRetryMs))),
+      clock.after(computeBackoffDelay(resendPolicy, resends), () => sendOldestPending(task, resends + 1)),
     );
     send(task, status);
   };
   return {
     added(task) {
-      if (task.pending.length === 1) sendFirst(task);
+      if (task.pending.length === 1) sendOldestPending(task);
     },
     acknowledged(task) {
       forget(task);
-      sendFirst(task);
+      sendOldestPending(task);
     },
     forget,
     resume(tasks) {
       paused = false;
       for (const task of tasks) {
         forget(task);
-        sendFirst(task);
+        sendOldestPending(task);
       }
     },
     pause() {
