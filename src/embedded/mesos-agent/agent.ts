@@ -20,7 +20,7 @@ import type { Trash } from './trash/trash.ts';
 
 /** The state that all parts of a running agent share. Whatever must survive a restart is in the journal's records. */
 export interface Agent {
-  /** `appClock` is the clock of tasks. */
+  /** `context.appClock` is the clock of tasks and their checks, which a test may advance. */
   readonly context: ServiceContext & { appClock: Clock };
   readonly flags: AgentFlags;
   /** The scope closes everything that the parts have opened. */
@@ -57,6 +57,7 @@ export interface Agent {
   recoveryMs: number | undefined;
   /** The host name of the master that the agent is registered with. */
   masterHostname: string | undefined;
+  /** The connection to the leading master; undefined until the recovery is complete. */
   link: MasterLink | undefined;
 }
 
@@ -85,7 +86,9 @@ export interface ExecutorRun {
   stopping: boolean;
   /** The reason to put into the statuses of the executor's tasks if it ends now. */
   reason: TaskStatusReason;
+  /** Cancels the timeout for the executor's subscription, or the pause before its queued tasks are sent. */
   cancelWait: Cancel;
+  /** Cancels the kill at the end of the shutdown's grace period. */
   cancelKill: Cancel;
   stopHeartbeat: Cancel;
 }

@@ -47,6 +47,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
     journal.record({ k: 'resources', resources: mergeCheckpointedResources(checkpointed, resources), destroyed });
   const base: AgentBase = { context: { ...given, appClock }, flags, scope, journal, resources };
   const tools = createTools(base);
+  // `openTaskPorts` is only given if the host machine can't reach the node's ports by itself.
   const openPorts = openTaskPorts && coalesce(() => openTaskPorts(listUsedPorts(journal.records)));
   const agent: Agent = {
     ...base,
@@ -97,10 +98,10 @@ function createTools({ context, flags, scope, resources }: AgentBase): TaskTools
   const { appClock, clock, network, log } = context;
   const path = buildTaskPath(context.env.PATH ?? process.env.PATH);
   const scans = createProcessScans(clock);
-  const folder = join(flags.workDir, 'meta');
+  const metaFolder = join(flags.workDir, 'meta');
   const taskNames = readTaskNameResolution(context.env);
-  const names = taskNames && openNamesView(taskNames, { folder: join(folder, 'names'), path, log });
-  scope.defer(() => names?.close());
+  const namesView = taskNames && openNamesView(taskNames, { folder: join(metaFolder, 'names'), path, log });
+  scope.defer(() => namesView?.close());
   const fetcher = createFetcher({
     cacheDir: flags.fetcherCacheDir,
     cacheBytes: fetcherCacheBytes,
@@ -115,7 +116,12 @@ function createTools({ context, flags, scope, resources }: AgentBase): TaskTools
   return {
     clock: appClock,
     scans,
-    commands: createCommandLauncher({ clock, scans, folder, ...(names ? { enterNames: names.enter } : {}) }),
+    commands: createCommandLauncher({
+      clock,
+      scans,
+      folder: metaFolder,
+      ...(namesView ? { enterNames: namesView.enter } : {}),
+    }),
     // The upstream agent's checks use 127.0.0.1. Here a task may also listen only on its node's own address.
     prober: createTaskProber({ hosts: ['127.0.0.1', flags.ip], network, clock }),
     fetcher,
@@ -156,12 +162,16 @@ function createGc({ context, flags, journal, scope }: AgentBase): SandboxGc {
     clock: context.appClock,
     log: context.log,
     inUse() {
-      const running = [...iterateExecutors(journal.records)].filter(({ endedAt }) => endedAt === undefined);
-      return new Set(running.map(({ directory }) => directory));
+      const activeExecutors = [...iterateExecutors(journal.records)].filter(({ endedAt }) => endedAt === undefined);
+      return new Set(activeExecutors.map(({ directory }) => directory));
     },
     onRemoved(directories) {
-      const known = listEndedExecutors(journal.records).filter(({ directory }) => directories.has(directory));
-      journal.recordAll(known.map(({ containerId }) => ({ k: 'executor-forgotten', container: containerId })));
+      const removedExecutors = listEndedExecutors(journal.records).filter(({ directory }) =>
+        directories.has(directory),
+      );
+      journal.recordAll(
+        removedExecutors.map(({ containerId }) => ({ k: 'executor-forgotten', container: containerId })),
+      );
     },
   });
   scope.defer(() => gc.close());

@@ -182,7 +182,9 @@ function readContainerizers(text: string): string[] {
   return names;
 }
 
-/** `names` includes those with an amount of 0, which `listed` leaves out. */
+/**
+ * Parses `--resources`. `listed` has the resources with an amount above 0, and `names` has the names of all of them.
+ */
 function readResources(text: string, defaultRole: string) {
   const name = text.trim().startsWith('[') ? /"name"\s*:\s*"(\w+)"/g : /(?:^|[;\n])\s*(\w+)\s*[(:]/g;
   return { listed: parseResources(text, defaultRole), names: [...text.matchAll(name)].map(([, each]) => each) };

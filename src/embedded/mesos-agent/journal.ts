@@ -47,7 +47,7 @@ export function openJournal(path: string, log: Logger, maxCompletedExecutors: nu
   reopenExecutorsWithTasks(records);
   mkdirSync(dirname(path), { recursive: true });
   let size = 0;
-  let limit = minCompactionBytes;
+  let compactAtBytes = minCompactionBytes;
   let failure: string | undefined;
   let retry: NodeJS.Timeout | undefined;
   let file = rewrite();
@@ -56,15 +56,15 @@ export function openJournal(path: string, log: Logger, maxCompletedExecutors: nu
     const text = [{ writtenBy: thisBuild() }, ...toJournalEntries(records)].map(toLine).join('');
     writeFileAtomicSync(path, text);
     size = Buffer.byteLength(text);
-    limit = Math.max(minCompactionBytes, 2 * size);
+    compactAtBytes = Math.max(minCompactionBytes, 2 * size);
     return openSync(path, 'a', 0o600);
   }
 
-  const replace = () => {
-    const before = file;
+  const compact = () => {
+    const oldFile = file;
     file = rewrite();
     try {
-      closeSync(before);
+      closeSync(oldFile);
     } catch {
       // The old file isn't needed in either case.
     }
@@ -75,14 +75,14 @@ export function openJournal(path: string, log: Logger, maxCompletedExecutors: nu
     const written = writeSync(file, bytes);
     size += written;
     if (written < bytes.length) throw Object.assign(new Error('short write'), { code: 'ENOSPC' });
-    if (size >= limit) replace();
+    if (size >= compactAtBytes) compact();
   };
 
   const store = (entries: readonly JournalEntry[]) => {
     clearTimeout(retry);
     try {
       // After a failed write the file may end in the middle of a line.
-      if (failure !== undefined) replace();
+      if (failure !== undefined) compact();
       else append(entries.map(toLine).join(''));
       failure = undefined;
     } catch (error) {
@@ -123,24 +123,24 @@ function readRecords(path: string, log: Logger, maxCompletedExecutors: number): 
   const text = readTextIfExistsSync(path);
   if (text === undefined) return records;
   const lines = text.split('\n');
-  const unreadable: number[] = [];
+  const unreadableLines: number[] = [];
   for (const [index, line] of lines.entries()) {
     if (line === '') continue;
     try {
       applyEntry(records, JSON.parse(line) as JournalEntry, maxCompletedExecutors);
     } catch {
       // Only the last line may be torn; any other was written by another program.
-      if (index < lines.length - 1) unreadable.push(index + 1);
+      if (index < lines.length - 1) unreadableLines.push(index + 1);
     }
   }
-  if (unreadable.length > 0) {
-    const kept = `${path}.unreadable`;
-    copyFileSync(path, kept);
+  if (unreadableLines.length > 0) {
+    const copyPath = `${path}.unreadable`;
+    copyFileSync(path, copyPath);
     log.error(
       "Lines of the checkpoint can't be read, so the agent may not know all its tasks. The whole file was kept",
       {
-        kept,
-        lines: unreadable,
+        kept: copyPath,
+        lines: unreadableLines,
       },
     );
   }

@@ -51,10 +51,10 @@ function launchOnExecutor(agent: Agent, framework: AgentFramework, info: TaskInf
     agent.context.log.error('executor refused', { executor: eid, refusal: validationError });
     return;
   }
-  const known = findLiveExecutor(framework, eid);
-  const executor = known ?? addExecutor(agent, framework, executorInfo, 'custom');
+  const liveExecutor = findLiveExecutor(framework, eid);
+  const executor = liveExecutor ?? addExecutor(agent, framework, executorInfo, 'custom');
   const task = addTask(agent, executor, info);
-  if (!known) startExecutorProcess(agent, executor, framework.info);
+  if (!liveExecutor) startExecutorProcess(agent, executor, framework.info);
   launchOnCustomExecutor(agent, executor, task);
 }
 
@@ -76,8 +76,8 @@ export function handleLaunchGroup(agent: Agent, message: MasterMessage & { type:
     findLiveExecutor(framework, eid) ??
     addExecutor(agent, framework, { type: 'DEFAULT', ...message.executor }, 'default');
   const group = uuidFrom(random);
-  const added = message.tasks.map((info) => addTask(agent, executor, info, { container: uuidFrom(random), group }));
-  for (const task of added) startTask(agent, task, executor);
+  const tasks = message.tasks.map((info) => addTask(agent, executor, info, { container: uuidFrom(random), group }));
+  for (const task of tasks) startTask(agent, task, executor);
 }
 
 /** Checkpoints a framework's info if it is new or has changed. Returns undefined if the framework's id is invalid. */
@@ -89,8 +89,9 @@ export function checkpointFramework({ journal, context }: Agent, info: Framework
     context.log.error('a framework has an invalid id', { refusal: validationError });
     return undefined;
   }
-  const known = frameworks.get(id);
-  if (!known || JSON.stringify(known.info) !== JSON.stringify(info)) journal.record({ k: 'framework', id, info });
+  const storedFramework = frameworks.get(id);
+  if (!storedFramework || JSON.stringify(storedFramework.info) !== JSON.stringify(info))
+    journal.record({ k: 'framework', id, info });
   return frameworks.get(id);
 }
 

@@ -79,7 +79,7 @@ function checkpointResources(
   { resources, removal }: MasterMessage & { type: 'CHECKPOINT_RESOURCES' },
 ): void {
   const { workDir } = flags;
-  const note = removal === undefined ? undefined : valueOr(() => JSON.parse(removal), undefined);
+  const removalNote = removal === undefined ? undefined : valueOr(() => JSON.parse(removal), undefined);
   // If a destroyed volume couldn't be moved to the trash yet and is created again, the new volume takes over its
   // folder.
   for (const resource of resources)
@@ -87,7 +87,7 @@ function checkpointResources(
   // Volumes are removed before the journal is written. If the agent is killed in between, a volume is only destroyed
   // once more.
   for (const volume of listDestroyedVolumes(workDir, journal.records.resources ?? [], resources))
-    if (goesToTrash(volume)) trashVolume(trash, volume, note);
+    if (goesToTrash(volume)) trashVolume(trash, volume, removalNote);
     else
       deleteVolume(workDir, volume).catch((error: unknown) =>
         context.log.error('deleting a destroyed volume failed', { error: messageOf(error) }),
@@ -159,9 +159,9 @@ export async function shutdownFrameworks(
   agent: Agent,
   isSelected: (framework: AgentFramework) => boolean,
 ): Promise<void> {
-  const ending = [...agent.journal.records.frameworks.values()].filter(isSelected);
-  const executors = ending.flatMap((framework) => [...framework.executors.values()]);
-  for (const framework of ending) shutdownFramework(agent, framework);
+  const frameworks = [...agent.journal.records.frameworks.values()].filter(isSelected);
+  const executors = frameworks.flatMap((framework) => [...framework.executors.values()]);
+  for (const framework of frameworks) shutdownFramework(agent, framework);
   await Promise.all(executors.map((executor) => waitForExecutorEnd(agent, executor)));
 }
 

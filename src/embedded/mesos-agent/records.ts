@@ -13,7 +13,7 @@ import {
 import type { RemovalNote } from '../../protocols/trash.ts';
 
 /**
- * The agent's state. It only changes by applying an `Entry`, so the list of entries in journal.ts is the agent's
+ * The agent's state. It changes by applying a `JournalEntry`, so the list of entries in journal.ts is the agent's
  * checkpoint. Nothing in this file uses files, processes or the network.
  */
 export interface AgentRecords {
@@ -89,6 +89,10 @@ export interface Kill {
   graceMs?: number;
 }
 
+/**
+ * One change of the state, as it is stored. `k` is its kind, and `fid`, `eid` and `tid` are the ids of a framework, an
+ * executor and a task.
+ */
 export type JournalEntry =
   | { k: 'agent'; info: AgentInfo & { id: { value: string } } }
   | { k: 'boot'; id: string }
@@ -149,9 +153,9 @@ const reducers: {
     records.destroyed = destroyed;
   },
   framework(records, { id, info }) {
-    const known = records.frameworks.get(id) ?? reactivateFramework(records, id);
-    if (known) known.info = info;
-    records.frameworks.set(id, known ?? { id, info, executors: new Map(), completedExecutors: [] });
+    const existingFramework = records.frameworks.get(id) ?? reactivateFramework(records, id);
+    if (existingFramework) existingFramework.info = info;
+    records.frameworks.set(id, existingFramework ?? { id, info, executors: new Map(), completedExecutors: [] });
   },
   'framework-end'(records, { id }, maxCompletedExecutors) {
     const framework = records.frameworks.get(id);
@@ -165,6 +169,7 @@ const reducers: {
     const executors = records.frameworks.get(frameworkId)?.executors;
     const id = info.executor_id.value;
     const predecessor = executors?.get(id);
+    // An ended executor with the same id still waits for acknowledgements. It stays, under its container's id.
     if (predecessor) executors?.set(predecessor.containerId, predecessor).delete(id);
     executors?.set(id, {
       kind,
@@ -196,9 +201,9 @@ const reducers: {
   status(records, { fid, status }) {
     const task = findAgentTask(records, fid, status.task_id.value);
     if (!task) return;
-    const { data: _data, uuid, ...kept } = status;
-    if (task.statuses.at(-1)?.state === kept.state) task.statuses.pop();
-    task.statuses.push(kept);
+    const { data: _data, uuid, ...storedStatus } = status;
+    if (task.statuses.at(-1)?.state === storedStatus.state) task.statuses.pop();
+    task.statuses.push(storedStatus);
     if (uuid !== undefined) task.pending.push(status);
   },
   ack: acknowledge,
@@ -260,6 +265,7 @@ function completeIfDone(framework: AgentFramework, executor: AgentExecutor, limi
 }
 
 function completeExecutor(framework: AgentFramework, executor: AgentExecutor, limit: number): void {
+  // The executor's key is its container's id if a newer executor has taken its own id.
   if (!framework.executors.delete(executor.containerId)) framework.executors.delete(executor.info.executor_id.value);
   executor.completedTasks.push(...executor.tasks.values());
   executor.tasks.clear();

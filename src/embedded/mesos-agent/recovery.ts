@@ -20,6 +20,9 @@ import { sendStatusUpdate } from './tasks/statuses.ts';
 import { getTaskSandbox } from './tasks/task-spec.ts';
 import { handleExecutorEnd, resumeTask, runsInDocker } from './tasks/tasks.ts';
 
+/** The status of a process that SIGKILL has ended, in the format of wait(2). */
+const killedWaitStatus = 9;
+
 /**
  * Reconciles the checkpoint of the agent's previous run with what really runs. Running tasks are taken over, ended
  * tasks are reported with their recorded outcome, and tasks with an unknown outcome are reported as gone. Tasks of
@@ -31,6 +34,7 @@ export async function recoverAgent(agent: Agent): Promise<void> {
   const boot = bootId();
   const rebooted = boot !== undefined && journal.records.boot !== undefined && boot !== journal.records.boot;
   if (boot !== undefined && boot !== journal.records.boot) journal.record({ k: 'boot', id: boot });
+  // The marker exists if the node was stopped together with its tasks.
   const stopped = await takeStopMarker(flags.workDir);
   const frameworks = [...journal.records.frameworks.values()];
   const startedAt = context.clock.monotonic();
@@ -61,14 +65,15 @@ async function abandonFramework({ journal, tools, context }: Agent, framework: A
 
 /** Ends processes of sandboxes that aren't in the journal: the checkpoint was removed or never written. */
 async function killOrphanedProcesses({ journal, context, flags, tools }: Agent): Promise<void> {
-  const slaves = join(flags.workDir, 'slaves') + sep;
-  if (!existsSync(slaves)) return;
-  const known = new Set([...iterateExecutors(journal.records)].map((executor) => executor.directory));
+  const sandboxesRoot = join(flags.workDir, 'slaves') + sep;
+  if (!existsSync(sandboxesRoot)) return;
+  const executorSandboxes = new Set([...iterateExecutors(journal.records)].map((executor) => executor.directory));
   const isKnown = (tag: string): boolean => {
-    for (let path = tag; path.length > slaves.length; path = dirname(path)) if (known.has(path)) return true;
+    for (let path = tag; path.length > sandboxesRoot.length; path = dirname(path))
+      if (executorSandboxes.has(path)) return true;
     return false;
   };
-  const tagged = (tag: string) => tag.startsWith(slaves) && !isKnown(tag);
+  const tagged = (tag: string) => tag.startsWith(sandboxesRoot) && !isKnown(tag);
   // A process may fork during the search; one that can't be killed is left.
   for (let tries = 0; tries < 10; tries++) {
     const orphans = findTreeMembers(await tools.scans.scan().catch(() => []), { tagged });
@@ -86,7 +91,7 @@ async function recoverFramework(agent: Agent, framework: AgentFramework, downtim
     for (const executor of executors) {
       for (const task of executor.tasks.values())
         if (runsInDocker(agent, task)) agent.docker?.discard(task.containerId);
-      if (executor.endedAt === undefined) handleExecutorEnd(agent, executor, 9);
+      if (executor.endedAt === undefined) handleExecutorEnd(agent, executor, killedWaitStatus);
     }
     agent.journal.record({ k: 'framework-end', id: framework.id });
     return;
@@ -125,12 +130,12 @@ async function recoverCustomExecutor(
   executor: AgentExecutor,
   { rebooted }: AgentDowntime,
 ): Promise<void> {
-  const found = await recoverCommandRecord(agent.tools, executor.directory, rebooted);
-  if (found && !found.end) return adoptExecutorProcess(agent, executor, found.leader);
+  const record = await recoverCommandRecord(agent.tools, executor.directory, rebooted);
+  if (record && !record.end) return adoptExecutorProcess(agent, executor, record.leader);
   await agent.tools.commands.killSandboxProcesses(executor.directory);
   for (const task of executor.tasks.values())
     if (!isTaskTerminal(task)) sendStatusUpdate(agent, task, buildGoneUpdate(agent, framework, task, executor));
-  handleExecutorEnd(agent, executor, 9);
+  handleExecutorEnd(agent, executor, killedWaitStatus);
 }
 
 function buildGoneUpdate(

@@ -12,6 +12,7 @@ export function openApiPort(
   at: Endpoint,
   { network, clock }: Pick<ForwardOptions, 'clock'> & { network: Pick<ForwardOptions['network'], 'listen'> },
 ): Promise<() => void> {
+  // Every connection goes to the socket, so the target address that `to` returns below is ignored.
   const toEngine: ForwardOptions['network'] = {
     listen: network.listen,
     connect: (_port, _host, options) => connect({ ...options, path: socketPath }),

@@ -23,9 +23,11 @@ export async function createTaskContainer(
     try {
       return await engine.create(name, request);
     } catch (error) {
+      // Status 409 means that a container with this name exists.
       if (!(error instanceof EngineError) || error.status !== 409) throw error;
       const existing = await engine.inspect(name);
       if (!existing || existing.Config.Labels?.[taskLabels.container] !== containerId) throw error;
+      // An earlier attempt has created the container, but its response was lost.
       if (tries > 1) return existing.Id;
       // The container is left from an earlier run of this agent.
       await engine.remove(existing.Id);
@@ -38,10 +40,12 @@ export async function createTaskContainer(
     try {
       await engine.connect(name, container);
     } catch (error) {
-      // The first of two attempts may have succeeded.
+      // Status 403 means that the container is connected already, by an attempt whose response was lost.
       if (!(error instanceof EngineError && error.status === 403)) throw error;
     }
   };
+  // The container was created in the network `mode`. It also joins the task's other networks, and `reachedIn`, the
+  // network that it shares with its node.
   for (const name of new Set([...others, reachedIn]))
     if (name !== mode) await retryWhileEngineDown(() => join(name), signal, flags.launchTimeoutMs);
   return container;

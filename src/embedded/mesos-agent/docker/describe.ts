@@ -3,11 +3,11 @@ import type { CommandInfo, NetworkInfo } from '../../../protocols/mesos/types.ts
 import type { ContainerInspect } from './engine.ts';
 import type { ContainerNetwork } from './network.ts';
 
-/** A running container's address in a network; by default in its only one. */
+/** Returns a running container's address in the named network or, if it isn't in that one, in its only network. */
 export function findContainerAddress(container: ContainerInspect, network: string): string | undefined {
   const networks = container.NetworkSettings.Networks ?? {};
-  const found = networks[network] ?? (Object.keys(networks).length === 1 ? Object.values(networks)[0] : undefined);
-  return found?.IPAddress || undefined;
+  const endpoint = networks[network] ?? (Object.keys(networks).length === 1 ? Object.values(networks)[0] : undefined);
+  return endpoint?.IPAddress || undefined;
 }
 
 /**
@@ -18,13 +18,13 @@ export function findContainerAddress(container: ContainerInspect, network: strin
 export function buildNetworkInfos(
   container: ContainerInspect,
   { mode, others, reachedIn }: ContainerNetwork,
-  given: readonly NetworkInfo[],
+  requestedInfos: readonly NetworkInfo[],
 ): NetworkInfo[] {
   return [mode, ...others].flatMap((name, i): NetworkInfo[] => {
     const networks = i === 0 ? [reachedIn, name] : [name];
     const addresses = [...new Set(networks.flatMap((network) => findContainerAddress(container, network) ?? []))];
     if (addresses.length === 0) return [];
-    return [{ ...given[i], ip_addresses: addresses.map((ip_address) => ({ protocol: 'IPv4', ip_address })) }];
+    return [{ ...requestedInfos[i], ip_addresses: addresses.map((ip_address) => ({ protocol: 'IPv4', ip_address })) }];
   });
 }
 

@@ -77,7 +77,9 @@ export interface AgentDockerClient {
   /** Removes the container with its anonymous volumes, even if it is running or doesn't exist. */
   remove(container: string): Promise<void>;
   list(labels: Readonly<Record<string, string>>): Promise<ContainerSummary[]>;
-  /** The container's output, see `createMessageParser`; with `follow` also further output until it ends. */
+  /**
+   * Streams the container's log, for `createMessageParser`. With `follow`, the stream lasts until the container ends.
+   */
   logs(
     container: string,
     what: { follow: boolean; tail: number | 'all' },

@@ -77,8 +77,8 @@ function endSession(socket: Socket, hasTerminal: boolean): void {
   }
   socket.write(controlKeys.interrupt);
   // An interrupt discards typed input, and its output may come in several chunks, so Ctrl-D is sent after each chunk.
-  let left = 10;
-  socket.on('data', () => (--left > 0 ? socket.write(controlKeys.end) : socket.end(controlKeys.end)));
+  let attemptsLeft = 10;
+  socket.on('data', () => (--attemptsLeft > 0 ? socket.write(controlKeys.end) : socket.end(controlKeys.end)));
 }
 
 /** @returns the path of the new command in the engine's API */
@@ -89,11 +89,16 @@ async function createExec(
   signal?: AbortSignal,
 ): Promise<string> {
   const path = `/containers/${encodeURIComponent(container)}/exec`;
-  const made = await callEngine<{ Id: string }>(engine, 'POST', path, { json, ...(signal ? { signal } : {}) });
-  return `/exec/${made?.Id}`;
+  const response = await callEngine<{ Id: string }>(engine, 'POST', path, { json, ...(signal ? { signal } : {}) });
+  return `/exec/${response?.Id}`;
 }
 
 async function fetchExitCode(engine: EngineConnection, path: string, signal?: AbortSignal): Promise<number> {
-  const done = await callEngine<{ ExitCode: number | null }>(engine, 'GET', `${path}/json`, signal ? { signal } : {});
-  return done?.ExitCode ?? unknownExitCode;
+  const execInfo = await callEngine<{ ExitCode: number | null }>(
+    engine,
+    'GET',
+    `${path}/json`,
+    signal ? { signal } : {},
+  );
+  return execInfo?.ExitCode ?? unknownExitCode;
 }

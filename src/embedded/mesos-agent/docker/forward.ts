@@ -41,8 +41,8 @@ export async function openForwards(
     throw new ForwardError(`the node's ${messageOf(error)}`);
   }
   return {
-    retarget(now) {
-      address = now;
+    retarget(newAddress) {
+      address = newAddress;
     },
     close,
   };

@@ -21,10 +21,10 @@ import type { DockerTools, GroupNetwork, OpenNetwork } from './tools.ts';
 export function joinGroupNetwork(docker: DockerTools, spec: TaskSpec, isResumed: boolean): GroupNetwork | undefined {
   const { parent, networks } = spec;
   if (!parent || networks.length === 0) return undefined;
-  const known = docker.groups.get(parent.containerId);
-  if (known) {
-    known.members++;
-    return known;
+  const existingGroup = docker.groups.get(parent.containerId);
+  if (existingGroup) {
+    existingGroup.members++;
+    return existingGroup;
   }
   const lifetime = new AbortController();
   const group: GroupNetwork = {
@@ -37,6 +37,7 @@ export function joinGroupNetwork(docker: DockerTools, spec: TaskSpec, isResumed:
     forwarder: undefined,
     unwatch: undefined,
   };
+  // The tasks that await `opened` report its failure. Until one does, the rejection must not count as unhandled.
   group.opened.catch(() => {});
   docker.groups.set(group.id, group);
   return group;

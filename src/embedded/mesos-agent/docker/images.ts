@@ -26,6 +26,7 @@ interface ImageRequest {
 
 interface Pull {
   done: Promise<void>;
+  /** How many tasks wait for this pull. */
   waiting: number;
   stop: AbortController;
 }
@@ -38,24 +39,24 @@ export function createImagePuller(engine: AgentDockerClient, flags: DockerFlags)
   const pull = async ({ image, sandbox, config }: ImageRequest, signal: AbortSignal): Promise<void> => {
     const auth = await findRegistryAuth(image, sandbox, config ?? flags.config);
     const key = JSON.stringify([image, auth]);
-    let shared = pulls.get(key);
-    if (!shared) {
+    let sharedPull = pulls.get(key);
+    if (!sharedPull) {
       const stop = new AbortController();
       const done = retryWhileEngineDown(() => engine.pull(image, auth, stop.signal), stop.signal, timeoutMs);
       const newPull: Pull = { done, waiting: 0, stop };
       const forget = () => pulls.get(key) === newPull && pulls.delete(key);
       done.then(forget, forget);
       pulls.set(key, newPull);
-      shared = newPull;
+      sharedPull = newPull;
     }
-    shared.waiting++;
+    sharedPull.waiting++;
     try {
-      await untilAborted(shared.done, signal);
+      await untilAborted(sharedPull.done, signal);
     } finally {
-      shared.waiting--;
-      if (shared.waiting === 0 && signal.aborted) {
+      sharedPull.waiting--;
+      if (sharedPull.waiting === 0 && signal.aborted) {
         pulls.delete(key);
-        shared.stop.abort(new Error("the image isn't needed any more"));
+        sharedPull.stop.abort(new Error("the image isn't needed any more"));
       }
     }
   };

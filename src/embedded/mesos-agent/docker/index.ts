@@ -77,13 +77,13 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
     });
   };
 
-  const removeAt = (container: string, finishedAt: string) => {
+  const scheduleRemoval = (container: string, finishedAt: string) => {
     if (lifetime.signal.aborted || removals.has(container)) return;
-    const age = clock.now() - Date.parse(finishedAt);
-    const wait = Math.max(0, flags.removeDelayMs - (Number.isFinite(age) ? Math.max(0, age) : 0));
+    const ageMs = clock.now() - Date.parse(finishedAt);
+    const delayMs = Math.max(0, flags.removeDelayMs - (Number.isFinite(ageMs) ? Math.max(0, ageMs) : 0));
     removals.set(
       container,
-      clock.after(Math.min(wait, maxTimerMs), () => remove(container)),
+      clock.after(Math.min(delayMs, maxTimerMs), () => remove(container)),
     );
   };
 
@@ -101,13 +101,13 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
     nameOf,
     fetchImage: images.fetch,
     groups: new Map(),
-    retire: ({ Id, State }) => removeAt(Id, State.FinishedAt),
+    retire: ({ Id, State }) => scheduleRemoval(Id, State.FinishedAt),
     discard: remove,
   };
 
   const cleanUpOldContainers = async (isKnown: (containerId: string) => boolean): Promise<void> => {
-    const found = await retryWhileEngineDown(() => engine.list(ownLabels), lifetime.signal);
-    for (const each of found) await cleanUpContainer(each, isKnown).catch(logCleanupFailure);
+    const containers = await retryWhileEngineDown(() => engine.list(ownLabels), lifetime.signal);
+    for (const each of containers) await cleanUpContainer(each, isKnown).catch(logCleanupFailure);
   };
 
   const logCleanupFailure = (error: unknown) => {
@@ -120,11 +120,12 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
   ): Promise<void> => {
     const containerId = Labels[taskLabels.container];
     // An agent outside of a cluster must ignore containers of a cluster's agent with the same name.
-    const foreign = Labels[dockerLabels.cluster] !== placement.cluster || Labels[dockerLabels.node] !== placement.node;
-    if (foreign || containerId === undefined || isKnown(containerId)) return;
+    const isForeign =
+      Labels[dockerLabels.cluster] !== placement.cluster || Labels[dockerLabels.node] !== placement.node;
+    if (isForeign || containerId === undefined || isKnown(containerId)) return;
     if (State === 'exited' || State === 'dead') {
       const info = await engine.inspect(Id);
-      if (info) removeAt(Id, info.State.FinishedAt);
+      if (info) scheduleRemoval(Id, info.State.FinishedAt);
     } else if (flags.killOrphans) {
       log.warn('ending the container of a forgotten task', { container: containerId });
       await engine.stop(Id, Math.ceil(flags.stopTimeoutMs / 1000));

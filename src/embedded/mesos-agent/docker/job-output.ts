@@ -25,6 +25,7 @@ const stepBytes = 250_000;
 /** Appends the streams of an attached container to the sandbox's files until they end. It never rejects. */
 export async function copyJobOutput(source: AsyncIterable<Buffer>, sandbox: string): Promise<JobOutput> {
   const split = createDemultiplexer(false);
+  // `stepAt` is when the current step began, `tailAt` when the previous one did, and `bytes` counts within the step.
   let [tailAt, stepAt, bytes] = [0, 0, 0];
   try {
     await withOutputFiles(sandbox, async (files) => {

@@ -7,8 +7,8 @@ import type { HostConfig } from '../../../protocols/docker-request.ts';
 const logFileCount = 2;
 
 /**
- * Limits the engine's own copy of a container's output, which by default grows without a bound. A task's parameters
- * win: another driver, or a size of its own, is left as it is.
+ * Limits the engine's own copy of a container's output, which by default grows without a bound. If the task's
+ * parameters choose another log driver or a size, they are left as they are.
  */
 export function limitLogConfig(given: HostConfig['LogConfig'], bytes: number): NonNullable<HostConfig['LogConfig']> {
   const { Type = 'json-file', Config = {} } = given ?? {};

@@ -19,28 +19,30 @@ export function createNewOutputFilter(
   start: ContainerLogPosition,
   now: () => number,
 ): (message: LogMessage) => { fresh: Buffer; position: ContainerLogPosition } {
-  let copied = start;
+  let copiedPosition = start;
   /** The position after the last message, new or not. */
-  let read: ContainerLogPosition = { time: '', bytes: 0 };
-  let last: LogMessage | undefined;
-  let total = 0;
+  let readPosition: ContainerLogPosition = { time: '', bytes: 0 };
+  let lastMessage: LogMessage | undefined;
+  let totalBytesRead = 0;
   return (message) => {
     const { time, data } = message;
     // A whole line that comes again with the same time isn't the next part of a long one.
-    const isRepeated = time !== '' && time === last?.time && data.at(-1) === 0x0a && data.equals(last.data);
+    const isRepeated =
+      time !== '' && time === lastMessage?.time && data.at(-1) === 0x0a && data.equals(lastMessage.data);
     // A message can't be from the future, so the clock was set back.
-    const wasClockSetBack = read === copied && time < copied.time && now() < Date.parse(copied.time);
-    last = message;
+    const wasClockSetBack =
+      readPosition === copiedPosition && time < copiedPosition.time && now() < Date.parse(copiedPosition.time);
+    lastMessage = message;
     if (!isRepeated) {
-      read = { time, bytes: data.length + (time === read.time ? read.bytes : 0) };
-      total += data.length;
+      readPosition = { time, bytes: data.length + (time === readPosition.time ? readPosition.bytes : 0) };
+      totalBytesRead += data.length;
     }
-    let count = time > copied.time || wasClockSetBack ? data.length : 0;
-    if (copied.time === '') count = total - copied.bytes;
-    else if (time === copied.time) count = read.bytes - copied.bytes;
-    const fresh = data.subarray(data.length - Math.max(0, Math.min(count, data.length)));
-    if (fresh.length > 0) copied = read;
-    return { fresh, position: copied };
+    let newByteCount = time > copiedPosition.time || wasClockSetBack ? data.length : 0;
+    if (copiedPosition.time === '') newByteCount = totalBytesRead - copiedPosition.bytes;
+    else if (time === copiedPosition.time) newByteCount = readPosition.bytes - copiedPosition.bytes;
+    const fresh = data.subarray(data.length - Math.max(0, Math.min(newByteCount, data.length)));
+    if (fresh.length > 0) copiedPosition = readPosition;
+    return { fresh, position: copiedPosition };
   };
 }
 

@@ -42,21 +42,29 @@ export function findNewestCopiedTime({ stdout, stderr }: ReadingOptions['copied'
 export function createLogReader(options: ReadingOptions): (messages: readonly LogMessage[]) => ReadingStep {
   const { copied, isWhole, fileMs, now } = options;
   const requestedAt = now();
-  const newest = findNewestCopiedTime(copied);
-  const skip = { stdout: createNewOutputFilter(copied.stdout, now), stderr: createNewOutputFilter(copied.stderr, now) };
-  let last: { writtenAt: number; isLate: boolean } | undefined;
+  const newestCopiedTime = findNewestCopiedTime(copied);
+  const newOutputFilters = {
+    stdout: createNewOutputFilter(copied.stdout, now),
+    stderr: createNewOutputFilter(copied.stderr, now),
+  };
+  let previousMessage: { writtenAt: number; isLate: boolean } | undefined;
   return (messages) => {
-    const [first] = last ? [] : messages;
-    if (first && !isWhole && first.time >= newest) return { fresh: [], hasGap: false, again: 'all' };
-    const step: ReadingStep = { fresh: [], hasGap: first !== undefined && newest !== '' && first.time > newest };
+    const [firstMessage] = previousMessage ? [] : messages;
+    // The requested tail of the log doesn't reach back to what was copied, so the whole log is needed.
+    if (firstMessage && !isWhole && firstMessage.time >= newestCopiedTime)
+      return { fresh: [], hasGap: false, again: 'all' };
+    const step: ReadingStep = {
+      fresh: [],
+      hasGap: firstMessage !== undefined && newestCopiedTime !== '' && firstMessage.time > newestCopiedTime,
+    };
     const receivedAt = now();
     for (const message of messages) {
       const writtenAt = Date.parse(message.time);
       // A gap in time after a late message means that the container was quiet, or that the engine has skipped a file.
-      if (last?.isLate && writtenAt > requestedAt && writtenAt - last.writtenAt > fileMs)
+      if (previousMessage?.isLate && writtenAt > requestedAt && writtenAt - previousMessage.writtenAt > fileMs)
         return { ...step, again: 'last' };
-      last = { writtenAt, isLate: receivedAt - writtenAt > fileMs };
-      const { fresh: data, position } = skip[message.stream](message);
+      previousMessage = { writtenAt, isLate: receivedAt - writtenAt > fileMs };
+      const { fresh: data, position } = newOutputFilters[message.stream](message);
       if (data.length > 0) step.fresh.push({ stream: message.stream, data, position });
     }
     return step;

@@ -56,9 +56,10 @@ export function followContainerLogs(
   options: { sandbox: string; start: LogSizes; terminal: boolean; budget: number; log: Logger },
 ): LogFollower {
   const { sandbox, start, log } = options;
+  // This is the least time in which the engine can fill, and then rotate, a log file.
   const fileMs = estimateLogFileFillMs(options.budget);
-  const stopped = new AbortController();
-  const following = new AbortController();
+  const stopAbort = new AbortController();
+  const followAbort = new AbortController();
 
   let positions: Copy['positions'] | undefined;
 
@@ -95,15 +96,15 @@ export function followContainerLogs(
     }
   };
 
-  const quiet = copyLogs(true, AbortSignal.any([stopped.signal, following.signal]));
+  const quiet = copyLogs(true, AbortSignal.any([stopAbort.signal, followAbort.signal]));
   return {
     quiet,
     async finish() {
-      following.abort(new Error('the container has ended'));
+      followAbort.abort(new Error('the container has ended'));
       await quiet;
-      await copyLogs(false, stopped.signal);
+      await copyLogs(false, stopAbort.signal);
     },
-    stop: () => stopped.abort(new Error("the output isn't needed any more")),
+    stop: () => stopAbort.abort(new Error("the output isn't needed any more")),
   };
 }
 
@@ -153,8 +154,9 @@ function appendAll(copy: Copy, { fresh, hasGap }: ReadingStep): void {
 }
 
 /**
- * This function is synchronous, so that neither trimming nor the agent's shutdown can come between its steps. @throws
- * system errors
+ * Appends output to a file of the sandbox, and stores the new position. This function is synchronous, so that neither
+ * trimming nor the agent's shutdown can come between its steps.
+ * @throws system errors
  */
 function append({ sandbox, files, positions }: Copy, name: Stream, data: Buffer, position: ContainerLogPosition): void {
   const { fd } = files[name];
@@ -170,6 +172,7 @@ function append({ sandbox, files, positions }: Copy, name: Stream, data: Buffer,
   positions[name] = position;
 }
 
+/** Opens the sandbox's `stdout` and `stderr` for appending, and closes them when `use` has ended. */
 export async function withOutputFiles(sandbox: string, use: (files: Files) => Promise<void>): Promise<void> {
   const stdout = await openSandboxOutput(sandbox, 'stdout');
   try {

@@ -13,6 +13,7 @@ export interface MesosContainerContext extends Omit<TaskContainerContext, 'name'
   image: string;
   /** The image's own settings for containers. */
   config: NonNullable<ImageInspect['Config']>;
+  /** The container's network and its forwarded ports. */
   at: TaskNetwork;
   /** The agent's variables for the task, without the command's own. */
   environment: ProcessEnvironment;
@@ -25,7 +26,7 @@ export interface MesosContainerContext extends Omit<TaskContainerContext, 'name'
  * user and stop signal are ignored, the task starts in its sandbox unless the image has a working directory, and its
  * command isn't the first process. Sources: docs/container-image.md and src/slave/containerizer/mesos/containerizer.cpp
  * of Apache Mesos.
- * @throws RequestError
+ * @throws ContainerRequestError
  */
 export function buildMesosContainer(task: TaskInfo, context: MesosContainerContext): TaskContainer {
   const { config, user, mappedSandbox, placement } = context;
@@ -59,6 +60,7 @@ export function buildMesosContainer(task: TaskInfo, context: MesosContainerConte
     },
   };
   addDns(request, network, context.dns);
+  // On a node that is a container, the agent forwards the ports itself. Elsewhere the engine publishes them.
   if (placement.nodeContainer === undefined) publishPorts(request, forwards, context.ip);
   return { request, network, forwards };
 }
@@ -91,7 +93,7 @@ function buildEnvironment({
   variables,
   mappedSandbox,
 }: MesosContainerContext): ProcessEnvironment {
-  const ofImage = new Set(['PATH', ...(config.Env ?? []).map((entry) => entry.replace(/=.*/s, ''))]);
-  const inherited = Object.entries(environment).filter(([name]) => !ofImage.has(name));
+  const imageVariableNames = new Set(['PATH', ...(config.Env ?? []).map((entry) => entry.replace(/=.*/s, ''))]);
+  const inherited = Object.entries(environment).filter(([name]) => !imageVariableNames.has(name));
   return { ...Object.fromEntries(inherited), ...variables, MESOS_SANDBOX: mappedSandbox };
 }

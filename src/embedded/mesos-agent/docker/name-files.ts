@@ -12,8 +12,11 @@ export async function mountNameFiles(config: HostConfig, folder: string): Promis
   const mount = async (name: string, edit: (text: string, config: HostConfig) => string) => {
     const [Source, Target] = [join(folder, name), `/etc/${name}`];
     // As with Docker, a task's own volume at that path takes precedence.
-    const taken = [...config.Binds.map((bind) => bind.split(':')[1]), ...config.Mounts.map((each) => each.Target)];
-    if (taken.includes(Target)) return;
+    const mountedPaths = [
+      ...config.Binds.map((bind) => bind.split(':')[1]),
+      ...config.Mounts.map((each) => each.Target),
+    ];
+    if (mountedPaths.includes(Target)) return;
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await writeFile(Source, edit(await readFile(Target, 'utf8'), config), { mode: 0o644 });
     config.Mounts.push({ Type: 'bind', Source, Target, ReadOnly: false });

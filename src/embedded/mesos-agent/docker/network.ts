@@ -33,7 +33,7 @@ export interface TaskNetwork {
  * HOST tasks use their node's network namespace, BRIDGE tasks the cluster's network, and USER tasks the network that
  * they name. Outside of a cluster, an agent uses the engine's host and its default bridge, like the upstream agent. A
  * Docker parameter `net` or `network` overrides the task's mode.
- * @throws RequestError
+ * @throws ContainerRequestError
  */
 export function selectDockerNetwork(container: ContainerInfo, placement: NodePlacement): ContainerNetwork {
   const parameter = findNetworkParameter(container.docker?.parameters ?? []);
@@ -60,6 +60,7 @@ export function isNodeNetwork({ kind, mode }: ContainerNetwork): boolean {
   return kind === 'HOST' && mode !== 'host';
 }
 
+/** Converts a value of `docker run --network` to the settings of a container on this node. */
 function resolveNetworkName(name: string, { network, nodeContainer }: NodePlacement): ContainerNetwork {
   const createNetwork = (kind: ContainerNetwork['kind'], mode: string, shared: boolean, reachedIn = mode) => {
     return { kind, mode, shared, others: [], reachedIn };
@@ -77,7 +78,7 @@ const bridgeName = 'mesos-bridge';
 
 /**
  * The network settings of a Mesos container: its node's own, or those that it names.
- * @throws RequestError
+ * @throws ContainerRequestError
  */
 export function selectMesosNetwork(networks: readonly NetworkInfo[], placement: NodePlacement): TaskNetwork {
   const [first, ...others] = networks.map(({ name }) => {
@@ -114,15 +115,21 @@ export function publishPorts(request: ContainerRequest, forwards: readonly Forwa
  * also leaves the servers out for a container with only a search domain or an option, but there Docker then uses the
  * agent's resolv.conf, whereas here it would use the host machine's, which doesn't name Mesos-DNS.
  */
-export function addDns(request: ContainerRequest, network: ContainerNetwork, known: readonly ContainerDns[]): void {
+export function addDns(
+  request: ContainerRequest,
+  network: ContainerNetwork,
+  dnsEntries: readonly ContainerDns[],
+): void {
   const { Dns, DnsSearch, DnsOptions } = request.HostConfig;
   if (network.shared || Dns) return;
-  const fits = known.filter(({ mode }) => mode === network.kind);
-  const found = fits.findLast(({ name }) => name === network.mode) ?? fits.findLast(({ name }) => name === undefined);
-  if (!found) return;
+  const entriesForMode = dnsEntries.filter(({ mode }) => mode === network.kind);
+  const entry =
+    entriesForMode.findLast(({ name }) => name === network.mode) ??
+    entriesForMode.findLast(({ name }) => name === undefined);
+  if (!entry) return;
   Object.assign(request.HostConfig, {
-    Dns: [...found.nameservers],
-    DnsSearch: DnsSearch ?? [...found.search],
-    DnsOptions: DnsOptions ?? [...found.options],
+    Dns: [...entry.nameservers],
+    DnsSearch: DnsSearch ?? [...entry.search],
+    DnsOptions: DnsOptions ?? [...entry.options],
   });
 }

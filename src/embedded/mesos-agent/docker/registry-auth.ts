@@ -27,11 +27,11 @@ export async function findRegistryAuth(
   sandbox: string,
   flag: string | undefined,
 ): Promise<RegistryAuth | undefined> {
-  const [own, old] = await Promise.all([
+  const [configJson, legacyDockercfg] = await Promise.all([
     readConfig(join(sandbox, '.docker', 'config.json')),
     readConfig(join(sandbox, '.dockercfg')),
   ]);
-  const fetchedConfig = own ?? (old && { auths: old as Record<string, AuthEntry> });
+  const fetchedConfig = configJson ?? (legacyDockercfg && { auths: legacyDockercfg as Record<string, AuthEntry> });
   return findAuthInConfig(fetchedConfig ?? (await readFlag(flag)), image);
 }
 
@@ -62,11 +62,11 @@ function parseConfig(text: string): DockerConfig | undefined {
 export function findAuthInConfig(config: DockerConfig | undefined, image: string): RegistryAuth | undefined {
   const registry = getImageRegistry(image);
   const entries = Object.entries(config?.auths ?? {});
-  const found =
+  const registryEntry =
     entries.find(([address]) => address === registry) ??
     entries.find(([address]) => hostOf(address) === hostOf(registry));
-  if (!found) return undefined;
-  const [, { auth, username, password, identitytoken }] = found;
+  if (!registryEntry) return undefined;
+  const [, { auth, username, password, identitytoken }] = registryEntry;
   const decoded = auth ? Buffer.from(auth, 'base64').toString('utf8') : undefined;
   const colon = decoded?.indexOf(':') ?? -1;
   const credentials =

@@ -43,7 +43,7 @@ export interface TaskContainer extends TaskNetwork {
 /**
  * The options of `docker run` for a task, as a request to the Engine API. Source: Docker::RunOptions::create in
  * src/docker/docker.cpp of Apache Mesos, its messages included.
- * @throws RequestError
+ * @throws ContainerRequestError
  */
 export function buildDockerContainer(task: TaskInfo, context: TaskContainerContext): TaskContainer {
   const { container, docker } = requireDockerInfo(task);
@@ -73,6 +73,7 @@ export function buildDockerContainer(task: TaskInfo, context: TaskContainerConte
     // Docker refuses a host name for a container that has another one's network.
     if (!network.mode.startsWith('container:')) request.Hostname = container.hostname;
   }
+  // On a node that is a container, the agent forwards the ports itself. Elsewhere the engine publishes them.
   if (context.placement.nodeContainer === undefined) publishPorts(request, forwards, context.ip);
   const problems = applyDockerParameters(request, docker.parameters ?? [], isNodeNetwork(network));
   const rejected = problems.find(({ effect }) => effect === 'rejected');
@@ -85,7 +86,7 @@ export function buildDockerContainer(task: TaskInfo, context: TaskContainerConte
   return { request, network, forwards };
 }
 
-/** The container's network settings. @throws RequestError */
+/** The container's network settings. @throws ContainerRequestError */
 export function buildDockerTaskNetwork(task: TaskInfo, placement: NodePlacement): TaskNetwork {
   const { container } = requireDockerInfo(task);
   const network = selectDockerNetwork(container, placement);
@@ -122,7 +123,7 @@ function buildBinds(container: ContainerInfo, context: TaskContainerContext): { 
   const binds: string[] = [];
   let driver: string | undefined;
   for (const volume of container.volumes ?? []) {
-    const named = dockerVolume(volume);
+    const named = dockerVolumeOf(volume);
     if (volume.host_path !== undefined) {
       binds.push(formatBind(resolveHostPath(volume.host_path, volume, context), volume, context));
     } else if (named) {
@@ -141,7 +142,7 @@ function formatBind(source: string, { container_path: path, mode }: Volume, cont
   return `${source}:${target}:${mode === 'RO' ? 'ro' : 'rw'}`;
 }
 
-/** @throws RequestError */
+/** @throws ContainerRequestError */
 function resolveHostPath(hostPath: string, { container_path }: Volume, context: TaskContainerContext): string {
   if (isAbsolute(hostPath)) return hostPath;
   if (isAbsolute(container_path)) return resolveSandboxPath(hostPath, context);
@@ -159,7 +160,7 @@ function resolveSandboxPath(path: string, { sandbox, mappedSandbox: mapped, moun
   return mounts.find(({ Target }) => Target === join(mapped, path))?.Source ?? join(sandbox, path);
 }
 
-function dockerVolume({ source }: Volume): { name: string; driver?: string } | undefined {
+function dockerVolumeOf({ source }: Volume): { name: string; driver?: string } | undefined {
   if (source?.type !== 'DOCKER_VOLUME') return undefined;
   return source.docker_volume as { name: string; driver?: string } | undefined;
 }

@@ -39,36 +39,38 @@ export async function startTaskContainer(
   const { docker, spec, lifetime, name } = task;
   // The executor of a group starts before its containers.
   if (spec.parent) onPrepared();
-  const { joined, describe } = await (usesDockerContainerizer(spec.task)
+  const { joined: groupNetwork, describe: buildContainer } = await (usesDockerContainerizer(spec.task)
     ? prepareDockerContainer(task, killed)
     : prepareMesosContainer(task, killed));
   const sizes = await readLogSizes(spec.directory);
-  const described = describe(buildLabels(task, sizes));
-  const { HostConfig } = described.request;
+  const taskContainer = buildContainer(buildLabels(task, sizes));
+  const { HostConfig } = taskContainer.request;
+  // A job's output is copied from the attached container (job-output.ts), so the engine keeps no log of it.
   HostConfig.LogConfig = isJobTask(spec.task)
     ? { Type: 'none', Config: {} }
     : limitLogConfig(HostConfig.LogConfig, spec.outputBytes);
-  if (isNodeNetwork(described.network)) await mountNameFiles(HostConfig, spec.secretsFolder);
-  const launched = createAndStartContainer(task, described, killed, onPrepared);
+  if (isNodeNetwork(taskContainer.network)) await mountNameFiles(HostConfig, spec.secretsFolder);
+  const containerStart = createAndStartContainer(task, taskContainer, killed, onPrepared);
   try {
-    return { ...(await untilAborted(launched, killed)), at: described, joined, sizes };
+    return { ...(await untilAborted(containerStart, killed)), at: taskContainer, joined: groupNetwork, sizes };
   } catch (error) {
     // A hanging engine may still start the container, so remove it afterwards. If the agent is stopping, its next run
     // takes the container over.
-    if (!lifetime.signal.aborted) void launched.catch(() => {}).then(() => docker.discard(name));
+    if (!lifetime.signal.aborted) void containerStart.catch(() => {}).then(() => docker.discard(name));
     throw usesDockerContainerizer(spec.task) && !killed.aborted ? await toDockerRunError(spec, error) : error;
   }
 }
 
-/** The network of the task's container, whether this agent created it or an earlier one. @param joined its group's */
-export function selectTaskNetwork({ docker, spec }: DockerTask, joined: OpenNetwork | undefined): TaskNetwork {
+/** Returns the network of the task's container, whether this agent or an earlier one created the container. */
+export function selectTaskNetwork({ docker, spec }: DockerTask, groupNetwork: OpenNetwork | undefined): TaskNetwork {
   if (usesDockerContainerizer(spec.task)) return buildDockerTaskNetwork(spec.task, docker.placement);
   // The ports of a group lead to the container that holds its network.
-  return selectMesosNetwork(joined ? [{ name: joined.mode }] : spec.networks, docker.placement);
+  return selectMesosNetwork(groupNetwork ? [{ name: groupNetwork.mode }] : spec.networks, docker.placement);
 }
 
 /** The result of preparing a task's sandbox and image, from which the request for its container is built. */
 interface Prepared {
+  /** The network of the task's group, if the group has its own. */
   joined?: OpenNetwork | undefined;
   /** @throws Error with a message for the task's status */
   describe(labels: Record<string, string>): TaskContainer;
@@ -101,13 +103,17 @@ async function prepareMesosContainer(task: DockerTask, signal: AbortSignal): Pro
       spec.directory,
       `The seccomp profile '${profile}' doesn't exist here: the container uses the Docker engine's default`,
     );
-  const found = await retryWhileEngineDown(() => docker.engine.findImage(image), signal, docker.flags.launchTimeoutMs);
-  const joined = task.group && (await untilAborted(task.group.opened, signal));
+  const imageInfo = await retryWhileEngineDown(
+    () => docker.engine.findImage(image),
+    signal,
+    docker.flags.launchTimeoutMs,
+  );
+  const groupNetwork = task.group && (await untilAborted(task.group.opened, signal));
   const mounts = [...common.mounts, ...(await prepareVolumeMounts(task))];
-  const environment = { ...spec.environment, ...(joined ? { MESOS_CONTAINER_IP: joined.reachedAt } : {}) };
-  const container = { ...common, mounts, image, config: found?.Config ?? {}, environment, user };
-  const at = selectTaskNetwork(task, joined);
-  return { joined, describe: (labels) => buildMesosContainer(spec.task, { ...container, labels, at }) };
+  const environment = { ...spec.environment, ...(groupNetwork ? { MESOS_CONTAINER_IP: groupNetwork.reachedAt } : {}) };
+  const container = { ...common, mounts, image, config: imageInfo?.Config ?? {}, environment, user };
+  const at = selectTaskNetwork(task, groupNetwork);
+  return { joined: groupNetwork, describe: (labels) => buildMesosContainer(spec.task, { ...container, labels, at }) };
 }
 
 /** Creates the sandbox with the task's files, and collects the settings that both containerizers need. */
@@ -142,14 +148,14 @@ async function fetchMesosImage({ docker, spec, tools }: DockerTask, signal: Abor
 
 async function createAndStartContainer(
   task: DockerTask,
-  described: TaskContainer,
+  taskContainer: TaskContainer,
   signal: AbortSignal,
   onPrepared: () => void,
 ): Promise<Pick<RunningContainer, 'id' | 'jobOutput'>> {
   const { docker, spec, lifetime } = task;
   // Swarm looks for the container at the task's first status update, so that is only sent now. If the engine rejects
   // the request, the failure still follows that update.
-  const id = await createTaskContainer(docker, spec.containerId, described, signal).finally(onPrepared);
+  const id = await createTaskContainer(docker, spec.containerId, taskContainer, signal).finally(onPrepared);
   signal.throwIfAborted();
   const { launchTimeoutMs } = docker.flags;
   const attach = () => docker.engine.attach(id, lifetime.signal);

@@ -70,18 +70,18 @@ export function createDockerTaskRunner(tools: TaskTools, docker: DockerTools, sp
  */
 async function recoverContainer(task: DockerTask, stopped: boolean): Promise<StartedTask | undefined> {
   const { docker } = task;
-  const found = await findStartedContainer(task).catch(() => undefined);
-  if (!found) return undefined;
-  const { info, isLost, joined } = found;
-  if (isLost) {
+  const container = await findStartedContainer(task).catch(() => undefined);
+  if (!container) return undefined;
+  const { info, isLost: isNetworkLost, joined: groupNetwork } = container;
+  if (isNetworkLost) {
     failForLostNetwork(task, info.Id);
     return {};
   }
   const { Running, OOMKilled, ExitCode, StartedAt } = info.State;
   const started = await superviseContainer(task, {
     id: info.Id,
-    at: selectTaskNetwork(task, joined),
-    joined,
+    at: selectTaskNetwork(task, groupNetwork),
+    joined: groupNetwork,
     sizes: readLogStartSizes(info),
   });
   const cause = stopped ? 'node-stopped' : inferKillCause({ status: ExitCode });
@@ -113,11 +113,13 @@ async function findStartedContainer(
  * A container has permanently lost its network if the container whose namespace it joined has ended or restarted since.
  */
 async function hasStaleNetwork({ docker, lifetime }: DockerTask, info: ContainerInspect): Promise<boolean> {
-  const holder = /^container:(.+)/.exec(info.HostConfig.NetworkMode)?.[1];
-  if (holder === undefined) return false;
-  const held = await retryWhileEngineDown(() => docker.engine.inspect(holder), lifetime.signal);
-  const started = ({ Id, State }: ContainerInspect) => ({ id: Id, startedAt: State.StartedAt, pid: State.Pid });
-  return !held?.State.Running || hasLostNetwork(started(info), started(held), docker.engine.processes);
+  const holderName = /^container:(.+)/.exec(info.HostConfig.NetworkMode)?.[1];
+  if (holderName === undefined) return false;
+  const holderInfo = await retryWhileEngineDown(() => docker.engine.inspect(holderName), lifetime.signal);
+  const toStartInfo = ({ Id, State }: ContainerInspect) => ({ id: Id, startedAt: State.StartedAt, pid: State.Pid });
+  return (
+    !holderInfo?.State.Running || hasLostNetwork(toStartInfo(info), toStartInfo(holderInfo), docker.engine.processes)
+  );
 }
 
 /** The sizes of the sandbox's files before the container wrote anything. */
@@ -129,7 +131,7 @@ function readLogStartSizes(info: ContainerInspect): LogSizes {
 /** Supervises a started container until it ends: forwards its ports, copies its output, and watches its state. */
 async function superviseContainer(task: DockerTask, container: RunningContainer): Promise<StartedTask> {
   const { docker, spec, lifetime, group } = task;
-  const { id, at, joined, sizes } = container;
+  const { id, at: taskNetwork, joined: groupNetwork, sizes } = container;
   const { signal } = lifetime;
   const info = await retryWhileEngineDown(() => docker.engine.inspect(id), signal).catch((error) => {
     signal.throwIfAborted();
@@ -142,7 +144,7 @@ async function superviseContainer(task: DockerTask, container: RunningContainer)
     container.output = followContainerLogs(docker.engine, id, { ...logs, budget: spec.outputBytes });
     whenAborted(signal, container.output.stop);
   }
-  if (info?.State.Running && at.forwards.length > 0 && docker.placement.nodeContainer !== undefined)
+  if (info?.State.Running && taskNetwork.forwards.length > 0 && docker.placement.nodeContainer !== undefined)
     await forwardPorts(task, container, info, () => void check());
   whenAborted(
     signal,
@@ -151,16 +153,17 @@ async function superviseContainer(task: DockerTask, container: RunningContainer)
       void check();
     }),
   );
+  // The output usually ends because the container has exited, so check its state then.
   void Promise.resolve(container.output?.quiet ?? container.jobOutput).then(check);
   // The group's network may have been lost during the start.
   if (group)
     whenAborted(group.lost.signal, () => {
       if (!signal.aborted) failForLostNetwork(task, id);
     });
-  const reachedAt = joined?.reachedAt ?? findReachableAddress(info, at);
-  const atNode = at.network.kind === 'HOST' ? ['127.0.0.1', docker.ip] : [];
+  const reachedAt = groupNetwork?.reachedAt ?? findReachableAddress(info, taskNetwork);
+  const nodeAddresses = taskNetwork.network.kind === 'HOST' ? ['127.0.0.1', docker.ip] : [];
   const prober = createTaskProber({
-    hosts: reachedAt === undefined ? atNode : [reachedAt],
+    hosts: reachedAt === undefined ? nodeAddresses : [reachedAt],
     network: docker.network,
     clock: docker.clock,
     run: (command, stop) => docker.engine.exec(id, toCommandLine(command), stop),
@@ -168,7 +171,8 @@ async function superviseContainer(task: DockerTask, container: RunningContainer)
   return {
     checks: { prober, environment: {}, directory: spec.directory },
     networkInfos:
-      joined?.infos ?? (info && !at.network.shared ? buildNetworkInfos(info, at.network, spec.networks) : []),
+      groupNetwork?.infos ??
+      (info && !taskNetwork.network.shared ? buildNetworkInfos(info, taskNetwork.network, spec.networks) : []),
     ...(info && usesDockerContainerizer(spec.task) ? { data: encodeStatusData(info, spec.command) } : {}),
   };
 }
@@ -195,12 +199,12 @@ async function forwardPorts(
   onFailure: () => void,
 ): Promise<void> {
   const { ip, network, clock } = docker;
-  const { at, id } = container;
+  const { at: taskNetwork, id } = container;
   const hosts = [...new Set([ip, '127.0.0.1'])];
   try {
-    const address = findReachableAddress(info, at);
+    const address = findReachableAddress(info, taskNetwork);
     if (address === undefined) throw new Error('the container has no address that its node can reach');
-    container.forwarder = await openForwards(at.forwards, { hosts, address, network, clock, onFailure });
+    container.forwarder = await openForwards(taskNetwork.forwards, { hosts, address, network, clock, onFailure });
     whenAborted(lifetime.signal, container.forwarder.close);
   } catch (error) {
     docker.discard(id);
@@ -241,19 +245,19 @@ async function handleContainerExit(
   if (!info) return onEnd({ failure: 'Failed to get exit status of container: somebody else removed it' });
   const { ExitCode: status, OOMKilled, FinishedAt } = info.State;
   // A job's client assumes that the output is complete when the task ends, so wait for the copy however long it takes.
-  const loss = isJobTask(spec.task) && findOutputLoss(await container.jobOutput, Date.parse(FinishedAt));
-  const settle = async () => {
-    const inTime = new AbortController();
-    await Promise.race([output?.finish(), sleep(lastOutputMs, inTime.signal).catch(() => {})]);
-    inTime.abort();
+  const outputLoss = isJobTask(spec.task) && findOutputLoss(await container.jobOutput, Date.parse(FinishedAt));
+  const finishOutputAndRetire = async () => {
+    const timeoutAbort = new AbortController();
+    await Promise.race([output?.finish(), sleep(lastOutputMs, timeoutAbort.signal).catch(() => {})]);
+    timeoutAbort.abort();
     if (!lifetime.signal.aborted) docker.retire(info);
   };
-  const settled = settle();
-  const how = (usesDockerContainerizer(spec.task) ? undefined : parseSignalStatus(status)) ?? { status };
+  const settled = finishOutputAndRetire();
+  const commandEnd = (usesDockerContainerizer(spec.task) ? undefined : parseSignalStatus(status)) ?? { status };
   // With the Docker containerizer, only a container that ended by SIGKILL (status 137) has failed for lack of memory.
   const exceededMemory = (status === 137 || !usesDockerContainerizer(spec.task)) && (OOMKilled || outOfMemory);
-  if (loss && status === 0) onEnd({ failure: `${lostOutputPrefix}${loss}`, settled });
-  else onEnd({ how, outOfMemory: exceededMemory, settled });
+  if (outputLoss && status === 0) onEnd({ failure: `${lostOutputPrefix}${outputLoss}`, settled });
+  else onEnd({ how: commandEnd, outOfMemory: exceededMemory, settled });
   await settled;
 }
 

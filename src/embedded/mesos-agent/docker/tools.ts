@@ -51,6 +51,7 @@ export interface GroupNetwork {
   readonly lifetime: AbortController;
   /** This is aborted when the container that holds the network has ended unexpectedly. */
   readonly lost: AbortController;
+  /** How many tasks have joined the network and not left it yet. */
   members: number;
   forwarder: Forwarder | undefined;
   unwatch: Cancel | undefined;
@@ -83,6 +84,7 @@ export interface DockerTask {
 export interface RunningContainer {
   /** The container's id in the Docker engine. */
   id: string;
+  /** The container's network and its forwarded ports. */
   at: TaskNetwork;
   /** The group's network, if the container is in it. */
   joined?: OpenNetwork | undefined;

@@ -24,47 +24,47 @@ export function createContainerWatch(
 ): ContainerWatch {
   const watchers = new Map<string, Set<(action: string | undefined) => void>>();
   let stream: AbortController | undefined;
-  let cancelAgain: Cancel | undefined;
+  let cancelReconnect: Cancel | undefined;
   const backoff = createBackoff(reconnectPolicy);
 
   const follow = async (signal: AbortSignal): Promise<void> => {
     const events = await engine.events(labels, actions, signal);
     backoff.reset();
-    for (const set of [...watchers.values()]) for (const notify of [...set]) notify(undefined);
+    for (const listeners of [...watchers.values()]) for (const notify of [...listeners]) notify(undefined);
     for await (const { Action, Actor } of events)
       for (const notify of [...(watchers.get(Actor.ID) ?? [])]) notify(Action);
   };
 
-  const open = () => {
-    cancelAgain = undefined;
-    const own = new AbortController();
-    stream = own;
-    void follow(own.signal)
+  const openStream = () => {
+    cancelReconnect = undefined;
+    const thisStream = new AbortController();
+    stream = thisStream;
+    void follow(thisStream.signal)
       .catch(() => {})
       .then(() => {
-        if (stream !== own) return;
+        if (stream !== thisStream) return;
         stream = undefined;
         if (watchers.size === 0) return;
-        cancelAgain = clock.after(backoff.next(), open);
+        cancelReconnect = clock.after(backoff.next(), openStream);
       });
   };
 
   const close = () => {
-    cancelAgain?.();
-    cancelAgain = undefined;
-    const own = stream;
+    cancelReconnect?.();
+    cancelReconnect = undefined;
+    const thisStream = stream;
     stream = undefined;
-    own?.abort(new Error('nothing is watched any more'));
+    thisStream?.abort(new Error('nothing is watched any more'));
   };
 
   return {
     watch(container, onEvent) {
-      const set = watchers.get(container) ?? new Set();
-      watchers.set(container, set.add(onEvent));
-      if (!stream && !cancelAgain) open();
+      const listeners = watchers.get(container) ?? new Set();
+      watchers.set(container, listeners.add(onEvent));
+      if (!stream && !cancelReconnect) openStream();
       return () => {
-        set.delete(onEvent);
-        if (set.size === 0 && watchers.get(container) === set) watchers.delete(container);
+        listeners.delete(onEvent);
+        if (listeners.size === 0 && watchers.get(container) === listeners) watchers.delete(container);
         if (watchers.size === 0) close();
       };
     },

@@ -74,9 +74,9 @@ function sendLaunch(run: ExecutorRun, { info }: AgentTask): void {
 
 /** @returns false if the executor has received the task already */
 function killQueuedTask(agent: Agent, { queued }: ExecutorRun, task: AgentTask): boolean {
-  const at = queued.indexOf(task);
-  if (at < 0) return false;
-  queued.splice(at, 1);
+  const index = queued.indexOf(task);
+  if (index < 0) return false;
+  queued.splice(index, 1);
   sendStatusUpdate(agent, task, {
     state: 'TASK_KILLED',
     message: 'Killed before delivery to the executor',
@@ -93,8 +93,11 @@ export function shutdownCustomExecutor({ context, flags, executors }: Agent, exe
   run.stopping = true;
   run.cancelWait();
   send(run, { type: 'SHUTDOWN' });
-  const own = executor.info.shutdown_grace_period;
-  const graceMs = selectGracePeriodMs(own ? [{ grace_period: own }] : [], flags.executorShutdownGraceMs);
+  const ownGracePeriod = executor.info.shutdown_grace_period;
+  const graceMs = selectGracePeriodMs(
+    ownGracePeriod ? [{ grace_period: ownGracePeriod }] : [],
+    flags.executorShutdownGraceMs,
+  );
   if (run.stream) run.cancelKill = context.clock.after(graceMs, () => killExecutorProcess(run));
   else killExecutorProcess(run);
 }

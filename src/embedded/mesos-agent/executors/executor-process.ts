@@ -16,8 +16,8 @@ import { handleExecutorEnd } from '../tasks/tasks.ts';
 import { removeDriverAddress, requestDriverReconnect } from './driver-addresses.ts';
 
 export function getOrCreateExecutorRun({ executors }: Agent, executor: AgentExecutor): ExecutorRun {
-  const known = executors.get(executor);
-  if (known) return known;
+  const existingRun = executors.get(executor);
+  if (existingRun) return existingRun;
   const run: ExecutorRun = {
     executor,
     preparing: new AbortController(),
@@ -38,6 +38,7 @@ export function startExecutorProcess(agent: Agent, executor: AgentExecutor, fram
   const run = getOrCreateExecutorRun(agent, executor);
   launch(agent, run, framework).catch((error: unknown) => {
     run.reason = run.stopping ? 'REASON_EXECUTOR_TERMINATED' : 'REASON_CONTAINER_LAUNCH_FAILED';
+    // In the format of wait(2), `1 << 8` is exit status 1.
     handleExecutorExit(agent, run, 1 << 8, `Failed to launch container: ${messageOf(error)}`);
   });
 }
@@ -94,6 +95,7 @@ async function launch(agent: Agent, run: ExecutorRun, framework: FrameworkInfo):
     environment: addCommandVariables(base, variables),
     ...(user ? { user } : {}),
   });
+  // The run was closed during the launch, because the agent is stopping.
   if (agent.executors.get(executor) !== run) return program.release();
   run.program = program;
   watchExecutorProcess(agent, run, program);
@@ -101,6 +103,7 @@ async function launch(agent: Agent, run: ExecutorRun, framework: FrameworkInfo):
   else awaitSubscription(agent, run, flags.executorRegistrationTimeoutMs, 'REASON_EXECUTOR_REGISTRATION_TIMEOUT');
 }
 
+/** Kills the executor unless it subscribes within `ms`. */
 function awaitSubscription({ context }: Agent, run: ExecutorRun, ms: number, reason: TaskStatusReason): void {
   const { clock, log } = context;
   run.cancelWait = clock.after(ms, () => {
@@ -115,12 +118,12 @@ function watchExecutorProcess(agent: Agent, run: ExecutorRun, program: RunningCo
   void program.exited.then((end) => {
     const status = toWaitStatus(end);
     const seconds = agent.flags.executorRegistrationTimeoutMs / 1000;
-    const isLate = run.reason === 'REASON_EXECUTOR_REGISTRATION_TIMEOUT';
+    const hasMissedRegistration = run.reason === 'REASON_EXECUTOR_REGISTRATION_TIMEOUT';
     handleExecutorExit(
       agent,
       run,
       status,
-      isLate ? `Executor did not register within ${seconds}secs` : 'Executor terminated',
+      hasMissedRegistration ? `Executor did not register within ${seconds}secs` : 'Executor terminated',
     );
   });
 }

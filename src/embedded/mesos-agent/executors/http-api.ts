@@ -19,6 +19,7 @@ export async function handleExecutorCall(
   requireMethod(request, 'POST');
   const call = await readCall<ExecutorCall>(request, 'executor.Call');
   if (call.type === undefined || call.type === 'UNKNOWN') throw createValidationError("Expecting 'type' to be present");
+  // Only a SUBSCRIBE call has an encoding, since only its response has a body: the stream of events.
   const encoding = call.type === 'SUBSCRIBE' ? negotiateEncoding(request, 'executor.Event') : undefined;
   const executor = findCaller(agent.journal.records, call);
   if (encoding) {
@@ -51,16 +52,16 @@ export async function handleExecutorCall(
 /** Validates a status update, with the upstream agent's error messages. @throws HttpError */
 function validateStatus(call: ExecutorCall, status: TaskStatus): TaskStatus {
   const { uuid, executor_id, source, state } = status;
-  const [own, sender] = [
+  const [executorId, sender] = [
     call.executor_id.value,
     `executor ${call.executor_id.value} of framework ${call.framework_id.value}`,
   ];
   if (uuid === undefined) throw createValidationError("Expecting 'uuid' to be present");
   const problem = validateStatusUuid(uuid);
   if (problem !== undefined) throw createValidationError(problem);
-  if (executor_id && executor_id.value !== own)
+  if (executor_id && executor_id.value !== executorId)
     throw createValidationError(
-      `ExecutorID in Call: ${own} does not match ExecutorID in TaskStatus: ${executor_id.value}`,
+      `ExecutorID in Call: ${executorId} does not match ExecutorID in TaskStatus: ${executor_id.value}`,
     );
   if (source !== 'SOURCE_EXECUTOR')
     throw createValidationError(`Received Call from ${sender} with invalid source, expecting 'SOURCE_EXECUTOR'`);

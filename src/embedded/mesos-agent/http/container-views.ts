@@ -19,10 +19,10 @@ export interface ContainerView {
 export async function listContainerViews(agent: Agent): Promise<ContainerView[]> {
   const { tools, journal, context } = agent;
   const processes = await tools.scans.scan();
-  const running = [...iterateExecutors(journal.records)].filter((executor) => executor.endedAt === undefined);
+  const activeExecutors = [...iterateExecutors(journal.records)].filter((executor) => executor.endedAt === undefined);
   return Promise.all(
-    running.map(async (executor) => {
-      const own = measureExecutorUsage(executor, processes, context.clock.now());
+    activeExecutors.map(async (executor) => {
+      const processUsage = measureExecutorUsage(executor, processes, context.clock.now());
       const pid = [...executor.tasks.values()].at(-1)?.statuses.at(-1)?.container_status?.executor_pid;
       return {
         container_id: executor.containerId,
@@ -30,7 +30,7 @@ export async function listContainerViews(agent: Agent): Promise<ContainerView[]>
         executor_name: executor.info.name ?? '',
         framework_id: executor.frameworkId,
         source: executor.info.source ?? '',
-        statistics: (await fetchDockerUsage(agent, executor)).reduce(addUsage, own),
+        statistics: (await fetchDockerUsage(agent, executor)).reduce(addUsage, processUsage),
         status: {
           container_id: { value: executor.containerId },
           ...(pid === undefined ? {} : { executor_pid: pid }),

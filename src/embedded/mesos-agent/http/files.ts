@@ -112,11 +112,11 @@ export function createSandboxFiles(
   const resolve = async (path: string): Promise<ResolvedPath> => {
     if (path === '' || path.includes('\0')) throw new FilesError(404, '');
     const requested = normalize(path).replace(/(.)\/+$/, '$1');
-    const known = roots();
-    for (let at = requested; at !== '/' && at !== '.'; at = dirname(at)) {
-      const root = known.get(at);
+    const rootsByPath = roots();
+    for (let cursor = requested; cursor !== '/' && cursor !== '.'; cursor = dirname(cursor)) {
+      const root = rootsByPath.get(cursor);
       if (root === undefined) continue;
-      const inside = relative(at, requested);
+      const inside = relative(cursor, requested);
       return { root, inside, realPath: (await resolveInside(root, inside).catch(notFound)) ?? notFound() };
     }
     throw new FilesError(404, '');
@@ -151,13 +151,13 @@ export function createSandboxFiles(
       return {
         size: size - start,
         async *pages() {
-          for (let at = start; at < size; ) {
+          for (let cursor = start; cursor < size; ) {
             const { data: page, offset } = await withFileThread(() =>
-              readUntrimmed(file, realPath, at, Math.min(maxReadBytes, size - at)),
+              readUntrimmed(file, realPath, cursor, Math.min(maxReadBytes, size - cursor)),
             );
-            if (page.length === 0 || offset !== at) throw new Error(`${path} was truncated`);
+            if (page.length === 0 || offset !== cursor) throw new Error(`${path} was truncated`);
             yield page;
-            at += page.length;
+            cursor += page.length;
           }
         },
         close: () => limiter(() => file.close()),
@@ -184,6 +184,7 @@ async function listFolder(resolved: ResolvedPath, path: string): Promise<FileInf
 /** Reads from the offset on, or from the oldest output that is left. The file may be trimmed at any time. */
 async function readUntrimmed(file: FileHandle, path: string, from: number, length: number) {
   for (let offset = from; ; ) {
+    // If a file was rewritten by trimming during the read, the data may be zeros, and the read is repeated.
     const rewrites = rewriteCount();
     const data = await readPage(file, offset, length);
     const { size } = await file.stat();
@@ -247,6 +248,7 @@ interface Names {
   groups: Map<number, string>;
 }
 
+/** The cache of `readNames`, which all agents of this process share. */
 let names: Promise<Names> | undefined;
 
 /** The names of users and groups, read once; where the system keeps them elsewhere, numbers are shown. */
@@ -264,7 +266,7 @@ function readNames(): Promise<Names> {
   return names;
 }
 
-/** `-rw-r--r--`, `drwxr-x---`. */
+/** Formats a file's mode like `ls -l`, such as `-rw-r--r--` or `drwxr-x---`. */
 export function formatFileMode(mode: number): string {
   const kinds = new Map([
     [constants.S_IFDIR, 'd'],
@@ -286,6 +288,6 @@ export function formatFileMode(mode: number): string {
  * Decodes file content as text for JSON. A character that is cut at the end of a page is left for the next page, so a
  * client that continues at the offset plus the text's length in bytes reads every byte once.
  */
-export function decodePage(data: Buffer, more: boolean): string {
-  return data.toString('utf8', 0, (more && lengthOfCompleteUtf8(data)) || data.length);
+export function decodePage(data: Buffer, hasMore: boolean): string {
+  return data.toString('utf8', 0, (hasMore && lengthOfCompleteUtf8(data)) || data.length);
 }

@@ -38,8 +38,8 @@ async function findLastLine(agent: Agent, files: SandboxFiles, taskId: string): 
     const text = (await readTail(files, join(folder, 'stderr'))) || (await readTail(files, join(folder, 'stdout')));
     if (text === '') return undefined;
     // The task's variables, labels and Docker parameters tell which other values are secret.
-    const [, safe] = redact([task.info, text], await listSecretValues(agent));
-    return findErrorLine(String(safe?.content).split('\n').slice(-errorSearchLines))?.slice(0, maxLineLength);
+    const [, redactedOutput] = redact([task.info, text], await listSecretValues(agent));
+    return findErrorLine(String(redactedOutput?.content).split('\n').slice(-errorSearchLines))?.slice(0, maxLineLength);
   }
   return undefined;
 }
@@ -50,9 +50,9 @@ async function readTail(files: SandboxFiles, path: string): Promise<string> {
     const { size } = await files.read(path, undefined, undefined);
     const { data, offset } = await files.read(path, Math.max(0, size - tailBytes), tailBytes);
     const lines = sanitizeForTerminal(data.toString('utf8'), false).split('\n');
-    const isNote = (line: string) => line.startsWith("Fetching URI '") || line.startsWith(checkFailurePrefix);
-    const own = lines.slice(offset > 0 ? 1 : 0).filter((line) => line.trim() && !isNote(line));
-    return own.join('\n');
+    const isWrittenByAgent = (line: string) => line.startsWith("Fetching URI '") || line.startsWith(checkFailurePrefix);
+    const taskLines = lines.slice(offset > 0 ? 1 : 0).filter((line) => line.trim() && !isWrittenByAgent(line));
+    return taskLines.join('\n');
   } catch {
     // A task that never started has no output.
     return '';

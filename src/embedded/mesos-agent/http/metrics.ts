@@ -9,16 +9,17 @@ import { fetcherCacheBytes } from '../sandbox/fetcher.ts';
 export function buildAgentMetrics(agent: Agent): Record<string, number> {
   const { counters, gc, context, tools } = agent;
   const { records } = agent.journal;
-  const fetched = tools.fetcher.counts;
+  const fetchCounts = tools.fetcher.counts;
   const executors = [...iterateExecutors(records)];
-  const completed = [...records.frameworks.values(), ...records.completedFrameworks];
-  const inState = (state: string) => [...iterateTasks(records)].filter((task) => getTaskState(task) === state).length;
+  const allFrameworks = [...records.frameworks.values(), ...records.completedFrameworks];
+  const countTasksInState = (state: string) =>
+    [...iterateTasks(records)].filter((task) => getTaskState(task) === state).length;
   const [load1 = 0, load5 = 0, load15 = 0] = loadavg();
   return {
     'containerizer/fetcher/cache_size_total_bytes': fetcherCacheBytes,
-    'containerizer/fetcher/cache_size_used_bytes': fetched.cacheBytes,
-    'containerizer/fetcher/task_fetches_failed': fetched.failed,
-    'containerizer/fetcher/task_fetches_succeeded': fetched.succeeded,
+    'containerizer/fetcher/cache_size_used_bytes': fetchCounts.cacheBytes,
+    'containerizer/fetcher/task_fetches_failed': fetchCounts.failed,
+    'containerizer/fetcher/task_fetches_succeeded': fetchCounts.succeeded,
     'containerizer/mesos/container_destroy_errors': 0,
     'gc/path_removals_failed': gc.counts.failed,
     'gc/path_removals_pending': gc.counts.pending,
@@ -30,7 +31,10 @@ export function buildAgentMetrics(agent: Agent): Record<string, number> {
     'slave/executors_preempted': 0,
     'slave/executors_registering': executors.filter((e) => e.endedAt === undefined && e.tasks.size === 0).length,
     'slave/executors_running': executors.filter((e) => e.endedAt === undefined && e.tasks.size > 0).length,
-    'slave/executors_terminated': completed.reduce((sum, framework) => sum + framework.completedExecutors.length, 0),
+    'slave/executors_terminated': allFrameworks.reduce(
+      (sum, framework) => sum + framework.completedExecutors.length,
+      0,
+    ),
     'slave/executors_terminating': executors.filter((e) => e.endedAt !== undefined).length,
     'slave/frameworks_active': records.frameworks.size,
     'slave/invalid_framework_messages': 0,
@@ -42,11 +46,11 @@ export function buildAgentMetrics(agent: Agent): Record<string, number> {
     'slave/tasks_finished': counters.finished,
     'slave/tasks_gone': counters.gone,
     'slave/tasks_killed': counters.killed,
-    'slave/tasks_killing': inState('TASK_KILLING'),
+    'slave/tasks_killing': countTasksInState('TASK_KILLING'),
     'slave/tasks_lost': counters.lost,
-    'slave/tasks_running': inState('TASK_RUNNING'),
-    'slave/tasks_staging': inState('TASK_STAGING'),
-    'slave/tasks_starting': inState('TASK_STARTING'),
+    'slave/tasks_running': countTasksInState('TASK_RUNNING'),
+    'slave/tasks_staging': countTasksInState('TASK_STAGING'),
+    'slave/tasks_starting': countTasksInState('TASK_STARTING'),
     'slave/uptime_secs': (context.appClock.now() - agent.startedAt) / 1000,
     'slave/valid_framework_messages': 0,
     'slave/valid_status_updates': counters.updates,
@@ -67,12 +71,12 @@ function resourceMetrics(records: AgentRecords, resources: readonly Resource[]):
       ['', false],
       ['_revocable', true],
     ] as const) {
-      const kind = (resource: Resource) => (resource.revocable !== undefined) === revocable;
-      const total = scalarOf(resources.filter(kind), name);
-      const taken = scalarOf(used.filter(kind), name);
+      const isOfKind = (resource: Resource) => (resource.revocable !== undefined) === revocable;
+      const total = scalarOf(resources.filter(isOfKind), name);
+      const usedAmount = scalarOf(used.filter(isOfKind), name);
       metrics[`slave/${name}${suffix}_total`] = total;
-      metrics[`slave/${name}${suffix}_used`] = taken;
-      metrics[`slave/${name}${suffix}_percent`] = total === 0 ? 0 : taken / total;
+      metrics[`slave/${name}${suffix}_used`] = usedAmount;
+      metrics[`slave/${name}${suffix}_percent`] = total === 0 ? 0 : usedAmount / total;
     }
   }
   return metrics;

@@ -41,7 +41,7 @@ export async function handleAgentOperatorCall(
   const { type } = call;
   if (type === undefined || type === 'UNKNOWN') throw createMissingFieldError('type');
   const payload = type.toLowerCase() as Exclude<keyof AgentCall, 'type'>;
-  if (needPayload.has(type) && !call[payload]) throw createMissingFieldError(payload);
+  if (callsWithPayload.has(type) && !call[payload]) throw createMissingFieldError(payload);
   const listener = () => ({ response, encoding: negotiateEncoding(request, 'agent.ProcessIO', 'Message-Accept') });
   if (type === 'LAUNCH_NESTED_CONTAINER_SESSION')
     return sessions.launch(call.launch_nested_container_session!, listener());
@@ -56,7 +56,7 @@ export async function handleAgentOperatorCall(
 
 type CallHandler = (call: AgentCall, context: OperatorContext) => object | Promise<object>;
 
-const needPayload: ReadonlySet<AgentCallType> = new Set([
+const callsWithPayload: ReadonlySet<AgentCallType> = new Set([
   'GET_METRICS',
   'LIST_FILES',
   'READ_FILE',
@@ -165,19 +165,23 @@ function withoutSecrets(info: ExecutorInfo): ExecutorInfo {
 }
 
 function listTasks(records: AgentRecords): object {
-  const all = [...records.frameworks.values(), ...records.completedFrameworks].flatMap((framework) => [
+  const executors = [...records.frameworks.values(), ...records.completedFrameworks].flatMap((framework) => [
     ...framework.completedExecutors,
     ...framework.executors.values(),
   ]);
-  const known = all.flatMap((executor) => [...executor.tasks.values()].map((task) => ({ task, executor })));
-  const of = (fits: (task: AgentTask) => boolean) =>
-    known.filter(({ task }) => fits(task)).map(({ task, executor }) => toTaskMessage(task, executor, records));
+  const currentTasks = executors.flatMap((executor) =>
+    [...executor.tasks.values()].map((task) => ({ task, executor })),
+  );
+  const selectTasks = (isSelected: (task: AgentTask) => boolean) =>
+    currentTasks
+      .filter(({ task }) => isSelected(task))
+      .map(({ task, executor }) => toTaskMessage(task, executor, records));
   return {
     pending_tasks: [],
-    queued_tasks: of((task) => getTaskState(task) === 'TASK_STAGING'),
-    launched_tasks: of((task) => getTaskState(task) !== 'TASK_STAGING' && !isTerminal(getTaskState(task))),
-    terminated_tasks: of((task) => isTerminal(getTaskState(task))),
-    completed_tasks: all.flatMap((executor) =>
+    queued_tasks: selectTasks((task) => getTaskState(task) === 'TASK_STAGING'),
+    launched_tasks: selectTasks((task) => getTaskState(task) !== 'TASK_STAGING' && !isTerminal(getTaskState(task))),
+    terminated_tasks: selectTasks((task) => isTerminal(getTaskState(task))),
+    completed_tasks: executors.flatMap((executor) =>
       executor.completedTasks.map((task) => toTaskMessage(task, executor, records)),
     ),
   };
@@ -187,8 +191,8 @@ function listTasks(records: AgentRecords): object {
 function toTaskMessage(task: AgentTask, executor: AgentExecutor, records: AgentRecords): object {
   const { info, statuses } = task;
   const { labels, discovery, container, health_check, check, kill_policy, max_completion_time } = info;
-  const last = statuses.at(-1);
-  const pending = task.pending.at(-1);
+  const lastStatus = statuses.at(-1);
+  const lastPendingStatus = task.pending.at(-1);
   return {
     name: info.name,
     task_id: info.task_id,
@@ -198,8 +202,8 @@ function toTaskMessage(task: AgentTask, executor: AgentExecutor, records: AgentR
     state: getTaskState(task),
     resources: info.resources ?? [],
     statuses,
-    ...(last ? { status_update_state: last.state } : {}),
-    ...(pending?.uuid === undefined ? {} : { status_update_uuid: pending.uuid }),
+    ...(lastStatus ? { status_update_state: lastStatus.state } : {}),
+    ...(lastPendingStatus?.uuid === undefined ? {} : { status_update_uuid: lastPendingStatus.uuid }),
     ...omitUndefined({ labels, discovery, container, health_check, check, kill_policy, max_completion_time }),
     ...(info.command?.user === undefined ? {} : { user: info.command.user }),
   };

@@ -65,18 +65,18 @@ const maxEndedSessions = 100;
 
 export function createSessions({ records, openInDocker, runsInDocker }: SessionsOptions): Sessions {
   const sessions = new Map<string, ExecSession>();
-  const ended = new Map<string, number>();
+  const exitCodes = new Map<string, number>();
 
-  const find = async (id: ContainerID): Promise<ExecSession> => {
+  const findOrAttachSession = async (id: ContainerID): Promise<ExecSession> => {
     const session = sessions.get(id.value);
     if (session) return session;
-    const found = findContainerSandbox(records, id.value);
-    if (!found) throw new HttpError(404, `Container ${formatContainerId(id)} cannot be found`);
-    const { task } = found;
+    const sandbox = findContainerSandbox(records, id.value);
+    if (!sandbox) throw new HttpError(404, `Container ${formatContainerId(id)} cannot be found`);
+    const { task } = sandbox;
     // The upstream agent only attaches to commands that were started for this purpose, or that have a terminal.
     if (!task || !hasTerminal(task.info) || runsInDocker(task))
       throw new HttpError(500, 'I/O switchboard server was disabled for this container');
-    return attachTerminal(found.directory).catch((error: unknown) => {
+    return attachTerminal(sandbox.directory).catch((error: unknown) => {
       throw new HttpError(500, `The terminal of the task can't be reached: ${messageOf(error)}`);
     });
   };
@@ -88,11 +88,11 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
   };
 
   const start = (parent: ContainerID, command: CommandInfo, size: WindowSize | undefined): Promise<ExecSession> => {
-    const found = findContainerSandbox(records, parent.value);
-    if (!found) throw new HttpError(404, `Container ${formatContainerId(parent)} cannot be found`);
+    const sandbox = findContainerSandbox(records, parent.value);
+    if (!sandbox) throw new HttpError(404, `Container ${formatContainerId(parent)} cannot be found`);
     const line = toCommandLine(command);
-    const { task } = found;
-    if (!task || !runsInDocker(task)) return startInTaskEnvironment(found.directory, line, size);
+    const { task } = sandbox;
+    if (!task || !runsInDocker(task)) return startInTaskEnvironment(sandbox.directory, line, size);
     if (!openInDocker) throw new HttpError(501, 'The containers of this agent cannot be entered');
     return openInDocker(parent.value, line, size);
   };
@@ -109,9 +109,9 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
       sessions.set(id.value, session);
       void session.exited.then((code) => {
         sessions.delete(id.value);
-        ended.set(id.value, code);
-        const [first] = ended.keys();
-        if (ended.size > maxEndedSessions && first !== undefined) ended.delete(first);
+        exitCodes.set(id.value, code);
+        const [oldestId] = exitCodes.keys();
+        if (exitCodes.size > maxEndedSessions && oldestId !== undefined) exitCodes.delete(oldestId);
       });
       // The client may have disconnected during the start.
       if (response.destroyed) session.close();
@@ -120,7 +120,7 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
     },
 
     async attachOutput({ container_id: id }, listener) {
-      const session = await find(id);
+      const session = await findOrAttachSession(id);
       listener.response.once('close', () => detach(id, session));
       return streamOutput(session, listener);
     },
@@ -139,7 +139,7 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
       const handleCall = async ({ attach_container_input: input }: AgentCall) => {
         if (!input) throw createValidationError("Expecting 'attach_container_input' to be present");
         const { type, container_id: id } = input;
-        if (type === 'CONTAINER_ID' && id) attached = { id, session: await find(id) };
+        if (type === 'CONTAINER_ID' && id) attached = { id, session: await findOrAttachSession(id) };
         else if (!attached)
           throw createValidationError("Expecting 'attach_container_input.container_id' to be present");
         else if (input.process_io) applyInput(attached.session, input.process_io);
@@ -161,7 +161,9 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
     },
 
     async wait({ container_id: id }) {
-      const code = ended.get(id.value) ?? (await (await find(id)).exited);
+      const code = exitCodes.get(id.value) ?? (await (await findOrAttachSession(id)).exited);
+      // A shell reports a signal as 128 plus its number. wait(2) has the signal in the low byte, and the exit code in
+      // the next.
       return { exit_status: code > 128 ? code - 128 : code << 8 };
     },
 
@@ -212,9 +214,9 @@ function findContainerSandbox(
   records: AgentRecords,
   containerId: string,
 ): { directory: string; task: AgentTask | undefined } | undefined {
-  for (const { containerId: own, directory, tasks } of iterateExecutors(records)) {
+  for (const { containerId: executorContainerId, directory, tasks } of iterateExecutors(records)) {
     const task = [...tasks.values()].find((each) => each.containerId === containerId);
-    if (own === containerId) return { directory, task };
+    if (executorContainerId === containerId) return { directory, task };
     if (task && !isTaskTerminal(task)) return { directory: nestedDirectory(directory, containerId), task };
   }
   return undefined;

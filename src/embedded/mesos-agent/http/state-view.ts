@@ -88,8 +88,8 @@ function frameworkView(framework: AgentFramework, agent: Agent): object {
 function executorView(executor: AgentExecutor, agent: Agent): object {
   const { info } = executor;
   const tasks = [...executor.tasks.values()];
-  const running = tasks.filter((task) => getTaskState(task) !== 'TASK_STAGING' && !isTerminal(getTaskState(task)));
-  const ended = tasks.filter((task) => isTerminal(getTaskState(task)));
+  const runningTasks = tasks.filter((task) => getTaskState(task) !== 'TASK_STAGING' && !isTerminal(getTaskState(task)));
+  const endedTasks = tasks.filter((task) => isTerminal(getTaskState(task)));
   const role = allocationRole(info.resources);
   return {
     id: info.executor_id.value,
@@ -101,11 +101,11 @@ function executorView(executor: AgentExecutor, agent: Agent): object {
     ...(role === undefined ? {} : { role }),
     ...(info.labels ? { labels: info.labels.labels } : {}),
     ...(executor.kind === 'command' ? {} : { type: executor.kind === 'default' ? 'DEFAULT' : 'CUSTOM' }),
-    tasks: running.map((task) => taskView(task, executor, agent)),
+    tasks: runningTasks.map((task) => taskView(task, executor, agent)),
     queued_tasks: tasks
       .filter((task) => getTaskState(task) === 'TASK_STAGING')
       .map((task) => queuedTaskView(task, executor, agent)),
-    completed_tasks: [...executor.completedTasks, ...ended].map((task) => taskView(task, executor, agent)),
+    completed_tasks: [...executor.completedTasks, ...endedTasks].map((task) => taskView(task, executor, agent)),
   };
 }
 

@@ -16,20 +16,21 @@ import type { AgentInfo, Attribute, Resource } from '../../../protocols/mesos/ty
  */
 export function findIncompatibleChange(
   old: AgentInfo,
-  now: AgentInfo,
+  current: AgentInfo,
   policy: 'equal' | 'additive',
 ): string | undefined {
-  const moved = isIP(old.hostname) !== 0 && isIP(now.hostname) !== 0;
-  if (old.hostname !== now.hostname && !moved) return `hostname changed from '${old.hostname}' to '${now.hostname}'`;
+  const areBothIpAddresses = isIP(old.hostname) !== 0 && isIP(current.hostname) !== 0;
+  if (old.hostname !== current.hostname && !areBothIpAddresses)
+    return `hostname changed from '${old.hostname}' to '${current.hostname}'`;
   const before = withoutAllocations(old.resources);
-  const after = withoutAllocations(now.resources);
+  const after = withoutAllocations(current.resources);
   if (!containsResources(after, before)) return 'there are fewer resources';
   if (policy === 'equal' && !containsResources(before, after)) return 'there are more resources';
-  const attributes = new Set((now.attributes ?? []).map(attributeKey));
+  const attributes = new Set((current.attributes ?? []).map(attributeKey));
   if ((old.attributes ?? []).some((attribute) => !attributes.has(attributeKey(attribute))))
     return 'an attribute was changed or removed';
   if (policy === 'equal' && (old.attributes ?? []).length !== attributes.size) return 'an attribute was added';
-  if (JSON.stringify(old.domain) !== JSON.stringify(now.domain)) return 'the domain was changed';
+  if (JSON.stringify(old.domain) !== JSON.stringify(current.domain)) return 'the domain was changed';
   return undefined;
 }
 
@@ -41,16 +42,18 @@ export function mergeCheckpointedResources(
   checkpointed: readonly Resource[],
   configured: readonly Resource[],
 ): Resource[] {
-  const reserved = checkpointed.filter(({ reservations = [] }) => reservations.some(({ type }) => type === 'DYNAMIC'));
-  const free = reserved.map(({ reservations = [], disk, ...resource }): Resource => {
-    const fixed = reservations.filter(({ type }) => type !== 'DYNAMIC');
+  const dynamicallyReserved = checkpointed.filter(({ reservations = [] }) =>
+    reservations.some(({ type }) => type === 'DYNAMIC'),
+  );
+  const sameWithoutReservations = dynamicallyReserved.map(({ reservations = [], disk, ...resource }): Resource => {
+    const staticReservations = reservations.filter(({ type }) => type !== 'DYNAMIC');
     return {
       ...resource,
-      ...(fixed.length > 0 && { reservations: fixed }),
+      ...(staticReservations.length > 0 && { reservations: staticReservations }),
       ...(disk?.source && { disk: { source: disk.source } }),
     };
   });
-  return addResources(subtractResources(refineResources(configured), free), reserved);
+  return addResources(subtractResources(refineResources(configured), sameWithoutReservations), dynamicallyReserved);
 }
 
 function withoutAllocations(resources: readonly Resource[] | undefined): Resource[] {

@@ -89,6 +89,7 @@ function handleMessage(link: Link, message: MasterMessage, stream: MasterStream)
   // A pong bypasses the queue, which may be waiting for a slow response.
   if (message.type === 'PING') void post(link, stream, { type: 'PONG' }).catch(() => {});
   else if (message.type === 'SUBSCRIBED') {
+    // From now on, the stream counts as lost if the master is silent for this long.
     stream.accepted(message.ping_timeout_ms * message.max_missed_pings);
     options.onSubscribed(message, stream.master);
     void sendQueuedMessages(link);

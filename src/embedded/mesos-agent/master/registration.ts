@@ -63,11 +63,11 @@ export function registerWithMasters(agent: Agent, masters: MasterLocator): void 
 }
 
 function buildAgentInfo(agent: Agent): AgentInfo {
-  const known = agent.journal.records.agent;
+  const storedInfo = agent.journal.records.agent;
   return {
     ...describeSettings(agent.flags, agent.resources),
     port: getAdvertisedPort(agent),
-    ...(known ? { id: known.id } : {}),
+    ...(storedInfo ? { id: storedInfo.id } : {}),
   };
 }
 
@@ -77,8 +77,8 @@ function describeSettings({ hostname, attributes, domain }: AgentFlags, resource
 }
 
 /**
- * The resources that the next start is compared with. Those that were measured to complete `--resources` are left out:
- * they vary with the machine, the user may name smaller ones later, and releases up to 7d0d0a0 don't add them.
+ * Lists the resources that the next start is compared with. Resources that were measured to complete `--resources` are
+ * left out: they vary with the machine, the user may name smaller ones later, and early releases don't add them.
  */
 function listConfiguredResources({ resources: given }: AgentFlags, resources: readonly Resource[]): Resource[] {
   const measured = given ? ['cpus', 'mem', 'disk'].filter((name) => !given.names.includes(name)) : [];
@@ -88,15 +88,15 @@ function listConfiguredResources({ resources: given }: AgentFlags, resources: re
 /** Stores the agent's id from the master. @returns why that failed */
 function checkpointAgentId(agent: Agent, id: string): string | undefined {
   const { context, flags, journal } = agent;
-  const known = journal.records.agent;
-  if (known && known.id.value !== id)
-    return `the master knows this agent by another id: ${id} instead of ${known.id.value}`;
+  const storedInfo = journal.records.agent;
+  if (storedInfo && storedInfo.id.value !== id)
+    return `the master knows this agent by another id: ${id} instead of ${storedInfo.id.value}`;
   const info = {
     ...buildAgentInfo(agent),
     resources: listConfiguredResources(flags, agent.resources),
     id: { value: id },
   };
-  if (JSON.stringify(known) !== JSON.stringify(info)) journal.record({ k: 'agent', info });
+  if (JSON.stringify(storedInfo) !== JSON.stringify(info)) journal.record({ k: 'agent', info });
   linkLatest(flags.workDir, id).catch((error) => context.log.warn('no link to the latest agent', { error }));
   context.log.info('registered', { agent: id });
   return undefined;
@@ -108,8 +108,8 @@ export function assertCompatibleAgentInfo(
   old: AgentInfo | undefined,
   resources: readonly Resource[],
 ): void {
-  const now = describeSettings(flags, refineResources(listConfiguredResources(flags, resources)));
-  const incompatibility = old && findIncompatibleChange(old, now, flags.reconfigurationPolicy);
+  const current = describeSettings(flags, refineResources(listConfiguredResources(flags, resources)));
+  const incompatibility = old && findIncompatibleChange(old, current, flags.reconfigurationPolicy);
   if (incompatibility !== undefined)
     throw new FlagError(
       `Incompatible agent info detected: ${incompatibility}. Reconfiguration policy '${flags.reconfigurationPolicy}' does not permit it; to start as a new agent, remove '${join(flags.workDir, 'meta')}' (running tasks are lost)`,

@@ -1,3 +1,7 @@
+/**
+ * Keeps name resolution working for tasks from before the agent's restart. Those tasks are in an earlier "view", the
+ * private mount namespace that view.ts explains.
+ */
 import { execFile } from 'node:child_process';
 import { readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -62,6 +66,6 @@ export async function remountInEarlierViews(
 
 function isMounted(pid: number, { source, target }: BindMount): boolean {
   // An absolute link below /proc/PID/root would lead back to this process's root.
-  const [ours, theirs] = [statSync(source), statSync(`/proc/${pid}/root${realpathSync(target)}`)];
-  return ours.dev === theirs.dev && ours.ino === theirs.ino;
+  const [sourceStats, targetStats] = [statSync(source), statSync(`/proc/${pid}/root${realpathSync(target)}`)];
+  return sourceStats.dev === targetStats.dev && sourceStats.ino === targetStats.ino;
 }

@@ -7,15 +7,15 @@ const maxNameservers = 3;
  * Returns the machine's resolv.conf with the cluster's nameservers first. The machine's own nameservers are only used
  * if the cluster's don't respond, and at least one of them is kept.
  */
-export function buildResolvConf(machine: string, cluster: readonly string[]): string {
-  const lines = machine.split('\n').map((line) => line.trim());
-  const own = parseNameservers(machine).filter((address) => !cluster.includes(address));
-  const nameservers = [...cluster.slice(0, maxNameservers - 1), ...own].slice(0, maxNameservers);
-  const others = lines.filter((line) => /^(search|domain|options|sortlist)\s/.test(line));
+export function buildResolvConf(machineResolvConf: string, clusterServers: readonly string[]): string {
+  const lines = machineResolvConf.split('\n').map((line) => line.trim());
+  const machineServers = parseNameservers(machineResolvConf).filter((address) => !clusterServers.includes(address));
+  const nameservers = [...clusterServers.slice(0, maxNameservers - 1), ...machineServers].slice(0, maxNameservers);
+  const otherLines = lines.filter((line) => /^(search|domain|options|sortlist)\s/.test(line));
   return [
     ...nameservers.map((address) => `nameserver ${address}`),
     // The option `rotate` would distribute queries over all nameservers.
-    ...others.map((line) => line.replace(/\s+rotate\b/, '')),
+    ...otherLines.map((line) => line.replace(/\s+rotate\b/, '')),
     '',
   ].join('\n');
 }
@@ -32,6 +32,6 @@ export function buildNsswitchConf(machine: string): string | undefined {
     const dns = sources.some(([, name]) => name === 'dns') ? [] : ['dns'];
     return [key, 'files', ...sources.map(([source]) => source.trim()), ...dns].join(' ');
   });
-  const plain = (text: string) => text.replace(/\s+/g, ' ');
-  return plain(changed) === plain(machine) ? undefined : changed;
+  const collapseSpaces = (text: string) => text.replace(/\s+/g, ' ');
+  return collapseSpaces(changed) === collapseSpaces(machine) ? undefined : changed;
 }

@@ -25,6 +25,7 @@ export interface Replacement extends BindMount {
 
 /** The files whose changes require writing or mounting the replacements again. */
 export function listInputFiles(names: TaskNameResolution): string[] {
+  // With `hostsFile`, tasks find the cluster's names in a hosts file that Mesos-DNS writes, and not by nameservers.
   if ('hostsFile' in names) return [machinePaths.hosts, machinePaths.nsswitch];
   const fallback = findFallbackHostsFile(names);
   return [

@@ -24,6 +24,7 @@ export function watchPaths(paths: readonly string[], onChange: () => void): () =
       ...(isFile ? tryWatch(entry, onChange) : []),
     ];
   });
+  // A link may have changed before the watchers were in place.
   if (findAll().join() !== entries.join()) queueMicrotask(onChange);
   return () => {
     for (const watcher of watchers) watcher.close();
@@ -34,21 +35,21 @@ export function watchPaths(paths: readonly string[], onChange: () => void): () =
 function listDecidingEntries(path: string): string[] {
   const links: string[] = [];
   const rest = path.split('/');
-  let at = '/';
+  let resolvedPath = '/';
   while (rest.length > 0 && links.length < maxLinks) {
-    const entry = join(at, rest.shift()!);
+    const entry = join(resolvedPath, rest.shift()!);
     try {
       if (lstatSync(entry).isSymbolicLink()) {
         const target = readlinkSync(entry);
         links.push(entry);
         rest.unshift(...target.split('/'));
-        if (isAbsolute(target)) at = '/';
-      } else at = entry;
+        if (isAbsolute(target)) resolvedPath = '/';
+      } else resolvedPath = entry;
     } catch {
       return [...links, entry];
     }
   }
-  return [...links, at];
+  return [...links, resolvedPath];
 }
 
 function tryWatch(path: string, onEvent: (name: string) => void): FSWatcher[] {

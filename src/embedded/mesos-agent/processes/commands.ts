@@ -73,15 +73,16 @@ interface CommandState {
   readonly pid: number;
   /** Returns undefined once the command has ended, since another process may then have its pid. */
   readonly identity: () => ProcessIdentity | undefined;
-  /** Monotonic milliseconds, if known. */
+  /** When the command was launched, in monotonic milliseconds. It is -Infinity for an adopted command. */
   readonly startedAt: number;
   /**
    * The processes that were sent a signal. They are remembered so that they are still found after leaving the session,
    * the process group and the tagged environment.
    */
   readonly signalled: ProcessIdentity[];
-  readonly onExit: (handleCommandEnd: CommandEnd | undefined) => void;
+  readonly onExit: (end: CommandEnd | undefined) => void;
   cancelKill: Cancel | undefined;
+  /** Cancels the second SIGTERM for a command that has just started. */
   cancelAgain: Cancel | undefined;
   /** Whether the command has ended or is no longer watched. */
   over: boolean;
@@ -105,11 +106,12 @@ async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningComm
   const child = await spawnWrapped(launcher.wrapper, spec, prefix);
   const pid = child.pid!;
   const leader = user && identifyProcess(pid);
+  // The task runs as another user than the agent, so its process is also noted in the agent's own folder.
   if (leader) registerForeignTask(launcher.folder, leader);
   let alive = true;
   // Until its exit is handled, no other process can have the pid.
   const identity = () => (alive ? identifyProcess(pid) : undefined);
-  const { running, command } = createCommandHandle({
+  const { running: state, command } = createCommandHandle({
     launcher,
     directory,
     pid,
@@ -118,7 +120,7 @@ async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningComm
   });
   child.once('exit', (code, signal) => {
     alive = false;
-    void handleCommandEnd(running, readWrappedCommandEnd(directory, code, signal));
+    void handleCommandEnd(state, readWrappedCommandEnd(directory, code, signal));
   });
   child.unref();
   return command;
@@ -127,22 +129,28 @@ async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningComm
 function adopt(launcher: Launcher, directory: string, leader: ProcessIdentity): RunningCommand {
   const identity = () => (isAlive(leader) ? leader : undefined);
   const startedAt = Number.NEGATIVE_INFINITY;
-  const { running, command } = createCommandHandle({ launcher, directory, pid: leader.pid, identity, startedAt });
-  let done = false;
+  const { running: state, command } = createCommandHandle({
+    launcher,
+    directory,
+    pid: leader.pid,
+    identity,
+    startedAt,
+  });
+  let hasStopped = false;
   const checkForEnd = async () => {
     // The process is checked before its record is read: if it is gone by now, the record is final.
-    const gone = !isAlive(leader);
-    const how = (await readTaskRecord(directory))?.end;
-    if (done || !(how || gone)) return;
+    const isGone = !isAlive(leader);
+    const commandEnd = (await readTaskRecord(directory))?.end;
+    if (hasStopped || !(commandEnd || isGone)) return;
     stop();
-    void handleCommandEnd(running, how);
+    void handleCommandEnd(state, commandEnd);
   };
   const cancel = poll(launcher, () => {
     if (!isAlive(leader)) void checkForEnd();
   });
   const watcher = watchRecord(directory, () => void checkForEnd());
   const stop = () => {
-    done = true;
+    hasStopped = true;
     cancel();
     watcher?.close();
   };
@@ -182,10 +190,10 @@ function poll(launcher: Launcher, check: () => void): Cancel {
 }
 
 /** Creates the state and the handle of a command, whether it was launched or adopted. */
-function createCommandHandle(known: Pick<CommandState, 'launcher' | 'directory' | 'pid' | 'identity' | 'startedAt'>) {
+function createCommandHandle(fields: Pick<CommandState, 'launcher' | 'directory' | 'pid' | 'identity' | 'startedAt'>) {
   const exited = withResolvers<CommandEnd | undefined>();
-  const running: CommandState = {
-    ...known,
+  const state: CommandState = {
+    ...fields,
     signalled: [],
     onExit: exited.resolve,
     cancelKill: undefined,
@@ -194,65 +202,66 @@ function createCommandHandle(known: Pick<CommandState, 'launcher' | 'directory' 
     released: false,
   };
   const command: RunningCommand = {
-    pid: known.pid,
+    pid: fields.pid,
     exited: exited.promise,
-    kill: (graceMs) => kill(running, graceMs),
+    kill: (graceMs) => kill(state, graceMs),
     release() {
-      running.released = true;
-      stopWatching(running);
+      state.released = true;
+      stopWatching(state);
     },
   };
-  return { running, command };
+  return { running: state, command };
 }
 
-function kill(running: CommandState, graceMs: number): void {
-  const { clock } = running.launcher;
-  if (running.over) return;
-  const first = !running.cancelKill;
-  running.cancelKill?.();
-  running.cancelKill = clock.after(graceMs, () => void signalAll(running, 'SIGKILL'));
-  if (!first) return;
-  const sendSigterm = () => void signalAll(running, 'SIGTERM');
+function kill(state: CommandState, graceMs: number): void {
+  const { clock } = state.launcher;
+  if (state.over) return;
+  const isFirstKill = !state.cancelKill;
+  state.cancelKill?.();
+  state.cancelKill = clock.after(graceMs, () => void signalAll(state, 'SIGKILL'));
+  if (!isFirstKill) return;
+  const sendSigterm = () => void signalAll(state, 'SIGTERM');
   sendSigterm();
-  if (clock.monotonic() - running.startedAt < justStartedMs)
-    running.cancelAgain = clock.after(Math.min(repeatSigtermMs, graceMs / 2), sendSigterm);
+  if (clock.monotonic() - state.startedAt < justStartedMs)
+    state.cancelAgain = clock.after(Math.min(repeatSigtermMs, graceMs / 2), sendSigterm);
 }
 
-async function signalAll(running: CommandState, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-  const { launcher, directory, pid, signalled } = running;
+async function signalAll(state: CommandState, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+  const { launcher, directory, pid, signalled } = state;
   const sendSignal = (target: number) => {
     trySignal(target, signal);
     // A stopped process only gets the signal when it continues.
     if (signal === 'SIGTERM') trySignal(target, 'SIGCONT');
   };
-  const leader = running.identity();
+  const leader = state.identity();
+  // A negative pid signals the whole process group. Processes outside of that group are signalled one by one below.
   if (leader) sendSignal(-pid);
   const members = await findSandboxProcesses(launcher, directory, [...signalled, ...(leader ? [leader] : [])]);
-  if (running.over) return;
+  if (state.over) return;
   for (const member of members) if (member.group !== pid) sendSignal(member.pid);
   signalled.push(...members.map((member) => ({ pid: member.pid, startTime: member.startTime })));
 }
 
 /** Kills remaining processes when the command has ended. */
 async function handleCommandEnd(
-  running: CommandState,
-  how: CommandEnd | undefined | Promise<CommandEnd | undefined>,
+  state: CommandState,
+  commandEnd: CommandEnd | undefined | Promise<CommandEnd | undefined>,
 ): Promise<void> {
-  if (running.over) return;
-  stopWatching(running);
-  const { launcher, directory, pid, signalled } = running;
+  if (state.over) return;
+  stopWatching(state);
+  const { launcher, directory, pid, signalled } = state;
   // The empty start time matches no process: the pid only identifies the group, unless a new process has it.
-  const [known] = await Promise.all([
-    how,
+  const [end] = await Promise.all([
+    commandEnd,
     killSandboxProcesses(launcher, directory, [{ pid, startTime: '' }, ...signalled]),
   ]);
-  if (!running.released) running.onExit(known);
+  if (!state.released) state.onExit(end);
 }
 
-function stopWatching(running: CommandState): void {
-  running.over = true;
-  running.cancelKill?.();
-  running.cancelAgain?.();
+function stopWatching(state: CommandState): void {
+  state.over = true;
+  state.cancelKill?.();
+  state.cancelAgain?.();
 }
 
 /** Returns no processes if the system is too busy to list them: then only the groups get signals. */

@@ -132,12 +132,12 @@ export function startHelperProgram(program: HelperProgram): RunningProgram {
     };
     signal.addEventListener('abort', abort, { once: true });
     // If the input fails, the program is ended, since it can't know that something is missing.
-    const fed = input && child.stdin ? pipeline(input, child.stdin) : Promise.resolve();
-    fed.catch(() => {});
+    const inputCopy = input && child.stdin ? pipeline(input, child.stdin) : Promise.resolve();
+    inputCopy.catch(() => {});
     child.once('error', fail);
     child.once('close', (code, killedBy) => {
       stop();
-      if (code === 0) fed.then(resolve, reject);
+      if (code === 0) inputCopy.then(resolve, reject);
       else if (killedBy === 'SIGXFSZ' && limits) reject(createDiskLimitError(limits));
       else reject(new ProgramError(describeProgramFailure(program, code ?? killedBy, stderr)));
     });
@@ -154,21 +154,23 @@ function enforceLimits(
   fail: (error: ProgramError) => void,
 ): () => void {
   const { clock, mostBytes, stallMs } = limits;
-  let last = '';
+  let lastProgress = '';
   let activeAt = clock.monotonic();
   return clock.every(pollMs, () => {
     const io = readIo(child.pid);
-    const given = (child.stdin as { bytesWritten?: number } | null)?.bytesWritten;
-    const now = `${io} ${given} ${lines()}`;
-    if (now !== last || (io === '' && given === undefined)) {
-      last = now;
+    const inputBytes = (child.stdin as { bytesWritten?: number } | null)?.bytesWritten;
+    const progress = `${io} ${inputBytes} ${lines()}`;
+    // Without /proc and without an input, a stall can't be detected, so the program counts as active.
+    const isUnobservable = io === '' && inputBytes === undefined;
+    if (progress !== lastProgress || isUnobservable) {
+      lastProgress = progress;
       activeAt = clock.monotonic();
     } else if (clock.monotonic() - activeAt >= stallMs) fail(new ProgramError(`no data for ${stallMs} ms`));
-    const written = Math.max(
+    const writtenBytes = Math.max(
       0,
       ...[...io.matchAll(/^(?:wchar|write_bytes): (\d+)$/gm)].map(([, bytes]) => Number(bytes)),
     );
-    if (written + lines() * blockBytes > mostBytes) fail(createDiskLimitError(limits));
+    if (writtenBytes + lines() * blockBytes > mostBytes) fail(createDiskLimitError(limits));
   });
 }
 

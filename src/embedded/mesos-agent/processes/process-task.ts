@@ -20,10 +20,10 @@ import type { RunningCommand } from './commands.ts';
 export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskRunner {
   const { task, directory, command, parent, secretsFolder } = spec;
   const ended = withResolvers<TaskEnd>();
-  let running: RunningCommand | undefined;
+  let runningCommand: RunningCommand | undefined;
 
   const follow = (started: RunningCommand, variables: ProcessEnvironment): StartedTask => {
-    running = started;
+    runningCommand = started;
     void started.exited.then((how) => ended.resolve({ how }));
     const environment = addCommandVariables(spec.environment, variables);
     return { checks: { prober: tools.prober, environment, directory, pid: started.pid } };
@@ -40,6 +40,8 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
       }
       const variables = await readVariables(command, resolveSecret);
       const environment = addCommandVariables(spec.environment, variables);
+      // Further commands in the task need its environment. /proc only shows it on Linux, and not always for another
+      // user.
       if (user || process.platform !== 'linux') await saveTaskEnvironment(secretsFolder, environment);
       killed.throwIfAborted();
       const launched = await tools.commands.launch({
@@ -53,21 +55,21 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
     },
 
     async resume({ rebooted, stopped }) {
-      const found = await recoverCommandRecord(tools, directory, rebooted);
-      if (found && !found.end) {
+      const record = await recoverCommandRecord(tools, directory, rebooted);
+      if (record && !record.end) {
         const variables = await readVariables(command, tools.resolveSecret).catch(() => ({}));
-        return follow(tools.commands.adopt(directory, found.leader), variables);
+        return follow(tools.commands.adopt(directory, record.leader), variables);
       }
       await tools.commands.killSandboxProcesses(directory);
-      const end = found?.end ?? (stopped ? killedOutright : undefined);
+      const end = record?.end ?? (stopped ? killedOutright : undefined);
       if (!end) return undefined;
       ended.resolve({ how: end });
       return { endedBy: stopped ? 'node-stopped' : inferKillCause(end) };
     },
 
     ended: ended.promise,
-    kill: (graceMs) => running?.kill(graceMs),
-    release: () => running?.release(),
+    kill: (graceMs) => runningCommand?.kill(graceMs),
+    release: () => runningCommand?.release(),
   };
 }
 

@@ -26,25 +26,25 @@ const minGapMs = 10;
 const maxGapMs = 200;
 
 export function createProcessScans(clock: Clock): ProcessScans {
-  let next: Promise<TaggedProcess[]> | undefined;
+  let nextScan: Promise<TaggedProcess[]> | undefined;
   let notBefore = 0;
-  const known: KnownTags = new Map();
+  const tagCache: KnownTags = new Map();
 
   const runScan = async () => {
-    next = undefined;
-    const started = clock.monotonic();
-    const processes = await retry(() => listProcesses(sandboxVariable, known), { delayMs: 50, timeoutMs: 2000 });
+    nextScan = undefined;
+    const startedAt = clock.monotonic();
+    const processes = await retry(() => listProcesses(sandboxVariable, tagCache), { delayMs: 50, timeoutMs: 2000 });
     const now = clock.monotonic();
-    notBefore = now + Math.min(maxGapMs, Math.max(minGapMs, (now - started) / maxTimeShare));
+    notBefore = now + Math.min(maxGapMs, Math.max(minGapMs, (now - startedAt) / maxTimeShare));
     return processes;
   };
   return {
     scan() {
       // Deferred to the end of this turn of the event loop, so that all callers in it share the scan.
-      next ??= new Promise((resolve, reject) => {
+      nextScan ??= new Promise((resolve, reject) => {
         clock.after(Math.max(0, notBefore - clock.monotonic()), () => runScan().then(resolve, reject));
       });
-      return next;
+      return nextScan;
     },
   };
 }

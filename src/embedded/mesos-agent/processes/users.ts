@@ -17,14 +17,14 @@ export interface UserIds {
 export type ResolveUser = (user: string, signal: AbortSignal) => Promise<UserIds | undefined>;
 
 export function createUserResolver(switchUser: boolean): ResolveUser {
-  const known = new Map<string, Promise<UserIds | undefined>>();
+  const idsByUser = new Map<string, Promise<UserIds | undefined>>();
   if (!switchUser || process.getuid?.() !== 0) return async () => undefined;
   return (user, signal) => {
-    let ids = known.get(user);
+    let ids = idsByUser.get(user);
     if (!ids) {
       ids = user === '' || user === 'root' ? Promise.resolve(undefined) : lookUp(user);
-      ids.catch(() => known.delete(user));
-      known.set(user, ids);
+      ids.catch(() => idsByUser.delete(user));
+      idsByUser.set(user, ids);
     }
     return untilAborted(ids, signal);
   };

@@ -78,21 +78,21 @@ export function spawnWrapped(
   const switchUser = user ? ['/usr/bin/setpriv', `--reuid=${user.uid}`, `--regid=${user.gid}`, '--clear-groups'] : [];
   const [file = shell, ...args] = prefix.length > 0 ? [...prefix, ...switchUser, ...wrapped] : wrapped;
   const trySpawn = async (): Promise<ChildProcess> => {
-    const open = user && openSync(script, 'r');
+    const scriptFd = user && openSync(script, 'r');
     try {
       const child = spawn(file, args, {
         ...(prefix.length > 0 ? {} : { argv0: 'sh', ...user }),
         cwd: directory,
         env: environment,
         detached: true,
-        stdio: ['ignore', 'ignore', 'ignore', open],
+        stdio: ['ignore', 'ignore', 'ignore', scriptFd],
       });
       if (child.pid === undefined) throw await new Promise<Error>((resolve) => child.once('error', resolve));
       return child;
     } catch (error) {
       throw systemCode(error) === 'E2BIG' ? new Error(describeTooLong(command, environment), { cause: error }) : error;
     } finally {
-      if (open !== undefined) closeSync(open);
+      if (scriptFd !== undefined) closeSync(scriptFd);
     }
   };
   const retryable = (error: unknown) => systemCode(error) === 'EAGAIN';
@@ -105,6 +105,7 @@ export async function readWrappedCommandEnd(
   code: number | null,
   signal: NodeJS.Signals | null,
 ): Promise<CommandEnd | undefined> {
+  // A code above 128 may be the command's own or stand for a signal, and only the record tells which.
   if (signal === null && code !== null && code <= 128) return { status: code };
   const recorded = (await readTaskRecord(directory))?.end;
   return recorded ?? (signal === null ? { status: code ?? 1 } : { signal, coreDumped: false });

@@ -28,15 +28,16 @@ interface Entry {
   bytes: number | undefined;
   usedAt: number;
   users: number;
+  /** This is aborted when no task waits for the download any more. */
   unwanted: AbortController;
 }
 
 export function createFetchCache(folder: string, maxBytes: number, clock: Clock): FetchCache {
   const entries = new Map<string, Entry>();
-  let number = 0;
+  let downloadCount = 0;
   let bytes = 0;
   // The files of an earlier agent may be incomplete, so they are removed.
-  let prepared: Promise<void> | undefined;
+  let folderCleanup: Promise<void> | undefined;
 
   const forget = (key: string, entry: Entry) => {
     if (entries.get(key) === entry) entries.delete(key);
@@ -44,10 +45,10 @@ export function createFetchCache(folder: string, maxBytes: number, clock: Clock)
 
   const startDownload = ({ key, path, download }: CachedFile): Entry => {
     const unwanted = new AbortController();
-    const file = join(folder, path(++number));
-    prepared ??= rm(folder, { recursive: true, force: true });
+    const file = join(folder, path(++downloadCount));
+    folderCleanup ??= rm(folder, { recursive: true, force: true });
     const entry: Entry = { path: file, downloaded: Promise.resolve(), bytes: undefined, usedAt: 0, users: 0, unwanted };
-    entry.downloaded = prepared
+    entry.downloaded = folderCleanup
       .then(() => mkdir(dirname(file), { recursive: true }))
       .then(() => download(file, unwanted.signal))
       .then(async () => {
@@ -63,8 +64,8 @@ export function createFetchCache(folder: string, maxBytes: number, clock: Clock)
   };
 
   const evictIdleFiles = async () => {
-    const idle = [...entries].filter(([, { users }]) => users === 0).sort(([, a], [, b]) => a.usedAt - b.usedAt);
-    for (const [key, entry] of idle) {
+    const idleEntries = [...entries].filter(([, { users }]) => users === 0).sort(([, a], [, b]) => a.usedAt - b.usedAt);
+    for (const [key, entry] of idleEntries) {
       if (bytes <= maxBytes) return;
       entries.delete(key);
       bytes -= entry.bytes ?? 0;

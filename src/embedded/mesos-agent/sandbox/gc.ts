@@ -60,7 +60,7 @@ interface Collector extends SandboxGcOptions {
   next: { at: number; cancel: Cancel } | undefined;
 }
 
-/** Source: Slave::age and gc.cpp of Apache Mesos, which has no budgets. */
+/** Creates the collector. Source: Slave::age and gc.cpp of Apache Mesos, which has no budgets. */
 export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
   const { clock } = options;
   const gc: Collector = {
@@ -108,8 +108,8 @@ export function computeMaxSandboxAge(delayMs: number, headroom: number, usage: n
 }
 
 /**
- * Adjusts the maximum age to the disk usage. A full disk removes all sandboxes, so the disk is checked even without any
- * while the age is reduced.
+ * Adjusts the maximum age to the disk usage. While the age is reduced, the disk is checked even if there are no ended
+ * sandboxes, so that the age rises again when space is freed.
  */
 async function watchDisk(gc: Collector): Promise<void> {
   const isNeeded = gc.ended.size > 0 || gc.maxAgeMs < gc.delayMs;
@@ -131,7 +131,7 @@ function collectAt(gc: Collector, at: number): void {
 }
 
 function collect(gc: Collector): Promise<void> {
-  const surplus = () => {
+  const selectSurplus = () => {
     const { endedSandboxCount: maxCount, endedSandboxes } = gc.budgets;
     const limits = { maxAgeMs: gc.maxAgeMs, maxCount, maxBytes: endedSandboxes * megabyte };
     return selectSandboxesToRemove(gc.ended.values(), limits, gc.clock.now());
@@ -139,11 +139,11 @@ function collect(gc: Collector): Promise<void> {
   const pass = async () => {
     if (gc.needsScan) await scan(gc);
     // Sandboxes that are removed for their age or number need not be measured.
-    await remove(gc, surplus());
+    await remove(gc, selectSurplus());
     const unmeasured = [...gc.ended.values()].filter(({ bytes }) => bytes === undefined);
     await measureAll(gc, unmeasured);
     const now = gc.clock.now();
-    await remove(gc, surplus());
+    await remove(gc, selectSurplus());
     scheduleNext(gc, now);
   };
   return gc.runExclusively(pass).catch((error: unknown) => {
@@ -163,13 +163,13 @@ function scheduleNext(gc: Collector, decidedAt: number): void {
 
 /** Adds the sandboxes on the disk that aren't in use. */
 async function scan(gc: Collector): Promise<void> {
-  const found: EndedSandbox[] = [];
+  const sandboxes: EndedSandbox[] = [];
   for await (const directory of findSandboxes(gc.workDir, gc.closing.signal)) {
     const stats = gc.ended.has(directory) ? undefined : valueOr(() => lstatSync(directory), undefined);
-    if (stats) found.push({ directory, endedAt: Math.min(stats.mtimeMs, gc.clock.now()) });
+    if (stats) sandboxes.push({ directory, endedAt: Math.min(stats.mtimeMs, gc.clock.now()) });
   }
   const inUse = gc.inUse();
-  for (const sandbox of found)
+  for (const sandbox of sandboxes)
     if (!inUse.has(sandbox.directory) && !gc.ended.has(sandbox.directory)) gc.ended.set(sandbox.directory, sandbox);
   gc.needsScan = false;
 }
@@ -188,42 +188,42 @@ async function measureAll(gc: Collector, sandboxes: readonly EndedSandbox[]): Pr
 /** Removes sandboxes. One that can't be removed is only tried again by `prune`, or by the agent's next run. */
 async function remove(gc: Collector, sandboxes: readonly EndedSandbox[]) {
   const result: { removed: EndedSandbox[]; failure?: string } = { removed: [] };
-  for (const all of splitIntoBatches(sandboxes, gc.closing.signal)) {
+  for (const candidates of splitIntoBatches(sandboxes, gc.closing.signal)) {
     const inUse = gc.inUse();
-    const batch = all.filter(({ directory }) => !inUse.has(directory));
-    const left = await removeFoldersWithoutMounts(gc.workDir, batch.map(directoryOf), gc.closing.signal);
+    const batch = candidates.filter(({ directory }) => !inUse.has(directory));
+    const failures = await removeFoldersWithoutMounts(gc.workDir, batch.map(directoryOf), gc.closing.signal);
     gc.closing.signal.throwIfAborted();
-    for (const [directory, reason] of left) {
+    for (const [directory, reason] of failures) {
       gc.log.warn('a sandbox could not be removed', { directory, reason });
       result.failure ??= reason;
     }
-    const removed = batch.filter(({ directory }) => !left.has(directory));
-    for (const { directory } of all) gc.ended.delete(directory);
+    const removed = batch.filter(({ directory }) => !failures.has(directory));
+    for (const { directory } of candidates) gc.ended.delete(directory);
     forget(gc, removed);
     result.removed.push(...removed);
     gc.counts.succeeded += removed.length;
-    gc.counts.failed += left.size;
+    gc.counts.failed += failures.size;
   }
   return result;
 }
 
-function forget(gc: Collector, gone: readonly EndedSandbox[]): void {
-  if (gone.length === 0) return;
+function forget(gc: Collector, sandboxes: readonly EndedSandbox[]): void {
+  if (sandboxes.length === 0) return;
   // The next run of the same executor may be about to create its sandbox.
-  const needed = new Set([...gc.inUse()].map((directory) => dirname(directory)));
-  for (const { directory } of gone) {
+  const foldersInUse = new Set([...gc.inUse()].map((directory) => dirname(directory)));
+  for (const { directory } of sandboxes) {
     gc.ended.delete(directory);
-    if (!needed.has(dirname(directory))) removeEmptyParents(directory);
+    if (!foldersInUse.has(dirname(directory))) removeEmptyParents(directory);
   }
-  gc.onRemoved(new Set(gone.map(directoryOf)));
+  gc.onRemoved(new Set(sandboxes.map(directoryOf)));
 }
 
 async function previewPrune(gc: Collector): Promise<EndedSandboxes> {
   await scan(gc);
   const until = gc.clock.now();
   await measureAll(gc, listEndedBefore(gc, until));
-  const found = listEndedBefore(gc, until);
-  return { count: found.length, bytes: sumSandboxBytes(found), until };
+  const sandboxes = listEndedBefore(gc, until);
+  return { count: sandboxes.length, bytes: sumSandboxBytes(sandboxes), until };
 }
 
 async function prune(gc: Collector, until: number): Promise<EndedSandboxes> {

@@ -21,8 +21,18 @@ export function writeSandboxNote(sandbox: string, name: string, value: string): 
     renameSync(temporary, path);
     return true;
   } catch (error) {
-    const removed = valueOr(() => unlinkSync(temporary) === undefined, false);
+    const wasRemoved = tryUnlink(temporary);
     // An existing temporary link was left by an agent that was killed, so try again without it.
-    return removed && systemCode(error) === 'EEXIST' && writeSandboxNote(sandbox, name, value);
+    return wasRemoved && systemCode(error) === 'EEXIST' && writeSandboxNote(sandbox, name, value);
+  }
+}
+
+/** @returns whether the link was removed */
+function tryUnlink(path: string): boolean {
+  try {
+    unlinkSync(path);
+    return true;
+  } catch {
+    return false;
   }
 }

@@ -104,6 +104,7 @@ function sizeOf({ path }: WatchedFile): number | undefined {
   return stats?.isFile() ? stats.size : undefined;
 }
 
+/** Whether the file exceeds its budget, or the task has truncated it, which makes the stored start invalid. */
 function needsTrim({ start, options }: WatchedFile, size: number): boolean {
   return size - start > options.bytes || size < start;
 }
@@ -111,12 +112,13 @@ function needsTrim({ start, options }: WatchedFile, size: number): boolean {
 /** Trims the file if needed, and waits for its next change. */
 function check(output: WatchedFile): void {
   stopWaiting(output);
-  const before = output.size;
+  const previousSize = output.size;
   const size = sizeOf(output);
   output.size = size ?? 0;
+  const growsFast = output.size - previousSize > output.options.bytes / 1000;
   if (size === undefined) checkAfter(output, retryMs);
   else if (needsTrim(output, size)) void trim(output);
-  else if (size - before > output.options.bytes / 1000) checkAfter(output, busyPollMs);
+  else if (growsFast) checkAfter(output, busyPollMs);
   else if (output.state === 'running') awaitChange(output);
 }
 
@@ -141,7 +143,7 @@ function onChange(output: WatchedFile, event: string): void {
 
 async function trim(output: WatchedFile): Promise<void> {
   const { path, options } = output;
-  const isLast = output.state === 'ended';
+  const isFinalTrim = output.state === 'ended';
   let waitMs = 0;
   output.trimming = true;
   try {
@@ -152,6 +154,6 @@ async function trim(output: WatchedFile): Promise<void> {
     waitMs = retryMs;
   }
   output.trimming = false;
-  if (output.state === 'ended' && !isLast) check(output);
+  if (output.state === 'ended' && !isFinalTrim) check(output);
   else checkAfter(output, waitMs);
 }

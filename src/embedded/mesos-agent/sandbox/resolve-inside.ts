@@ -29,10 +29,10 @@ export async function resolveInside(folder: string, path: string): Promise<strin
       remaining.push(...splitReversed(target));
       continue;
     }
-    const above = [root, folder].find((known) => target === known || target.startsWith(`${known}/`));
-    if (above === undefined) return undefined;
+    const rootPrefix = [root, folder].find((prefix) => target === prefix || target.startsWith(`${prefix}/`));
+    if (rootPrefix === undefined) return undefined;
     current = root;
-    remaining.push(...splitReversed(target.slice(above.length)));
+    remaining.push(...splitReversed(target.slice(rootPrefix.length)));
   }
   return current;
 }

@@ -16,6 +16,7 @@ const searchBytes = 64 << 10;
 /** A rewrite keeps at most this much output, since it blocks the process and holds that output in memory. */
 const maxRewrittenBytes = 32 << 20;
 
+/** How many files this process has rewritten. */
 let rewrites = 0;
 
 /** Changes whenever a file was rewritten. A read that ran meanwhile may have got zeros, and has to be repeated. */
@@ -51,21 +52,22 @@ export async function trimOutput(path: string, budget: number, punch = punchHole
   try {
     const stats = await file.stat();
     if (!stats.isFile() || stats.nlink > 1) return stats.size;
-    const before = getFirstKeptOffset(path, stats.size);
-    if (before !== readStoredStart(path)) storeStart(path, before);
-    const wasInterrupted = before > 0 && stats.blocks * 512 > 2 * budget;
-    if (stats.size - before <= budget && !wasInterrupted) return before;
+    const oldStart = getFirstKeptOffset(path, stats.size);
+    if (oldStart !== readStoredStart(path)) storeStart(path, oldStart);
+    // The note says that output was dropped, but the disk space is still in use: an earlier trim didn't finish.
+    const wasInterrupted = oldStart > 0 && stats.blocks * 512 > 2 * budget;
+    if (stats.size - oldStart <= budget && !wasInterrupted) return oldStart;
     const half = Math.ceil(budget / 2);
-    const start = await findLineStart(file, Math.max(before, stats.size - half), half);
+    const start = await findLineStart(file, Math.max(oldStart, stats.size - half), half);
     // The note comes first, so that no reader gets zeros. On a full disk it may only succeed afterwards.
     const isNoted = storeStart(path, start);
     if (await punch(file.fd, start)) {
       if (!isNoted) storeStart(path, start);
       return start;
     }
-    const rewritten = rewrite(file.fd, start, Math.min(half, maxRewrittenBytes));
-    storeStart(path, rewritten);
-    return rewritten;
+    const startAfterRewrite = rewrite(file.fd, start, Math.min(half, maxRewrittenBytes));
+    storeStart(path, startAfterRewrite);
+    return startAfterRewrite;
   } finally {
     await file.close();
   }
@@ -99,7 +101,7 @@ function rewrite(fd: number, start: number, maxBytes: number): number {
   rewrites++;
   ftruncateSync(fd, 0);
   ftruncateSync(fd, from + length);
-  const cut = from === start ? 0 : firstBoundary(buffer.subarray(0, length >> 1));
-  for (let at = cut; at < length; ) at += writeSync(fd, buffer, at, length - at, from + at);
-  return from + cut;
+  const skippedBytes = from === start ? 0 : firstBoundary(buffer.subarray(0, length >> 1));
+  for (let at = skippedBytes; at < length; ) at += writeSync(fd, buffer, at, length - at, from + at);
+  return from + skippedBytes;
 }

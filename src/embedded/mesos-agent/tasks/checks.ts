@@ -50,6 +50,7 @@ export function startHealthCheck(
   };
   const noteFailure = createFailureLogger(context.directory);
   let failure: string | undefined;
+  /** Resolves with undefined if the node's own network is at fault, since that says nothing about the task. */
   const probe = async (signal: AbortSignal): Promise<boolean | undefined> => {
     try {
       failure = describeProbeFailure(await prober.probe(target, settings.timeoutMs, signal));
@@ -70,14 +71,16 @@ export function startHealthCheck(
     if (verdict.healthy === false) noteFailure(failure);
     if (verdict.healthy !== undefined) report(verdict.healthy, verdict.kill === true);
   };
-  const isEarly = context.probesEarly === true && settings.delayMs === defaultDelayMs;
-  const delayMs = start.runningForMs > 0 && !isEarly ? 0 : Math.max(0, settings.delayMs - start.runningForMs);
-  const early =
-    isEarly && delayMs > 0 && start.last === undefined
+  const probesDuringDelay = context.probesEarly === true && settings.delayMs === defaultDelayMs;
+  // A task that was recovered after a restart of the agent is probed at once, unless early probes cover the rest of its
+  // delay.
+  const delayMs = start.runningForMs > 0 && !probesDuringDelay ? 0 : Math.max(0, settings.delayMs - start.runningForMs);
+  const earlyProbes =
+    probesDuringDelay && delayMs > 0 && start.last === undefined
       ? probeUntilFirstSuccess(clock, settings.intervalMs, probe, () => recordResult(true))
       : undefined;
-  const regular = repeat(clock, delayMs, settings.intervalMs, async (signal) => {
-    early?.stop();
+  const regularProbes = repeat(clock, delayMs, settings.intervalMs, async (signal) => {
+    earlyProbes?.stop();
     const startedAt = clock.monotonic();
     const success = await probe(signal);
     if (signal.aborted || success === undefined) return;
@@ -87,8 +90,8 @@ export function startHealthCheck(
   });
   return {
     stop() {
-      early?.stop();
-      regular.stop();
+      earlyProbes?.stop();
+      regularProbes.stop();
     },
   };
 }
@@ -102,12 +105,12 @@ function probeUntilFirstSuccess(
 ): RunningCheck {
   let pauseMs = firstProbeDelayMs;
   const nextPause = () => (pauseMs = Math.max(firstProbeDelayMs, Math.min(nextProbeDelay(pauseMs), longestPauseMs)));
-  const running = repeat(clock, firstProbeDelayMs, nextPause, async (signal) => {
+  const probes = repeat(clock, firstProbeDelayMs, nextPause, async (signal) => {
     if (!(await probe(signal)) || signal.aborted) return;
-    running.stop();
+    probes.stop();
     onSuccess();
   });
-  return running;
+  return probes;
 }
 
 function inferHealthCheckType(check: HealthCheck): 'HTTP' | 'TCP' | 'COMMAND' {

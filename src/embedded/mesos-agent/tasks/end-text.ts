@@ -1,6 +1,6 @@
 import type { CommandEnd } from '../../../protocols/mesos/task-record.ts';
 
-/** `exited with status 3`, `terminated with signal Killed (core dumped)`. */
+/** Describes how a command ended, such as `exited with status 3` or `terminated with signal Killed (core dumped)`. */
 export function describeCommandEnd(end: CommandEnd): string {
   if ('status' in end) return `exited with status ${end.status}`;
   return `terminated with signal ${signalTexts[end.signal] ?? end.signal}${end.coreDumped ? ' (core dumped)' : ''}`;

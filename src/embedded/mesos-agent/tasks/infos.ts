@@ -20,7 +20,7 @@ function buildExecutorOverhead(role: string | undefined): Resource[] {
   ];
 }
 
-/** `Command Executor (Task: id) (Command: sh -c 'first 12 ch...')`. */
+/** Formats the name like upstream: `Command Executor (Task: id) (Command: sh -c 'first 12 ch...')`. */
 export function commandExecutorName(task: TaskInfo): string {
   const { shell, value = '', arguments: args = [] } = task.command ?? {};
   const formatted =

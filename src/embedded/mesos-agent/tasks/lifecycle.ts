@@ -155,7 +155,7 @@ export function superviseTask(options: TaskLifecycleOptions): TaskRun {
 
 async function startOrRecover(lifecycle: TaskLifecycle): Promise<void> {
   const { task, runner, resumed, startAbort } = lifecycle;
-  const killedBefore = task.killed?.cause;
+  const earlierKillCause = task.killed?.cause;
   let started: StartedTask | undefined;
   try {
     const onStarting = () => {
@@ -171,15 +171,15 @@ async function startOrRecover(lifecycle: TaskLifecycle): Promise<void> {
   if (!started) return failStart(lifecycle);
   lifecycle.started = started;
   const { checks, data, endedBy } = started;
-  const end = awaitEnd(lifecycle, () => killedBefore ?? endedBy ?? lifecycle.killed?.cause);
+  const end = awaitEnd(lifecycle, () => earlierKillCause ?? endedBy ?? lifecycle.killed?.cause);
   // The task has already ended. Wait for its last status, on which the next steps of the recovery depend.
   if (!checks) return end;
-  const known = task.statuses.findLast(({ state }) => state === 'TASK_RUNNING');
+  const lastRunningStatus = task.statuses.findLast(({ state }) => state === 'TASK_RUNNING');
   reportOnce(lifecycle, 'TASK_STARTING');
   reportOnce(lifecycle, 'TASK_RUNNING', data === undefined ? {} : { data });
   lifecycle.checks.start(
     { ...checks, probesEarly: lifecycle.probesEarly },
-    known?.healthy,
+    lastRunningStatus?.healthy,
     resumed ? runningForMs(lifecycle, started) : 0,
   );
   // The kill came during the start, or an earlier agent began it.
@@ -196,8 +196,12 @@ async function awaitEnd(lifecycle: TaskLifecycle, cause: () => KillCause | undef
   lifecycle.checks.stop();
   await end.settled;
   if (lifecycle.over) return;
-  const ending = toFinalStatus(end, cause(), usesDockerContainerizer(lifecycle.spec.task) ? 'Container' : 'Command');
-  report(lifecycle, ending.state, ending);
+  const finalStatus = toFinalStatus(
+    end,
+    cause(),
+    usesDockerContainerizer(lifecycle.spec.task) ? 'Container' : 'Command',
+  );
+  report(lifecycle, finalStatus.state, finalStatus);
   finish(lifecycle);
 }
 
@@ -227,12 +231,16 @@ function reportOnce(lifecycle: TaskLifecycle, state: TaskState, rest?: Partial<T
  * would apply the default period then, but frameworks repeat kills, and the agent itself kills the rest of a pod.
  */
 function kill(lifecycle: TaskLifecycle, policy?: KillPolicy, cause: KillCause = 'asked'): void {
-  const { spec, killed: before } = lifecycle;
-  const given = spec.ignoresPolicy ? undefined : policy;
-  if (lifecycle.over || (before && !given?.grace_period)) return;
+  const { spec, killed: earlierKill } = lifecycle;
+  const effectivePolicy = spec.ignoresPolicy ? undefined : policy;
+  if (lifecycle.over || (earlierKill && !effectivePolicy?.grace_period)) return;
   const graceMs =
-    cause === 'completion-time' ? 0 : selectGracePeriodMs([given, spec.task.kill_policy], spec.defaultGraceMs);
-  const killed = before ? { ...before, graceMs: Math.min(graceMs, before.graceMs ?? graceMs) } : { cause, graceMs };
+    cause === 'completion-time'
+      ? 0
+      : selectGracePeriodMs([effectivePolicy, spec.task.kill_policy], spec.defaultGraceMs);
+  const killed = earlierKill
+    ? { ...earlierKill, graceMs: Math.min(graceMs, earlierKill.graceMs ?? graceMs) }
+    : { cause, graceMs };
   lifecycle.killed = killed;
   lifecycle.noteKill(killed);
   if (lifecycle.started) executeKill(lifecycle, killed);
@@ -244,6 +252,7 @@ function executeKill(lifecycle: TaskLifecycle, killed: Kill): void {
   const { graceMs = selectGracePeriodMs([spec.task.kill_policy], spec.defaultGraceMs) } = killed;
   checks.stop();
   if (spec.reportsKilling) reportOnce(lifecycle, 'TASK_KILLING');
+  // A repeated kill only reaches the runner if it brings SIGKILL forward.
   const at = clock.monotonic() + graceMs;
   if (at >= lifecycle.killAt) return;
   lifecycle.killAt = at;
@@ -296,24 +305,24 @@ export interface FinalStatus {
  * The final state of a command or a container. Sources: src/launcher/executor.cpp and src/docker/executor.cpp of Apache
  * Mesos, and recorded updates.
  */
-export function toFinalStatus(end: TaskEnd, killed: KillCause | undefined, what = 'Command'): FinalStatus {
-  const { how, failure, outOfMemory } = end;
-  if (failure !== undefined) return { state: killed ? 'TASK_KILLED' : 'TASK_FAILED', message: failure };
-  if (!how && !killed)
+export function toFinalStatus(end: TaskEnd, killCause: KillCause | undefined, subject = 'Command'): FinalStatus {
+  const { how: commandEnd, failure, outOfMemory } = end;
+  if (failure !== undefined) return { state: killCause ? 'TASK_KILLED' : 'TASK_FAILED', message: failure };
+  if (!commandEnd && !killCause)
     return {
       state: 'TASK_FAILED',
       message: 'Abnormal executor termination: its exit status is unknown',
       reason: 'REASON_EXECUTOR_TERMINATED',
       source: 'SOURCE_AGENT',
     };
-  const message = `${what} ${how ? describeCommandEnd(how) : 'terminated while the agent was down'}`;
-  if (outOfMemory && !killed)
+  const message = `${subject} ${commandEnd ? describeCommandEnd(commandEnd) : 'terminated while the agent was down'}`;
+  if (outOfMemory && !killCause)
     return {
       state: 'TASK_FAILED',
       message: `${message}: it used more memory than its limit`,
       reason: 'REASON_CONTAINER_LIMITATION_MEMORY',
     };
-  switch (killed) {
+  switch (killCause) {
     case 'completion-time':
       return { state: 'TASK_FAILED', message, reason: 'REASON_MAX_COMPLETION_TIME_REACHED' };
     case 'unhealthy':
@@ -324,7 +333,10 @@ export function toFinalStatus(end: TaskEnd, killed: KillCause | undefined, what 
     case 'node-stopped':
       return { state: 'TASK_KILLED', message: `${message}: its node was stopped`, reason: 'REASON_AGENT_DRAINING' };
     case undefined:
-      return { state: how && 'status' in how && how.status === 0 ? 'TASK_FINISHED' : 'TASK_FAILED', message };
+      return {
+        state: commandEnd && 'status' in commandEnd && commandEnd.status === 0 ? 'TASK_FINISHED' : 'TASK_FAILED',
+        message,
+      };
   }
 }
 
@@ -333,6 +345,7 @@ export function toFinalStatus(end: TaskEnd, killed: KillCause | undefined, what 
  * kill their containers. A command that ran out of memory got SIGKILL instead.
  */
 export function inferKillCause(end: CommandEnd): KillCause | undefined {
+  // The statuses 143 and 137 are 128 plus SIGTERM and SIGKILL, as Docker reports them.
   const endedWithNode = 'signal' in end ? end.signal === 'SIGTERM' : end.status === 143 || end.status === 137;
   return endedWithNode ? 'node-stopped' : undefined;
 }

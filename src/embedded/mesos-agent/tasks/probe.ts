@@ -127,6 +127,7 @@ export function createTaskProber({ hosts, network, clock, run }: TaskProberOptio
   };
 }
 
+/** How long to wait for the rest of a command's output after it has exited. */
 const lastOutputMs = 100;
 
 /**

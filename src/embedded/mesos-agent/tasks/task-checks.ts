@@ -27,7 +27,7 @@ export function createTaskChecks(
   on: { report: (update: { reason: TaskStatusReason; healthy?: boolean }) => void; kill: (cause: KillCause) => void },
 ): TaskChecks {
   let status: CheckStatus | undefined = task.check ? emptyCheckStatus(task.check) : undefined;
-  let running: RunningCheck[] = [];
+  let runningChecks: RunningCheck[] = [];
   let cancelCompletion: Cancel | undefined;
   return {
     get attached() {
@@ -36,29 +36,29 @@ export function createTaskChecks(
     restore(statuses) {
       status = statuses.findLast((earlier) => earlier.check_status)?.check_status ?? status;
     },
-    start(given, last, runningForMs) {
+    start(given, lastHealth, runningForMs) {
       const context = { ...given, clock };
       const started = [
         task.health_check &&
-          startHealthCheck(task.health_check, context, { last, runningForMs }, (healthy, shouldKill) => {
+          startHealthCheck(task.health_check, context, { last: lastHealth, runningForMs }, (healthy, shouldKill) => {
             on.report({ reason: 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED', healthy });
             if (shouldKill) on.kill('unhealthy');
           }),
         task.check &&
-          startCheck(task.check, context, status, (seen) => {
-            status = seen;
+          startCheck(task.check, context, status, (newStatus) => {
+            status = newStatus;
             on.report({ reason: 'REASON_TASK_CHECK_STATUS_UPDATED' });
           }),
       ];
-      running = started.filter((check) => check !== undefined);
+      runningChecks = started.filter((check) => check !== undefined);
       if (task.max_completion_time) {
-        const left = Number(task.max_completion_time.nanoseconds) / 1e6 - runningForMs;
-        cancelCompletion = clock.after(Math.max(0, left), () => on.kill('completion-time'));
+        const remainingMs = Number(task.max_completion_time.nanoseconds) / 1e6 - runningForMs;
+        cancelCompletion = clock.after(Math.max(0, remainingMs), () => on.kill('completion-time'));
       }
     },
     stop() {
-      for (const check of running) check.stop();
-      running = [];
+      for (const check of runningChecks) check.stop();
+      runningChecks = [];
       cancelCompletion?.();
     },
   };

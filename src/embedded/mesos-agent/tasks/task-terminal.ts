@@ -54,24 +54,27 @@ export function withTerminal(task: TaskInfo, command: Command): Command {
  * @throws system errors
  */
 export async function attachTerminal(directory: string): Promise<ExecSession> {
-  const find = async (path: string) => {
-    const found = await resolveInside(directory, path);
-    if (found === undefined) throw new Error(`'${path}' leads out of the sandbox`);
-    return found;
+  const resolveInSandbox = async (path: string) => {
+    const realPath = await resolveInside(directory, path);
+    if (realPath === undefined) throw new Error(`'${path}' leads out of the sandbox`);
+    return realPath;
   };
   const { O_RDONLY, O_WRONLY, O_NONBLOCK, O_NOFOLLOW } = constants;
   // Opening a pipe without a reader fails instead of waiting.
-  const openInput = async () => openSync(await find(join(terminalFolder, 'input')), O_WRONLY | O_NOFOLLOW | O_NONBLOCK);
+  const openInput = async () =>
+    openSync(await resolveInSandbox(join(terminalFolder, 'input')), O_WRONLY | O_NOFOLLOW | O_NONBLOCK);
   const retryable = (error: unknown) => ['ENOENT', 'ENXIO'].includes(systemCode(error) ?? '');
   // A client may come as soon as the task is running, before its terminal exists.
   const fd = await retry(openInput, { delayMs: 20, timeoutMs: 5000, retryable });
   const input = new Socket({ fd, readable: false, writable: true }).on('error', () => {});
-  const stdout = await open(await find('stdout'), O_RDONLY | O_NOFOLLOW | O_NONBLOCK).catch((error: unknown) => {
-    input.destroy();
-    throw error;
-  });
+  const stdout = await open(await resolveInSandbox('stdout'), O_RDONLY | O_NOFOLLOW | O_NONBLOCK).catch(
+    (error: unknown) => {
+      input.destroy();
+      throw error;
+    },
+  );
   const output = createOutputBuffer();
-  let at = (await stdout.stat()).size;
+  let readOffset = (await stdout.stat()).size;
   let watcher: FSWatcher | undefined;
   const close = () => {
     watcher?.close();
@@ -82,9 +85,9 @@ export async function attachTerminal(directory: string): Promise<ExecSession> {
     const readNewOutput = coalesce(async () => {
       const end = (await readTaskRecord(directory))?.end;
       for (;;) {
-        const { bytesRead, buffer } = await stdout.read(Buffer.alloc(chunkBytes), 0, chunkBytes, at);
+        const { bytesRead, buffer } = await stdout.read(Buffer.alloc(chunkBytes), 0, chunkBytes, readOffset);
         if (bytesRead === 0) break;
-        at += bytesRead;
+        readOffset += bytesRead;
         output.add('STDOUT', buffer.subarray(0, bytesRead));
       }
       if (end) resolve('status' in end ? end.status : 128 + system.signals[end.signal as NodeJS.Signals]);
@@ -99,7 +102,7 @@ export async function attachTerminal(directory: string): Promise<ExecSession> {
     // Other clients may still send input.
     end() {},
     async resize(size) {
-      const name = await readFile(await find(join(terminalFolder, 'name')), 'utf8').catch(() => '');
+      const name = await readFile(await resolveInSandbox(join(terminalFolder, 'name')), 'utf8').catch(() => '');
       resizeTerminal(name.trim(), size, { PATH: process.env.PATH ?? '' });
     },
     exited,

@@ -23,6 +23,7 @@ import { getExecutorNetworks, getTaskSandbox, type TaskSpec } from './task-spec.
 
 /** Starts a task that is in the journal. */
 export function startTask(agent: Agent, task: AgentTask, executor: AgentExecutor): void {
+  // No task is launched while the journal can't be written, since the agent's next run wouldn't know the task.
   const { failure } = agent.journal;
   const launchError =
     findUnsupportedContainer(task.info, getContainerizers(agent)) ??
@@ -105,13 +106,13 @@ function buildTaskSpec(agent: Agent, task: AgentTask, executor: AgentExecutor): 
   const { info, frameworkId, executorId, containerId } = task;
   const { workDir, advertiseIp: ip } = flags;
   const framework = journal.records.frameworks.get(frameworkId)?.info;
-  const nested = executor.kind !== 'command';
+  const isInGroup = executor.kind !== 'command';
   const inDocker = runsInDocker(agent, task);
   const directory = getTaskSandbox(task, executor);
   const identity = { frameworkId, executorId, directory, checkpoint: framework?.checkpoint === true };
   // Containers of a group with their own file systems don't get their executor's environment.
-  const inherited = nested && inDocker ? {} : buildExecutorEnvironment(getAgentEnvironment(agent), identity);
-  const variables = nested ? { MESOS_CONTAINER_IP: ip, MESOS_TASK_ID: info.task_id.value } : {};
+  const inherited = isInGroup && inDocker ? {} : buildExecutorEnvironment(getAgentEnvironment(agent), identity);
+  const variables = isInGroup ? { MESOS_CONTAINER_IP: ip, MESOS_TASK_ID: info.task_id.value } : {};
   const parent = {
     directory: executor.directory,
     resources: executor.info.resources ?? [],
@@ -126,17 +127,17 @@ function buildTaskSpec(agent: Agent, task: AgentTask, executor: AgentExecutor): 
     async makeSandbox() {
       const agentId = getAgentId(agent);
       await createRunDirectory(workDir, { agentId, frameworkId, executorId, containerId: executor.containerId });
-      if (nested) await createNestedDirectory(executor.directory, containerId, info.task_id.value);
+      if (isInGroup) await createNestedDirectory(executor.directory, containerId, info.task_id.value);
     },
     secretsFolder: join(workDir, 'meta', 'secrets', containerId),
     networks: getExecutorNetworks(executor),
-    parent: nested ? parent : undefined,
+    parent: isInGroup ? parent : undefined,
     environment: buildCommandEnvironment(inherited, { resources: info.resources, variables }),
     user: info.command?.user ?? framework?.user ?? '',
-    containerStatus: buildContainerStatus(ip, containerId, nested ? executor.containerId : undefined),
+    containerStatus: buildContainerStatus(ip, containerId, isInGroup ? executor.containerId : undefined),
     inDocker,
     // The upstream command executor ignores a kill's policy, unless it uses the HTTP API.
-    ignoresPolicy: !nested && !flags.httpCommandExecutor && !usesDockerContainerizer(info),
+    ignoresPolicy: !isInGroup && !flags.httpCommandExecutor && !usesDockerContainerizer(info),
     defaultGraceMs: usesDockerContainerizer(info) ? flags.docker?.graceMs : undefined,
     outputBytes: getOutputLimitBytes(info, flags.budgets),
     reportsKilling: hasCapability(framework, 'TASK_KILLING_STATE'),
@@ -192,11 +193,11 @@ export function handleExecutorEnd(agent: Agent, executor: AgentExecutor, status:
 export function endFrameworkIfIdle({ journal, terminatingFrameworks }: Agent, fid: string): void {
   const framework = journal.records.frameworks.get(fid);
   if (!framework) return;
-  const left = [...framework.executors.values()];
-  const over = terminatingFrameworks.has(fid)
-    ? left.every((executor) => executor.endedAt !== undefined)
-    : left.length === 0;
-  if (!over) return;
+  const executors = [...framework.executors.values()];
+  const isIdle = terminatingFrameworks.has(fid)
+    ? executors.every((executor) => executor.endedAt !== undefined)
+    : executors.length === 0;
+  if (!isIdle) return;
   journal.record({ k: 'framework-end', id: fid });
   terminatingFrameworks.delete(fid);
 }

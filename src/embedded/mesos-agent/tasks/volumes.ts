@@ -30,14 +30,14 @@ export async function prepareVolumes(
     parent: VolumeParent | undefined;
   },
 ): Promise<void> {
-  let secrets = 0;
+  let secretCount = 0;
   for (const volume of task.container?.volumes ?? []) {
     const target = await prepareSandboxPath(context.sandbox, volume.container_path);
     const secret = secretOf(volume);
     const sandboxVolume = await prepareSandboxPathVolume(volume, context);
     if (secret) {
       // The secret's file is outside of the sandbox, since the agent serves the sandbox's files.
-      const file = join(context.secretsFolder, String(secrets++));
+      const file = join(context.secretsFolder, String(secretCount++));
       await writeSecret(file, secret, context.resolveSecret);
       await linkRelative(file, target, volume.container_path);
     } else if (sandboxVolume !== undefined) {
@@ -45,7 +45,7 @@ export async function prepareVolumes(
     } else if (volume.host_path) await linkHostPath(target, volume.host_path, context.signal);
     else throw createUnknownSourceError(volume);
   }
-  await linkPersistent(task.resources ?? [], context.sandbox, context.workDir);
+  await linkPersistentVolumes(task.resources ?? [], context.sandbox, context.workDir);
 }
 
 /** The executor of a task group, as far as volumes need it. */
@@ -55,7 +55,7 @@ export interface VolumeParent {
   resources: readonly Resource[];
 }
 
-async function linkPersistent(resources: readonly Resource[], sandbox: string, workDir: string): Promise<void> {
+async function linkPersistentVolumes(resources: readonly Resource[], sandbox: string, workDir: string): Promise<void> {
   for (const resource of resources) {
     const volume = resource.disk?.volume;
     const path = getPersistentVolumePath(workDir, resource);
@@ -80,7 +80,7 @@ export async function prepareSandboxPathVolume(
 ): Promise<string | undefined> {
   const sandboxVolume = sandboxPathOf(volume);
   if (!sandboxVolume || (sandboxVolume.isParents && !parent)) return undefined;
-  if (parent) await linkPersistent(parent.resources, parent.directory, workDir);
+  if (parent) await linkPersistentVolumes(parent.resources, parent.directory, workDir);
   const folder = await prepareSandboxPath(
     sandboxVolume.isParents && parent ? parent.directory : sandbox,
     sandboxVolume.path,
@@ -89,7 +89,10 @@ export async function prepareSandboxPathVolume(
   return folder;
 }
 
-/** In the old format, a relative host path names a folder of the sandbox. */
+/**
+ * Returns a volume's path in a sandbox; `isParents` means the sandbox of the group's executor. In the old format, a
+ * relative host path names a folder of the task's own sandbox.
+ */
 function sandboxPathOf({ host_path, source }: Volume): { isParents: boolean; path: string } | undefined {
   if (host_path !== undefined && !isAbsolute(host_path)) return { isParents: false, path: host_path };
   if (source?.type !== 'SANDBOX_PATH' || !source.sandbox_path?.path) return undefined;

@@ -15,18 +15,22 @@ export function selectEntriesToEvict(
 ): TrashEntry[] {
   const isKept = ({ restore, keptUntil = 0 }: TrashEntry) => restore !== undefined || now < keptUntil;
   const surplus = entries.filter((entry) => !isKept(entry) && now - entry.trashedAt >= maxAgeMs);
-  const left = entries.filter((entry) => !surplus.includes(entry)).sort((a, b) => a.removedAt - b.removedAt);
+  const remainingEntries = entries
+    .filter((entry) => !surplus.includes(entry))
+    .sort((a, b) => a.removedAt - b.removedAt);
   const isLast = (entry: TrashEntry, by: 'removedAt' | 'trashedAt') =>
-    !left.some((other) => other.reason === entry.reason && other.bytes !== 0 && other[by] > entry[by] + sameRemovalMs);
+    !remainingEntries.some(
+      (other) => other.reason === entry.reason && other.bytes !== 0 && other[by] > entry[by] + sameRemovalMs,
+    );
   // `removedAt` is by Marathon's clock, which a test may have advanced for an earlier removal.
   const isNewest = (entry: TrashEntry) => isLast(entry, 'removedAt') || isLast(entry, 'trashedAt');
-  let total = left.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
-  for (const entry of left) {
+  let totalBytes = remainingEntries.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+  for (const entry of remainingEntries) {
     // The volumes of one removal are of little use without each other.
-    const hasLostOne = surplus.some(({ removedAt }) => removedAt === entry.removedAt);
-    if (isKept(entry) || isNewest(entry) || (total <= maxBytes && !hasLostOne)) continue;
+    const isSiblingEvicted = surplus.some(({ removedAt }) => removedAt === entry.removedAt);
+    if (isKept(entry) || isNewest(entry) || (totalBytes <= maxBytes && !isSiblingEvicted)) continue;
     surplus.push(entry);
-    total -= entry.bytes ?? 0;
+    totalBytes -= entry.bytes ?? 0;
   }
   return surplus;
 }

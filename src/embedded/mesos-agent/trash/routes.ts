@@ -80,6 +80,7 @@ function swapInto(agent: Agent, id: string, { volume, replaced }: Partial<SwapRe
   if (!entry) throw createNotFoundError(id);
   const { restore } = entry;
   if (!restore || typeof replaced?.removedAt !== 'number') throw new HttpError(400, 'Expecting a step of a restore');
+  // The request is a repetition: the entry's data is in this volume already.
   if (restore.into === volume) return;
   const resource = getTotalResources(agent).find((each) => goesToTrash(each) && idOf(each) === volume);
   if (!resource || restore.into !== undefined) throw new HttpError(404, `${id} can't be moved into '${volume}'`);

@@ -95,7 +95,10 @@ function movePending(trash: Trash): void {
     }
 }
 
-/** Data of an unfinished restore returns to its entry, so that the volumes of a removal stay together. */
+/**
+ * Moves a volume's data to a new entry. Data that an unfinished restore has put into the volume returns to its original
+ * entry instead, so that the volumes of a removal stay together.
+ */
 function moveToTrash(
   { workDir, clock }: Trash,
   resource: Resource,
@@ -106,9 +109,9 @@ function moveToTrash(
   const path = getPersistentVolumePath(workDir, resource) ?? '';
   const labels = (resource.reservations?.at(-1) ?? resource.reservation)?.labels?.labels ?? [];
   const instance = labels.find(({ key }) => key === 'marathon_task_id')?.value ?? volume;
-  const origin = readEntries(workDir).find(({ restore }) => restore?.into === volume);
-  const entry: TrashEntry = origin
-    ? { ...origin, volume, definition: note.definition ?? origin.definition, bytes: undefined }
+  const originalEntry = readEntries(workDir).find(({ restore }) => restore?.into === volume);
+  const entry: TrashEntry = originalEntry
+    ? { ...originalEntry, volume, definition: note.definition ?? originalEntry.definition, bytes: undefined }
     : { ...note, id: randomBytes(8).toString('hex'), volume, instance, reason, trashedAt: clock.now() };
   writeEntry(workDir, entry);
   // A volume only has a folder once a task has used it.
