@@ -38,7 +38,7 @@ export function joinMarathonElection(options: MarathonElectionOptions): Marathon
     for (const listener of [...listeners]) listener();
   };
   let elected = false;
-  let serving = false;
+  let isServingAsLeader = false;
   const setElected = (isElected: boolean) => {
     const wasElected = elected;
     elected = isElected;
@@ -56,7 +56,7 @@ export function joinMarathonElection(options: MarathonElectionOptions): Marathon
       return leader();
     },
     view(): LeaderView {
-      if (serving) return { kind: 'self' };
+      if (isServingAsLeader) return { kind: 'self' };
       const hostPort = leader();
       // If the leading znode has this instance's id although it isn't elected, that znode is left from its previous run
       // and will expire soon.
@@ -73,12 +73,12 @@ export function joinMarathonElection(options: MarathonElectionOptions): Marathon
         listeners.add(done);
       }),
     setServing(isServing) {
-      serving = isServing;
+      isServingAsLeader = isServing;
       notifyListeners();
     },
     onChange: (listener) => void listeners.add(listener),
     async close() {
-      serving = false;
+      isServingAsLeader = false;
       await latch?.close();
     },
   };

@@ -1,3 +1,8 @@
+/**
+ * The entry point of the embedded Marathon, which has the flags, variables, ports and election znodes of Marathon 1.11.
+ * Every Marathon of a cluster serves the REST API (`http/`) and joins an election in ZooKeeper. The leader alone runs
+ * the scheduler (scheduler.ts); the others proxy their requests to it.
+ */
 import { createConsoleRedirect } from '../../protocols/console-page.ts';
 import { parseZkUrl } from '../../protocols/mesos/leader.ts';
 import { followElectedMaster, type MasterLocator, useFixedMasters } from '../../protocols/mesos/masters.ts';
@@ -29,12 +34,6 @@ import { createLoggers, type Loggers } from './loggers.ts';
 import { createMetrics, type Metrics } from './metrics.ts';
 import { type MarathonOptions, parseOptions } from './options.ts';
 import { type Scheduler, startScheduler } from './scheduler.ts';
-
-/**
- * The entry point of the embedded Marathon, which has the flags, variables, ports and election znodes of Marathon 1.11.
- * Every Marathon of a cluster serves the REST API (`http/`) and joins an election in ZooKeeper. The leader alone runs
- * the scheduler (scheduler.ts); the others proxy their requests to it.
- */
 
 /** The exit codes of upstream Marathon. */
 const exitCodes = { leadershipLost: 103, leadershipEnded: 105, loadingFailed: 107, cannotBind: 111, badFlag: 112 };

@@ -1,3 +1,4 @@
+/** Log levels that can be changed while Marathon runs. Source: api/SystemResource.scala of Marathon. */
 import {
   type Check,
   integer,
@@ -10,8 +11,6 @@ import type { Result } from '../../protocols/marathon/definition/problem.ts';
 import { checkBody } from '../../protocols/marathon/definition/schema-parts.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Cancel, Clock } from '../../support/time/clock.ts';
-
-/** Log levels that can be changed while Marathon runs. Source: api/SystemResource.scala of Marathon. */
 
 type LoggerLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error';
 
@@ -49,7 +48,7 @@ export function createLoggers(sink: Logger, clock: Clock): Loggers {
   const names = new Set([rootLoggerName, marathonLoggerName]);
   /** Levels that were set explicitly. */
   const levels = new Map<string, LoggerLevel>();
-  const resets = new Map<string, Cancel>();
+  const resetTimers = new Map<string, Cancel>();
 
   /** The level of this name, or of its nearest parent that has one. */
   const findEffectiveLevel = (name: string): LoggerLevel | undefined => {
@@ -95,18 +94,18 @@ export function createLoggers(sink: Logger, clock: Clock): Loggers {
     },
     change(name, level, seconds) {
       const before = levels.get(name);
-      resets.get(name)?.();
-      resets.delete(name);
+      resetTimers.get(name)?.();
+      resetTimers.delete(name);
       set(name, level);
       if (seconds === undefined) return;
       const cancel = clock.after(seconds * 1000, () => {
-        resets.delete(name);
+        resetTimers.delete(name);
         set(name, before);
       });
-      resets.set(name, cancel);
+      resetTimers.set(name, cancel);
     },
     close() {
-      for (const cancel of resets.values()) cancel();
+      for (const cancel of resetTimers.values()) cancel();
     },
   };
 }

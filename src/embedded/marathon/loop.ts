@@ -34,13 +34,14 @@ export function createSchedulerLoop(
 
   const runTurn = () => {
     if (closed) return;
+    // `processPendingWork` returns true if it has used up its time slice, and work is left.
     nextTurn = processPendingWork(marathon) ? setImmediate(runTurn) : undefined;
-    const added = marathon.afterStore.length - awaitedWrites;
-    if (added > 0) {
-      awaitedWrites += added;
+    const newActionCount = marathon.afterStore.length - awaitedWrites;
+    if (newActionCount > 0) {
+      awaitedWrites += newActionCount;
       void flushed().then(() => {
-        awaitedWrites -= added;
-        loop.applyInputOrLog((current) => handleWritesStored(current, added));
+        awaitedWrites -= newActionCount;
+        loop.applyInputOrLog((current) => handleWritesStored(current, newActionCount));
       });
     }
     scheduleNextTimer();

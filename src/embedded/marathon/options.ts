@@ -134,7 +134,7 @@ const optionTable = { ...marathonConfig, ...zookeeperConfig, ...httpConfig, ...u
 export type MarathonOptions = Readonly<OptionValues<typeof optionTable>> & Partial<Pick<ServerSettings, 'fixedPorts'>>;
 
 const rows: readonly MarathonOption<unknown>[] = Object.values(optionTable);
-const known: Readonly<Record<string, 'value' | 'switch'>> = Object.fromEntries([
+const optionKinds: Readonly<Record<string, 'value' | 'switch'>> = Object.fromEntries([
   ...[...ignoredOptions.values, ...rows.flatMap(({ names }) => names)].map((name) => [name, 'value']),
   ...[...ignoredOptions.switches, ...rows.flatMap(({ switches = [] }) => switches)].map((name) => [name, 'switch']),
 ]);
@@ -145,7 +145,7 @@ const known: Readonly<Record<string, 'value' | 'switch'>> = Object.fromEntries([
  * @throws FlagError
  */
 export function parseOptions(argv: readonly string[], env: Readonly<Record<string, string>>): MarathonOptions {
-  const given = parseFlags(argv, env, { prefix: 'MARATHON_', known, duplicates: 'refuse' });
+  const given = parseFlags(argv, env, { prefix: 'MARATHON_', known: optionKinds, duplicates: 'refuse' });
   if (given.disable_http === true)
     throw new FlagError('disable_http is not supported: the instances of this Marathon reach each other over HTTP');
   const options = Object.fromEntries(

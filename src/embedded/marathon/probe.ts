@@ -38,8 +38,8 @@ export function createProber(network: Network): Prober {
         },
         agent: url.startsWith('https:') ? tlsAgent : network.httpAgent,
       });
-      const done = startBodyTimeout(response, url, timeoutMs);
-      const text = await readUpTo(response, bodyBytes).finally(done);
+      const cancelBodyTimeout = startBodyTimeout(response, url, timeoutMs);
+      const text = await readUpTo(response, bodyBytes).finally(cancelBodyTimeout);
       response.destroy();
       return {
         responded: true,

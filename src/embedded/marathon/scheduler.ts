@@ -1,3 +1,8 @@
+/**
+ * Connects Marathon's core to the outside world. The core (`core/`) is a set of synchronous functions that change one
+ * state record. This file feeds it with inputs (events from Mesos, results of probes, changes from the REST API), and
+ * carries out its effects (calls to Mesos, writes to ZooKeeper, events, probes). Only the leader runs a scheduler.
+ */
 import type { Result } from '../../protocols/marathon/definition/problem.ts';
 import type { MasterLocator } from '../../protocols/mesos/masters.ts';
 import { createSchedulerDriver, type SchedulerDriver } from '../../protocols/mesos/scheduler/driver.ts';
@@ -26,12 +31,6 @@ import type { MarathonOptions } from './options.ts';
 import { createProber, type Prober } from './probe.ts';
 import { type OpenStore, openStore } from './store/open.ts';
 import type { StateStore } from './store/store.ts';
-
-/**
- * Connects Marathon's core to the outside world. The core (`core/`) is a set of synchronous functions that change one
- * state record. This file feeds it with inputs (events from Mesos, results of probes, changes from the REST API), and
- * carries out its effects (calls to Mesos, writes to ZooKeeper, events, probes). Only the leader runs a scheduler.
- */
 
 export interface SchedulerOptions {
   options: MarathonOptions;
@@ -78,7 +77,7 @@ export interface Scheduler {
 /** The exit codes of upstream Marathon. */
 const exitCodes = { storageLost: 101, frameworkError: 106, frameworkRemoved: 110 };
 
-/** How long `Scheduler.settleWrites` waits for ZooKeeper. */
+/** How long `Scheduler.waitForWrites` waits for ZooKeeper. */
 const writeWaitMs = 1000;
 
 /** The parts of a scheduler that handle inputs from Mesos and effects of the core. */
@@ -101,14 +100,14 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
   // Finding the leading master takes time, so the search runs while the state is loaded.
   const masters = input.masters();
   scope.defer(() => masters.close());
-  const opened = await openStoreInScope(input, scope);
-  const { store } = opened;
+  const storage = await openStoreInScope(input, scope);
+  const { store } = storage;
   const prober = createProber(network);
   scope.defer(() => prober.close());
 
   // The recorder, the driver and the core refer to each other, so each reaches the later ones through callbacks.
   const activity = createActivityRecorder({
-    ...opened.activity,
+    ...storage.activity,
     marathon: () => marathon,
     address: `${options.hostname}:${options.httpPort}`,
     master: () => driver.master,
@@ -120,7 +119,7 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
   const parts: SchedulerParts = { input, store, activity, prober, dispatch: (update) => loop.applyInputOrLog(update) };
   const driver = subscribeToMesos(parts, masters, () => marathon);
   const sources = { now: clock.now, monotonic: clock.monotonic, random: input.random };
-  const marathon = recoverLeaderState({ options, effects: createEffects(parts, driver), sources }, opened.loaded);
+  const marathon = recoverLeaderState({ options, effects: createEffects(parts, driver), sources }, storage.loaded);
   const loop = createSchedulerLoop(marathon, clock, store.flushed);
   scope.defer(loop.close);
 

@@ -1,3 +1,4 @@
+/** Turns changes, crashes and failed health checks of apps and pods into entries of the activity log. */
 import { type ActivityEntry, type ChangeActivity, parseExitCode } from '../../../protocols/marathon/activity.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import { redact } from '../../../support/secrets/redact.ts';
@@ -15,8 +16,6 @@ import { isUpgrade } from '../model/versions.ts';
 import { diagnoseVersionFailure, observedUpMs, provenUptimeMs } from './failure.ts';
 import { type ActivityLog, addEntry, addOrCountEntry, currentLogTime, entriesOf, markEntryChanged } from './log.ts';
 
-/** Turns changes, crashes and failed health checks of apps and pods into entries of the activity log. */
-
 type EventOf<T> = Extract<EventContent, { eventType: T }>;
 
 const maxMessageLength = 300;
@@ -29,10 +28,10 @@ export function recordChange(
   change: GroupChange,
 ): void {
   const { isRollback = false, isDefinitionRollback = false, purpose } = change;
-  const affected = new Set(affectedApps(plan));
+  const affectedIds = new Set(affectedApps(plan));
   for (const { before, after } of plan.differences) {
     const spec = after ?? before;
-    if (!spec || !affected.has(spec.id)) continue;
+    if (!spec || !affectedIds.has(spec.id)) continue;
     if (before) updateVersionFailure(log, marathon, before, true);
     const type = typeOfChange(before, after, isRollback || isDefinitionRollback || purpose === 'rollback');
     const scope = isDefinitionRollback && { isDefinitionOnly: true as const };
@@ -64,14 +63,19 @@ export function updateVersionFailure(
   if (spec.instances === 0) return;
   const version = spec.versionInfo.lastConfigChangeAt;
   const changes = changesOf(log, spec);
-  const [first] = changes;
+  const [firstChange] = changes;
   const hasSucceeded = changes.some(({ state, instances }) => state === 'succeeded' && instances !== 0);
   const failure = changes.some(({ hasWorked }) => hasWorked)
     ? undefined
-    : diagnoseVersionFailure(marathon, spec, entriesOf(log, spec.id), isReplaced && !hasSucceeded ? first : undefined);
-  if (failure === first?.failure) return;
+    : diagnoseVersionFailure(
+        marathon,
+        spec,
+        entriesOf(log, spec.id),
+        isReplaced && !hasSucceeded ? firstChange : undefined,
+      );
+  if (failure === firstChange?.failure) return;
   // The deployment has no entry if it is older than the activity log.
-  const entry = first ?? addEntry(log, toChangeEntry(spec), version);
+  const entry = firstChange ?? addEntry(log, toChangeEntry(spec), version);
   if (failure === undefined) delete entry.failure;
   else entry.failure = failure;
   markEntryChanged(log, entry);
@@ -83,19 +87,23 @@ export function updateVersionFailure(
  */
 export function markVersionWorked(log: ActivityLog, marathon: MarathonState, spec: RunSpec, instance: Instance): void {
   if (instance.condition !== 'Running' || observedUpMs(marathon, spec, instance) < provenUptimeMs) return;
-  const last = changesOf(log, spec).at(-1);
-  if (!last || last.hasWorked) return;
-  last.hasWorked = true;
+  const lastChange = changesOf(log, spec).at(-1);
+  if (!lastChange || lastChange.hasWorked) return;
+  lastChange.hasWorked = true;
   // Save the entry without a new revision, because its displayed text stays the same.
   log.onChange(spec.id);
 }
 
+/** Lists the entries of the changes that have this spec's configuration version. */
 function changesOf(log: ActivityLog, { id, versionInfo }: RunSpec) {
   return entriesOf(log, id)
     .filter(isChange)
     .filter(({ version }) => version === versionInfo.lastConfigChangeAt);
 }
 
+/**
+ * Whether the entry is about a change of an app. The app's other entries, crashes and failed checks, have a `count`.
+ */
 function isChange(entry: ActivityEntry): entry is ActivityEntry & ChangeActivity {
   return 'app' in entry && !('count' in entry);
 }
@@ -142,8 +150,9 @@ export function recordStatus(
     return false;
   if (instance.goal !== 'Running' || instance.condition === 'UnreachableInactive') return false;
   const isKilled = state === 'TASK_KILLED' || marathon.kills.has(instance.id);
-  // Containers of a pod may finish while others run.
-  if (isKilled ? instance.healthy !== false : state === 'TASK_FINISHED' && instance.containers) return false;
+  // A kill only counts as a crash after failed health checks. Containers of a pod may finish while others run.
+  const isExpectedEnd = isKilled ? instance.healthy !== false : state === 'TASK_FINISHED' && instance.containers;
+  if (isExpectedEnd) return false;
   const message = isKilled ? 'killed after failed health checks' : event.message || state;
   const task = { ...describeTask(instance, spec, message), taskId };
   addOrCountEntry(log, {
@@ -187,11 +196,13 @@ export async function recordHealth(
 function describeTask(instance: Instance, spec: RunSpec, message: string) {
   const { placement } = instance;
   // A message may quote a URI or a command with a secret in it, so redact all but the plain exit messages.
-  const [, safe] = /^(Command|Container) exited with status \d+$/.test(message) ? [] : redact([spec.env, message], []);
+  const [, redactedMessage] = /^(Command|Container) exited with status \d+$/.test(message)
+    ? []
+    : redact([spec.env, message], []);
   return {
     app: spec.id,
     version: spec.versionInfo.lastConfigChangeAt,
-    message: String(safe?.content ?? message).slice(0, maxMessageLength),
+    message: String(redactedMessage?.content ?? message).slice(0, maxMessageLength),
     taskId: launchIdOf(instance) ?? instance.id,
     ...(placement && { agentId: placement.agentId, node: nodeNameOf(placement.attributes, placement.host) }),
   };

@@ -27,18 +27,19 @@ export function diagnoseVersionFailure(
   const crashes = entries.filter((entry) => entry.type === 'crash').filter((entry) => entry.version === version);
   const isUnfinished = change?.state === 'running' || change?.state === 'cancelled';
   if (crashes.length === 0 && !isUnfinished) return undefined;
-  const longest = Math.max(0, ...crashes.map(({ upMs }) => upMs));
-  const isLoop = crashes.reduce((sum, { count }) => sum + count, 0) >= crashLoopThreshold;
-  const neededMs = isLoop ? Math.min(provenUptimeMs, Math.max(minUptimeMs, 2 * longest)) : minUptimeMs;
+  const longestUpMs = Math.max(0, ...crashes.map(({ upMs }) => upMs));
+  const isCrashLoop = crashes.reduce((sum, { count }) => sum + count, 0) >= crashLoopThreshold;
+  // In a crash loop, a task must stay up twice as long as the longest-lived one that crashed.
+  const requiredUpMs = isCrashLoop ? Math.min(provenUptimeMs, Math.max(minUptimeMs, 2 * longestUpMs)) : minUptimeMs;
   // A rollback gives its own, later version to the instances that it keeps, so they say nothing about this version.
   const instances = instancesOf(marathon, spec.id).filter(
     ({ appVersion }) => appVersion >= version && appVersion <= spec.version,
   );
-  const running = instances.filter(({ condition }) => condition === 'Running');
-  const isUp = (instance: Instance) => upMsOf(marathon, spec, instance) >= (crashes.length > 0 ? neededMs : 1);
-  if (longest >= provenUptimeMs || running.some(isUp)) return undefined;
+  const runningInstances = instances.filter(({ condition }) => condition === 'Running');
+  const isUp = (instance: Instance) => upMsOf(marathon, spec, instance) >= (crashes.length > 0 ? requiredUpMs : 1);
+  if (longestUpMs >= provenUptimeMs || runningInstances.some(isUp)) return undefined;
   if (crashes.length > 0) return crashes.at(-1)?.message;
-  if (running.some((instance) => ageOf(marathon, instance) >= minUptimeMs)) return 'never became healthy';
+  if (runningInstances.some((instance) => ageOf(marathon, instance) >= minUptimeMs)) return 'never became healthy';
   const hasDeclinedOffers = (marathon.queue.get(spec.id)?.record.unused ?? 0) > 0;
   const areAllQueued = instances.length > 0 && instances.every(({ condition }) => condition === 'Scheduled');
   return areAllQueued && hasDeclinedOffers ? 'no node could run it' : undefined;

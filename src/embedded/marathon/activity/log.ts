@@ -60,6 +60,7 @@ export function addEntry<T extends ActivityContent>(
   const revision = nextRevision(log);
   const entry = { id: revision, revision, at, ...content } as T & ActivityEntry;
   const all = [...entriesOf(log, app), entry];
+  // Only crashes and failed checks have a `count`. They and the other entries each have their own limit.
   const sameKind = all.filter((each) => 'count' in each === 'count' in entry);
   setEntries(log, app, sameKind.length > activityLimits.perApp ? all.filter((each) => each !== sameKind[0]) : all);
   if (content.type === 'removal' || log.size > activityLimits.total) evictEntries(log);
@@ -72,7 +73,7 @@ export function addOrCountEntry(
   content: SingleOccurrence<CrashActivity> | SingleOccurrence<HealthActivity>,
 ): void {
   const at = currentLogTime(log);
-  const same = entriesOf(log, content.app)
+  const recentEntry = entriesOf(log, content.app)
     .filter((each) => 'count' in each)
     .findLast(
       (each) =>
@@ -81,11 +82,11 @@ export function addOrCountEntry(
         withoutIds(each.message) === withoutIds(content.message) &&
         log.now() - Date.parse(each.at) < foldWithinMs,
     );
-  if (!same) return void addEntry(log, { ...content, count: 1, firstAt: at }, at);
-  const { id, count, firstAt } = same;
+  if (!recentEntry) return void addEntry(log, { ...content, count: 1, firstAt: at }, at);
+  const { id, count, firstAt } = recentEntry;
   const entry: ActivityEntry = { id, revision: nextRevision(log), at, ...content, count: count + 1, firstAt };
-  if (entry.type === 'crash' && same.type === 'crash') entry.upMs = Math.max(entry.upMs, same.upMs);
-  setEntries(log, content.app, [...entriesOf(log, content.app).filter((each) => each !== same), entry]);
+  if (entry.type === 'crash' && recentEntry.type === 'crash') entry.upMs = Math.max(entry.upMs, recentEntry.upMs);
+  setEntries(log, content.app, [...entriesOf(log, content.app).filter((each) => each !== recentEntry), entry]);
 }
 
 type SingleOccurrence<T> = Omit<T, 'count' | 'firstAt'>;
@@ -103,10 +104,10 @@ export function clearEntries(log: ActivityLog, group: PathId): void {
 /** Enforces the limits. Removed apps are evicted first, then the oldest entries of the apps that have the most. */
 function evictEntries(log: ActivityLog): void {
   const lastOf = (entries: ActivityEntry[]) => entries.at(-1)!;
-  const removed = [...log.entries].filter(([, entries]) => lastOf(entries).type === 'removal');
-  removed.sort(([, a], [, b]) => lastOf(b).id - lastOf(a).id);
-  while (removed.length > activityLimits.removedApps || (removed.length > 1 && log.size > activityLimits.total))
-    setEntries(log, removed.pop()![0], []);
+  const removedApps = [...log.entries].filter(([, entries]) => lastOf(entries).type === 'removal');
+  removedApps.sort(([, a], [, b]) => lastOf(b).id - lastOf(a).id);
+  while (removedApps.length > activityLimits.removedApps || (removedApps.length > 1 && log.size > activityLimits.total))
+    setEntries(log, removedApps.pop()![0], []);
   while (log.size > activityLimits.total) {
     const [app, entries] = [...log.entries].reduce((a, b) => (b[1].length > a[1].length ? b : a));
     setEntries(log, app, entries.slice(1));

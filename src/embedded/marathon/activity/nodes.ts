@@ -1,9 +1,8 @@
-import { type ActivityLog, addEntry } from './log.ts';
-
 /**
  * Records in the activity log when nodes are lost and when they return. Mesos tells a framework only the id of a lost
  * agent, and nothing about its return, so offers and the master's list of agents are used too.
  */
+import { type ActivityLog, addEntry } from './log.ts';
 
 export interface KnownNode {
   agentId: string;
@@ -30,34 +29,42 @@ const maxNodes = 200;
  * @returns whether the known nodes need saving
  */
 export function recordNodePresent(log: ActivityLog, nodes: KnownNodes, name: string, node: KnownNode): boolean {
-  const known = nodes.get(name);
-  if (known?.lostAt !== undefined) addEntry(log, { type: 'node-back', node: name });
-  else if (known?.agentId === node.agentId && known.address === node.address) return false;
-  if (known || nodes.size < maxNodes) nodes.set(name, node);
+  const knownNode = nodes.get(name);
+  if (knownNode?.lostAt !== undefined) addEntry(log, { type: 'node-back', node: name });
+  else if (knownNode?.agentId === node.agentId && knownNode.address === node.address) return false;
+  if (knownNode || nodes.size < maxNodes) nodes.set(name, node);
   return true;
 }
 
+/**
+ * Adds an entry for each node that is newly lost.
+ * @returns whether there was one
+ */
 export function recordNodesLost(log: ActivityLog, nodes: KnownNodes, isLost: (agentId: string) => boolean): boolean {
-  const lost = [...nodes].filter(([, { agentId, lostAt }]) => lostAt === undefined && isLost(agentId));
-  for (const [name, node] of lost) {
+  const lostNodes = [...nodes].filter(([, { agentId, lostAt }]) => lostAt === undefined && isLost(agentId));
+  for (const [name, node] of lostNodes) {
     node.lostAt = log.now();
     addEntry(log, { type: 'node-lost', node: name });
   }
-  return lost.length > 0;
+  return lostNodes.length > 0;
 }
 
-/** @param isComplete whether the master has had time to hear from all agents, so that missing ones are lost */
+/**
+ * Updates the known nodes from the master's list of agents.
+ * @param isComplete whether the master has had time to hear from all agents, so that missing ones are lost
+ * @returns whether the known nodes need saving
+ */
 export function recordAgents(log: ActivityLog, nodes: KnownNodes, list: AgentList, isComplete: boolean): boolean {
-  const { slaves, recovered_slaves: awaited = [] } = list;
-  const present = slaves.filter(({ active }) => active);
-  const changes = present.map(({ id, pid, hostname, attributes }) =>
+  const { slaves, recovered_slaves: recoveringAgents = [] } = list;
+  const activeAgents = slaves.filter(({ active }) => active);
+  const changes = activeAgents.map(({ id, pid, hostname, attributes }) =>
     recordNodePresent(log, nodes, String(attributes?.node ?? hostname), {
       agentId: id,
       address: pid.split('@')[1] ?? '',
     }),
   );
-  const listed = new Set([...slaves, ...awaited].map(({ id }) => id));
-  return (isComplete && recordNodesLost(log, nodes, (id) => !listed.has(id))) || changes.includes(true);
+  const listedIds = new Set([...slaves, ...recoveringAgents].map(({ id }) => id));
+  return (isComplete && recordNodesLost(log, nodes, (id) => !listedIds.has(id))) || changes.includes(true);
 }
 
 /** Returns the delay until the next poll for lost nodes, which grows with their absence. Undefined if none is lost. */

@@ -210,15 +210,17 @@ async function pollAgents(state: RecorderState): Promise<void> {
   const { activity, nodes, clock, subscribedAt } = state;
   const master = state.master();
   if (master === undefined) return;
-  const earlyMs = subscribedAt + agentRegistrationMs - clock.monotonic();
+  const registrationLeftMs = subscribedAt + agentRegistrationMs - clock.monotonic();
   const { revision } = activity;
   const list = await getJson<AgentList>(state, `http://${master}/slaves`);
   // A list that was requested before a node was lost would wrongly report the node as back.
   const isStale = entriesOf(activity, '/').some((entry) => entry.revision > revision);
-  if (list && !isStale && recordAgents(activity, nodes, list, earlyMs <= 0)) saveSoon(state, '/');
+  if (list && !isStale && recordAgents(activity, nodes, list, registrationLeftMs <= 0)) saveSoon(state, '/');
   scheduleAgentPoll(
     state,
-    earlyMs > 0 ? Math.min(earlyMs, agentRegistrationMs) : computeAgentPollDelay(nodes, activity.now()),
+    registrationLeftMs > 0
+      ? Math.min(registrationLeftMs, agentRegistrationMs)
+      : computeAgentPollDelay(nodes, activity.now()),
   );
 }
 
@@ -239,9 +241,11 @@ async function fetchLastLinesAndSave(state: RecorderState): Promise<void> {
   timers.save = () => {};
   const crashes = [...crashed].flatMap((app) => entriesOf(activity, app).filter((entry) => entry.type === 'crash'));
   crashed.clear();
-  const recent = crashes.filter(({ line, at }) => line === undefined && activity.now() - Date.parse(at) < 60_000);
+  const recentCrashes = crashes.filter(
+    ({ line, at }) => line === undefined && activity.now() - Date.parse(at) < 60_000,
+  );
   await Promise.all(
-    recent.map(async (entry) => {
+    recentCrashes.map(async (entry) => {
       const agent = [...nodes.values()].find(({ agentId }) => agentId === entry.agentId);
       const query = `task=${encodeURIComponent(entry.taskId)}`;
       const response =

@@ -1,3 +1,7 @@
+/**
+ * Turns a requested change of the tree of groups, apps and pods into a deployment: the change is planned, checked
+ * against the running deployments, and stored. The deployment begins once ZooKeeper has it.
+ */
 import { parentOf } from '../../../protocols/marathon/definition/path-id.ts';
 import { okResult, type Problem, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
 import type { PathId, Timestamp } from '../../../protocols/marathon/types.ts';
@@ -13,11 +17,6 @@ import { describeFramework } from './framework.ts';
 import { instancesOf, putInstance } from './instances.ts';
 import { replaceRoot, runSpecOf, type SpecChanges } from './specs.ts';
 import type { MarathonState } from './state.ts';
-
-/**
- * Turns a requested change of the tree of groups, apps and pods into a deployment: the change is planned, checked
- * against the running deployments, and stored. The deployment begins once ZooKeeper has it.
- */
 
 export interface GroupChange {
   /** The app or group that was changed, for the events. */
@@ -46,6 +45,7 @@ export function* planChange(marathon: MarathonState, change: GroupChange): Inter
   const { root: from, options, sources } = marathon;
   const version = nextVersion(marathon);
   const applied = change.apply(from, version);
+  // `apply` returns either its result or a generator. Each `yield` lets the event loop run between the slow steps.
   const desired = 'next' in applied ? yield* applied : applied;
   if (!desired.ok) return desired;
   yield;

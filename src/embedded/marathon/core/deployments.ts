@@ -1,3 +1,7 @@
+/**
+ * Runs deployments step by step. A deployment locks the apps that it changes, so several can run in parallel.
+ * model/rolling.ts decides which instances to kill and to start; this file carries the decisions out.
+ */
 import type { DeploymentInfo, PathId } from '../../../protocols/marathon/types.ts';
 import { affectedApps, type DeploymentPlan, deploymentInfo, planJson } from '../model/deployment-plan.ts';
 import { beginRestart, type DeploymentDecision, decideRestart, decideScale, decideStop } from '../model/rolling.ts';
@@ -8,11 +12,6 @@ import { resetLaunchDelay } from './launch-delays.ts';
 import { readinessResults, unwatchReadiness, watchReadiness } from './readiness.ts';
 import { pruneOldSpecs } from './specs.ts';
 import type { MarathonState, OpenAction, RunningDeployment } from './state.ts';
-
-/**
- * Runs deployments step by step. A deployment locks the apps that it changes, so several can run in parallel.
- * model/rolling.ts decides which instances to kill and to start; this file carries the decisions out.
- */
 
 /** One decision kills at most this many instances. The next decision follows at once. */
 const maxKillsPerDecision = 100;
@@ -51,18 +50,18 @@ function beginStep(marathon: MarathonState, deployment: RunningDeployment, first
   for (let step = first; step <= plan.steps.length; step++) {
     const { actions } = plan.steps[step - 1]!;
     // Apps are created without instances; the scaling that follows starts them.
-    const open = actions.filter(({ action }) => action !== 'StartApplication');
+    const openActions = actions.filter(({ action }) => action !== 'StartApplication');
     deployment.progress = {
       step,
-      open: new Map(open.map((action) => [action.app.id, { action, baseline: undefined }])),
+      open: new Map(openActions.map((action) => [action.app.id, { action, baseline: undefined }])),
     };
     publishStep(marathon, deployment, 'deployment_info');
-    for (const { action, app } of open) {
+    for (const { action, app } of openActions) {
       if (action === 'RestartApplication') resetLaunchDelay(marathon, app);
       if (action !== 'StopApplication') watchReadiness(marathon, app);
       marathon.pending.decisions.add(app.id);
     }
-    if (open.length > 0) return;
+    if (openActions.length > 0) return;
     publishStep(marathon, deployment, 'deployment_step_success');
   }
   endDeployment(marathon, deployment, undefined);
@@ -71,26 +70,26 @@ function beginStep(marathon: MarathonState, deployment: RunningDeployment, first
 /** Kills and starts instances of an app as its deployment requires, and begins the next step when all apps are done. */
 export function advanceDeployment(marathon: MarathonState, appId: PathId): void {
   const deployment = marathon.locks.get(appId);
-  const open = deployment?.progress?.open.get(appId);
-  if (!deployment || !open) return;
-  const { kill, start, done } = decideNextMove(marathon, open);
-  const { action, app } = open.action;
-  const stops = action === 'StopApplication';
-  const endInstances = stops ? decommissionInstances : stopOrDecommissionInstances;
+  const openAction = deployment?.progress?.open.get(appId);
+  if (!deployment || !openAction) return;
+  const { kill, start, done } = decideNextMove(marathon, openAction);
+  const { action, app } = openAction.action;
+  const isStopAction = action === 'StopApplication';
+  const endInstances = isStopAction ? decommissionInstances : stopOrDecommissionInstances;
   if (kill.length > 0) endInstances(marathon, kill.slice(0, maxKillsPerDecision));
   startInstances(marathon, app, start);
   if (!done) return;
-  if (stops) cleanUpStoppedApp(marathon, app);
+  if (isStopAction) cleanUpStoppedApp(marathon, app);
   else unwatchReadiness(marathon, app.id);
-  const { step, open: left } = deployment.progress!;
-  left.delete(appId);
-  if (left.size > 0) return;
+  const { step, open: openActions } = deployment.progress!;
+  openActions.delete(appId);
+  if (openActions.size > 0) return;
   publishStep(marathon, deployment, 'deployment_step_success');
   beginStep(marathon, deployment, step + 1);
 }
 
-function decideNextMove(marathon: MarathonState, open: OpenAction): DeploymentDecision {
-  const { action } = open;
+function decideNextMove(marathon: MarathonState, openAction: OpenAction): DeploymentDecision {
+  const { action } = openAction;
   const { app } = action;
   const instances = instancesOf(marathon, app.id);
   const input = { app, instances, ready: marathon.ready, now: marathon.sources.now() };
@@ -102,8 +101,8 @@ function decideNextMove(marathon: MarathonState, open: OpenAction): DeploymentDe
     case 'ScaleApplication':
       return decideScale(input, action.scaleTo, action.sentenced);
     case 'RestartApplication':
-      open.baseline ??= beginRestart(input);
-      return decideRestart(input, open.baseline);
+      openAction.baseline ??= beginRestart(input);
+      return decideRestart(input, openAction.baseline);
   }
 }
 

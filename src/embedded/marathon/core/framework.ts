@@ -1,11 +1,10 @@
+/** Marathon as a framework of Mesos: its subscription, and the reconciliation of tasks. */
 import type { FrameworkInfo, MasterInfo } from '../../../protocols/mesos/types.ts';
 import { type Instance, isScheduledOrTerminal, isUnreachable, tasksOf } from '../model/instance.ts';
 import { repeatKills } from './kills.ts';
 import { reviveNeededRoles } from './offer-demand.ts';
 import type { MarathonState } from './state.ts';
 import { scheduleTimer } from './timers.ts';
-
-/** Marathon as a framework of Mesos: its subscription, and the reconciliation of tasks. */
 
 /** How long a launch may take to reach the master. */
 const launchInFlightMs = 10_000;
@@ -67,6 +66,7 @@ export function handleSubscribed(marathon: MarathonState, id: string, master: Ma
   repeatKills(marathon);
 }
 
+/** Called when the subscription is lost. The driver subscribes again by itself. */
 export function handleDisconnected(marathon: MarathonState): void {
   marathon.framework.subscribedAt = undefined;
   marathon.demand.toRevive.clear();

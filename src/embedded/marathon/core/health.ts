@@ -1,3 +1,7 @@
+/**
+ * Tracks the health of running tasks. Marathon runs HTTP, HTTPS and TCP checks itself; the results of the other checks
+ * come from Mesos in status updates.
+ */
 import type { AppHealthCheck, Health } from '../../../protocols/marathon/types.ts';
 import { firstProbeDelayMs, nextProbeDelay } from '../../../support/async/probe-delays.ts';
 import { afterFailure, afterSuccess, combineHealthResults, initialHealth } from '../model/health.ts';
@@ -17,11 +21,6 @@ import {
   type MarathonState,
 } from './state.ts';
 import { scheduleTimer } from './timers.ts';
-
-/**
- * Tracks the health of running tasks. Marathon runs HTTP, HTTPS and TCP checks itself; the results of the other checks
- * come from Mesos in status updates.
- */
 
 /** Upstream Marathon waits at most this long before a task's first probe. */
 const firstProbeMs = 5000;
@@ -47,7 +46,7 @@ function watchHealth(marathon: MarathonState, instance: Instance): HealthWatch |
   const app = runSpecOf(marathon, instance);
   if (!app || isPod(app) || app.healthChecks.length === 0 || !instance.task) return undefined;
   const { sources } = marathon;
-  const age = Math.max(0, sources.now() - Date.parse(instance.activeSince ?? instance.since));
+  const ageMs = Math.max(0, sources.now() - Date.parse(instance.activeSince ?? instance.since));
   const watch: HealthWatch = {
     instanceId: instance.id,
     taskId: instance.task.id,
@@ -55,19 +54,19 @@ function watchHealth(marathon: MarathonState, instance: Instance): HealthWatch |
     results: app.healthChecks.map((check) =>
       isMarathonCheck(check) ? undefined : restoreMesosHealth(marathon, instance),
     ),
-    since: sources.monotonic() - age,
+    since: sources.monotonic() - ageMs,
   };
   marathon.health.set(instance.id, watch);
   for (const [index, check] of app.healthChecks.entries()) {
     if (!isMarathonCheck(check)) continue;
-    const interval = check.intervalSeconds * 1000;
-    const first = Math.min(interval, firstProbeMs);
+    const intervalMs = check.intervalSeconds * 1000;
+    const firstDelayMs = Math.min(intervalMs, firstProbeMs);
     // During the grace period failures don't count, and the user is waiting for the first success. So a new task is
     // probed sooner and more often than the interval says.
-    const isEager = age <= maxNewTaskAgeMs && check.gracePeriodSeconds > 0;
+    const isEager = ageMs <= maxNewTaskAgeMs && check.gracePeriodSeconds > 0;
     // A new leader knows nothing about its tasks' health yet, so it probes them soon, but not all at the same moment.
-    const spread = age > maxNewTaskAgeMs ? sources.random() * Math.min(interval, 1000) : first;
-    scheduleTimer(marathon, isEager ? Math.min(firstProbeDelayMs, first) : spread, {
+    const regularDelayMs = ageMs > maxNewTaskAgeMs ? sources.random() * Math.min(intervalMs, 1000) : firstDelayMs;
+    scheduleTimer(marathon, isEager ? Math.min(firstProbeDelayMs, firstDelayMs) : regularDelayMs, {
       do: 'check health',
       watch,
       check: index,
@@ -116,27 +115,32 @@ export function handleHealthResult(marathon: MarathonState, task: HealthCheckTas
   if (marathon.health.get(watch.instanceId) !== watch) return;
   const check = watch.app.healthChecks[task.check]!;
   const instance = findWatchedInstance(marathon, watch);
-  const ignored = result.responded ? result.status < 200 && check.ignoreHttp1xx : result.unsent;
-  const passed = result.responded && result.status >= 200 && result.status < 400;
-  if (instance && passed) setHealthy(marathon, instance, recordHealthResult(marathon, instance, task, undefined));
-  else if (instance && !ignored && !isFailureIgnored(marathon, task))
+  // A probe that Marathon itself couldn't send (`unsent`) says nothing about the task.
+  const isIgnored = result.responded ? result.status < 200 && check.ignoreHttp1xx : result.unsent;
+  const hasPassed = result.responded && result.status >= 200 && result.status < 400;
+  if (instance && hasPassed) setHealthy(marathon, instance, recordHealthResult(marathon, instance, task, undefined));
+  else if (instance && !isIgnored && !isFailureIgnored(marathon, task))
     handleFailedCheck(marathon, instance, task, result.responded ? `HTTP status ${result.status}` : result.cause);
-  scheduleNextCheck(marathon, task, instance !== undefined && passed);
+  scheduleNextCheck(marathon, task, instance !== undefined && hasPassed);
 }
 
 function isInGracePeriod(marathon: MarathonState, { watch, check }: HealthCheckTask): boolean {
   return marathon.sources.monotonic() - watch.since < watch.app.healthChecks[check]!.gracePeriodSeconds * 1000;
 }
 
+/** Failures don't count during the grace period, unless the check has already succeeded once. */
 function isFailureIgnored(marathon: MarathonState, task: HealthCheckTask): boolean {
   return task.watch.results[task.check]?.firstSuccess === undefined && isInGracePeriod(marathon, task);
 }
 
 function scheduleNextCheck(marathon: MarathonState, task: HealthCheckTask, succeeded: boolean): void {
-  const interval = task.watch.app.healthChecks[task.check]!.intervalSeconds * 1000;
-  const next = nextProbeDelay(task.eagerMs ?? interval);
-  const isEager = !succeeded && next < interval && isInGracePeriod(marathon, task);
-  scheduleTimer(marathon, isEager ? next : interval, { ...task, eagerMs: isEager ? next : undefined });
+  const intervalMs = task.watch.app.healthChecks[task.check]!.intervalSeconds * 1000;
+  const eagerDelayMs = nextProbeDelay(task.eagerMs ?? intervalMs);
+  const isEager = !succeeded && eagerDelayMs < intervalMs && isInGracePeriod(marathon, task);
+  scheduleTimer(marathon, isEager ? eagerDelayMs : intervalMs, {
+    ...task,
+    eagerMs: isEager ? eagerDelayMs : undefined,
+  });
 }
 
 /** Records a failed check. A task that has failed too often in a row is killed, so that it is replaced. */
@@ -151,9 +155,9 @@ function handleFailedCheck(
   const { appId, id } = instance;
   // Upstream Marathon also puts the instance's id into `taskId`.
   effects.publish({ eventType: 'failed_health_check_event', appId, taskId: id, healthCheck: check });
-  const before = watch.results[index]?.consecutiveFailures ?? 0;
+  const earlierFailures = watch.results[index]?.consecutiveFailures ?? 0;
   setHealthy(marathon, instance, recordHealthResult(marathon, instance, { watch, check: index }, cause));
-  if (check.maxConsecutiveFailures === 0 || before < check.maxConsecutiveFailures) return;
+  if (check.maxConsecutiveFailures === 0 || earlierFailures < check.maxConsecutiveFailures) return;
   effects.log.info('ending an unhealthy task', { instance: id, cause });
   const slaveId = instance.placement?.agentId;
   effects.publish({

@@ -1,3 +1,7 @@
+/**
+ * Dispatches the core's inputs, except for API requests: the master's events, timers, results of probes, and completed
+ * writes to ZooKeeper.
+ */
 import type { SchedulerEvent } from '../../../protocols/mesos/types.ts';
 import type { ProbeResult } from '../probe.ts';
 import { beginDeployment } from './deployments.ts';
@@ -18,11 +22,6 @@ import { receiveOffers } from './offers.ts';
 import { handleReadinessResult, runReadinessCheck } from './readiness.ts';
 import type { AfterStoreAction, MarathonState, TaskProbe, TimerTask } from './state.ts';
 import { handleStatusUpdate } from './statuses.ts';
-
-/**
- * Dispatches the core's inputs, except for API requests: the master's events, timers, results of probes, and completed
- * writes to ZooKeeper.
- */
 
 export function handleMesosEvent(marathon: MarathonState, event: SchedulerEvent): void {
   const { effects } = marathon;
@@ -104,23 +103,23 @@ export function handleProbeResult(marathon: MarathonState, { for: task }: TaskPr
 
 /** Runs the first `count` actions of `afterStore`. Call it when the changes that preceded them are stored. */
 export function handleWritesStored(marathon: MarathonState, count: number): void {
-  for (const next of marathon.afterStore.splice(0, count)) runAfterStoreAction(marathon, next);
+  for (const action of marathon.afterStore.splice(0, count)) runAfterStoreAction(marathon, action);
 }
 
-function runAfterStoreAction(marathon: MarathonState, next: AfterStoreAction): void {
+function runAfterStoreAction(marathon: MarathonState, action: AfterStoreAction): void {
   const { effects } = marathon;
-  switch (next.do) {
+  switch (action.do) {
     case 'use offer':
-      acceptMatchedOffer(marathon, next.offer);
+      acceptMatchedOffer(marathon, action.offer);
       break;
     case 'begin deployment': {
-      const { id, groupId, version } = next;
+      const { id, groupId, version } = action;
       beginDeployment(marathon, id);
       effects.publish({ eventType: 'group_change_success', groupId, version });
       break;
     }
     case 'acknowledge': {
-      const { agent_id, task_id, uuid } = next.status;
+      const { agent_id, task_id, uuid } = action.status;
       if (agent_id && uuid !== undefined)
         effects.call({ type: 'ACKNOWLEDGE', acknowledge: { agent_id, task_id, uuid } });
     }

@@ -1,11 +1,10 @@
+/** Adds, updates and expunges instances, and keeps the store, the indexes and the launch queue consistent with them. */
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import { newInstanceId } from '../model/ids.ts';
 import { type Instance, isReleasable, isScheduledOrTerminal, toScheduled } from '../model/instance.ts';
 import type { RunSpec } from '../model/run-spec.ts';
 import { addToLaunchQueue, queuedInstanceIdsOf, removeFromLaunchQueue } from './launch-queue.ts';
 import { currentTimestamp, type MarathonState } from './state.ts';
-
-/** Adds, updates and expunges instances, and keeps the store, the indexes and the launch queue consistent with them. */
 
 /** The instances of one app, in order of creation. */
 export function instancesOf(marathon: MarathonState, appId: PathId): readonly Instance[] {
@@ -73,11 +72,13 @@ export function startInstances(marathon: MarathonState, spec: RunSpec, count: nu
   for (const instance of stoppedWithData)
     putInstance(marathon, { ...toScheduled(instance), goal: 'Running', appVersion: spec.version, since });
   // An instance with a reservation waits for one particular agent, so it must not use up the queue's capacity.
-  const waiting = [...queuedInstanceIdsOf(marathon, spec.id)].filter((id) => !marathon.instances.get(id)?.reservation);
-  const missing = count - stoppedWithData.length;
-  const capacity = Math.max(0, maxQueuedPerApp - waiting.length);
-  if (missing > capacity) marathon.backlog.set(spec.id, missing - capacity);
-  for (let i = 0; i < Math.min(missing, capacity); i++)
+  const queuedIds = [...queuedInstanceIdsOf(marathon, spec.id)].filter(
+    (id) => !marathon.instances.get(id)?.reservation,
+  );
+  const missingCount = count - stoppedWithData.length;
+  const capacity = Math.max(0, maxQueuedPerApp - queuedIds.length);
+  if (missingCount > capacity) marathon.backlog.set(spec.id, missingCount - capacity);
+  for (let i = 0; i < Math.min(missingCount, capacity); i++)
     putInstance(marathon, {
       id: newInstanceId(spec.id, marathon.sources.now(), marathon.sources.random),
       appId: spec.id,

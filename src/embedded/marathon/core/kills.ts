@@ -1,3 +1,7 @@
+/**
+ * Stops, decommissions and kills instances. At most `--kill_chunk_size` kills are in flight at a time, and each is
+ * repeated until Mesos reports that the tasks have ended.
+ */
 import { isTerminal } from '../../../protocols/mesos/types.ts';
 import {
   type Goal,
@@ -11,11 +15,6 @@ import {
 import { expungeInstance, putInstance, reschedule } from './instances.ts';
 import { currentTimestamp, type InstanceChange, type KillInFlight, type MarathonState } from './state.ts';
 import { scheduleTimer } from './timers.ts';
-
-/**
- * Stops, decommissions and kills instances. At most `--kill_chunk_size` kills are in flight at a time, and each is
- * repeated until Mesos reports that the tasks have ended.
- */
 
 /** Kills the instances' tasks for good. Their reservations and persistent volumes are released afterwards. */
 export function decommissionInstances(marathon: MarathonState, instanceIds: readonly string[]): void {
@@ -47,6 +46,7 @@ function endInstances(marathon: MarathonState, ids: readonly string[], goalOf: (
     const instance = marathon.instances.get(id);
     if (!instance) continue;
     const goal = goalOf(instance);
+    // The agent keeps this note in its trash, with the data of the destroyed volumes.
     const removal = { removedAt, volumes: volumes.get(instance.appId) ?? 0 };
     const withRemoval = goal === 'Decommissioned' &&
       hasData(instance) && { reservation: { ...instance.reservation, removal } };
@@ -55,7 +55,7 @@ function endInstances(marathon: MarathonState, ids: readonly string[], goalOf: (
   }
 }
 
-/** Whether the instance has persistent volumes that a task was launched with. */
+/** Whether the instance has persistent volumes that a task was launched with. The first launch removes `askedAt`. */
 function hasData(instance: Instance): instance is Instance & Required<Pick<Instance, 'reservation'>> {
   return instance.reservation !== undefined && instance.reservation.askedAt === undefined;
 }
@@ -81,9 +81,9 @@ export function killInstance(marathon: MarathonState, id: string): void {
     if (!instance.reservation || instance.goal === 'Decommissioned') endInstanceWithoutKill(marathon, instance);
     return;
   }
-  const launch = launchIdOf(instance);
+  const launchId = launchIdOf(instance);
   // A launch that hasn't been sent to the master is cancelled by removing it from the unsent ones.
-  if (launch === undefined || isScheduledOrTerminal(instance) || marathon.unsent.delete(launch)) {
+  if (launchId === undefined || isScheduledOrTerminal(instance) || marathon.unsent.delete(launchId)) {
     endInstanceWithoutKill(marathon, instance);
     return;
   }
@@ -119,9 +119,9 @@ function sendQueuedKills(marathon: MarathonState): void {
 
 /** Sends a KILL for each task of the instance, and repeats that until the tasks have ended. */
 function sendKill(marathon: MarathonState, instance: Instance): void {
-  const launch = launchIdOf(instance);
-  if (launch === undefined) return;
-  const kill: KillInFlight = { launch };
+  const launchId = launchIdOf(instance);
+  if (launchId === undefined) return;
+  const kill: KillInFlight = { launch: launchId };
   marathon.kills.set(instance.id, kill);
   for (const { id, status } of tasksOf(instance))
     if (!status || !isTerminal(status.state)) killTask(marathon, id, instance.placement?.agentId);
@@ -143,7 +143,9 @@ export function updateKillsAfterChange(marathon: MarathonState, { before, after 
   if (!before) return;
   if (!after || isTerminalCondition(after.condition)) marathon.toKill.delete(before.id);
   const kill = marathon.kills.get(before.id);
-  if (!kill || (after && launchIdOf(after) === kill.launch && !isTerminalCondition(after.condition))) return;
+  if (!kill) return;
+  const isTargetAlive = after && launchIdOf(after) === kill.launch && !isTerminalCondition(after.condition);
+  if (isTargetAlive) return;
   marathon.kills.delete(before.id);
   sendQueuedKills(marathon);
 }

@@ -1,11 +1,10 @@
+/** Tracks the launch delays of apps whose tasks keep ending. model/backoff.ts computes their length. */
 import { computeNextDelay, delayDeadline, delayKey, isDelayExpired, type LaunchDelay } from '../model/backoff.ts';
 import type { Condition } from '../model/instance.ts';
 import type { RunSpec } from '../model/run-spec.ts';
 import { markDemandChanged } from './offer-demand.ts';
 import type { ActiveDelay, MarathonState } from './state.ts';
 import { scheduleTimer } from './timers.ts';
-
-/** Tracks the launch delays of apps whose tasks keep ending. model/backoff.ts computes their length. */
 
 /** Updates the launch delay when an instance changes to `condition`. */
 export function updateLaunchDelay(marathon: MarathonState, spec: RunSpec, condition: Condition): void {
@@ -20,10 +19,10 @@ export function updateLaunchDelay(marathon: MarathonState, spec: RunSpec, condit
 }
 
 function setDelay(marathon: MarathonState, key: string, launchDelay: LaunchDelay): void {
-  const wait = delayDeadline(launchDelay) - marathon.sources.now();
-  const delay: ActiveDelay = { delay: launchDelay, passed: wait <= 0 };
+  const waitMs = delayDeadline(launchDelay) - marathon.sources.now();
+  const delay: ActiveDelay = { delay: launchDelay, passed: waitMs <= 0 };
   marathon.delays.set(key, delay);
-  if (!delay.passed) scheduleTimer(marathon, wait, { do: 'end delay', key, delay });
+  if (!delay.passed) scheduleTimer(marathon, waitMs, { do: 'end delay', key, delay });
 }
 
 export function endLaunchDelay(marathon: MarathonState, key: string, delay: ActiveDelay): void {

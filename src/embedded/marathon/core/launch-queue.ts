@@ -1,10 +1,9 @@
+/** The launch queue: the instances that wait for an offer, by app, with the statistics that GET /v2/queue shows. */
 import type { OfferDeclineReason, PathId, Timestamp, UnusedOffer } from '../../../protocols/marathon/types.ts';
 import type { Offer, Resource } from '../../../protocols/mesos/types.ts';
 import type { Instance } from '../model/instance.ts';
 import { markDemandChanged } from './offer-demand.ts';
 import { currentTimestamp, type MarathonState } from './state.ts';
-
-/** The launch queue: the instances that wait for an offer, by app, with the statistics that GET /v2/queue shows. */
 
 const noInstances: ReadonlySet<string> = new Set();
 
@@ -14,8 +13,8 @@ export function queuedInstanceIdsOf(marathon: MarathonState, appId: PathId): Rea
 }
 
 export function addToLaunchQueue(marathon: MarathonState, { id, appId }: Instance): void {
-  let waiting = marathon.queue.get(appId);
-  if (!waiting) {
+  let queueEntry = marathon.queue.get(appId);
+  if (!queueEntry) {
     const record = {
       since: currentTimestamp(marathon),
       processed: 0,
@@ -23,28 +22,28 @@ export function addToLaunchQueue(marathon: MarathonState, { id, appId }: Instanc
       declineCounts: {},
       lastOffers: new Map(),
     };
-    marathon.queue.set(appId, (waiting = { ids: new Set(), record }));
+    marathon.queue.set(appId, (queueEntry = { ids: new Set(), record }));
   }
-  if (waiting.ids.has(id)) return;
-  waiting.ids.add(id);
+  if (queueEntry.ids.has(id)) return;
+  queueEntry.ids.add(id);
   markDemandChanged(marathon, true);
 }
 
 export function removeFromLaunchQueue(marathon: MarathonState, { id, appId }: Instance): void {
-  const waiting = marathon.queue.get(appId);
-  if (!waiting?.ids.delete(id)) return;
-  if (waiting.ids.size === 0) marathon.queue.delete(appId);
+  const queueEntry = marathon.queue.get(appId);
+  if (!queueEntry?.ids.delete(id)) return;
+  if (queueEntry.ids.size === 0) marathon.queue.delete(appId);
   markDemandChanged(marathon, false);
 }
 
 export function recordOfferUsed(marathon: MarathonState, appId: PathId): void {
-  const waiting = marathon.queue.get(appId);
-  if (!waiting) return;
-  waiting.record.processed++;
-  waiting.record.lastUsedAt = currentTimestamp(marathon);
+  const queueEntry = marathon.queue.get(appId);
+  if (!queueEntry) return;
+  queueEntry.record.processed++;
+  queueEntry.record.lastUsedAt = currentTimestamp(marathon);
   // Move the app to the end of the queue, so that the apps take turns.
   marathon.queue.delete(appId);
-  marathon.queue.set(appId, waiting);
+  marathon.queue.set(appId, queueEntry);
 }
 
 export function recordOfferMismatch(
@@ -59,11 +58,12 @@ export function recordOfferMismatch(
   record.processed++;
   record.unused++;
   record.lastUnusedAt = now;
-  const first = reasons[0] ?? 'DeclinedScarceResources';
-  record.declineCounts[first] = (record.declineCounts[first] ?? 0) + 1;
+  const firstReason = reasons[0] ?? 'DeclinedScarceResources';
+  record.declineCounts[firstReason] = (record.declineCounts[firstReason] ?? 0) + 1;
   // An agent is offered to each role in turn. Only the offer to the app's own role tells what the agent lacks.
-  const isForOthers = first === 'UnfulfilledRole' && offer.allocation_info?.role !== marathon.specs.get(appId)?.role;
-  if (isForOthers && record.lastOffers.has(offer.agent_id.value)) return;
+  const isForOtherRole =
+    firstReason === 'UnfulfilledRole' && offer.allocation_info?.role !== marathon.specs.get(appId)?.role;
+  if (isForOtherRole && record.lastOffers.has(offer.agent_id.value)) return;
   record.lastOffers.set(offer.agent_id.value, toUnusedOffer(offer, reasons, now));
 }
 

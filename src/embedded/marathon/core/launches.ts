@@ -11,9 +11,9 @@ import { currentTimestamp, type MarathonState, type OfferUse, type OpenOffer } f
  * Sends the ACCEPT for a matched offer, leaving out the uses that were cancelled meanwhile. This runs only after the
  * offer's instances are stored, because the next leader must know of every task that may run.
  */
-export function acceptMatchedOffer(marathon: MarathonState, open: OpenOffer): void {
-  const uses = open.uses.filter((use) => confirmUse(marathon, use));
-  const offer_ids = [open.offer.id];
+export function acceptMatchedOffer(marathon: MarathonState, openOffer: OpenOffer): void {
+  const uses = openOffer.uses.filter((use) => confirmUse(marathon, use));
+  const offer_ids = [openOffer.offer.id];
   if (uses.length === 0) {
     // Set no filter, since the change that cancelled the uses may need the same resources at once.
     marathon.effects.call({ type: 'DECLINE', decline: { offer_ids, filters: { refuse_seconds: 0 } } });
@@ -27,7 +27,7 @@ export function acceptMatchedOffer(marathon: MarathonState, open: OpenOffer): vo
     // The launch delay restarts here and not at the match, so that all instances that waited for it launch together.
     if (spec) updateLaunchDelay(marathon, spec, 'Provisioned');
   }
-  marathon.acceptsInFlight.set(open.offer.id.value, uses);
+  marathon.acceptsInFlight.set(openOffer.offer.id.value, uses);
   const operations = mergeLaunches(uses.flatMap((use) => use.operations));
   marathon.effects.call({ type: 'ACCEPT', accept: { offer_ids, operations, filters: { refuse_seconds: 0 } } });
 }
@@ -82,8 +82,8 @@ function revertUse(marathon: MarathonState, use: OfferUse, rejection: string | u
   const instance = marathon.instances.get(use.instanceId);
   if (!instance || use.for === 'release') return;
   if (use.for === 'reservation') {
-    const { reservation: _r, placement: _p, ...free } = instance;
-    if (instance.condition === 'Scheduled') putInstance(marathon, free);
+    const { reservation: _r, placement: _p, ...withoutReservation } = instance;
+    if (instance.condition === 'Scheduled') putInstance(marathon, withoutReservation);
     return;
   }
   if (instance.condition !== 'Provisioned' || launchIdOf(instance) !== use.launch) return;

@@ -1,3 +1,7 @@
+/**
+ * Maintenance outside of deployments: keeps apps at their number of instances, kills launches that are overdue, and
+ * replaces and expunges unreachable instances. Most of it runs periodically.
+ */
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import { type Instance, isTerminalCondition, isUnreachable, tasksOf } from '../model/instance.ts';
 import { selectInstancesToKill } from '../model/kill-selection.ts';
@@ -6,11 +10,6 @@ import { decommissionInstances, killInstance, stopOrDecommissionInstances } from
 import { runSpecOf } from './specs.ts';
 import { currentTimestamp, type InstanceChange, type MarathonState } from './state.ts';
 import { scheduleTimer } from './timers.ts';
-
-/**
- * Maintenance outside of deployments: keeps apps at their number of instances, kills launches that are overdue, and
- * replaces and expunges unreachable instances. Most of it runs periodically.
- */
 
 export const overdueInitialMs = 30_000;
 const overdueIntervalMs = 5000;
@@ -29,15 +28,17 @@ export function scaleApp(marathon: MarathonState, appId: PathId): void {
     decommissionInstances(marathon, orphans);
     return;
   }
-  const active = instances.filter(({ goal, condition }) => goal === 'Running' && condition !== 'UnreachableInactive');
-  const [from, to] = [active.length, spec.instances];
+  const activeInstances = instances.filter(
+    ({ goal, condition }) => goal === 'Running' && condition !== 'UnreachableInactive',
+  );
+  const [from, to] = [activeInstances.length, spec.instances];
   if (from < to) {
     if (!hadBacklog) log.info('scaling up', { app: appId, from, to });
-    const resumed = resumeUnreachableInstances(marathon, instances, to - from);
-    startInstances(marathon, spec, to - from - resumed);
+    const resumedCount = resumeUnreachableInstances(marathon, instances, to - from);
+    startInstances(marathon, spec, to - from - resumedCount);
   } else if (from > to) {
     log.info('scaling down', { app: appId, from, to });
-    const victims = selectInstancesToKill(active, to, [], spec);
+    const victims = selectInstancesToKill(activeInstances, to, [], spec);
     stopOrDecommissionInstances(
       marathon,
       victims.map(({ id }) => id),
@@ -81,9 +82,10 @@ export function killOverdueInstances(marathon: MarathonState): void {
     killInstance(marathon, id);
   }
   // A reservation that never appeared in an offer has failed. Expunge its instance, so that a new one tries again.
-  const before = marathon.sources.now() - marathon.options.taskReservationMs;
+  const reservationCutoff = marathon.sources.now() - marathon.options.taskReservationMs;
   for (const { id, condition, reservation } of [...marathon.instances.values()]) {
-    if (!reservation?.askedAt || condition !== 'Scheduled' || Date.parse(reservation.askedAt) > before) continue;
+    if (!reservation?.askedAt || condition !== 'Scheduled' || Date.parse(reservation.askedAt) > reservationCutoff)
+      continue;
     log.warn('a reservation took too long', { instance: id });
     expungeInstance(marathon, id);
   }

@@ -1,14 +1,13 @@
+/**
+ * Controls the flow of offers from the master. Offers are revived for the roles that have an instance to launch or a
+ * reservation to release, and suppressed for all other roles.
+ */
 import { isActive, isReleasable } from '../model/instance.ts';
 import type { InstanceChange, MarathonState } from './state.ts';
 import { scheduleTimer } from './timers.ts';
 
 /**
- * Controls the flow of offers from the master. Offers are revived for the roles that have an instance to launch or a
- * reservation to release, and suppressed for all other roles.
- */
-
-/**
- * Notes that other roles may need offers now. The master is told after the pending work is done.
+ * Notes that the roles which need offers may have changed. The master is told after the pending work is done.
  * @param reviveDeclined whether offers that were declined earlier may be useful now
  */
 export function markDemandChanged(marathon: MarathonState, reviveDeclined: boolean): void {
@@ -22,20 +21,20 @@ export function markDemandChanged(marathon: MarathonState, reviveDeclined: boole
  */
 export function updateDemand(marathon: MarathonState, roles: ReadonlySet<string>, reviveDeclined: boolean): void {
   const { demand } = marathon;
-  const before = demand.neededRoles;
+  const previousRoles = demand.neededRoles;
   demand.neededRoles = roles;
   if (marathon.framework.subscribedAt === undefined) return;
-  const idle = [...before].filter((role) => !roles.has(role) && !demand.suppressed.has(role));
-  if (idle.length > 0) {
-    demand.suppressed = new Set([...demand.suppressed, ...idle]);
-    marathon.effects.call({ type: 'SUPPRESS', suppress: { roles: idle } });
+  const idleRoles = [...previousRoles].filter((role) => !roles.has(role) && !demand.suppressed.has(role));
+  if (idleRoles.length > 0) {
+    demand.suppressed = new Set([...demand.suppressed, ...idleRoles]);
+    marathon.effects.call({ type: 'SUPPRESS', suppress: { roles: idleRoles } });
   }
   for (const role of roles)
-    if (reviveDeclined || !before.has(role) || demand.suppressed.has(role)) demand.toRevive.add(role);
+    if (reviveDeclined || !previousRoles.has(role) || demand.suppressed.has(role)) demand.toRevive.add(role);
   if (demand.toRevive.size === 0 || demand.reviving) return;
-  const wait = demand.lastRevive + marathon.options.minReviveOffersMs - marathon.sources.monotonic();
-  demand.reviving = wait > 0;
-  if (demand.reviving) scheduleTimer(marathon, wait, { do: 'revive offers' });
+  const waitMs = demand.lastRevive + marathon.options.minReviveOffersMs - marathon.sources.monotonic();
+  demand.reviving = waitMs > 0;
+  if (demand.reviving) scheduleTimer(marathon, waitMs, { do: 'revive offers' });
   else reviveOffers(marathon);
 }
 

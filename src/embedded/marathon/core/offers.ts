@@ -1,3 +1,7 @@
+/**
+ * Matches offers from Mesos with the launch queue. An offer is used to launch instances, to reserve resources for
+ * persistent volumes, or to release obsolete reservations. launches.ts sends the ACCEPT once the match is stored.
+ */
 import { serializeApp } from '../../../protocols/marathon/definition/normalize.ts';
 import { serializePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
 import { bindEndpoints } from '../../../protocols/marathon/pod-environment.ts';
@@ -29,11 +33,6 @@ import { takeLaunchToken } from './launch-tokens.ts';
 import { enforcesRole, runSpecOf } from './specs.ts';
 import { currentTimestamp, type MarathonState, type OpenOffer } from './state.ts';
 
-/**
- * Matches offers from Mesos with the launch queue. An offer is used to launch instances, to reserve resources for
- * persistent volumes, or to release obsolete reservations. launches.ts sends the ACCEPT once the match is stored.
- */
-
 interface Candidate {
   readonly instance: Instance;
   readonly spec: RunSpec;
@@ -42,22 +41,22 @@ interface Candidate {
 /** Uses each new offer that has obsolete reservations to release them, and keeps the others for {@link matchOffers}. */
 export function receiveOffers(marathon: MarathonState, offers: readonly Offer[]): void {
   for (const offer of offers) {
-    const open: OpenOffer = { offer, rest: offer, uses: [], tried: new Set() };
+    const openOffer: OpenOffer = { offer, rest: offer, uses: [], tried: new Set() };
     const releasable = findReleasableResources(offer, (instanceId) => isReservationObsolete(marathon, instanceId));
     for (const [instanceId, resources] of releasable)
-      open.uses.push({
+      openOffer.uses.push({
         for: 'release',
         instanceId,
         operations: buildReleaseOperations(resources, buildRemovalNote(marathon, instanceId)),
       });
     if (releasable.size > 0) {
       rememberTrashedApps(marathon, offer, [...releasable.keys()]);
-      marathon.afterStore.push({ do: 'use offer', offer: open });
+      marathon.afterStore.push({ do: 'use offer', offer: openOffer });
     } else if (marathon.trashed.get(offer.agent_id.value)?.some((id) => marathon.queue.has(id)))
       // An app whose data is in this agent's trash tries this agent first: a restore then needs no copy, and the app
       // keeps its address.
-      marathon.offers.unshift(open);
-    else marathon.offers.push(open);
+      marathon.offers.unshift(openOffer);
+    else marathon.offers.push(openOffer);
   }
 }
 
@@ -95,21 +94,21 @@ const maxAppsPerOfferAndRound = 20;
  * the apps take turns. When nothing is left to try, the offers are accepted or declined.
  */
 export function matchOffers(marathon: MarathonState): void {
-  let tried = false;
-  for (const open of marathon.offers) {
-    if (open.uses.length >= marathon.options.maxInstancesPerOffer) continue;
-    let tries = maxAppsPerOfferAndRound;
+  let hasTriedAnyApp = false;
+  for (const openOffer of marathon.offers) {
+    if (openOffer.uses.length >= marathon.options.maxInstancesPerOffer) continue;
+    let triesLeft = maxAppsPerOfferAndRound;
     for (const appId of marathon.queue.keys()) {
       if (marathon.tokens.left === 0) break;
-      if (open.tried.has(appId)) continue;
-      tried = true;
-      open.tried.add(appId);
-      const used = useOffer(marathon, open, appId);
-      if (used) open.tried.delete(appId);
-      if (used || --tries === 0) break;
+      if (openOffer.tried.has(appId)) continue;
+      hasTriedAnyApp = true;
+      openOffer.tried.add(appId);
+      const wasUsed = useOffer(marathon, openOffer, appId);
+      if (wasUsed) openOffer.tried.delete(appId);
+      if (wasUsed || --triesLeft === 0) break;
     }
   }
-  if (!tried) acceptOrDeclineOffers(marathon);
+  if (!hasTriedAnyApp) acceptOrDeclineOffers(marathon);
 }
 
 function acceptOrDeclineOffers(marathon: MarathonState): void {
@@ -125,17 +124,18 @@ function acceptOrDeclineOffers(marathon: MarathonState): void {
 }
 
 /** Uses the rest of the offer for one instance of the app. @returns false if it doesn't fit */
-function useOffer(marathon: MarathonState, open: OpenOffer, appId: PathId): boolean {
-  const next = findCandidateForOffer(marathon, appId, open.rest);
-  if (!next) {
-    const waiting = findNextToLaunch(marathon, appId)?.instance;
-    if (waiting?.reservation && !waiting.reservation.askedAt)
-      recordOfferMismatch(marathon, appId, open.offer, ['NoCorrespondingReservationFound']);
+function useOffer(marathon: MarathonState, openOffer: OpenOffer, appId: PathId): boolean {
+  const candidate = findCandidateForOffer(marathon, appId, openOffer.rest);
+  if (!candidate) {
+    const queuedInstance = findNextToLaunch(marathon, appId)?.instance;
+    // A reservation with `askedAt` was only just requested, so its absence from an offer is no mismatch yet.
+    if (queuedInstance?.reservation && !queuedInstance.reservation.askedAt)
+      recordOfferMismatch(marathon, appId, openOffer.offer, ['NoCorrespondingReservationFound']);
     return false;
   }
-  const { instance, spec, pool } = next;
+  const { instance, spec, pool } = candidate;
   const { options, sources } = marathon;
-  const match = matchOffer(open.rest, spec, {
+  const match = matchOffer(openOffer.rest, spec, {
     config: options,
     placements: spec.constraints.length > 0 ? constraintPlacements(spec, instancesOf(marathon, appId), instance) : [],
     random: sources.random,
@@ -146,13 +146,13 @@ function useOffer(marathon: MarathonState, open: OpenOffer, appId: PathId): bool
     drainingMs: options.drainingMs,
   });
   if (match.kind === 'mismatch') {
-    recordOfferMismatch(marathon, appId, open.offer, match.reasons);
+    recordOfferMismatch(marathon, appId, openOffer.offer, match.reasons);
     return false;
   }
-  if (pool.kind === 'reservable') makeReservation(marathon, open, next, match);
+  if (pool.kind === 'reservable') makeReservation(marathon, openOffer, candidate, match);
   else if (!takeLaunchToken(marathon)) return false;
-  else provisionInstance(marathon, open, next, match);
-  open.rest = remainingOffer(open.rest, match);
+  else provisionInstance(marathon, openOffer, candidate, match);
+  openOffer.rest = remainingOffer(openOffer.rest, match);
   recordOfferUsed(marathon, appId);
   return true;
 }
@@ -168,14 +168,14 @@ function findCandidateForOffer(
 ): (Candidate & { readonly pool: ResourcePool }) | undefined {
   const first = findNextToLaunch(marathon, appId);
   if (!first || !hasPersistentVolumes(first.spec)) return first && { ...first, pool: { kind: 'free' } };
-  const bound = findNextToLaunch(
+  const withReservation = findNextToLaunch(
     marathon,
     appId,
     (instance) => instance.reservation !== undefined && hasVolumesOf(offer, instance),
   );
-  if (bound) return { ...bound, pool: { kind: 'reserved', instance: bound.instance } };
-  const unbound = findNextToLaunch(marathon, appId, ({ reservation }) => reservation === undefined);
-  return unbound && { ...unbound, pool: { kind: 'reservable' } };
+  if (withReservation) return { ...withReservation, pool: { kind: 'reserved', instance: withReservation.instance } };
+  const withoutReservation = findNextToLaunch(marathon, appId, ({ reservation }) => reservation === undefined);
+  return withoutReservation && { ...withoutReservation, pool: { kind: 'reservable' } };
 }
 
 /** Returns the oldest queued instance that `fits` and isn't held back by a launch delay. */
@@ -184,32 +184,32 @@ function findNextToLaunch(
   appId: PathId,
   fits: (instance: Instance) => boolean = () => true,
 ): Candidate | undefined {
-  let delayed: RunSpec | undefined;
+  let delayedSpec: RunSpec | undefined;
   for (const instanceId of queuedInstanceIdsOf(marathon, appId)) {
     const instance = marathon.instances.get(instanceId);
     const spec = instance && runSpecOf(marathon, instance);
-    if (!spec || spec === delayed || !fits(instance)) continue;
+    if (!spec || spec === delayedSpec || !fits(instance)) continue;
     if (findLaunchDelayEnd(marathon, spec) === undefined) return { instance, spec };
-    delayed = spec;
+    delayedSpec = spec;
   }
   return undefined;
 }
 
 function makeReservation(
   marathon: MarathonState,
-  open: OpenOffer,
+  openOffer: OpenOffer,
   { instance, spec }: Candidate,
   match: OfferMatch,
 ): void {
   const { options, sources } = marathon;
   const { operations, volumes } = buildReserveOperations(spec, match, {
     instance,
-    offer: open.offer,
+    offer: openOffer.offer,
     now: sources.now(),
     random: sources.random,
     ...(options.principal === undefined ? {} : { principal: options.principal }),
   });
-  open.uses.push({ for: 'reservation', instanceId: instance.id, operations });
+  openOffer.uses.push({ for: 'reservation', instanceId: instance.id, operations });
   const reservation = { volumes, askedAt: currentTimestamp(marathon) };
   // The instance stays queued until an offer includes its new volumes.
   putInstance(marathon, { ...instance, role: spec.role, placement: match.placement, reservation });
@@ -217,12 +217,12 @@ function makeReservation(
 
 function provisionInstance(
   marathon: MarathonState,
-  open: OpenOffer,
+  openOffer: OpenOffer,
   { instance, spec }: Candidate,
   match: OfferMatch,
 ): void {
   const stagedAt = currentTimestamp(marathon);
-  const { operation, ...tasks } = buildLaunch(marathon, open.offer, { instance, spec, stagedAt }, match);
+  const { operation, ...tasks } = buildLaunch(marathon, openOffer.offer, { instance, spec, stagedAt }, match);
   const { healthy: _h, activeSince: _a, unreachableSince: _u, reservation, ...kept } = instance;
   const provisioned: Instance = {
     ...kept,
@@ -235,7 +235,7 @@ function provisionInstance(
   };
   const id = launchIdOf(provisioned)!;
   marathon.unsent.add(id);
-  open.uses.push({ for: 'launch', instanceId: instance.id, launch: id, operations: [operation] });
+  openOffer.uses.push({ for: 'launch', instanceId: instance.id, launch: id, operations: [operation] });
   putInstance(marathon, provisioned);
 }
 
@@ -257,12 +257,13 @@ function buildLaunch(
       operation: { type: 'LAUNCH', launch: { task_infos: [task] } },
     };
   }
-  const before = new Map(instance.containers?.map(({ name, id }) => [name, id]));
+  const previousTaskIds = new Map(instance.containers?.map(({ name, id }) => [name, id]));
   const endpoints = bindEndpoints(spec, match.hostPorts);
   const containers = spec.containers.map(({ name }): ContainerTask => {
-    const last = before.get(name) ?? instance.containers?.[0]?.id.replace(/[^.]+(\.\d+)$/, `${name}$1`);
+    // A container that is new in the pod continues the numbering of the instance's earlier tasks.
+    const previousId = previousTaskIds.get(name) ?? instance.containers?.[0]?.id.replace(/[^.]+(\.\d+)$/, `${name}$1`);
     const hostPorts = endpoints.flatMap(({ container, bound }) => (container === name ? (bound ?? []) : []));
-    const id = last === undefined ? firstTaskId(instance.id, name) : nextTaskId(last);
+    const id = previousId === undefined ? firstTaskId(instance.id, name) : nextTaskId(previousId);
     return { name, id, hostPorts, stagedAt, ipAddresses: [] };
   });
   const taskIds = containers.map(({ id }) => id);
@@ -284,11 +285,11 @@ export function findRolesNeedingOffers(marathon: MarathonState): Set<string> {
       roles.add(first.spec.role);
       continue;
     }
-    const unbound = findNextToLaunch(marathon, appId, ({ reservation }) => reservation === undefined);
-    if (unbound) roles.add(unbound.spec.role);
+    const withoutReservation = findNextToLaunch(marathon, appId, ({ reservation }) => reservation === undefined);
+    if (withoutReservation) roles.add(withoutReservation.spec.role);
     // A reservation belongs to the role that the app had when it was made.
-    const bound = findNextToLaunch(marathon, appId, ({ reservation }) => reservation !== undefined);
-    if (bound) roles.add(bound.instance.role);
+    const withReservation = findNextToLaunch(marathon, appId, ({ reservation }) => reservation !== undefined);
+    if (withReservation) roles.add(withReservation.instance.role);
   }
   return roles;
 }

@@ -1,3 +1,4 @@
+/** Runs readiness checks. An app's new instances are probed only while a deployment waits for them. */
 import type { PathId, ReadinessCheckResult } from '../../../protocols/marathon/types.ts';
 import { firstProbeDelayMs, nextProbeDelay } from '../../../support/async/probe-delays.ts';
 import type { Instance } from '../model/instance.ts';
@@ -7,8 +8,6 @@ import type { ProbeResult } from '../probe.ts';
 import { instancesOf } from './instances.ts';
 import type { InstanceChange, MarathonState, ReadinessCheckTask } from './state.ts';
 import { scheduleTimer } from './timers.ts';
-
-/** Runs readiness checks. An app's new instances are probed only while a deployment waits for them. */
 
 const maxPreservedBodyBytes = 10_000;
 

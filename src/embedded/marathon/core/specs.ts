@@ -1,3 +1,4 @@
+/** Looks up run specs (definitions of apps and pods): the current ones, and older ones that instances still run. */
 import { topLevelOf } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import type { AppDefinition, PathId, Timestamp } from '../../../protocols/marathon/types.ts';
@@ -6,8 +7,6 @@ import { getGroup } from '../model/group.ts';
 import type { Instance } from '../model/instance.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
 import type { MarathonState } from './state.ts';
-
-/** Looks up run specs (definitions of apps and pods): the current ones, and older ones that instances still run. */
 
 export function appOf(marathon: MarathonState, id: PathId): AppDefinition | undefined {
   const spec = marathon.specs.get(id);

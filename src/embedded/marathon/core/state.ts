@@ -146,7 +146,7 @@ export interface OpenOffer {
 
 /** What a part of an offer is used for. */
 export type OfferUse = { readonly operations: readonly OfferOperation[] } & (
-  | { readonly for: 'launch'; readonly instanceId: string /** See `launchOf`. */; readonly launch: string }
+  | { readonly for: 'launch'; readonly instanceId: string /** See `launchIdOf`. */; readonly launch: string }
   | { readonly for: 'reservation'; readonly instanceId: string }
   /** Releases what was reserved for an instance that has ended for good. */
   | { readonly for: 'release'; readonly instanceId: string }
@@ -160,6 +160,7 @@ interface OfferDemand {
   readonly toRevive: Set<string>;
   /** Monotonic milliseconds. */
   lastRevive: number;
+  /** Whether a timer for the next REVIVE is set. */
   reviving: boolean;
 }
 
@@ -226,7 +227,7 @@ export type AfterStoreAction =
   | {
       readonly do: 'begin deployment';
       readonly id: string;
-      /** The group or app that was changed. */
+      /** The parent group of the app or group that was changed. */
       readonly groupId: PathId;
       readonly version: Timestamp;
     };

@@ -36,10 +36,10 @@ export function handleStatusUpdate(marathon: MarathonState, status: TaskStatus):
 
 function updateTask(marathon: MarathonState, instance: Instance, task: InstanceTask, status: TaskStatus): void {
   const spec = runSpecOf(marathon, instance);
-  const updated = applyStatusToTask(marathon, instance, task, status);
-  const after = applyStatusToInstance(marathon, instance, updated, status);
+  const updatedTask = applyStatusToTask(marathon, instance, task, status);
+  const after = applyStatusToInstance(marathon, instance, updatedTask, status);
   // Retries and reconciliation repeat statuses, which must not cause events or writes again.
-  const repeated =
+  const isRepeated =
     after.condition === instance.condition &&
     task.status?.state === status.state &&
     (status.healthy === undefined || status.healthy === (after.containers ? task.status.healthy : instance.healthy));
@@ -49,8 +49,8 @@ function updateTask(marathon: MarathonState, instance: Instance, task: InstanceT
   if (spec && isDraining(status)) resetLaunchDelay(marathon, spec);
   else if (spec && after.condition !== instance.condition && !neverLaunched)
     updateLaunchDelay(marathon, spec, after.condition);
-  if (!repeated) {
-    publishStatus(marathon, instance, updated, status);
+  if (!isRepeated) {
+    publishStatus(marathon, instance, updatedTask, status);
     if (isFailure(status) && !neverLaunched) recordLastTaskFailure(marathon, after, status);
     const healthy =
       status.healthy === undefined || after.containers
@@ -85,8 +85,8 @@ function applyStatusToTask(
 ): InstanceTask {
   const addresses = ipAddressesOf(status);
   const healthy = status.healthy ?? task.status?.healthy;
-  const started = status.state === 'TASK_RUNNING' ? timeOf(marathon, status) : undefined;
-  const startedAt = task.startedAt ?? started;
+  const runningSince = status.state === 'TASK_RUNNING' ? timeOf(marathon, status) : undefined;
+  const startedAt = task.startedAt ?? runningSince;
   return {
     ...task,
     ...(startedAt ? { startedAt } : {}),
@@ -136,8 +136,10 @@ function applyStatusToInstance(
  */
 function healthOfContainers(pod: RunSpec | undefined, tasks: NonNullable<Instance['containers']>): boolean | undefined {
   if (!pod || !isPod(pod)) return undefined;
-  const checked = new Set(pod.containers.flatMap(({ name, healthCheck }) => (healthCheck ? [name] : [])));
-  const checkedTasks = tasks.filter(({ name, status }) => checked.has(name) && !(status && isTerminal(status.state)));
+  const checkedNames = new Set(pod.containers.flatMap(({ name, healthCheck }) => (healthCheck ? [name] : [])));
+  const checkedTasks = tasks.filter(
+    ({ name, status }) => checkedNames.has(name) && !(status && isTerminal(status.state)),
+  );
   if (checkedTasks.some(({ status }) => status?.healthy === false)) return false;
   return checkedTasks.length > 0 && checkedTasks.every(({ status }) => status?.healthy === true) ? true : undefined;
 }
@@ -160,10 +162,10 @@ function publishStatus({ effects }: MarathonState, instance: Instance, task: Ins
 /** Relaunches or expunges an instance whose tasks have all ended. A stopped instance with a reservation is kept. */
 function handleInstanceEnd(marathon: MarathonState, after: Instance, before: Instance, status: TaskStatus): void {
   if (after.goal !== 'Running' && after.reservation) return;
-  const { reservation, placement: _p, ...free } = after;
+  const { reservation, placement: _p, ...withoutReservation } = after;
   // An instance that was unreachable and inactive has already been replaced.
   if (after.goal !== 'Running' || before.condition === 'UnreachableInactive') expungeInstance(marathon, after.id);
   // The agent is gone for good, and its volumes with it, so the instance starts again without a reservation.
-  else if (status.state === 'TASK_GONE_BY_OPERATOR' && reservation) reschedule(marathon, free);
+  else if (status.state === 'TASK_GONE_BY_OPERATOR' && reservation) reschedule(marathon, withoutReservation);
   else reschedule(marathon, after);
 }

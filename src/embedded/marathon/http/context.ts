@@ -38,7 +38,10 @@ export function bindRoutes(context: ApiContext, rows: [method: string, path: Reg
   return rows.map(([method, path, endpoint]) => ({ method, path, handler: (request) => endpoint(context, request) }));
 }
 
-/** @throws HttpError with the problem's status and body */
+/**
+ * Returns the value of a successful result.
+ * @throws HttpError with the problem's status and body
+ */
 export function valueOrThrow<T>(result: Result<T>): T {
   if (result.ok) return result.value;
   throw problemError(result.problem);
@@ -119,17 +122,17 @@ export function locationUrl(request: HttpRequest, id: PathId): string {
   return `http://${request.headers.host ?? 'localhost'}${id}`;
 }
 
-/** @throws HttpError 404, with the body from `missing` */
-export function requireApp(marathon: MarathonState, id: PathId, missing = notFound): AppDefinition {
+/** Returns the app with this id. @throws HttpError 404, which `toError` builds */
+export function requireApp(marathon: MarathonState, id: PathId, toError = notFound): AppDefinition {
   const app = appOf(marathon, id);
-  if (!app) throw missing(problems.unknownApp(id));
+  if (!app) throw toError(problems.unknownApp(id));
   return app;
 }
 
-/** @throws HttpError 404, with the body from `missing` */
-export function requireGroup({ root }: MarathonState, id: PathId, missing = notFound): Group {
+/** Returns the group with this id. @throws HttpError 404, which `toError` builds */
+export function requireGroup({ root }: MarathonState, id: PathId, toError = notFound): Group {
   const group = getGroup(root, id);
-  if (!group) throw missing(problems.unknownGroup(id));
+  if (!group) throw toError(problems.unknownGroup(id));
   return group;
 }
 

@@ -29,17 +29,18 @@ async function cancelDeployment(context: ApiContext, request: HttpRequest): Prom
   const id = request.params.id ?? '';
   const deployment = scheduler.marathon.deployments.get(id);
   if (!deployment) throw notFound(problems.unknownDeployment(id));
+  // With `force`, the deployment only stops. Otherwise a new deployment undoes its changes.
   if (readBooleanParameter(request, 'force', false)) {
     scheduler.applyInput((marathon) => cancelDeployments(marathon, [deployment], 'cancelled by request'));
     await scheduler.store.flushed();
     return { status: 202, body: '' };
   }
-  const reverting = await deployChange(scheduler, {
+  const rollbackPlan = await deployChange(scheduler, {
     id: '/',
     force: true,
     isRollback: true,
     ...readPurpose(request),
     apply: (root, now) => okResult(revertPlan(deployment.plan, root, now)),
   });
-  return deploymentResponse(reverting);
+  return deploymentResponse(rollbackPlan);
 }

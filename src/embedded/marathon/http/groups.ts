@@ -87,7 +87,7 @@ async function readVersion(context: ApiContext, request: HttpRequest): Promise<H
 }
 
 /** The change that a request describes, and the group that it changes. */
-async function readGroupChange(request: HttpRequest, { marathon, store }: Scheduler, creating: boolean) {
+async function readGroupChange(request: HttpRequest, { marathon, store }: Scheduler, isCreation: boolean) {
   const json = await readJsonBody(request);
   const base = readIdParameter(request);
   const update = valueOrThrow(await runInTimeSlices(readGroupUpdate(json, base, createReadContext(marathon))));
@@ -96,14 +96,15 @@ async function readGroupChange(request: HttpRequest, { marathon, store }: Schedu
   if (idErrors.length > 0) throw problemError(problems.notValid([{ path: '/', errors: idErrors }]));
   const { root } = marathon;
   const existed = getGroup(root, id) !== undefined;
-  if (creating && existed) throw problemError(problems.groupExists(id));
+  if (isCreation && existed) throw problemError(problems.groupExists(id));
   if (!existed && getApp(root, id)) throw problemError(problems.appAtGroupPath(id));
   const version = update.version === undefined ? undefined : parseTimestamp(update.version);
-  const restored = version === undefined ? undefined : await store.root(version);
+  const restoredRoot = version === undefined ? undefined : await store.root(version);
   const change: GroupChange = {
     id,
     force: readBooleanParameter(request, 'force', false),
-    apply: (current, now) => updateGroup(id, update, { config: marathon.options, root: current, now }, () => restored),
+    apply: (current, now) =>
+      updateGroup(id, update, { config: marathon.options, root: current, now }, () => restoredRoot),
   };
   return { change, id, existed };
 }

@@ -32,7 +32,7 @@ import {
   valueOrThrow,
 } from './context.ts';
 
-const instanceIdPattern = "must fully match regular expression '^(.+)\\.(instance-|marathon-)([^\\.]+)$'";
+const invalidInstanceIdMessage = "must fully match regular expression '^(.+)\\.(instance-|marathon-)([^\\.]+)$'";
 
 /** `/v2/pods`. Source: api/v2/PodsResource.scala. */
 export function podRoutes(context: ApiContext): Route[] {
@@ -52,9 +52,9 @@ export function podRoutes(context: ApiContext): Route[] {
   ]);
 }
 
-function requirePod(marathon: MarathonState, id: PathId, missing = problems.unknownPod): PodDefinition {
+function requirePod(marathon: MarathonState, id: PathId, toProblem = problems.unknownPod): PodDefinition {
   const pod = podOf(marathon, id);
-  if (!pod) throw notFound(missing(id));
+  if (!pod) throw notFound(toProblem(id));
   return pod;
 }
 
@@ -94,8 +94,11 @@ async function deployPod(scheduler: Scheduler, request: HttpRequest, pod: PodDef
 async function createPod(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const json = await readJsonBody(request);
   const scheduler = context.scheduler();
-  const reading = { ...createReadContext(scheduler.marathon), force: readBooleanParameter(request, 'force', false) };
-  const pod = valueOrThrow(readPod(json, reading));
+  const readContext = {
+    ...createReadContext(scheduler.marathon),
+    force: readBooleanParameter(request, 'force', false),
+  };
+  const pod = valueOrThrow(readPod(json, readContext));
   if (podOf(scheduler.marathon, pod.id)) throw problemError(problems.podExists(pod.id));
   const { plan, stored } = await deployPod(scheduler, request, pod);
   publishPodEvent(context, request, 'pod_created_event');
@@ -110,8 +113,11 @@ async function replacePod(context: ApiContext, request: HttpRequest): Promise<Ht
   const json = await readJsonBody(request);
   const scheduler = context.scheduler();
   const id = readIdParameter(request);
-  const reading = { ...createReadContext(scheduler.marathon), force: readBooleanParameter(request, 'force', false) };
-  const pod = valueOrThrow(readPod(json, reading));
+  const readContext = {
+    ...createReadContext(scheduler.marathon),
+    force: readBooleanParameter(request, 'force', false),
+  };
+  const pod = valueOrThrow(readPod(json, readContext));
   if (pod.id !== id) throw problemError(problems.badRequest(`'${id}' does not match definition's id ('${pod.id}')`));
   const { plan, stored } = await deployPod(scheduler, request, pod);
   publishPodEvent(context, request, 'pod_updated_event');
@@ -229,6 +235,6 @@ function assertInstanceIds(ids: readonly string[]): void {
   ids.forEach((id, index) => {
     if (parseInstanceId(id)) return;
     const path = ids.length === 1 ? '/' : `/(${index})`;
-    throw problemError(problems.notValid([{ path, errors: [instanceIdPattern] }]));
+    throw problemError(problems.notValid([{ path, errors: [invalidInstanceIdMessage] }]));
   });
 }

@@ -58,9 +58,9 @@ export function createLeaderProxy(options: ProxyOptions): (...args: Arguments) =
         if (proxied !== leaderUnreachable) return proxied;
         problem = 'Connection to leader refused.';
       }
-      const left = deadline - clock.monotonic();
-      if (left <= 0) return { status: 502, body: { message: problem } };
-      await leadership.changed(left);
+      const remainingMs = deadline - clock.monotonic();
+      if (remainingMs <= 0) return { status: 502, body: { message: problem } };
+      await leadership.changed(remainingMs);
     }
   };
 }

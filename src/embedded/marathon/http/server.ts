@@ -68,9 +68,9 @@ export function createApiServer(input: ApiServerOptions, tls?: ServerTls): HttpS
   const corsHeaders = (request: HttpRequest): Record<string, string> => {
     const { origin } = request.headers;
     if (options.corsOrigins.length === 0) return {};
-    const all = options.corsOrigins.includes('*');
-    if (!all && (origin === undefined || !options.corsOrigins.includes(origin))) return {};
-    return { 'Access-Control-Allow-Origin': all ? '*' : (origin ?? '') };
+    const allowsAnyOrigin = options.corsOrigins.includes('*');
+    if (!allowsAnyOrigin && (origin === undefined || !options.corsOrigins.includes(origin))) return {};
+    return { 'Access-Control-Allow-Origin': allowsAnyOrigin ? '*' : (origin ?? '') };
   };
 
   const preflight = (request: HttpRequest): HttpResult => {

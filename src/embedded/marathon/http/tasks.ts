@@ -114,6 +114,7 @@ async function killTasks(
 
 function scaleDown(scheduler: Scheduler, victims: readonly Instance[], force: boolean): Promise<DeploymentPlan> {
   const { instances, specs } = scheduler.marathon;
+  // These are the ids of the instances that scaling down must kill, by app.
   const sentenced: Record<PathId, string[]> = {};
   for (const { appId, id } of victims) (sentenced[appId] ??= []).push(id);
   const countsAsRunning = (id: string) => {
@@ -188,12 +189,13 @@ function wantsText(request: HttpRequest): boolean {
 function plainTextResponse(marathon: MarathonState, apps: readonly AppDefinition[]): HttpResult {
   const lines = apps.flatMap((app) => {
     const name = toSafePath(app.id);
-    const running = instancesOf(marathon, app.id).filter((instance) => instance.condition === 'Running');
+    const runningInstances = instancesOf(marathon, app.id).filter((instance) => instance.condition === 'Running');
     const ports = servicePorts(app);
     const host = (instance: Instance) => instance.placement?.host ?? '';
-    if (ports.length === 0) return [`${name}\t \t${running.map((instance) => `${host(instance)}\t`).join('')}\n`];
+    if (ports.length === 0)
+      return [`${name}\t \t${runningInstances.map((instance) => `${host(instance)}\t`).join('')}\n`];
     return ports.map((port, i) => {
-      const withHostPort = running.filter((instance) => instance.task?.hostPorts[i] !== undefined);
+      const withHostPort = runningInstances.filter((instance) => instance.task?.hostPorts[i] !== undefined);
       return `${name}\t${port}\t${withHostPort.map((one) => `${host(one)}:${one.task?.hostPorts[i]}\t`).join('')}\n`;
     });
   });

@@ -1,3 +1,7 @@
+/**
+ * Apps, groups, tasks and the launch queue as the API shows them. Source: core/appinfo/impl/AppInfoBaseData.scala,
+ * raml/{TaskConversion,QueueInfoConversion}.scala, api/v2/InfoEmbedResolver.scala of Marathon.
+ */
 import { serializeApp } from '../../../protocols/marathon/definition/normalize.ts';
 import { serializePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
 import type { PodDefinition, PodStatus, QueuePodItem } from '../../../protocols/marathon/pods.ts';
@@ -22,11 +26,6 @@ import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import type { Group } from './group.ts';
 import { type Condition, type Instance, isScheduledOrTerminal } from './instance.ts';
 import { isPod, type RunSpec } from './run-spec.ts';
-
-/**
- * Apps, groups, tasks and the launch queue as the API shows them. Source: core/appinfo/impl/AppInfoBaseData.scala,
- * raml/{TaskConversion,QueueInfoConversion}.scala, api/v2/InfoEmbedResolver.scala of Marathon.
- */
 
 export type AppEmbed = 'tasks' | 'counts' | 'deployments' | 'readiness' | 'lastTaskFailure' | 'taskStats';
 
@@ -130,7 +129,7 @@ export function taskJson(
 ): Task | undefined {
   const { placement, task } = instance;
   if (!placement || !task) return undefined;
-  const active = !isScheduledOrTerminal(instance) && instance.condition !== 'UnreachableInactive';
+  const isActive = !isScheduledOrTerminal(instance) && instance.condition !== 'UnreachableInactive';
   return omitUndefined<Task>({
     appId: app.id,
     healthCheckResults: health,
@@ -138,13 +137,13 @@ export function taskJson(
     host: placement.host,
     id: task.id,
     ipAddresses: task.ipAddresses,
-    ports: active ? task.hostPorts : [],
+    ports: isActive ? task.hostPorts : [],
     servicePorts: [],
     slaveId: placement.agentId,
     state: taskState(instance),
-    stagedAt: active ? task.stagedAt : undefined,
-    startedAt: active ? task.startedAt : undefined,
-    version: active ? instance.appVersion : undefined,
+    stagedAt: isActive ? task.stagedAt : undefined,
+    startedAt: isActive ? task.startedAt : undefined,
+    version: isActive ? instance.appVersion : undefined,
     localVolumes: instance.reservation?.volumes ?? [],
     region: placement.region,
     zone: placement.zone,
@@ -323,11 +322,11 @@ export function queueItem(
   now: number,
   withOffers: boolean,
 ): QueueItem | QueuePodItem {
-  const left = queue.backoffUntil === undefined ? 0 : Math.max(0, queue.backoffUntil - now);
+  const delayLeftMs = queue.backoffUntil === undefined ? 0 : Math.max(0, queue.backoffUntil - now);
   return {
     count: queue.count,
     role: spec.role,
-    delay: { timeLeftSeconds: Math.floor(left / 1000), overdue: left === 0 },
+    delay: { timeLeftSeconds: Math.floor(delayLeftMs / 1000), overdue: delayLeftMs === 0 },
     since: queue.since,
     processedOffersSummary: {
       processedOffersCount: queue.processed,

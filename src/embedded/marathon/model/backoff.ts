@@ -1,11 +1,10 @@
-import type { PathId, Timestamp } from '../../../protocols/marathon/types.ts';
-import type { Condition } from './instance.ts';
-import type { RunSpec } from './run-spec.ts';
-
 /**
  * Launch delays of apps whose tasks fail. Source: core/launchqueue/impl/RateLimiter.scala and
  * core/task/update/impl/steps/NotifyRateLimiterStepImpl.scala of Marathon.
  */
+import type { PathId, Timestamp } from '../../../protocols/marathon/types.ts';
+import type { Condition } from './instance.ts';
+import type { RunSpec } from './run-spec.ts';
 
 /** The launch delay of an app with a certain configuration, in milliseconds. */
 export interface LaunchDelay {

@@ -1,9 +1,8 @@
+/** Placement constraints. Source: mesos/Constraints.scala and SchedulingValidation.scala of Marathon. */
 import { acceptsValue, attributeText } from '../../../protocols/marathon/constraint-values.ts';
 import type { Constraint } from '../../../protocols/marathon/types.ts';
 import type { Offer } from '../../../protocols/mesos/types.ts';
 import type { Instance, Placement } from './instance.ts';
-
-/** Placement constraints. Source: mesos/Constraints.scala and SchedulingValidation.scala of Marathon. */
 
 const wholeNumber = /^[+-]?\d{1,10}$/;
 
@@ -51,14 +50,14 @@ function meetsGroupBy(
   instances: number,
   counts: ReadonlyMap<string | undefined, number>,
 ): boolean {
-  const here = counts.get(value);
-  if (groups <= 0) return here === undefined || here <= Math.min(...counts.values());
-  const even = Math.floor(instances / groups);
-  if (here === undefined) return counts.size < groups;
-  if (here < even) return true;
-  let unused = instances % groups;
-  for (const count of counts.values()) unused -= Math.max(0, count - even);
-  return here === even && unused > 0;
+  const countOfValue = counts.get(value);
+  if (groups <= 0) return countOfValue === undefined || countOfValue <= Math.min(...counts.values());
+  const evenShare = Math.floor(instances / groups);
+  if (countOfValue === undefined) return counts.size < groups;
+  if (countOfValue < evenShare) return true;
+  let remainderLeft = instances % groups;
+  for (const count of counts.values()) remainderLeft -= Math.max(0, count - evenShare);
+  return countOfValue === evenShare && remainderLeft > 0;
 }
 
 /**
@@ -93,16 +92,19 @@ export function meetsConstraint(
 /** The instances by the value of one field. */
 type Groups = readonly (readonly Instance[])[];
 
+/** The difference in size between the largest and the smallest group, not counting the ids in `without`. */
 function sizeSpread(groups: Groups, without: ReadonlySet<string>): number {
   const sizes = groups.map((group) => group.filter(({ id }) => !without.has(id)).length);
   return Math.max(...sizes) - Math.min(...sizes);
 }
 
 function instancesOfLargestGroups(groups: Groups, without: ReadonlySet<string>): Instance[] {
-  const left = groups.map((group) => group.filter(({ id }) => !without.has(id)));
-  const sizes = left.map((group) => group.length);
-  const most = Math.max(...sizes);
-  return most === Math.min(...sizes) ? [] : left.filter((group) => group.length === most).flat();
+  const remainingGroups = groups.map((group) => group.filter(({ id }) => !without.has(id)));
+  const sizes = remainingGroups.map((group) => group.length);
+  const largestSize = Math.max(...sizes);
+  return largestSize === Math.min(...sizes)
+    ? []
+    : remainingGroups.filter((group) => group.length === largestSize).flat();
 }
 
 /**
@@ -111,16 +113,16 @@ function instancesOfLargestGroups(groups: Groups, without: ReadonlySet<string>):
  */
 export function selectToKeepEven(
   constraints: readonly Constraint[],
-  running: readonly Instance[],
+  instances: readonly Instance[],
   count: number,
 ): Instance[] {
   if (count <= 0) return [];
-  if (count >= running.length) return [...running];
+  if (count >= instances.length) return [...instances];
   const distributions = constraints
     .filter(([, operator]) => operator === 'GROUP_BY')
     .map(([field]): Groups => {
       const groups = new Map<string | undefined, Instance[]>();
-      for (const instance of running) {
+      for (const instance of instances) {
         const value = instance.placement && fieldValue(instance.placement, field);
         const group = groups.get(value);
         if (group) group.push(instance);
@@ -131,16 +133,16 @@ export function selectToKeepEven(
   if (distributions.length === 0) return [];
 
   const chosen: Instance[] = [];
-  const ids = new Set<string>();
+  const chosenIds = new Set<string>();
   while (chosen.length < count) {
     const candidates = [
       ...[...distributions]
-        .sort((a, b) => sizeSpread(b, ids) - sizeSpread(a, ids))
-        .flatMap((groups) => instancesOfLargestGroups(groups, ids)),
-      ...running.filter(({ id }) => !ids.has(id)),
+        .sort((a, b) => sizeSpread(b, chosenIds) - sizeSpread(a, chosenIds))
+        .flatMap((groups) => instancesOfLargestGroups(groups, chosenIds)),
+      ...instances.filter(({ id }) => !chosenIds.has(id)),
     ];
     const next = candidates.find((candidate) => {
-      const without = new Set(ids).add(candidate.id);
+      const without = new Set(chosenIds).add(candidate.id);
       return distributions.every((groups) => {
         const after = sizeSpread(groups, without);
         return after <= 1 || after < sizeSpread(groups, new Set());
@@ -148,7 +150,7 @@ export function selectToKeepEven(
     });
     if (!next) break;
     chosen.push(next);
-    ids.add(next.id);
+    chosenIds.add(next.id);
   }
   return chosen;
 }

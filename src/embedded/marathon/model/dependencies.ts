@@ -1,12 +1,11 @@
-import type { PathId } from '../../../protocols/marathon/types.ts';
-import { type Group, specsOf } from './tree.ts';
-
 /**
  * Sorts apps topologically by their dependencies. An app depends on apps or on whole groups, and a group on groups. A
  * group has up to two nodes in the graph, one for its dependencies and one that depends on all its members, so that the
  * graph grows only linearly with the tree. Source: RootGroup.applicationDependencies and
  * DeploymentPlan.runSpecsGroupedByLongestPath of Marathon.
  */
+import type { PathId } from '../../../protocols/marathon/types.ts';
+import { type Group, specsOf } from './tree.ts';
 
 interface GraphNode {
   /** The id of the app or pod; absent for the nodes of a group. */
@@ -22,9 +21,9 @@ interface GraphNode {
 function buildGraph(root: Group): GraphNode[] {
   const nodes: GraphNode[] = [];
   const node = (app?: PathId): GraphNode => {
-    const made: GraphNode = { ...(app !== undefined && { app }), needs: [], neededBy: [], open: 0, below: 0 };
-    nodes.push(made);
-    return made;
+    const newNode: GraphNode = { ...(app !== undefined && { app }), needs: [], neededBy: [], open: 0, below: 0 };
+    nodes.push(newNode);
+    return newNode;
   };
   const link = (from: GraphNode, to: GraphNode) => {
     from.needs.push(to);
@@ -34,29 +33,29 @@ function buildGraph(root: Group): GraphNode[] {
   const apps = new Map<PathId, GraphNode>();
   /** For each group, the node that depends on all its members. */
   const groupNodes = new Map<PathId, GraphNode>();
-  const pending: [GraphNode, PathId][] = [];
+  const dependencyEdges: [GraphNode, PathId][] = [];
 
   const visit = (group: Group, outerNeeds: GraphNode | undefined): GraphNode => {
-    const all = node();
-    groupNodes.set(group.id, all);
+    const membersNode = node();
+    groupNodes.set(group.id, membersNode);
     let needs = outerNeeds;
     if (group.dependencies.length > 0) {
       needs = node();
       if (outerNeeds) link(needs, outerNeeds);
-      for (const id of group.dependencies) pending.push([needs, id]);
+      for (const id of group.dependencies) dependencyEdges.push([needs, id]);
     }
     for (const app of specsOf(group)) {
-      const own = node(app.id);
-      apps.set(app.id, own);
-      link(all, own);
-      if (needs) link(own, needs);
-      for (const id of app.dependencies) pending.push([own, id]);
+      const appNode = node(app.id);
+      apps.set(app.id, appNode);
+      link(membersNode, appNode);
+      if (needs) link(appNode, needs);
+      for (const id of app.dependencies) dependencyEdges.push([appNode, id]);
     }
-    for (const child of Object.values(group.groups)) link(all, visit(child, needs));
-    return all;
+    for (const child of Object.values(group.groups)) link(membersNode, visit(child, needs));
+    return membersNode;
   };
   visit(root, undefined);
-  for (const [from, id] of pending) {
+  for (const [from, id] of dependencyEdges) {
     // A group can only depend on a group. An app depends on the app with that id or, if there is none, on the group.
     const to = (from.app === undefined ? undefined : apps.get(id)) ?? groupNodes.get(id);
     if (to) link(from, to);
@@ -109,7 +108,7 @@ const levelsCache = new WeakMap<Group, { readonly levels: readonly (readonly Pat
  * only on earlier ones. Undefined if the graph has a cycle. Dependencies that don't exist are ignored.
  */
 export function dependencyLevels(root: Group): readonly (readonly PathId[])[] | undefined {
-  let found = levelsCache.get(root);
-  if (!found) levelsCache.set(root, (found = { levels: findLevels(root) }));
-  return found.levels;
+  let cacheEntry = levelsCache.get(root);
+  if (!cacheEntry) levelsCache.set(root, (cacheEntry = { levels: findLevels(root) }));
+  return cacheEntry.levels;
 }

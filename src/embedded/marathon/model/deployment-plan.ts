@@ -1,3 +1,4 @@
+/** Deployment plans. Source: core/deployment/DeploymentPlan.scala and impl/DeploymentPlanReverter.scala of Marathon. */
 import { validateResidentAppChange } from '../../../protocols/marathon/definition/validate.ts';
 import type {
   DeploymentAction,
@@ -30,8 +31,6 @@ import {
 import { validatePodChange } from './pod/validate-change.ts';
 import { isPod, type RunSpec } from './run-spec.ts';
 import { isOnlyScaleChange, isUpgrade } from './versions.ts';
-
-/** Deployment plans. Source: core/deployment/DeploymentPlan.scala and impl/DeploymentPlanReverter.scala of Marathon. */
 
 /** An action on an app or a pod; the API has other names for actions on pods, see {@link actionJson}. */
 export type PlanAction =
@@ -160,20 +159,29 @@ function revertApps(plan: DeploymentPlan, current: Group, version: Timestamp): G
 
 /** A group that the plan added is removed only if it is empty and unchanged. */
 function revertAddedGroup(added: Group, current: Group, version: Timestamp): Group {
-  const now = getGroup(current, added.id);
-  if (!now) return current;
-  const isEmpty = specsOf(now).length === 0 && Object.keys(now.groups).length === 0;
-  if (isEmpty && sameJson(now.dependencies, added.dependencies)) return removeGroup(current, added.id, version);
+  const currentGroup = getGroup(current, added.id);
+  if (!currentGroup) return current;
+  const isEmpty = specsOf(currentGroup).length === 0 && Object.keys(currentGroup.groups).length === 0;
+  if (isEmpty && sameJson(currentGroup.dependencies, added.dependencies))
+    return removeGroup(current, added.id, version);
   if (added.dependencies.length === 0) return current;
-  return putGroup(current, { ...now, dependencies: minus(now.dependencies, added.dependencies) }, version);
+  return putGroup(
+    current,
+    { ...currentGroup, dependencies: minus(currentGroup.dependencies, added.dependencies) },
+    version,
+  );
 }
 
 function revertKeptGroup(before: Group, after: Group | undefined, current: Group, version: Timestamp): Group {
-  const now = getGroup(current, before.id) ?? emptyGroup(before.id, version, before.enforceRole);
+  const currentGroup = getGroup(current, before.id) ?? emptyGroup(before.id, version, before.enforceRole);
   const removed = minus(before.dependencies, after?.dependencies ?? []);
   const added = minus(after?.dependencies ?? [], before.dependencies);
   if (after && removed.length === 0 && added.length === 0 && getGroup(current, before.id)) return current;
-  return putGroup(current, { ...now, dependencies: minus(plus(now.dependencies, removed), added) }, version);
+  return putGroup(
+    current,
+    { ...currentGroup, dependencies: minus(plus(currentGroup.dependencies, removed), added) },
+    version,
+  );
 }
 
 /**
@@ -221,8 +229,8 @@ export function deploymentInfo(
   step: number,
   readiness: Readonly<Record<PathId, readonly ReadinessCheckResult[]>>,
 ): DeploymentInfo {
-  const touched = steps.flatMap(({ actions }) => actions);
-  const ids = (name: 'app' | 'pod') => [...new Set(touched.flatMap((action) => action[name] ?? []))].sort();
+  const allActions = steps.flatMap(({ actions }) => actions);
+  const ids = (name: 'app' | 'pod') => [...new Set(allActions.flatMap((action) => action[name] ?? []))].sort();
   return {
     id,
     version,

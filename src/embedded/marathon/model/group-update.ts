@@ -1,3 +1,7 @@
+/**
+ * Validates the bodies of POST and PUT on /v2/groups, and applies them to the tree. Source: api/GroupApiService.scala,
+ * api/v2/GroupNormalization.scala, raml/GroupConversion.scala and state/Group.scala of Marathon.
+ */
 import { completeApp, completePod, type Roles } from '../../../protocols/marathon/definition/complete.ts';
 import {
   createErrorCollector,
@@ -30,11 +34,6 @@ import {
 } from './group.ts';
 import { isPod } from './run-spec.ts';
 import type { ReadContext } from './update.ts';
-
-/**
- * Validates the bodies of POST and PUT on /v2/groups, and applies them to the tree. Source: api/GroupApiService.scala,
- * api/v2/GroupNormalization.scala, raml/GroupConversion.scala and state/Group.scala of Marathon.
- */
 
 const toValidationFailure = (errors: readonly FieldErrors[]) =>
   ({ ok: false, problem: problems.notValid(errors) }) as const;
@@ -70,13 +69,13 @@ interface UpdateValidation {
 function validateGroupUpdate(update: RawGroupUpdate, base: PathId, path: string, validation: UpdateValidation): void {
   const { context, hasServiceChanges, errors } = validation;
   const id = groupUpdatePath(update, base);
-  const members = Object.keys(update).length;
+  const fieldCount = Object.keys(update).length;
   for (const name of ['version', 'scaleBy'] as const)
-    if (update[name] !== undefined && members > 1)
+    if (update[name] !== undefined && fieldCount > 1)
       errors.add(`${path}/${name}`, 'not allowed in conjunction with other properties.');
   if (update.id !== undefined) {
-    const found = validatePathId(update.id);
-    if (found.length > 0) errors.add(`${path}/id`, ...found);
+    const idErrors = validatePathId(update.id);
+    if (idErrors.length > 0) errors.add(`${path}/id`, ...idErrors);
   }
   if (update.enforceRole === true && !isTopLevel(id))
     errors.add(`${path}/enforceRole`, `enforceRole can only be set for top-level groups, and ${id} is not top-level`);
@@ -101,8 +100,8 @@ function validateGroupUpdate(update: RawGroupUpdate, base: PathId, path: string,
     validateGroupUpdate(group, id, at, validation);
   });
   update.dependencies?.forEach((dependency, index) => {
-    const found = validatePathId(dependency);
-    if (found.length > 0) errors.add(`${path}/dependencies(${index})`, ...found);
+    const idErrors = validatePathId(dependency);
+    if (idErrors.length > 0) errors.add(`${path}/dependencies(${index})`, ...idErrors);
   });
 }
 
@@ -148,14 +147,14 @@ interface TargetGroup {
 function buildPods(
   update: RawGroupUpdate,
   { id, current }: TargetGroup,
-  inside: EnclosingRoles,
+  groupRoles: EnclosingRoles,
   context: ReadContext,
 ): Result<Readonly<Record<PathId, PodDefinition>>> {
   if (!update.pods) return okResult(current?.pods ?? {});
   const pods: Record<PathId, PodDefinition> = {};
   for (const raw of update.pods) {
     const podId = toAbsoluteId(raw.id, id);
-    const roles = rolesIn(podId, inside, context);
+    const roles = rolesIn(podId, groupRoles, context);
     const pod = completePod({ ...raw, id: podId }, context.config, { roles, now: context.now });
     if (!pod.ok) return pod;
     // A PUT of the pod itself restarts it, but as a part of a group an unchanged pod keeps running.
@@ -169,14 +168,14 @@ function buildPods(
 function* buildApps(
   update: RawGroupUpdate,
   { id, current }: TargetGroup,
-  inside: EnclosingRoles,
+  groupRoles: EnclosingRoles,
   context: ReadContext,
 ): Interruptible<Result<Group['apps']>> {
   if (!update.apps) return okResult(current?.apps ?? {});
   const apps: Record<PathId, AppDefinition> = {};
   for (const raw of update.apps) {
     const appId = toAbsoluteId(raw.id, id);
-    const roles = rolesIn(appId, inside, context);
+    const roles = rolesIn(appId, groupRoles, context);
     const app = completeApp(raw, context.config, { base: id, roles, now: context.now });
     if (!app.ok) return app;
     apps[appId] = app.value;
@@ -189,7 +188,7 @@ function* buildApps(
 function* buildSubgroups(
   update: RawGroupUpdate,
   { id, current }: TargetGroup,
-  inside: EnclosingRoles,
+  groupRoles: EnclosingRoles,
   context: ReadContext,
 ): Interruptible<Result<Group['groups']>> {
   if (!update.groups) return okResult(current?.groups ?? {});
@@ -197,7 +196,7 @@ function* buildSubgroups(
   for (const child of update.groups) {
     const childId = groupUpdatePath(child, id);
     const target = { id: childId, current: current?.groups[childId] };
-    const group = yield* applyStructuralUpdate(child, target, inside, context);
+    const group = yield* applyStructuralUpdate(child, target, groupRoles, context);
     if (!group.ok) return group;
     groups[childId] = group.value;
   }
@@ -222,13 +221,13 @@ function* applyStructuralUpdate(
   const enforced = isTopLevel(id)
     ? (update.enforceRole ?? current?.enforceRole ?? enforcesRoleWhenNew(context.config))
     : enclosing.enforced;
-  const inside: EnclosingRoles = { enforced, groupRole: isRoot(id) ? undefined : topLevelOf(id).slice(1) };
+  const groupRoles: EnclosingRoles = { enforced, groupRole: isRoot(id) ? undefined : topLevelOf(id).slice(1) };
 
-  const groups = yield* buildSubgroups(update, target, inside, context);
+  const groups = yield* buildSubgroups(update, target, groupRoles, context);
   if (!groups.ok) return groups;
-  const apps = yield* buildApps(update, target, inside, context);
+  const apps = yield* buildApps(update, target, groupRoles, context);
   if (!apps.ok) return apps;
-  const pods = buildPods(update, target, inside, context);
+  const pods = buildPods(update, target, groupRoles, context);
   if (!pods.ok) return pods;
   const dependencies = update.dependencies?.map((dependency) => toAbsoluteId(dependency, id));
   const group = { ...emptyGroup(id, context.now, enforced), apps: apps.value, groups: groups.value };
@@ -259,8 +258,8 @@ export function* updateGroup(
   const { root, now, config } = context;
   const enforceNew = enforcesRoleWhenNew(config);
   if (update.version !== undefined) {
-    const then = versions(update.version);
-    const group = then && getGroup(then, id);
+    const oldRoot = versions(update.version);
+    const group = oldRoot && getGroup(oldRoot, id);
     if (group) return okResult(putGroup(root, group, now, enforceNew));
     return { ok: false, problem: problems.illegal(`Group ${id} not available in version ${update.version}`) };
   }

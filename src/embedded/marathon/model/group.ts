@@ -1,3 +1,4 @@
+/** The tree of groups, apps and pods. Source: state/{Group,RootGroup}.scala and util/RoleSettings.scala of Marathon. */
 import { determineRoles, type Roles } from '../../../protocols/marathon/definition/complete.ts';
 import type { ModelConfig } from '../../../protocols/marathon/definition/config.ts';
 import { createErrorCollector } from '../../../protocols/marathon/definition/json-check.ts';
@@ -8,8 +9,6 @@ import type { AppDefinition, FieldErrors, PathId, Timestamp } from '../../../pro
 import { dependencyLevels } from './dependencies.ts';
 import { isApp, isPod, type RunSpec } from './run-spec.ts';
 import { type Group, specsOf } from './tree.ts';
-
-/** The tree of groups, apps and pods. Source: state/{Group,RootGroup}.scala and util/RoleSettings.scala of Marathon. */
 
 export { type Group, specsOf } from './tree.ts';
 
@@ -213,8 +212,8 @@ export function putApp(root: Group, app: RunSpec, version: Timestamp, enforceNew
 export function removeApp(root: Group, id: PathId, version: Timestamp): Group {
   const group = getGroup(root, parentOf(id));
   if (!group) return withVersion(root, version);
-  const left = withPods({ ...group, apps: without(group.apps, id) }, without(group.pods ?? {}, id));
-  return putGroup(root, left, version);
+  const groupWithoutApp = withPods({ ...group, apps: without(group.apps, id) }, without(group.pods ?? {}, id));
+  return putGroup(root, groupWithoutApp, version);
 }
 
 /** The tree without the group and everything below it. Removing the root empties it. */
@@ -237,19 +236,19 @@ export function mapSpecs(group: Group, change: <T extends RunSpec>(spec: T) => T
 }
 
 /** The tree with these apps and pods replaced by others with the same path and kind. */
-export function replaceSpecs(group: Group, by: ReadonlyMap<RunSpec, RunSpec>): Group {
-  if (by.size === 0) return group;
+export function replaceSpecs(group: Group, replacements: ReadonlyMap<RunSpec, RunSpec>): Group {
+  if (replacements.size === 0) return group;
   const replaced = <T extends RunSpec>(members: Readonly<Record<PathId, T>>): Readonly<Record<PathId, T>> => {
     let result: Record<PathId, T> | undefined;
     for (const [id, spec] of Object.entries(members)) {
-      const other = by.get(spec);
+      const other = replacements.get(spec);
       // Both are of the same kind.
       if (other) (result ??= copyOf(members))[id] = other as T;
     }
     return result ?? members;
   };
   const groups: Record<string, Group> = {};
-  for (const [id, child] of Object.entries(group.groups)) groups[id] = replaceSpecs(child, by);
+  for (const [id, child] of Object.entries(group.groups)) groups[id] = replaceSpecs(child, replacements);
   return { ...group, apps: replaced(group.apps), ...(group.pods && { pods: replaced(group.pods) }), groups };
 }
 
@@ -280,10 +279,10 @@ export function validateRoot(root: Group): FieldErrors[] {
   for (const app of transitiveApps(root)) {
     // The role itself was checked when the app was read, and an app may keep its role.
     if (!app.acceptedResourceRoles) continue;
-    const found = createErrorCollector();
-    checkRoles(app, [app.role], found);
+    const roleErrors = createErrorCollector();
+    checkRoles(app, [app.role], roleErrors);
     // As in Marathon, the app's path takes the place of the field's.
-    for (const { errors: messages } of found.list()) errors.add(`/apps/${app.id}`, ...messages);
+    for (const { errors: messages } of roleErrors.list()) errors.add(`/apps/${app.id}`, ...messages);
   }
   return errors.list();
 }

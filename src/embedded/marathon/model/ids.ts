@@ -1,7 +1,6 @@
+/** Ids of instances and tasks. Source: core/task/Task.scala and core/instance/Instance.scala of Marathon. */
 import { fromSafePath, toSafePath } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
-
-/** Ids of instances and tasks. Source: core/task/Task.scala and core/instance/Instance.scala of Marathon. */
 
 const hex = (value: number | bigint, digits: number) => value.toString(16).padStart(digits, '0');
 const randomBits = (random: () => number, bits: number) => Math.floor(random() * 2 ** bits);
@@ -44,18 +43,18 @@ const uuidPattern = /^[0-9a-f]{1,8}-[0-9a-f]{1,4}-[0-9a-f]{1,4}-[0-9a-f]{1,4}-[0
 const maxLength = 4096;
 
 /**
- * The formats of task ids. `counted` ids end in the task's incarnation; `legacy` ids, of older Marathons, name no
- * instance.
+ * The formats of task ids. Some end in the task's incarnation, which counts the launches of its instance. The legacy
+ * ids of older Marathons name no instance.
  */
-const counted = /^(.+)\.(instance-|marathon-)([^_.]+)[._]([^.]+)\.(\d+)$/;
-const uncounted = /^(.+)\.(instance-|marathon-)([^_.]+)[._]([^.]+)$/;
-const legacyCounted = /^(.+)[._]([^_.]+)\.(\d+)$/;
-const legacy = /^(.+)[._]([^_.]+)$/;
+const idWithIncarnation = /^(.+)\.(instance-|marathon-)([^_.]+)[._]([^.]+)\.(\d+)$/;
+const idWithoutIncarnation = /^(.+)\.(instance-|marathon-)([^_.]+)[._]([^.]+)$/;
+const legacyIdWithIncarnation = /^(.+)[._]([^_.]+)\.(\d+)$/;
+const legacyId = /^(.+)[._]([^_.]+)$/;
 
 /** Parses a task id of any release; undefined if it is invalid. */
 export function parseTaskId(text: string): ParsedTaskId | undefined {
   if (text.length > maxLength) return undefined;
-  const current = counted.exec(text) ?? uncounted.exec(text);
+  const current = idWithIncarnation.exec(text) ?? idWithoutIncarnation.exec(text);
   if (current) {
     const [, path = '', prefix = '', uuid = '', container = '', incarnation] = current;
     if (!uuidPattern.test(uuid)) return undefined;
@@ -66,7 +65,7 @@ export function parseTaskId(text: string): ParsedTaskId | undefined {
       ...(incarnation !== undefined && { incarnation: Number(incarnation) }),
     };
   }
-  const old = legacyCounted.exec(text) ?? legacy.exec(text);
+  const old = legacyIdWithIncarnation.exec(text) ?? legacyId.exec(text);
   if (!old) return undefined;
   const [, path = '', uuid = '', incarnation] = old;
   if (!uuidPattern.test(uuid)) return undefined;

@@ -1,15 +1,15 @@
+/**
+ * Selects the instances to kill when an app has too many. Source: core/deployment/ScalingProposition.scala of Marathon.
+ * Upstream kills waiting instances last, and so may keep one that never started instead of all that run. Here they go
+ * first, unless they have data.
+ */
 import type { KillSelection, Timestamp } from '../../../protocols/marathon/types.ts';
 import { selectToKeepEven } from './constraints.ts';
 import { parseTaskId } from './ids.ts';
 import { type Condition, type Instance, tasksOf } from './instance.ts';
 import type { RunSpec } from './run-spec.ts';
 
-/**
- * Selects the instances to kill when an app has too many. Source: core/deployment/ScalingProposition.scala of Marathon.
- * Upstream kills waiting instances last, and so may keep one that never started instead of all that run. Here they go
- * first, unless they have data.
- */
-
+/** Instances with a lower weight are killed first. */
 const weights: Partial<Record<Condition, number>> = {
   Scheduled: 0,
   Unreachable: 1,
@@ -36,7 +36,7 @@ function waitsWithData(instance: Instance): boolean {
 /**
  * The time that orders instances in the same condition: when they were staged, changed to it, or first seen running.
  */
-function ageOf({ condition, task, since, activeSince }: Instance): Timestamp | undefined {
+function orderingTimeOf({ condition, task, since, activeSince }: Instance): Timestamp | undefined {
   if (condition === 'Staging') return task?.stagedAt ?? since;
   if (condition === 'Starting') return since;
   return activeSince;
@@ -47,7 +47,7 @@ export function compareByKillOrder(selection: KillSelection): (a: Instance, b: I
   return (a, b) => {
     const byCondition = weight(a) - weight(b);
     if (byCondition !== 0) return byCondition;
-    const [first, second] = [ageOf(a), ageOf(b)];
+    const [first, second] = [orderingTimeOf(a), orderingTimeOf(b)];
     if (first === second) return a.id < b.id ? -1 : 1;
     if (first === undefined) return -1;
     if (second === undefined) return 1;
@@ -68,15 +68,24 @@ export function selectInstancesToKill(
   { killSelection, constraints }: Pick<RunSpec, 'killSelection' | 'constraints'>,
 ): Instance[] {
   const sentencedIds = new Set(sentenced);
-  const first = instances.filter(({ id }) => sentencedIds.has(id));
+  const sentencedInstances = instances.filter(({ id }) => sentencedIds.has(id));
   const others = instances.filter(({ id }) => !sentencedIds.has(id));
-  const count = Math.max(instances.length - keep, first.length);
-  if (count === first.length) return first;
+  const count = Math.max(instances.length - keep, sentencedInstances.length);
+  if (count === sentencedInstances.length) return sentencedInstances;
   // Candidates are tried in the usual order, so that keeping groups even changes it as little as possible.
   const ordered = [...others].sort(compareByKillOrder(killSelection));
   const waiting = ordered.filter((instance) => weight(instance) === weights.Scheduled);
   const launched = ordered.slice(waiting.length);
-  const uneven = selectToKeepEven(constraints, launched, count - first.length - waiting.length);
-  const chosen = new Set(uneven.map(({ id }) => id));
-  return [...first, ...waiting, ...uneven, ...launched.filter(({ id }) => !chosen.has(id))].slice(0, count);
+  const killedForEvenGroups = selectToKeepEven(
+    constraints,
+    launched,
+    count - sentencedInstances.length - waiting.length,
+  );
+  const chosenIds = new Set(killedForEvenGroups.map(({ id }) => id));
+  return [
+    ...sentencedInstances,
+    ...waiting,
+    ...killedForEvenGroups,
+    ...launched.filter(({ id }) => !chosenIds.has(id)),
+  ].slice(0, count);
 }

@@ -1,3 +1,4 @@
+/** Whether an offer fits an app or a pod. Source: mesos/ResourceMatcher.scala of Marathon. */
 import type { ModelConfig } from '../../../protocols/marathon/definition/config.ts';
 import { type OfferDeclineReason, offerDeclineReasons } from '../../../protocols/marathon/types.ts';
 import { subtractRanges } from '../../../protocols/mesos/ranges.ts';
@@ -14,8 +15,6 @@ import {
   requestedHostPorts,
   resourcesOf,
 } from './run-spec.ts';
-
-/** Whether an offer fits an app or a pod. Source: mesos/ResourceMatcher.scala of Marathon. */
 
 /** The resources that one instance takes from an offer. */
 export interface OfferMatch {
@@ -82,12 +81,12 @@ export function constraintPlacements(
   const placements: Placement[] = [];
   for (const instance of instances) {
     if (!instance.placement || instance.id === next?.id) continue;
-    const counts = next?.reservation ? instance.goal === 'Running' : instance.goal !== 'Decommissioned';
-    const bound = instance.reservation !== undefined && counts;
+    const reservationCounts = next?.reservation ? instance.goal === 'Running' : instance.goal !== 'Decommissioned';
+    const holdsReservation = instance.reservation !== undefined && reservationCounts;
     const isLost =
       isScheduledOrTerminal(instance) || instance.condition === 'Unreachable' || isDueForExpunge(instance, app);
-    const current = !isLost && instance.appVersion >= app.versionInfo.lastConfigChangeAt;
-    if (bound || current) placements.push(instance.placement);
+    const runsCurrentConfig = !isLost && instance.appVersion >= app.versionInfo.lastConfigChangeAt;
+    if (holdsReservation || runsCurrentConfig) placements.push(instance.placement);
   }
   return placements;
 }
@@ -114,17 +113,17 @@ const rounded = (value: number) => Math.round(value * 1000) / 1000;
 /** Takes an amount of the scalar `name` from the resources, in their order. Returns undefined if there isn't enough. */
 function takeScalar(resources: readonly Resource[], name: string, amount: number): Resource[] | undefined {
   const taken: Resource[] = [];
-  let left = amount;
+  let missingAmount = amount;
   for (const resource of resources) {
-    if (left <= 0) break;
+    if (missingAmount <= 0) break;
     // Disks other than the root disk are only for volumes.
     if (resource.name !== name || resource.disk?.source) continue;
-    const value = Math.min(left, resource.scalar?.value ?? 0);
+    const value = Math.min(missingAmount, resource.scalar?.value ?? 0);
     if (value <= 0) continue;
     taken.push({ ...resource, scalar: { value: rounded(value) } });
-    left = rounded(left - value);
+    missingAmount = rounded(missingAmount - value);
   }
-  return left > 0 ? undefined : taken;
+  return missingAmount > 0 ? undefined : taken;
 }
 
 function isInMaintenance(offer: Offer, { now, maintenanceMode = true, drainingMs = 0 }: MatchContext): boolean {

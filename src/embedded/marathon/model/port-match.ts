@@ -1,7 +1,6 @@
+/** Selects ports of an offer for an instance. Source: tasks/PortsMatcher.scala of Marathon. */
 import { mergeRanges } from '../../../protocols/mesos/ranges.ts';
 import type { Resource } from '../../../protocols/mesos/types.ts';
-
-/** Selects ports of an offer for an instance. Source: tasks/PortsMatcher.scala of Marathon. */
 
 interface PortRange {
   readonly resource: Resource;
@@ -69,31 +68,31 @@ export function takePorts(
     .filter(({ name }) => name === 'ports')
     .flatMap((resource) => (resource.ranges?.range ?? []).map(({ begin, end }) => ({ resource, begin, end })))
     .filter(({ begin, end }) => begin <= end);
-  const offered = (port: number): OfferedPort | undefined => {
+  const findOfferedPort = (port: number): OfferedPort | undefined => {
     const range = ranges.find(({ begin, end }) => begin <= port && port <= end);
     return range && { resource: range.resource, port };
   };
   const preferred = requested.map((port, index) => {
     const before = earlier[index];
-    return port === 0 && before && !requested.includes(before) && offered(before) ? before : port;
+    return port === 0 && before && !requested.includes(before) && findOfferedPort(before) ? before : port;
   });
   const excluded = new Set([...preferred, ...avoided]);
-  const free = randomPorts(ranges, random);
+  const randomPortSequence = randomPorts(ranges, random);
   const ports: (OfferedPort | undefined)[] = [];
   for (const port of preferred) {
     if (port === undefined) {
       ports.push(undefined);
       continue;
     }
-    let found: OfferedPort | undefined;
-    if (port !== 0) found = offered(port);
+    let chosenPort: OfferedPort | undefined;
+    if (port !== 0) chosenPort = findOfferedPort(port);
     else {
-      do found = free.next().value ?? undefined;
-      while (found && excluded.has(found.port));
+      do chosenPort = randomPortSequence.next().value ?? undefined;
+      while (chosenPort && excluded.has(chosenPort.port));
     }
-    if (!found) return undefined;
-    excluded.add(found.port);
-    ports.push(found);
+    if (!chosenPort) return undefined;
+    excluded.add(chosenPort.port);
+    ports.push(chosenPort);
   }
   return ports;
 }
@@ -103,8 +102,8 @@ export function portResources(ports: readonly (OfferedPort | undefined)[]): Reso
   const bySource = new Map<Resource, number[]>();
   for (const offered of ports) {
     if (!offered) continue;
-    const known = bySource.get(offered.resource);
-    if (known) known.push(offered.port);
+    const portNumbers = bySource.get(offered.resource);
+    if (portNumbers) portNumbers.push(offered.port);
     else bySource.set(offered.resource, [offered.port]);
   }
   return [...bySource].map(([resource, numbers]) => ({

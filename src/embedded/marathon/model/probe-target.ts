@@ -1,7 +1,6 @@
+/** Finds the host and the port at which Marathon probes an instance for a health check or a readiness check. */
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from '../../../protocols/marathon/types.ts';
 import type { Instance } from './instance.ts';
-
-/** Finds the host and the port at which Marathon probes an instance for a health check or a readiness check. */
 
 export interface ProbeTarget {
   host: string;
@@ -20,7 +19,10 @@ export function isMarathonCheck(check: AppHealthCheck): boolean {
   return check.protocol === 'HTTP' || check.protocol === 'HTTPS' || check.protocol === 'TCP';
 }
 
-/** @returns undefined when the instance has no such port */
+/**
+ * Returns where to send a health check, or undefined if the instance has no such port.
+ * @returns undefined when the instance has no such port
+ */
 export function healthTarget(app: AppDefinition, instance: Instance, check: AppHealthCheck): ProbeTarget | undefined {
   if (check.port !== undefined) {
     const host = hostOf(app, instance);
@@ -40,7 +42,7 @@ export function readinessTarget(
   );
 }
 
-/** `http://host:port/path`; `tcp://host:port` */
+/** Formats a probe's URL: `http://host:port/path`, or `tcp://host:port` for a mere connection. */
 export function probeUrl(scheme: 'http' | 'https' | 'tcp', target: ProbeTarget, path = ''): string {
   const host = target.host.includes(':') ? `[${target.host}]` : target.host;
   const suffix = scheme === 'tcp' || path.startsWith('/') ? path : `/${path}`;
@@ -75,7 +77,7 @@ function probePorts(app: AppDefinition, instance: Instance): ProbePort[] {
   // Only mappings with a host port are in the list of host ports.
   let next = 0;
   return mappings.map(({ name, containerPort, hostPort }) => {
-    const taken = hostPort === undefined ? undefined : hostPorts[next++];
-    return { name, hostPort: taken, containerPort: containerPort || taken };
+    const allocatedPort = hostPort === undefined ? undefined : hostPorts[next++];
+    return { name, hostPort: allocatedPort, containerPort: containerPort || allocatedPort };
   });
 }

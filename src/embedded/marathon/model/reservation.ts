@@ -1,3 +1,8 @@
+/**
+ * Recognises, makes and releases the reservations of instances with persistent volumes. Source:
+ * core/launcher/impl/{TaskLabels,InstanceOpFactoryImpl}.scala and core/matcher/base/util/OfferOperationFactory.scala of
+ * Marathon.
+ */
 import { toSafePath } from '../../../protocols/marathon/definition/path-id.ts';
 import { matchesPattern } from '../../../protocols/marathon/patterns/match.ts';
 import type { Constraint, LocalVolumeId } from '../../../protocols/marathon/types.ts';
@@ -6,12 +11,6 @@ import type { RemovalNote } from '../../../protocols/trash.ts';
 import { timeUuid } from './ids.ts';
 import type { Instance } from './instance.ts';
 import type { NamedPersistentVolume, RunSpec } from './run-spec.ts';
-
-/**
- * Recognises, makes and releases the reservations of instances with persistent volumes. Source:
- * core/launcher/impl/{TaskLabels,InstanceOpFactoryImpl}.scala and core/matcher/base/util/OfferOperationFactory.scala of
- * Marathon.
- */
 
 const frameworkLabel = 'marathon_framework_id';
 const instanceLabel = 'marathon_task_id';
@@ -71,9 +70,9 @@ export function takeVolumes(
   | undefined {
   const volumes: VolumeToCreate[] = [];
   const disks: Resource[] = [];
-  const left = new Map<Resource, number>();
+  const freeByDisk = new Map<Resource, number>();
   for (const resource of resources)
-    if (resource.name === 'disk' && resource.disk?.source) left.set(resource, resource.scalar?.value ?? 0);
+    if (resource.name === 'disk' && resource.disk?.source) freeByDisk.set(resource, resource.scalar?.value ?? 0);
   let rootDisk = 0;
   for (const volume of requested) {
     const { type = 'root', size, maxSize, profileName, constraints = [] } = volume.persistent;
@@ -82,7 +81,7 @@ export function takeVolumes(
       volumes.push({ volume, size });
       continue;
     }
-    const fitting = [...left].filter(([resource, free]) => {
+    const fittingDisks = [...freeByDisk].filter(([resource, free]) => {
       const source = resource.disk?.source;
       const diskPath = source?.type === 'PATH' ? source.path?.root : source?.mount?.root;
       return (
@@ -93,11 +92,11 @@ export function takeVolumes(
         pathMatches(diskPath ?? '', constraints)
       );
     });
-    const [best] = fitting.sort(([, a], [, b]) => a - b);
+    const [best] = fittingDisks.sort(([, a], [, b]) => a - b);
     if (!best) return undefined;
     const [resource, free] = best;
     const taken = type === 'mount' ? free : size;
-    left.set(resource, free - taken);
+    freeByDisk.set(resource, free - taken);
     disks.push({ ...resource, scalar: { value: taken } });
     volumes.push({ volume, size: taken, ...(resource.disk?.source && { source: resource.disk.source }) });
   }
@@ -159,13 +158,13 @@ export function findReleasableResources(
   offer: Offer,
   isObsolete: (instanceId: string) => boolean,
 ): Map<string, Resource[]> {
-  const found = new Map<string, Resource[]>();
+  const resourcesByInstance = new Map<string, Resource[]>();
   for (const resource of offer.resources) {
     const owner = ownerOf(resource, offer.framework_id.value);
     if (owner === undefined || !isObsolete(owner)) continue;
-    found.set(owner, [...(found.get(owner) ?? []), resource]);
+    resourcesByInstance.set(owner, [...(resourcesByInstance.get(owner) ?? []), resource]);
   }
-  return found;
+  return resourcesByInstance;
 }
 
 /** The operations that destroy the volumes among the resources, and unreserve all of them. */

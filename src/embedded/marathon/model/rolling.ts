@@ -1,11 +1,10 @@
-import { type Instance, isScheduledOrTerminal, isUnreachable } from './instance.ts';
-import { selectInstancesToKill } from './kill-selection.ts';
-import { hasHealthChecks, hasPersistentVolumes, hasReadinessChecks, type RunSpec } from './run-spec.ts';
-
 /**
  * Decides the next steps of a deployment's actions, from the instances alone. Source:
  * core/deployment/impl/{TaskReplaceActor,TaskStartActor,DeploymentActor,ReadinessBehavior}.scala of Marathon.
  */
+import { type Instance, isScheduledOrTerminal, isUnreachable } from './instance.ts';
+import { selectInstancesToKill } from './kill-selection.ts';
+import { hasHealthChecks, hasPersistentVolumes, hasReadinessChecks, type RunSpec } from './run-spec.ts';
 
 /** The next step in an action of a deployment. */
 export interface DeploymentDecision {
@@ -82,14 +81,15 @@ export function decideScale(input: RollingInput, scaleTo: number, sentenced: rea
   if (victims.length > 0) return { kill: ids(victims), start: 0, done: false };
   const stopping = instances.filter(isStopping);
   if (!stopping.every(isUnreachable)) return wait;
-  const missing = scaleTo - active.length;
-  if (missing > 0) {
+  const missingCount = scaleTo - active.length;
+  if (missingCount > 0) {
     const stopped = instances.filter((instance) => instance.goal === 'Stopped' && isScheduledOrTerminal(instance));
-    const start = Math.max(Math.min(missing, stopped.length), missing - stopping.length);
+    // Stopped instances can always start again. New ones only start for slots that no unreachable instance keeps.
+    const start = Math.max(Math.min(missingCount, stopped.length), missingCount - stopping.length);
     return { kill: [], start, done: false };
   }
-  const started = active.filter(({ appVersion }) => appVersion === app.version);
-  return started.every((instance) => isReady(app, instance, ready)) ? finished : wait;
+  const newVersionInstances = active.filter(({ appVersion }) => appVersion === app.version);
+  return newVersionInstances.every((instance) => isReady(app, instance, ready)) ? finished : wait;
 }
 
 interface InstancePartition {
@@ -149,31 +149,32 @@ export function beginRestart(input: RollingInput): RestartBaseline {
  */
 export function decideRestart(input: RollingInput, baseline: RestartBaseline): DeploymentDecision {
   const { app, ready } = input;
+  // `old` and `fresh` are the instances of the old and the new version; `spent` are old ones without a task.
   const { spent, old, fresh, stopping } = partitionInstances(input);
   if (app.instances === 0) return decideScale(input, 0, []);
   const readyNew = fresh.filter((instance) => isReady(app, instance, ready)).length;
-  const pending = fresh.length - readyNew;
+  const unreadyNewCount = fresh.length - readyNew;
   const serving = old.filter((instance) => isServing(app, instance));
   const idle = old.filter((instance) => !isServing(app, instance));
 
-  let budget = Math.min(
+  let killBudget = Math.min(
     old.length,
     Math.max(0, baseline.credit + readyNew - baseline.ready - (baseline.old - old.length)),
   );
-  const kill = [...spent, ...idle.slice(0, budget)];
-  budget -= Math.min(budget, idle.length);
-  const spare = Math.max(0, serving.length + readyNew - baseline.floor);
-  kill.push(...serving.slice(0, Math.min(budget, spare)));
+  const kill = [...spent, ...idle.slice(0, killBudget)];
+  killBudget -= Math.min(killBudget, idle.length);
+  const healthyAboveFloor = Math.max(0, serving.length + readyNew - baseline.floor);
+  kill.push(...serving.slice(0, Math.min(killBudget, healthyAboveFloor)));
 
   const capacity = baseline.maxCapacity - old.length - fresh.length - stopping.length;
   const start = Math.max(0, Math.min(app.instances - fresh.length, capacity));
   if (kill.length > 0 || start > 0) return { kill: ids(kill), start, done: false };
-  if (readyNew >= app.instances && pending === 0 && old.length === 0 && stopping.length === 0) return finished;
+  if (readyNew >= app.instances && unreadyNewCount === 0 && old.length === 0 && stopping.length === 0) return finished;
 
   // The restart is stuck if no new instance fits, none is starting and none is stopping. Kill an old one if possible.
-  const stuck = pending === 0 && stopping.length === 0 && fresh.length < app.instances;
-  const first = idle[0] ?? (spare > 0 ? serving[0] : undefined);
-  return stuck && first ? { kill: [first.id], start: 0, done: false } : wait;
+  const isStuck = unreadyNewCount === 0 && stopping.length === 0 && fresh.length < app.instances;
+  const victim = idle[0] ?? (healthyAboveFloor > 0 ? serving[0] : undefined);
+  return isStuck && victim ? { kill: [victim.id], start: 0, done: false } : wait;
 }
 
 /** The next decision of a `StopApplication`: decommission all instances; done when none is left. */

@@ -31,23 +31,23 @@ function readTerm(reader: Reader): string {
   skipSpace(reader);
   const pattern = /(?:\\.|[-A-Za-z0-9_.])+/y;
   pattern.lastIndex = reader.at;
-  const found = pattern.exec(reader.text)?.[0];
-  if (found === undefined) {
+  const term = pattern.exec(reader.text)?.[0];
+  if (term === undefined) {
     const next = reader.text[reader.at];
     throw new SelectorError(next === undefined ? 'label or value expected' : `unexpected character '${next}'`);
   }
-  reader.at += found.length;
-  return found.replace(/\\(.)/g, '$1');
+  reader.at += term.length;
+  return term.replace(/\\(.)/g, '$1');
 }
 
 function readValueList(reader: Reader): Set<string> {
   if (!consumeToken(reader, '(')) throw new SelectorError("'(' expected");
-  const found = new Set<string>();
-  if (consumeToken(reader, ')')) return found;
-  do found.add(readTerm(reader));
+  const values = new Set<string>();
+  if (consumeToken(reader, ')')) return values;
+  do values.add(readTerm(reader));
   while (consumeToken(reader, ','));
   if (!consumeToken(reader, ')')) throw new SelectorError("')' expected");
-  return found;
+  return values;
 }
 
 function readSelector(reader: Reader): Predicate {

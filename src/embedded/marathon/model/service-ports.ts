@@ -1,11 +1,10 @@
+/** Service ports. Source: core/group/impl/AssignDynamicServiceLogic.scala of Marathon. */
 import type { ModelConfig } from '../../../protocols/marathon/definition/config.ts';
 import { okResult, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
 import type { AppDefinition } from '../../../protocols/marathon/types.ts';
 import type { Interruptible } from '../../../support/async/time-slices.ts';
 import { type Group, getApp, replaceSpecs, specDifferences, transitiveApps } from './group.ts';
 import { isApp, type RunSpec } from './run-spec.ts';
-
-/** Service ports. Source: core/group/impl/AssignDynamicServiceLogic.scala of Marathon. */
 
 /** The app's service ports, in the order of the port mappings or, if there are none, of the port definitions. */
 export function servicePorts(app: AppDefinition): number[] {
@@ -41,20 +40,20 @@ function withServicePorts(app: AppDefinition, ports: readonly number[]): AppDefi
 export function* assignServicePorts(from: Group, to: Group, config: ModelConfig): Interruptible<Result<Group>> {
   // Apps that haven't changed have their ports.
   const changed = specDifferences(from, to).flatMap(({ after }) => (after && isApp(after) ? [after] : []));
-  const dynamic = changed.filter((app) => servicePorts(app).includes(0));
-  if (dynamic.length === 0) return okResult(to);
+  const appsNeedingPorts = changed.filter((app) => servicePorts(app).includes(0));
+  if (appsNeedingPorts.length === 0) return okResult(to);
   const { localPortMin, localPortMax } = config;
-  const used = new Set<number>();
-  for (const app of changed) for (const port of servicePorts(app)) used.add(port);
-  for (const app of transitiveApps(from)) for (const port of servicePorts(app)) used.add(port);
+  const usedPorts = new Set<number>();
+  for (const app of changed) for (const port of servicePorts(app)) usedPorts.add(port);
+  for (const app of transitiveApps(from)) for (const port of servicePorts(app)) usedPorts.add(port);
   let next = localPortMin;
   const lowestFree = (): number | undefined => {
-    while (next < localPortMax && used.has(next)) next++;
+    while (next < localPortMax && usedPorts.has(next)) next++;
     return next < localPortMax ? next++ : undefined;
   };
 
   const assigned = new Map<RunSpec, RunSpec>();
-  for (const app of dynamic) {
+  for (const app of appsNeedingPorts) {
     const requested = servicePorts(app);
     const before = getApp(from, app.id);
     const reusable = (before ? servicePorts(before) : []).filter(

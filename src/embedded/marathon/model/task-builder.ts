@@ -1,3 +1,7 @@
+/**
+ * Builds the task that launches an instance. Source: mesos/{TaskBuilder,PortDiscovery}.scala,
+ * api/serialization/ContainerSerializer.scala, core/health/HealthCheck.scala of Marathon.
+ */
 import { usesHostNetwork } from '../../../protocols/marathon/definition/normalize.ts';
 import { hostnameOf } from '../../../protocols/marathon/definition/path-id.ts';
 import type { MesosCommand } from '../../../protocols/marathon/pods.ts';
@@ -28,11 +32,6 @@ import type {
 import { quoteShellWord } from '../../../support/processes/shell-quoting.ts';
 import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import type { OfferMatch } from './offer-match.ts';
-
-/**
- * Builds the task that launches an instance. Source: mesos/{TaskBuilder,PortDiscovery}.scala,
- * api/serialization/ContainerSerializer.scala, core/health/HealthCheck.scala of Marathon.
- */
 
 export type { TaskContext } from '../../../protocols/marathon/task-environment.ts';
 
@@ -348,7 +347,9 @@ export function buildTask(app: AppDefinition, offer: Offer, match: OfferMatch, c
   const name = hostnameOf(app.id);
   const container = containerInfo(app, hostPorts, context);
   const command = commandInfo(app, offer.hostname, hostPorts, context);
-  const byMesos = app.healthChecks.find(({ protocol }) => protocol === 'COMMAND' || protocol.startsWith('MESOS_'));
+  const checkForMesos = app.healthChecks.find(
+    ({ protocol }) => protocol === 'COMMAND' || protocol.startsWith('MESOS_'),
+  );
   const grace = app.taskKillGracePeriodSeconds;
   return omitUndefined<TaskInfo>({
     name,
@@ -356,7 +357,7 @@ export function buildTask(app: AppDefinition, offer: Offer, match: OfferMatch, c
     agent_id: offer.agent_id,
     resources: [...match.resources],
     ...withExecutor(app, command, container, context),
-    health_check: byMesos && mesosHealthCheck(app, byMesos, hostPorts),
+    health_check: checkForMesos && mesosHealthCheck(app, checkForMesos, hostPorts),
     check: checkInfo(app, hostPorts),
     kill_policy: grace === undefined ? undefined : { grace_period: { nanoseconds: grace * 1e9 } },
     labels: labelsOf(app.labels),

@@ -1,3 +1,7 @@
+/**
+ * Reads the bodies of app requests. Source: api/v2/{AppsResource,AppHelpers}.scala and raml/AppConversion.scala of
+ * Marathon.
+ */
 import { completeApp, withAbsolutePaths } from '../../../protocols/marathon/definition/complete.ts';
 import type { ModelConfig } from '../../../protocols/marathon/definition/config.ts';
 import { modernizeUpdate } from '../../../protocols/marathon/definition/modernize.ts';
@@ -10,11 +14,6 @@ import { validateRoleChange, validateUpdate } from '../../../protocols/marathon/
 import type { AppDefinition, FieldErrors, PathId, Timestamp } from '../../../protocols/marathon/types.ts';
 import { type Group, getApp, getSpec, rolesFor } from './group.ts';
 import { hasPersistentVolumes, type RunSpec } from './run-spec.ts';
-
-/**
- * Reads the bodies of app requests. Source: api/v2/{AppsResource,AppHelpers}.scala and raml/AppConversion.scala of
- * Marathon.
- */
 
 /** The settings and the state that are needed to interpret a request body. */
 export interface ReadContext {
@@ -29,7 +28,7 @@ export interface ReadContext {
 const toRejection = (problem: Problem) => ({ ok: false, problem }) as const;
 const invalid = (errors: readonly FieldErrors[]) => toRejection(problems.notValid(errors));
 
-function complete(raw: RawApp, context: ReadContext): Result<AppDefinition> {
+function completeWithRoles(raw: RawApp, context: ReadContext): Result<AppDefinition> {
   const roles = rolesFor(context.root, toAbsoluteId(raw.id), context.config);
   return completeApp(raw, context.config, { base: rootPath, roles, now: context.now });
 }
@@ -37,7 +36,7 @@ function complete(raw: RawApp, context: ReadContext): Result<AppDefinition> {
 /** `POST /v2/apps`: a complete definition from a parsed body, type-checked, converted, validated. */
 export function readApp(json: unknown, context: ReadContext): Result<AppDefinition> {
   const raw = checkApp(json);
-  return raw.ok ? complete(raw.value, context) : raw;
+  return raw.ok ? completeWithRoles(raw.value, context) : raw;
 }
 
 function readUpdate(given: RawAppUpdate, config: ModelConfig): Result<RawAppUpdate> {
@@ -54,8 +53,8 @@ function readUpdate(given: RawAppUpdate, config: ModelConfig): Result<RawAppUpda
 export function readAppUpdate(json: unknown, id: PathId, context: ReadContext, partial = true): Result<RawAppUpdate> {
   const raw = checkAppUpdate(json);
   if (!raw.ok) return raw;
-  const { version: _, ...complete } = raw.value;
-  const update = readUpdate(partial ? raw.value : complete, context.config);
+  const { version: _, ...withoutVersion } = raw.value;
+  const update = readUpdate(partial ? raw.value : withoutVersion, context.config);
   return update.ok ? okResult({ ...update.value, id }) : update;
 }
 
@@ -69,8 +68,8 @@ export function readAppUpdates(
   if (!raw.ok) return raw;
   const updates: (RawAppUpdate & { readonly id: PathId })[] = [];
   for (const each of raw.value) {
-    const { version: _, ...complete } = each;
-    const update = readUpdate(partial ? each : complete, context.config);
+    const { version: _, ...withoutVersion } = each;
+    const update = readUpdate(partial ? each : withoutVersion, context.config);
     if (!update.ok) return update;
     updates.push({ ...update.value, id: toAbsoluteId(each.id) });
   }
@@ -127,7 +126,7 @@ export function updateApp(
   if (!existing) {
     if (!mode.create) return toRejection(problems.unknownApp(id));
     const { version: _, ...raw } = update;
-    return complete({ ...raw, id }, context);
+    return completeWithRoles({ ...raw, id }, context);
   }
   const restored = mode.partial ? versionToRestore(update) : undefined;
   if (restored !== undefined) {
@@ -135,7 +134,7 @@ export function updateApp(
     return app ? okResult(app) : toRejection(problems.unknownApp(id));
   }
   const { version: _, ...raw } = update;
-  const app = complete(mode.partial ? mergeUpdate(existing, raw) : { ...raw, id }, context);
+  const app = completeWithRoles(mode.partial ? mergeUpdate(existing, raw) : { ...raw, id }, context);
   if (!app.ok) return app;
   const errors = roleChangeErrors(context, id, app.value);
   if (errors.length > 0) return invalid(errors);

@@ -1,14 +1,13 @@
+/**
+ * Decides what counts as a change of an app or a pod. Source: state/AppDefinition.scala, core/pod/PodDefinition.scala
+ * and upgrade/GroupVersioningUtil.scala.
+ */
 import { type AppField, appFields } from '../../../protocols/marathon/app-fields.ts';
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import type { Timestamp } from '../../../protocols/marathon/types.ts';
 import { sameJson, sameUnordered } from '../../../support/values/same-json.ts';
 import { type Group, replaceSpecs, specDifferences } from './group.ts';
 import { isPod, type RunSpec } from './run-spec.ts';
-
-/**
- * Decides what counts as a change of an app or a pod. Source: state/AppDefinition.scala, core/pod/PodDefinition.scala
- * and upgrade/GroupVersioningUtil.scala.
- */
 
 const appRows = Object.entries(appFields) as [keyof typeof appFields, AppField][];
 const comparedInUpgrade = appRows.flatMap(([name, { keepsTasks }]) => (keepsTasks ? [] : name));

@@ -1,3 +1,7 @@
+/**
+ * Backs up and restores Marathon's whole state. A backup is a gzipped file with one JSON document a line. The format is
+ * devcluster's own, like the layout in ZooKeeper, so upstream Marathon's archives can't be read.
+ */
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
@@ -8,11 +12,6 @@ import { readRegularFile, writeFileAtomic } from '../../../support/files/file-io
 import type { Logger } from '../../../support/logging/logger.ts';
 import { type Build, thisBuild } from '../../../support/package/build-info.ts';
 import { type RuntimeConfiguration, stateFolders } from './state.ts';
-
-/**
- * Backs up and restores Marathon's whole state. A backup is a gzipped file with one JSON document a line. The format is
- * devcluster's own, like the layout in ZooKeeper, so upstream Marathon's archives can't be read.
- */
 
 interface StoredDocument {
   /** The build that wrote the backup. Only the first line has it, and backups of the first two releases lack it. */
@@ -50,6 +49,7 @@ async function writeBackup(reader: StateReader, uri: string): Promise<number> {
     const data = await reader.data(path);
     // Folders have no content.
     if (!data || data.length === 0) continue;
+    // These two bytes mark a gzipped document.
     const text = data[0] === 0x1f && data[1] === 0x8b ? await promisify(gunzip)(data) : data;
     // The build is added to the first document, because the first releases would reject a line of its own.
     const stamp = lines.length === 0 ? { writtenBy: thisBuild() } : {};
@@ -72,8 +72,8 @@ async function readBackup(uri: string): Promise<StoredDocument[]> {
       .map((line) => {
         const { path, document } = JSON.parse(line) as StoredDocument;
         const [folder] = String(path).split('/');
-        const known = path === 'framework' || stateFolders.some((name) => name === folder);
-        if (!known || document === undefined) throw new Error(`'${path}' is not a document of the state`);
+        const isStatePath = path === 'framework' || stateFolders.some((name) => name === folder);
+        if (!isStatePath || document === undefined) throw new Error(`'${path}' is not a document of the state`);
         return { path, document };
       });
   } catch (error) {

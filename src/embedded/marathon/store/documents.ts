@@ -1,9 +1,3 @@
-import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
-import type { AppDefinition, PathId, TaskFailure, Timestamp } from '../../../protocols/marathon/types.ts';
-import { isObject } from '../../../support/values/is-object.ts';
-import type { ContainerTask, Instance, InstanceTask } from '../model/instance.ts';
-import type { RunSpec } from '../model/run-spec.ts';
-
 /**
  * What Marathon keeps in ZooKeeper, below `<zk path>/state`. Documents are JSON, gzipped when they are large; `<b>` is
  * one hexadecimal digit drawn from the id, so that no folder gets too many children; versions are milliseconds since
@@ -21,11 +15,11 @@ import type { RunSpec } from '../model/run-spec.ts';
  *
  * Only `writer` names the build: in each document it would take more space than many of them.
  */
-
-/**
- * The guards below check documents from ZooKeeper before they are used. Any client can write there, and an invalid
- * document that crashed one leader would crash every later one too.
- */
+import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
+import type { AppDefinition, PathId, TaskFailure, Timestamp } from '../../../protocols/marathon/types.ts';
+import { isObject } from '../../../support/values/is-object.ts';
+import type { ContainerTask, Instance, InstanceTask } from '../model/instance.ts';
+import type { RunSpec } from '../model/run-spec.ts';
 
 /** A group as stored: its apps and pods only by version. */
 export interface StoredGroup {
@@ -49,6 +43,10 @@ export interface StoredDeployment {
   readonly sentenced: Readonly<Record<PathId, readonly string[]>>;
 }
 
+/**
+ * A guard checks a document from ZooKeeper before it is used. Any client can write there, and an invalid document that
+ * crashed one leader would crash every later one too.
+ */
 type Guard = (json: unknown) => boolean;
 
 const text: Guard = (json) => typeof json === 'string';

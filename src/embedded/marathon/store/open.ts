@@ -61,6 +61,7 @@ export async function openStore(input: OpenStoreOptions): Promise<OpenStore> {
       log,
       onLost: input.onLost,
     });
+    // `runtime` is the request for a backup or a restore.
     if (!loaded.runtime) {
       const store = createStateStore({ writer, reader, loaded, maxVersions: options.zkMaxVersions });
       return { store, loaded, activity: { stored, writer }, close: () => writer.close() };

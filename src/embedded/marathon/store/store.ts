@@ -68,12 +68,12 @@ interface Versions {
 }
 
 export function createStateStore({ writer, reader, loaded, maxVersions }: StateStoreOptions): StateStore {
-  const current = new Set(transitiveSpecs(loaded.root).map(({ id }) => id));
-  const gone = [...loaded.appVersions.keys()].filter((id) => !current.has(id));
+  const currentIds = new Set(transitiveSpecs(loaded.root).map(({ id }) => id));
+  const deletedIds = [...loaded.appVersions.keys()].filter((id) => !currentIds.has(id));
   const versions: Versions = {
     ofApps: loaded.appVersions,
     ofRoot: loaded.rootVersions,
-    deleted: new Map(gone.map((id) => [id, Date.parse(loaded.root.version)])),
+    deleted: new Map(deletedIds.map((id) => [id, Date.parse(loaded.root.version)])),
     maxVersions: maxVersions,
   };
   const tree = createTreeReader(reader);
@@ -196,11 +196,11 @@ function removeOldRoots(
 
 /** The versions of the root that contain a group. */
 async function findRootsWithGroup(reader: StateReader, id: PathId, versions: readonly number[]): Promise<number[]> {
-  const has = await Promise.all(
+  const containsGroup = await Promise.all(
     versions.map(async (version) => {
       const root = await readDocument(reader, `roots/${version}`, isStoredGroup);
       return root !== undefined && hasGroup(root, id);
     }),
   );
-  return versions.filter((_, i) => has[i]);
+  return versions.filter((_, i) => containsGroup[i]);
 }

@@ -13,18 +13,18 @@ export type TreeReader = ReturnType<typeof createTreeReader>;
 export function createTreeReader(reader: StateReader, onDamage?: (path: string, reason: string) => void) {
   const spec = (id: PathId, version: number) =>
     readDocument(reader, appPath(id, version), isSpecOf(id, version), onDamage);
-  const specs = async (stored: Readonly<Record<PathId, number>> = {}) => {
+  const readSpecs = async (stored: Readonly<Record<PathId, number>> = {}) => {
     const definitions = await Promise.all(Object.entries(stored).map(([id, version]) => spec(id, version)));
     return definitions.filter((one) => one !== undefined);
   };
   const byId = <T extends RunSpec>(list: readonly T[]) => Object.fromEntries(list.map((one) => [one.id, one]));
-  const group = async (id: PathId, stored: StoredGroup): Promise<Group> => {
+  const readGroup = async (id: PathId, stored: StoredGroup): Promise<Group> => {
     const [apps, pods, groups] = await Promise.all([
-      specs(stored.apps),
-      specs(stored.pods),
-      Promise.all(Object.entries(stored.groups ?? {}).map(([groupId, child]) => group(groupId, child))),
+      readSpecs(stored.apps),
+      readSpecs(stored.pods),
+      Promise.all(Object.entries(stored.groups ?? {}).map(([groupId, child]) => readGroup(groupId, child))),
     ]);
-    const read: Group = {
+    const groupWithoutPods: Group = {
       id,
       apps: byId(apps.filter(isApp)),
       groups: Object.fromEntries(groups.map((one) => [one.id, one])),
@@ -32,13 +32,13 @@ export function createTreeReader(reader: StateReader, onDamage?: (path: string, 
       version: stored.version,
       ...(stored.enforceRole === undefined ? {} : { enforceRole: stored.enforceRole }),
     };
-    return withPods(read, byId(pods.filter(isPod)));
+    return withPods(groupWithoutPods, byId(pods.filter(isPod)));
   };
   return {
     spec,
     async root(version: number): Promise<Group | undefined> {
       const stored = await readDocument(reader, `roots/${version}`, isStoredGroup, onDamage);
-      return stored && group('/', stored);
+      return stored && readGroup('/', stored);
     },
   };
 }

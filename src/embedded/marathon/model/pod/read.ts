@@ -1,3 +1,4 @@
+/** Reads the bodies of pod requests. */
 import { completePod } from '../../../../protocols/marathon/definition/complete.ts';
 import { toAbsoluteId } from '../../../../protocols/marathon/definition/path-id.ts';
 import { checkPod } from '../../../../protocols/marathon/definition/pod-schema.ts';
@@ -6,8 +7,6 @@ import type { PodDefinition } from '../../../../protocols/marathon/pods.ts';
 import type { PathId } from '../../../../protocols/marathon/types.ts';
 import { rolesFor } from '../group.ts';
 import { type ReadContext, roleChangeErrors } from '../update.ts';
-
-/** Reads the bodies of pod requests. */
 
 /** `POST /v2/pods` and `PUT /v2/pods/{id}`: a complete definition from a parsed body; its version is `now`. */
 export function readPod(json: unknown, context: ReadContext): Result<PodDefinition> {

@@ -1,3 +1,7 @@
+/**
+ * Pods and their instances as the API shows them. Source: raml/{PodStatusConversion,InstanceConversion}.scala and
+ * core/appinfo/impl/AppInfoBaseData.scala of Marathon.
+ */
 import { serializePod } from '../../../../protocols/marathon/definition/normalize-pod.ts';
 import type {
   InstanceJson,
@@ -16,11 +20,6 @@ import type { TaskFailure, Timestamp } from '../../../../protocols/marathon/type
 import { isTerminal, type TaskStatus } from '../../../../protocols/mesos/types.ts';
 import { omitUndefined } from '../../../../support/values/omit-undefined.ts';
 import { type ContainerTask, type Instance, isScheduledOrTerminal } from '../instance.ts';
-
-/**
- * Pods and their instances as the API shows them. Source: raml/{PodStatusConversion,InstanceConversion}.scala and
- * core/appinfo/impl/AppInfoBaseData.scala of Marathon.
- */
 
 /** What the API shows about a pod in addition to its definition. */
 export interface PodState {
@@ -58,10 +57,10 @@ function endpointsOf(container: PodContainer, task: ContainerTask): PodEndpointS
     ),
     ...endpoints.filter(({ hostPort }) => hostPort === undefined).map(({ name }) => ({ name })),
   ];
-  const checked = all.find(({ name }) => name === healthEndpoint(container));
+  const checkedEndpoint = all.find(({ name }) => name === healthEndpoint(container));
   const healthy = task.status?.healthy;
-  if (!checked || healthy === undefined) return all;
-  return [...all.filter((endpoint) => endpoint !== checked), { ...checked, healthy }];
+  if (!checkedEndpoint || healthy === undefined) return all;
+  return [...all.filter((endpoint) => endpoint !== checkedEndpoint), { ...checkedEndpoint, healthy }];
 }
 
 function healthCondition(
@@ -193,8 +192,8 @@ function terminations({ lastFailure, instances }: PodState): PodTermination[] {
   if (!lastFailure) return [];
   const { taskId, timestamp, message, state } = lastFailure;
   for (const instance of instances) {
-    const incarnation = /^(.*)\.\d+$/.exec(taskId)?.[1];
-    const task = instance.containers?.find(({ id }) => id.replace(/\.\d+$/, '') === incarnation);
+    const idWithoutIncarnation = /^(.*)\.\d+$/.exec(taskId)?.[1];
+    const task = instance.containers?.find(({ id }) => id.replace(/\.\d+$/, '') === idWithoutIncarnation);
     if (!task) continue;
     return [
       {
@@ -219,8 +218,8 @@ export function podStatus(pod: PodDefinition, state: PodState): PodStatus {
   // Instances that wait for their first launch are not shown.
   const listed = state.instances.filter(({ condition, placement }) => !(condition === 'Scheduled' && !placement));
   const instances = listed.map((instance) => podInstanceStatus(state.definitionOf(instance), instance));
-  const stable = instances.filter(({ status }) => status === 'STABLE').length;
-  const stability = stable >= pod.instances ? 'STABLE' : 'DEGRADED';
+  const stableCount = instances.filter(({ status }) => status === 'STABLE').length;
+  const stability = stableCount >= pod.instances ? 'STABLE' : 'DEGRADED';
   const statusSince = instances.reduce((latest, each) => (each.statusSince > latest ? each.statusSince : latest), '');
   return {
     id: pod.id,

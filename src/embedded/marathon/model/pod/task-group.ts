@@ -1,3 +1,4 @@
+/** The task group that launches an instance of a pod. Source: mesos/TaskGroupBuilder.scala of Marathon. */
 import { usesHostNetwork } from '../../../../protocols/marathon/definition/normalize.ts';
 import { hostnameOf } from '../../../../protocols/marathon/definition/path-id.ts';
 import {
@@ -26,8 +27,6 @@ import { executorIdOf } from '../ids.ts';
 import type { OfferMatch } from '../offer-match.ts';
 import { checkCommandOf, labelsOf, limitsOf, linuxInfoOf, timingOf, urisOf } from '../task-builder.ts';
 
-/** The task group that launches an instance of a pod. Source: mesos/TaskGroupBuilder.scala of Marathon. */
-
 export interface TaskGroupContext extends Omit<TaskContext, 'taskId' | 'random'> {
   readonly instanceId: string;
   /** Ids of the tasks, in the order of the pod's containers. */
@@ -38,11 +37,11 @@ function discoveryPorts(pod: PodDefinition, endpoints: readonly BoundEndpoint[])
   const onHost = usesHostNetwork(pod);
   const containerNetworks = pod.networks.filter(({ mode }) => mode === 'container').flatMap(({ name }) => name ?? []);
   return endpoints.flatMap((endpoint) => {
-    const { name, labels = {}, protocol = ['tcp'], networkNames = [], bound } = endpoint;
+    const { name, labels = {}, protocol = ['tcp'], networkNames = [], bound: boundHostPort } = endpoint;
     const port = (number: number, each: string, scope: Record<string, string>): DiscoveryPort =>
       omitUndefined<DiscoveryPort>({ number, name, protocol: each, labels: labelsOf({ ...labels, ...scope }) });
     return protocol.flatMap((each) => {
-      if (bound !== undefined) return [port(bound, each, onHost ? {} : { 'network-scope': 'host' })];
+      if (boundHostPort !== undefined) return [port(boundHostPort, each, onHost ? {} : { 'network-scope': 'host' })];
       return (networkNames.length > 0 ? networkNames : containerNetworks).map((network) =>
         port(endpoint.containerPort ?? 0, each, { 'network-scope': 'container', 'network-name': network }),
       );
@@ -55,9 +54,9 @@ function networkInfos(pod: PodDefinition, endpoints: readonly BoundEndpoint[], b
     .filter(({ mode }) => mode !== 'host')
     .map(({ mode, name: given = '', labels }) => {
       const name = mode === 'container/bridge' ? bridgeName : given;
-      const mappings = endpoints.flatMap(({ bound, containerPort = 0, protocol, networkNames = [] }) => {
-        if (bound === undefined || !networkNames.every((network) => network === name)) return [];
-        const ports = { host_port: bound, container_port: containerPort === 0 ? bound : containerPort };
+      const mappings = endpoints.flatMap(({ bound: boundHostPort, containerPort = 0, protocol, networkNames = [] }) => {
+        if (boundHostPort === undefined || !networkNames.every((network) => network === name)) return [];
+        const ports = { host_port: boundHostPort, container_port: containerPort === 0 ? boundHostPort : containerPort };
         return protocol ? protocol.map((each) => ({ ...ports, protocol: each })) : [ports];
       });
       return omitUndefined<NetworkInfo>({
@@ -75,8 +74,8 @@ function commandOf(container: PodContainer): Pick<CommandInfo, 'shell' | 'value'
   const { command } = exec;
   if ('shell' in command) return { shell: true, value: command.shell };
   const [program] = command.argv;
-  const named = (exec.overrideEntrypoint || !image) && program !== undefined;
-  return { shell: false, ...(named && { value: program }), arguments: [...command.argv] };
+  const namesProgram = (exec.overrideEntrypoint || !image) && program !== undefined;
+  return { shell: false, ...(namesProgram && { value: program }), arguments: [...command.argv] };
 }
 
 function volumesOf(pod: PodDefinition, container: PodContainer): Volume[] {
@@ -146,14 +145,14 @@ const rounded = (value: number) => Math.round(value * 1000) / 1000;
 
 /** Returns a function that takes the given amounts out of the matched scalars, for the executor or one container. */
 function createResourceSplitter(resources: readonly Resource[]) {
-  const left = resources
+  const remainders = resources
     .filter(({ scalar, disk }) => scalar && !disk?.persistence)
     .map((resource) => ({ resource, amount: resource.scalar?.value ?? 0 }));
   return (amounts: Readonly<Record<string, number>>): Resource[] => {
     const shares: Resource[] = [];
     for (const [name, amount] of Object.entries(amounts)) {
       let missing = amount;
-      for (const one of left) {
+      for (const one of remainders) {
         if (one.resource.name !== name || missing <= 0 || one.amount <= 0) continue;
         const value = Math.min(one.amount, missing);
         shares.push({ ...one.resource, scalar: { value: rounded(value) } });
@@ -191,7 +190,7 @@ export function buildTaskGroup(
   });
   const tasks = pod.containers.map((container, index): TaskInfo => {
     const taskId = context.taskIds[index] ?? '';
-    const own = endpoints.filter((endpoint) => endpoint.container === container.name);
+    const containerEndpoints = endpoints.filter((endpoint) => endpoint.container === container.name);
     const grace = container.lifecycle?.killGracePeriodSeconds;
     const { cpus, mem, disk, gpus } = container.resources;
     return omitUndefined<TaskInfo>({
@@ -218,7 +217,7 @@ export function buildTaskGroup(
       discovery: {
         visibility: 'FRAMEWORK',
         name: hostnameOf(pod.id),
-        ports: { ports: discoveryPorts(pod, own) },
+        ports: { ports: discoveryPorts(pod, containerEndpoints) },
       },
       limits: limitsOf(container.resourceLimits),
     } as { [K in keyof TaskInfo]: TaskInfo[K] | undefined });
