@@ -103,7 +103,10 @@ export function parseMasterFlags(argv: readonly string[], env: Readonly<Record<s
     workDir: inMemory ? undefined : workDir,
     /** The realms that need credentials. */
     guarded: new Set(guarded),
-    /** How long a new leader waits for the last leader's agents. */
+    /**
+     * How long a new leader waits for the previous leader's agents. `--agent_reregister_timeout` has precedence over
+     * devcluster's own setting, if the flag is given.
+     */
     agentReturnMs:
       (given.agent_reregister_timeout === undefined ? readServerSettings(env).agentReturnMs : undefined) ??
       settings.agentReregisterTimeoutMs,

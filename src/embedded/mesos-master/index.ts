@@ -1,3 +1,8 @@
+/**
+ * The entry point of the embedded Mesos master, which has the flags, ports, endpoints and election znodes of the
+ * upstream master. Every master of a cluster serves HTTP (`http/`) and joins an election in ZooKeeper. The elected one
+ * reads the registry of agents (`registry/`) and manages the cluster (leader.ts); the others redirect clients to it.
+ */
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { componentTable } from '../../protocols/components.ts';
@@ -26,12 +31,6 @@ import { openFileRegistry } from './registry/file.ts';
 import { legacyRegistryRoutes, readLegacyRegistry } from './registry/legacy.ts';
 import type { Registry } from './registry/records.ts';
 import { openSharedRegistry } from './registry/shared.ts';
-
-/**
- * The entry point of the embedded Mesos master, which has the flags, ports, endpoints and election znodes of the
- * upstream master. Every master of a cluster serves HTTP (`http/`) and joins an election in ZooKeeper. The elected one
- * reads the registry of agents (`registry/`) and manages the cluster (leader.ts); the others redirect clients to it.
- */
 
 /** The state of one master, whether it leads or not. */
 interface Master {
@@ -162,11 +161,11 @@ function runForLeader(master: Master): void {
       clock: context.clock,
       random: forkRandom(context.random),
       log: context.log,
-      onLeader(known) {
-        master.leaderInfo = known;
-        if (!known) return;
-        if (known.hostname) allowHost(master, known.hostname);
-        if (known.id !== info.id) lifecycle.markReady();
+      onLeader(leaderInfo) {
+        master.leaderInfo = leaderInfo;
+        if (!leaderInfo) return;
+        if (leaderInfo.hostname) allowHost(master, leaderInfo.hostname);
+        if (leaderInfo.id !== info.id) lifecycle.markReady();
       },
       onElected: () => void startLeading(master),
       onDeposed: lifecycle.fail,

@@ -1,3 +1,8 @@
+/**
+ * Connects the leading master's core to the outside world. The core (`core/`) is a set of synchronous functions that
+ * change one record of the cluster. This file feeds it with subscriptions, messages and timers, sends its events to
+ * frameworks, agents and operators, and saves changed agents in the registry.
+ */
 import type { ServerResponse } from 'node:http';
 import { type AgentMessage, agentStreamHeader } from '../../protocols/mesos/agent-link.ts';
 import { type Encoding, jsonEncoding } from '../../protocols/mesos/api-content.ts';
@@ -34,12 +39,6 @@ import {
   startHeartbeat,
 } from './subscribers.ts';
 import { getState, operatorEvent } from './views/v1.ts';
-
-/**
- * Connects the leading master's core to the outside world. The core (`core/`) is a set of synchronous functions that
- * change one record of the cluster. This file feeds it with subscriptions, messages and timers, sends its events to
- * frameworks, agents and operators, and saves changed agents in the registry.
- */
 
 export interface LeaderOptions {
   settings: MasterSettings;
@@ -245,9 +244,9 @@ export function subscribeFramework(leader: LeadingMaster, subscription: Framewor
 }
 
 /** Marks a framework as disconnected, unless a newer stream has replaced the closed one. */
-function handleFrameworkStreamClosed(leader: LeadingMaster, frameworkId: string, closed: Subscriber): void {
+function handleFrameworkStreamClosed(leader: LeadingMaster, frameworkId: string, closedSubscriber: Subscriber): void {
   const { cluster, subscribers } = leader;
-  if (leader.closed || subscribers.frameworks.get(frameworkId) !== closed) return;
+  if (leader.closed || subscribers.frameworks.get(frameworkId) !== closedSubscriber) return;
   subscribers.frameworks.delete(frameworkId);
   const framework = cluster.frameworks.get(frameworkId);
   if (framework) disconnectFramework(cluster, framework);
@@ -261,11 +260,11 @@ function handleFrameworkStreamClosed(leader: LeadingMaster, frameworkId: string,
 export function connectAgent(leader: LeadingMaster, subscription: AgentSubscription, response: ServerResponse): void {
   const { cluster, subscribers, options } = leader;
   let agentId: string | undefined;
-  const registered = withResolvers();
+  const registryWrite = withResolvers();
   const open: OpenStream = (id, onClose) =>
     delayStreamUntil(
       openRecordStream(response, jsonEncoding, { [agentStreamHeader]: id }, onClose),
-      registered.promise,
+      registryWrite.promise,
     );
   const subscriber = openSubscriber(open, () => {
     subscribers.agentsByStream.delete(subscriber.id);
@@ -278,7 +277,7 @@ export function connectAgent(leader: LeadingMaster, subscription: AgentSubscript
   };
   try {
     const result = applyInput(leader, () => subscribeAgent(cluster, subscription, attachStream));
-    options.registry.stored().then(registered.resolve, registered.resolve);
+    options.registry.stored().then(registryWrite.resolve, registryWrite.resolve);
     if ('shutdownReason' in result) {
       subscriber.stream.send({ type: 'SHUTDOWN', message: result.shutdownReason });
       subscriber.stream.end();
@@ -292,9 +291,9 @@ export function connectAgent(leader: LeadingMaster, subscription: AgentSubscript
 }
 
 /** Marks an agent as disconnected, unless a newer stream has replaced the closed one. */
-function handleAgentStreamClosed(leader: LeadingMaster, agentId: string, closed: Subscriber): void {
+function handleAgentStreamClosed(leader: LeadingMaster, agentId: string, closedSubscriber: Subscriber): void {
   const { cluster, subscribers } = leader;
-  if (leader.closed || subscribers.agents.get(agentId) !== closed) return;
+  if (leader.closed || subscribers.agents.get(agentId) !== closedSubscriber) return;
   subscribers.agents.delete(agentId);
   const agent = cluster.agents.get(agentId);
   if (agent) disconnectAgent(cluster, agent);

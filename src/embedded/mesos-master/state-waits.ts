@@ -24,35 +24,36 @@ export interface StateWaits {
 const isStarting = ({ state }: TaskStatus) => state === 'TASK_STARTING';
 
 export function createStateWaits(masterId: string, clock: Clock): StateWaits {
-  let changes = 0;
-  let announced = 0;
-  const waiting = new Set<() => void>();
-  const tag = () => `${masterId}.${changes}`;
+  let changeCount = 0;
+  let announcedCount = 0;
+  const waiters = new Set<() => void>();
+  const tag = () => `${masterId}.${changeCount}`;
   const releaseAll = () => {
-    for (const stopWaiting of [...waiting]) stopWaiting();
+    for (const stopWaiting of [...waiters]) stopWaiting();
   };
   return {
     recordEvent(event) {
       // A task gets no DNS record until it runs, so its first events don't count.
-      const isNew = event?.type === 'TASK_ADDED' || (event?.type === 'TASK_UPDATED' && isStarting(event.status));
-      if (!isNew) changes++;
+      const isBeforeRunning =
+        event?.type === 'TASK_ADDED' || (event?.type === 'TASK_UPDATED' && isStarting(event.status));
+      if (!isBeforeRunning) changeCount++;
     },
     notifyWaiters() {
-      if (announced === changes) return;
-      announced = changes;
+      if (announcedCount === changeCount) return;
+      announcedCount = changeCount;
       releaseAll();
     },
     tag,
-    waitForChange: (known) =>
+    waitForChange: (knownTag) =>
       new Promise((resolve) => {
-        if (known !== tag()) return resolve();
+        if (knownTag !== tag()) return resolve();
         const stopWaiting = () => {
           cancel();
-          waiting.delete(stopWaiting);
+          waiters.delete(stopWaiting);
           resolve();
         };
         const cancel = clock.after(longestWaitMs, stopWaiting);
-        waiting.add(stopWaiting);
+        waiters.add(stopWaiting);
       }),
     close: releaseAll,
   };

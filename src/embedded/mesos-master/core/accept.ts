@@ -57,20 +57,27 @@ export function acceptOffers(
   }
 
   const offers = offerIds.map((id) => cluster.offers.get(id)!);
-  const first = offers[0]!;
-  const agent = cluster.agents.get(first.agentId)!;
+  const firstOffer = offers[0]!;
+  const agent = cluster.agents.get(firstOffer.agentId)!;
   for (const offer of offers) removeOffer(cluster, offer);
   const offered = addResources(...offers.map((offer) => offer.resources));
-  const context: AcceptContext = { cluster, framework, agent, role: first.role, remaining: offered, launched: false };
+  const context: AcceptContext = {
+    cluster,
+    framework,
+    agent,
+    role: firstOffer.role,
+    remaining: offered,
+    launched: false,
+  };
   for (const operation of operations) applyOperation(context, operation);
 
   // Resources that an operation created (reservations, volumes) were never offered; only the untouched ones are
   // declined.
-  const converted = subtractResources(context.remaining, offered);
-  const untouched = subtractResources(context.remaining, converted);
+  const createdResources = subtractResources(context.remaining, offered);
+  const declinedResources = subtractResources(context.remaining, createdResources);
   recoverResources(agent, context.remaining);
-  addOfferFilter(cluster, framework, { ...first, resources: untouched }, filters);
-  requestAllocation(cluster, context.launched || converted.length > 0 ? 'now' : 'interval');
+  addOfferFilter(cluster, framework, { ...firstOffer, resources: declinedResources }, filters);
+  requestAllocation(cluster, context.launched || createdResources.length > 0 ? 'now' : 'interval');
 }
 
 interface AcceptContext {
@@ -80,6 +87,7 @@ interface AcceptContext {
   readonly role: string;
   /** What is left of the offers, allocated. */
   remaining: Resource[];
+  /** Whether an operation has launched a task. */
   launched: boolean;
 }
 
@@ -128,19 +136,19 @@ function rejectTasks(
 function applyOperation(context: AcceptContext, operation: OfferOperation): void {
   const { cluster, framework, agent } = context;
   const tasks = tasksOf(operation);
-  const launches = operation.type === 'LAUNCH' || operation.type === 'LAUNCH_GROUP';
-  const invalid = operation.type === 'LAUNCH_GROUP' ? 'REASON_TASK_GROUP_INVALID' : 'REASON_TASK_INVALID';
-  if (launches && !agent.connected) {
+  const isLaunch = operation.type === 'LAUNCH' || operation.type === 'LAUNCH_GROUP';
+  const invalidReason = operation.type === 'LAUNCH_GROUP' ? 'REASON_TASK_GROUP_INVALID' : 'REASON_TASK_INVALID';
+  if (isLaunch && !agent.connected) {
     rejectTasks(cluster, framework, tasks, {
       state: framework.capabilities.has('PARTITION_AWARE') ? 'TASK_DROPPED' : 'TASK_LOST',
       message: 'Agent disconnected',
       reason: 'REASON_AGENT_DISCONNECTED',
     });
-  } else if (launches && operation.id) {
+  } else if (isLaunch && operation.id) {
     rejectTasks(cluster, framework, tasks, {
       state: 'TASK_ERROR',
       message: `The \`id\` field cannot be set on ${operation.type} operations`,
-      reason: invalid,
+      reason: invalidReason,
     });
   } else if (operation.type === 'LAUNCH') {
     for (const task of tasks) launchTask(context, task);
@@ -156,23 +164,24 @@ function applyOperation(context: AcceptContext, operation: OfferOperation): void
 function launchTask(context: AcceptContext, given: TaskInfo): void {
   const { cluster, framework, agent, role } = context;
   const info = withFrameworkId(given, framework.id);
-  const checked = checkTask(info, { framework, agent, role, available: context.remaining });
-  if (checked.problem !== undefined) {
+  const validation = checkTask(info, { framework, agent, role, available: context.remaining });
+  if (validation.problem !== undefined) {
     rejectTasks(cluster, framework, [info], {
       state: 'TASK_ERROR',
-      message: checked.problem,
+      message: validation.problem,
       reason: 'REASON_TASK_INVALID',
     });
     return;
   }
-  const task: TaskInfo = { ...info, resources: checked.task };
-  if (info.executor && checked.executor) {
-    context.remaining = subtractResources(context.remaining, checked.executor);
-    addExecutor(agent, framework, info.executor, checked.executor);
+  const task: TaskInfo = { ...info, resources: validation.task };
+  // `validation.task` and `validation.executor` are resources. An executor only needs some if it doesn't run yet.
+  if (info.executor && validation.executor) {
+    context.remaining = subtractResources(context.remaining, validation.executor);
+    addExecutor(agent, framework, info.executor, validation.executor);
   }
-  context.remaining = subtractResources(context.remaining, checked.task);
+  context.remaining = subtractResources(context.remaining, validation.task);
   context.launched = true;
-  addTask(cluster, agent, framework, createTask(framework, task, checked.task, info.executor?.executor_id.value));
+  addTask(cluster, agent, framework, createTask(framework, task, validation.task, info.executor?.executor_id.value));
   cluster.effects.toAgent(agent.id, {
     type: 'LAUNCH',
     framework: framework.info,
@@ -186,27 +195,27 @@ function launchGroup(context: AcceptContext, operation: OfferOperation): void {
   const group = operation.launch_group;
   if (!group) return;
   const executor = { ...group.executor, framework_id: group.executor.framework_id ?? { value: framework.id } };
-  const checked = checkTaskGroup(group.task_group.tasks, executor, {
+  const validation = checkTaskGroup(group.task_group.tasks, executor, {
     framework,
     agent,
     role,
     available: context.remaining,
   });
-  if (checked.problem !== undefined) {
+  if (validation.problem !== undefined) {
     rejectTasks(cluster, framework, group.task_group.tasks, {
       state: 'TASK_ERROR',
-      message: checked.problem,
+      message: validation.problem,
       reason: 'REASON_TASK_GROUP_INVALID',
     });
     return;
   }
-  if (checked.executor) {
-    context.remaining = subtractResources(context.remaining, checked.executor);
-    addExecutor(agent, framework, executor, checked.executor);
+  if (validation.executor) {
+    context.remaining = subtractResources(context.remaining, validation.executor);
+    addExecutor(agent, framework, executor, validation.executor);
   }
   context.launched = true;
   const tasks = group.task_group.tasks.map((info, index) => {
-    const resources = checked.tasks[index]!;
+    const resources = validation.tasks[index]!;
     const task: TaskInfo = { ...info, executor, resources };
     context.remaining = subtractResources(context.remaining, resources);
     addTask(cluster, agent, framework, createTask(framework, task, resources, executor.executor_id.value));
@@ -239,7 +248,9 @@ function applyConversion(
   }
   const { cluster, agent } = context;
   context.remaining = addResources(subtractResources(context.remaining, conversion.consumed), conversion.made);
+  // The `…Total` lists are the same resources without their allocation to a role, as the agent's total has them.
   agent.total = addResources(subtractResources(agent.total, conversion.consumedTotal), conversion.madeTotal);
+  // This is Marathon's note about a removed app, which the agent keeps in its trash with the volume's data.
   const removal = operation.destroy?.devcluster_removal;
   cluster.effects.toAgent(agent.id, {
     type: 'CHECKPOINT_RESOURCES',

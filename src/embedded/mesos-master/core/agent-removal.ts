@@ -1,9 +1,8 @@
+/** The ways in which an agent leaves the cluster: it disconnects, becomes unreachable, is marked gone or unregisters. */
 import { isTerminal, type TaskStatus } from '../../../protocols/mesos/types.ts';
 import { type Agent, type Framework, incrementCounter, type MesosCluster, nowInSeconds, type Task } from './model.ts';
 import { requestAllocation, rescindOffer } from './offers.ts';
 import { createMasterStatus, removeExecutor, removeTask, sendUpdate, stateFor, updateTaskStatus } from './tasks.ts';
-
-/** The ways in which an agent leaves the cluster: it disconnects, becomes unreachable, is marked gone or unregisters. */
 
 /**
  * Handles a broken connection to an agent: its offers are rescinded, and frameworks that don't checkpoint lose their
@@ -77,7 +76,7 @@ type FinalStatusFields = Pick<TaskStatus, 'state' | 'message' | 'reason' | 'unre
 function removeAgentAndEndTasks(
   cluster: MesosCluster,
   agent: Agent,
-  ending: (framework: Framework) => FinalStatusFields,
+  buildFinalStatus: (framework: Framework) => FinalStatusFields,
 ): void {
   agent.active = false;
   for (const offer of [...agent.offers.values()]) rescindOffer(cluster, offer);
@@ -86,7 +85,7 @@ function removeAgentAndEndTasks(
   for (const task of [...agent.tasks.values()]) {
     const framework = cluster.frameworks.get(task.frameworkId);
     if (!framework) continue;
-    endTask(cluster, framework, task, ending(framework));
+    endTask(cluster, framework, task, buildFinalStatus(framework));
   }
   for (const executor of [...agent.executors.values()]) removeExecutor(cluster, agent, executor);
   for (const framework of cluster.frameworks.values()) {

@@ -39,10 +39,10 @@ export function subscribeAgent(
 ): Agent | { shutdownReason: string } {
   const id = subscription.agent.id?.value;
   if (id !== undefined && cluster.goneAgents.has(id)) return { shutdownReason: 'Agent has been marked gone' };
-  const known = id === undefined ? undefined : cluster.agents.get(id);
+  const registeredAgent = id === undefined ? undefined : cluster.agents.get(id);
   removeOtherAgentsAt(cluster, subscription.pid, id);
-  const agent = known ?? addAgent(cluster, subscription, id);
-  if (known?.connected) cluster.effects.closeAgent(known.id);
+  const agent = registeredAgent ?? addAgent(cluster, subscription, id);
+  if (registeredAgent?.connected) cluster.effects.closeAgent(registeredAgent.id);
   connect(agent.id);
   const { settings, effects } = cluster;
   effects.toAgent(agent.id, {
@@ -51,7 +51,7 @@ export function subscribeAgent(
     ping_timeout_ms: settings.agentPingTimeoutMs,
     max_missed_pings: settings.maxAgentPingTimeouts,
   });
-  if (known) reregisterAgent(cluster, known, subscription);
+  if (registeredAgent) reregisterAgent(cluster, registeredAgent, subscription);
   resumeKills(cluster, agent);
   agent.connected = true;
   agent.active = !agent.deactivated;
@@ -79,12 +79,12 @@ function removeOtherAgentsAt(cluster: MesosCluster, pid: string, id: string | un
 }
 
 /** Tells an agent which of the frameworks in its report were removed, and the current info of the connected ones. */
-function sendFrameworkUpdates(cluster: MesosCluster, agent: Agent, reported: readonly FrameworkInfo[]): void {
-  for (const info of reported)
+function sendFrameworkUpdates(cluster: MesosCluster, agent: Agent, reportedFrameworks: readonly FrameworkInfo[]): void {
+  for (const info of reportedFrameworks)
     if (info.id && cluster.completedFrameworks.has(info.id.value))
       cluster.effects.toAgent(agent.id, { type: 'SHUTDOWN_FRAMEWORK', framework_id: info.id });
   for (const framework of cluster.frameworks.values())
-    if (framework.connected && reported.some((info) => info.id?.value === framework.id))
+    if (framework.connected && reportedFrameworks.some((info) => info.id?.value === framework.id))
       cluster.effects.toAgent(agent.id, { type: 'UPDATE_FRAMEWORK', framework: framework.info });
 }
 
@@ -95,7 +95,7 @@ function addAgent(cluster: MesosCluster, subscription: AgentSubscription, givenI
   const now = nowInSeconds(cluster);
   const id = givenId ?? `${cluster.master.id}-S${cluster.next.agent++}`;
   const total = unallocate(refineResources(subscription.resources));
-  const recovered = cluster.recoveredAgents.get(id);
+  const registryRecord = cluster.recoveredAgents.get(id);
   const wasUnreachable = cluster.unreachableAgents.has(id);
   const agent: Agent = {
     id,
@@ -106,7 +106,7 @@ function addAgent(cluster: MesosCluster, subscription: AgentSubscription, givenI
     connected: true,
     active: !cluster.deactivatedAgents.has(id),
     deactivated: cluster.deactivatedAgents.has(id),
-    registeredTime: recovered?.registeredTime ?? now,
+    registeredTime: registryRecord?.registeredTime ?? now,
     reregisteredTime: givenId === undefined ? undefined : now,
     total,
     available: total,
@@ -127,7 +127,8 @@ function addAgent(cluster: MesosCluster, subscription: AgentSubscription, givenI
   for (const report of subscription.executors) restoreExecutor(cluster, agent, report, subscription.frameworks);
   for (const report of subscription.tasks) {
     const task = restoreTask(cluster, agent, report, subscription.frameworks);
-    if (!task || recovered) continue;
+    // An agent from the previous leader's registry was never reported as lost, so its tasks need no status.
+    if (!task || registryRecord) continue;
     const message = wasUnreachable ? 'Unreachable agent re-reregistered' : 'Unknown agent reregistered';
     reportTaskReturned(cluster, agent, task, message);
   }
@@ -173,10 +174,11 @@ function reregisterAgent(cluster: MesosCluster, agent: Agent, subscription: Agen
   for (const report of subscription.executors) restoreExecutor(cluster, agent, report, subscription.frameworks);
   for (const report of subscription.tasks)
     if (!killIfReportedLost(cluster, agent, report)) restoreTask(cluster, agent, report, subscription.frameworks);
-  const running = new Set(
+  const reportedExecutorKeys = new Set(
     subscription.executors.map(({ framework_id, info }) => taskKey(framework_id.value, info.executor_id.value)),
   );
-  for (const [key, executor] of [...agent.executors]) if (!running.has(key)) removeExecutor(cluster, agent, executor);
+  for (const [key, executor] of [...agent.executors])
+    if (!reportedExecutorKeys.has(key)) removeExecutor(cluster, agent, executor);
   agent.total = unallocate(refineResources(subscription.resources));
   agent.available = subtractResources(agent.total, unallocate(agent.used));
   reconcileMissingTasks(
@@ -199,15 +201,15 @@ function killIfReportedLost(cluster: MesosCluster, agent: Agent, { framework_id,
 }
 
 /** Queries the agent for each task that its report lacks, because the launch may have arrived after the report. */
-function reconcileMissingTasks(cluster: MesosCluster, agent: Agent, reported: ReadonlySet<string>): void {
-  const missing = new Map<string, { value: string }[]>();
+function reconcileMissingTasks(cluster: MesosCluster, agent: Agent, reportedTaskKeys: ReadonlySet<string>): void {
+  const missingByFramework = new Map<string, { value: string }[]>();
   for (const [key, task] of agent.tasks) {
-    if (reported.has(key)) continue;
-    const list = missing.get(task.frameworkId);
+    if (reportedTaskKeys.has(key)) continue;
+    const list = missingByFramework.get(task.frameworkId);
     if (list) list.push({ value: task.id });
-    else missing.set(task.frameworkId, [{ value: task.id }]);
+    else missingByFramework.set(task.frameworkId, [{ value: task.id }]);
   }
-  for (const [frameworkId, task_ids] of missing)
+  for (const [frameworkId, task_ids] of missingByFramework)
     cluster.effects.toAgent(agent.id, { type: 'RECONCILE_TASKS', framework_id: { value: frameworkId }, task_ids });
 }
 
@@ -228,11 +230,11 @@ function resumeKills(cluster: MesosCluster, agent: Agent): void {
 function findOrRecoverFramework(
   cluster: MesosCluster,
   id: string,
-  reported: readonly FrameworkInfo[],
+  reportedFrameworks: readonly FrameworkInfo[],
 ): Framework | undefined {
-  const known = cluster.frameworks.get(id);
-  if (known || cluster.completedFrameworks.has(id)) return known;
-  const info = reported.find((candidate) => candidate.id?.value === id);
+  const framework = cluster.frameworks.get(id);
+  if (framework || cluster.completedFrameworks.has(id)) return framework;
+  const info = reportedFrameworks.find((candidate) => candidate.id?.value === id);
   return info && recoverFramework(cluster, info);
 }
 
@@ -240,10 +242,10 @@ function restoreExecutor(
   cluster: MesosCluster,
   agent: Agent,
   { framework_id, info }: ExecutorReport,
-  reported: readonly FrameworkInfo[],
+  reportedFrameworks: readonly FrameworkInfo[],
 ): void {
   if (agent.executors.has(taskKey(framework_id.value, info.executor_id.value))) return;
-  const framework = findOrRecoverFramework(cluster, framework_id.value, reported);
+  const framework = findOrRecoverFramework(cluster, framework_id.value, reportedFrameworks);
   if (!framework) return;
   const resources = usedResources(info.resources, framework);
   subtractFromAvailable(agent, resources);
@@ -254,28 +256,28 @@ function restoreTask(
   cluster: MesosCluster,
   agent: Agent,
   report: TaskReport,
-  reported: readonly FrameworkInfo[],
+  reportedFrameworks: readonly FrameworkInfo[],
 ): Task | undefined {
   const taskId = report.info.task_id.value;
-  const known = agent.tasks.get(taskKey(report.framework_id.value, taskId));
-  const last = report.statuses.at(-1);
-  if (known) {
+  const existingTask = agent.tasks.get(taskKey(report.framework_id.value, taskId));
+  const lastStatus = report.statuses.at(-1);
+  if (existingTask) {
     // The agent repeats unacknowledged updates, so later states will follow.
-    return known;
+    return existingTask;
   }
-  const framework = findOrRecoverFramework(cluster, report.framework_id.value, reported);
+  const framework = findOrRecoverFramework(cluster, report.framework_id.value, reportedFrameworks);
   if (!framework) return undefined;
   const executorId = report.info.executor ? report.executor_id.value : undefined;
   const resources = usedResources(report.info.resources, framework);
   const task = createTask(framework, report.info, resources, executorId);
-  task.state = last?.state ?? 'TASK_STAGING';
+  task.state = lastStatus?.state ?? 'TASK_STAGING';
   for (const { data: _, ...status } of report.statuses) {
     if (task.statuses.at(-1)?.state === status.state) task.statuses.pop();
     task.statuses.push(status);
   }
   framework.unreachableTasks.delete(taskId);
-  const completed = framework.completedTasks.findIndex((other) => other.id === taskId);
-  if (completed >= 0) framework.completedTasks.splice(completed, 1);
+  const completedIndex = framework.completedTasks.findIndex((other) => other.id === taskId);
+  if (completedIndex >= 0) framework.completedTasks.splice(completedIndex, 1);
   if (!isTerminal(task.state)) subtractFromAvailable(agent, resources);
   addTask(cluster, agent, framework, task);
   return task;

@@ -25,14 +25,14 @@ export function allocateOffers(cluster: MesosCluster): Offer[] {
   expireFilters(cluster);
   const candidates = candidatesByRole(cluster);
   if (candidates.size === 0) return [];
-  const free = shuffled(
+  const agentsWithFreeResources = shuffled(
     [...cluster.agents.values()].filter((agent) => agent.active && isAllocatable(cluster, agent.available)),
     cluster.sources.random,
   );
-  if (free.length === 0) return [];
+  if (agentsWithFreeResources.length === 0) return [];
   const shares = createShares(cluster);
   const offers: Offer[] = [];
-  for (const agent of free) {
+  for (const agent of agentsWithFreeResources) {
     for (const role of shares.sortRoles([...candidates.keys()])) {
       for (const framework of shares.sortFrameworks(role, candidates.get(role)!)) {
         const resources = findOfferableResources(cluster, agent, framework, role);
@@ -101,12 +101,14 @@ function inOfferOrder(resources: readonly Resource[]): Resource[] {
   return [...resources].sort((a, b) => rank(a) - rank(b));
 }
 
+/** Whether the agent is in another region than the master. */
 function isRemote(cluster: MesosCluster, agent: Agent): boolean {
   const home = cluster.master.domain?.fault_domain?.region.name;
   const region = agent.info.domain?.fault_domain?.region.name;
   return region !== undefined && region !== home;
 }
 
+/** Whether the resources are enough for an offer, by the flag `min_allocatable_resources`. */
 function isAllocatable(cluster: MesosCluster, resources: readonly Resource[]): boolean {
   return cluster.settings.minAllocatable.some((amounts) => {
     for (const [name, amount] of amounts) if (scalarOf(resources, name) < amount) return false;
@@ -183,7 +185,7 @@ function createShares(cluster: MesosCluster) {
       roleAllocations.set(role, (roleAllocations.get(role) ?? 0) + framework.allocations);
   }
 
-  const dominant = (amounts: ReadonlyMap<string, number> | undefined) => {
+  const computeDominantShare = (amounts: ReadonlyMap<string, number> | undefined) => {
     let share = 0;
     for (const [name, amount] of amounts ?? []) {
       const total = totals.get(name) ?? 0;
@@ -191,8 +193,9 @@ function createShares(cluster: MesosCluster) {
     }
     return share;
   };
-  const roleShare = (role: string) => dominant(byRole.get(role)) / (cluster.settings.weights.get(role) ?? 1);
-  const frameworkShare = (role: string, id: string) => dominant(byFramework.get(`${role}\n${id}`));
+  const roleShare = (role: string) =>
+    computeDominantShare(byRole.get(role)) / (cluster.settings.weights.get(role) ?? 1);
+  const frameworkShare = (role: string, id: string) => computeDominantShare(byFramework.get(`${role}\n${id}`));
   return {
     add,
     sortRoles: (roles: string[]) =>

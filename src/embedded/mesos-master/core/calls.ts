@@ -132,6 +132,7 @@ function forwardAcknowledgement(
     incrementCounter(cluster, 'master/invalid_status_update_acknowledgements');
     return;
   }
+  // `forwarded` is the last status that the framework was sent. A task is only removed once its end is acknowledged.
   if (task?.forwarded && isTerminal(task.forwarded.state) && task.forwarded.uuid === uuid) removeTask(cluster, task);
   cluster.effects.toAgent(agent.id, { type: 'ACKNOWLEDGE', framework_id: { value: framework.id }, task_id, uuid });
   incrementCounter(cluster, 'master/valid_status_update_acknowledgements');

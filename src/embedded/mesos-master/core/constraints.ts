@@ -29,14 +29,15 @@ export function meetsOfferConstraints(constraints: unknown, role: string, agent:
 }
 
 function holds({ selector, predicate }: Constraint, agent: AgentInfo): boolean {
-  const found = selectAttribute(selector, agent);
-  if (predicate.exists) return found !== undefined;
-  if (predicate.not_exists) return found === undefined;
-  const text = found?.text;
-  if (predicate.text_equals) return found !== undefined && (text === undefined || text === predicate.text_equals.value);
+  const attribute = selectAttribute(selector, agent);
+  if (predicate.exists) return attribute !== undefined;
+  if (predicate.not_exists) return attribute === undefined;
+  const text = attribute?.text;
+  if (predicate.text_equals)
+    return attribute !== undefined && (text === undefined || text === predicate.text_equals.value);
   if (predicate.text_not_equals) return text === undefined || text !== predicate.text_not_equals.value;
   if (predicate.text_matches)
-    return found !== undefined && (text === undefined || matches(predicate.text_matches, text));
+    return attribute !== undefined && (text === undefined || matches(predicate.text_matches, text));
   if (predicate.text_not_matches) return text === undefined || !matches(predicate.text_not_matches, text);
   return true;
 }

@@ -1,9 +1,8 @@
+/** The master's timeouts. The core only records deadlines; leader.ts sets a timer for the earliest on each clock. */
 import { markUnreachable } from './agent-removal.ts';
 import { removeFramework } from './frameworks.ts';
 import type { Agent, MesosCluster, NextDeadlines } from './model.ts';
 import { requestAllocation, rescindOffer } from './offers.ts';
-
-/** The master's timeouts. The core only records deadlines; leader.ts sets a timer for the earliest on each clock. */
 
 /** If a timer fires later than this, the process must have been suspended or blocked. */
 const maxTimerDelayMs = 500;
@@ -41,6 +40,7 @@ export function findNextDeadlines(cluster: MesosCluster): NextDeadlines {
 export function handleDueDeadlines(cluster: MesosCluster, isConnected = true): void {
   const now = cluster.sources.monotonic();
   const appNow = cluster.sources.appMonotonic();
+  // `expected` has the times that the timers were set for: `at` on the real clock, and `appAt` on the apps' clock.
   const { at = now, appAt = appNow } = cluster.expected;
   const delayMs = Math.max(now - at, appNow - appAt);
   if (delayMs > maxTimerDelayMs || !isConnected) extendDeadlines(cluster, delayMs);

@@ -1,3 +1,7 @@
+/**
+ * The lifecycle of frameworks: subscribing, failing over, updating, disconnecting and removal. Each `validate…` function
+ * returns an error message, or undefined for valid input.
+ */
 import { type FrameworkInfo, isTerminal } from '../../../protocols/mesos/types.ts';
 import { type Framework, incrementCounter, type MesosCluster, nowInSeconds } from './model.ts';
 import { discardOffer, requestAllocation, rescindOffer } from './offers.ts';
@@ -11,11 +15,6 @@ import {
   updateTaskStatus,
 } from './tasks.ts';
 import { validateId, validateRoleName } from './validation.ts';
-
-/**
- * The lifecycle of frameworks: subscribing, failing over, updating, disconnecting and removal. Each `validate…` function
- * returns an error message, or undefined for valid input.
- */
 
 export interface FrameworkSubscription {
   info: FrameworkInfo;
@@ -43,15 +42,16 @@ function validateFrameworkInfo(cluster: MesosCluster, info: FrameworkInfo): stri
   const problem = validateRoleFields(info);
   if (problem !== undefined) return problem;
   const id = info.id?.value;
-  const badId = id ? validateId(id) : undefined;
-  if (badId !== undefined) return badId;
+  const idError = id ? validateId(id) : undefined;
+  if (idError !== undefined) return idError;
   const timeout = info.failover_timeout ?? 0;
   // Mesos stores durations as a signed 64-bit number of nanoseconds.
   if (!Number.isFinite(timeout) || Math.abs(timeout) * 1e9 > 2 ** 63)
     return `The framework failover_timeout (${timeout}) is invalid`;
   const { roles, rootSubmissions } = cluster.settings;
-  const foreign = roles ? rolesOf(info).filter((role) => !roles.has(role)) : [];
-  if (foreign.length > 0) return `Roles { ${foreign.join(', ')} } are not present in the master's --roles`;
+  const forbiddenRoles = roles ? rolesOf(info).filter((role) => !roles.has(role)) : [];
+  if (forbiddenRoles.length > 0)
+    return `Roles { ${forbiddenRoles.join(', ')} } are not present in the master's --roles`;
   if (info.user === 'root' && !rootSubmissions)
     return "User 'root' is not allowed to run frameworks without --root_submissions set";
   if (id !== undefined && cluster.completedFrameworks.has(id)) return 'Framework has been removed';
@@ -79,9 +79,9 @@ function validateRoleFields(info: FrameworkInfo): string | undefined {
 
 function validateSuppressedRoles(info: FrameworkInfo, suppressed: readonly string[]): string | undefined {
   const roles = new Set(rolesOf(info));
-  const foreign = suppressed.filter((role) => !roles.has(role));
-  if (foreign.length === 0) return undefined;
-  return `Suppressed roles { ${foreign.join(', ')} } are not contained in the set of roles`;
+  const unknownRoles = suppressed.filter((role) => !roles.has(role));
+  if (unknownRoles.length === 0) return undefined;
+  return `Suppressed roles { ${unknownRoles.join(', ')} } are not contained in the set of roles`;
 }
 
 function validateFrameworkUpdate(old: FrameworkInfo, info: FrameworkInfo): string | undefined {
@@ -109,36 +109,38 @@ export function registerFramework(
   incrementCounter(cluster, id ? 'master/messages_reregister_framework' : 'master/messages_register_framework');
   const problem = validateFrameworkInfo(cluster, info) ?? validateSuppressedRoles(info, subscription.suppressedRoles);
   if (problem !== undefined) return { error: problem };
-  const known = id ? cluster.frameworks.get(id) : undefined;
-  if (!known) return registerNewFramework(cluster, subscription, id || nextFrameworkId(cluster), connect);
+  const framework = id ? cluster.frameworks.get(id) : undefined;
+  if (!framework) return registerNewFramework(cluster, subscription, id || nextFrameworkId(cluster), connect);
 
   // `user` and `checkpoint` can't change. A subscription's new values are ignored, whereas UPDATE_FRAMEWORK fails.
-  const kept = { ...info, user: known.info.user, checkpoint: known.info.checkpoint ?? false };
-  const updateError = validateFrameworkUpdate(known.info, kept);
+  const effectiveInfo = { ...info, user: framework.info.user, checkpoint: framework.info.checkpoint ?? false };
+  const updateError = validateFrameworkUpdate(framework.info, effectiveInfo);
   if (updateError !== undefined) return { error: updateError };
   const { driver } = subscription;
-  if (driver && !driver.force && !known.recovered && known.pid !== driver.pid)
-    return { error: 'Framework failed over' };
-  known.pid = driver?.pid;
-  known.failoverAt = undefined;
-  known.filters = [];
-  if (known.connected) {
-    cluster.effects.toFramework(known.id, { type: 'ERROR', error: { message: 'Framework failed over' } });
-    cluster.effects.closeFramework(known.id);
+  // A driver at another address may only take the framework over with `force`. For a framework that is only known from
+  // its agents' reports (`recovered`), this master has no address to compare with.
+  const isSupersededDriver = driver && !driver.force && !framework.recovered && framework.pid !== driver.pid;
+  if (isSupersededDriver) return { error: 'Framework failed over' };
+  framework.pid = driver?.pid;
+  framework.failoverAt = undefined;
+  framework.filters = [];
+  if (framework.connected) {
+    cluster.effects.toFramework(framework.id, { type: 'ERROR', error: { message: 'Framework failed over' } });
+    cluster.effects.closeFramework(framework.id);
   }
-  if (known.recovered) known.registeredTime = nowInSeconds(cluster);
-  known.reregisteredTime = nowInSeconds(cluster);
-  known.recovered = false;
-  connect(known.id);
-  known.connected = true;
-  known.active = true;
-  applyInfo(cluster, known, { ...subscription, info: kept });
-  sendSubscribed(cluster, known);
-  for (const offer of [...known.offers.values()]) discardOffer(cluster, offer);
-  cluster.effects.toOperators({ type: 'FRAMEWORK_UPDATED', framework: known });
-  notifyAgents(cluster, known);
+  if (framework.recovered) framework.registeredTime = nowInSeconds(cluster);
+  framework.reregisteredTime = nowInSeconds(cluster);
+  framework.recovered = false;
+  connect(framework.id);
+  framework.connected = true;
+  framework.active = true;
+  applyInfo(cluster, framework, { ...subscription, info: effectiveInfo });
+  sendSubscribed(cluster, framework);
+  for (const offer of [...framework.offers.values()]) discardOffer(cluster, offer);
+  cluster.effects.toOperators({ type: 'FRAMEWORK_UPDATED', framework });
+  notifyAgents(cluster, framework);
   requestAllocation(cluster, 'now');
-  return known;
+  return framework;
 }
 
 function registerNewFramework(
@@ -224,6 +226,7 @@ function applyInfo(
   framework.capabilities = capabilitiesOf(info);
   framework.offerConstraints = offerConstraints;
   const suppressed = suppressedSet(framework.roles, suppressedRoles);
+  // Offer filters are dropped for the roles that the framework has left, or no longer suppresses.
   framework.filters = framework.filters.filter(
     ({ role }) => framework.roles.includes(role) && !(framework.suppressed.has(role) && !suppressed.has(role)),
   );
@@ -241,12 +244,12 @@ export function updateFramework(
   framework: Framework,
   subscription: FrameworkSubscription,
 ): string | undefined {
-  const invalid = validateFrameworkInfo(cluster, subscription.info);
-  if (invalid !== undefined) return `Supplied FrameworkInfo is not valid: ${invalid}`;
+  const infoError = validateFrameworkInfo(cluster, subscription.info);
+  if (infoError !== undefined) return `Supplied FrameworkInfo is not valid: ${infoError}`;
   const updateError = validateFrameworkUpdate(framework.info, subscription.info);
   if (updateError !== undefined) return `FrameworkInfo update is not valid: ${updateError}`;
-  const suppressed = validateSuppressedRoles(subscription.info, subscription.suppressedRoles);
-  if (suppressed !== undefined) return `'UpdateFramework' call is not valid: ${suppressed}`;
+  const rolesError = validateSuppressedRoles(subscription.info, subscription.suppressedRoles);
+  if (rolesError !== undefined) return `'UpdateFramework' call is not valid: ${rolesError}`;
   applyInfo(cluster, framework, subscription);
   cluster.effects.toOperators({ type: 'FRAMEWORK_UPDATED', framework });
   notifyAgents(cluster, framework);
@@ -283,7 +286,7 @@ export function deactivateFramework(cluster: MesosCluster, framework: Framework)
 export function removeFramework(cluster: MesosCluster, framework: Framework): void {
   cluster.effects.log(`Removing framework ${framework.id} (${framework.info.name})`);
   deactivateFramework(cluster, framework);
-  const killed = (taskId: string, agentId: string, executorId: string | undefined) =>
+  const createKilledStatus = (taskId: string, agentId: string, executorId: string | undefined) =>
     createMasterStatus(cluster, {
       taskId,
       agentId,
@@ -296,11 +299,12 @@ export function removeFramework(cluster: MesosCluster, framework: Framework): vo
     if (agent.connected)
       cluster.effects.toAgent(agent.id, { type: 'SHUTDOWN_FRAMEWORK', framework_id: { value: framework.id } });
   for (const task of [...framework.tasks.values()]) {
-    if (!isTerminal(task.state)) updateTaskStatus(cluster, task, killed(task.id, task.agentId, task.executorId));
+    if (!isTerminal(task.state))
+      updateTaskStatus(cluster, task, createKilledStatus(task.id, task.agentId, task.executorId));
     removeTask(cluster, task);
   }
   for (const task of framework.unreachableTasks.values()) {
-    const status = killed(task.id, task.agentId, task.executorId);
+    const status = createKilledStatus(task.id, task.agentId, task.executorId);
     updateTaskStatus(cluster, task, status);
     countTaskEnd(cluster, status);
     addCompletedTask(cluster, framework, task);

@@ -1,3 +1,9 @@
+/**
+ * The leading master's state: agents, frameworks, tasks and offers. The other files of this folder change it.
+ *
+ * Mesos' terms describe the form of resources. They are "refined" if their reservations are in the `reservations`
+ * list and not in the older `role` field, and "allocated" if `allocation_info` names the role that they were offered to.
+ */
 import type { MasterMessage } from '../../../protocols/mesos/agent-link.ts';
 import type {
   AgentInfo,
@@ -10,13 +16,6 @@ import type {
   TaskState,
   TaskStatus,
 } from '../../../protocols/mesos/types.ts';
-
-/**
- * The leading master's state: agents, frameworks, tasks and offers. The other files of this folder change it.
- *
- * Mesos' terms describe the form of resources. They are "refined" if their reservations are in the `reservations`
- * list and not in the older `role` field, and "allocated" if `allocation_info` names the role that they were offered to.
- */
 
 /** The flags that determine the cluster's behaviour. Times are in milliseconds. */
 export interface MasterSettings {
@@ -215,6 +214,7 @@ export interface MesosCluster {
   readonly completedFrameworks: Map<string, Framework>;
   readonly offers: Map<string, Offer>;
   readonly counters: Map<string, number>;
+  /** The numbers for the next ids that this master assigns. */
   readonly next: { framework: number; agent: number; offer: number };
   /** When the next allocation is due: `now`, at a time in monotonic milliseconds, or not at all. */
   allocation: 'now' | number | undefined;

@@ -95,11 +95,11 @@ export function toOfferMessage(cluster: MesosCluster, framework: Framework, offe
 }
 
 function resourceFor(framework: Framework, resource: Resource): Resource {
-  const formed = framework.capabilities.has('RESERVATION_REFINEMENT')
+  const converted = framework.capabilities.has('RESERVATION_REFINEMENT')
     ? resource
     : (toPreRefinementForm(resource) ?? resource);
-  if (framework.capabilities.has('MULTI_ROLE')) return formed;
-  const { allocation_info: _, ...stripped } = formed;
+  if (framework.capabilities.has('MULTI_ROLE')) return converted;
+  const { allocation_info: _, ...stripped } = converted;
   return stripped;
 }
 

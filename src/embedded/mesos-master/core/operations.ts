@@ -81,11 +81,11 @@ function createVolumes(volumes: readonly Resource[]): Conversion | { problem: st
       return { problem: "A volume must be a 'disk' resource with 'persistence' and 'volume'" };
     if (!isReserved(volume)) return { problem: 'A persistent volume cannot be created from unreserved resources' };
   }
-  const raw = volumes.map((volume) => {
+  const plainDisks = volumes.map((volume) => {
     const { disk, shared: _, ...rest } = volume;
     return disk?.source ? { ...rest, disk: { source: disk.source } } : rest;
   });
-  return buildConversion(raw, volumes);
+  return buildConversion(plainDisks, volumes);
 }
 
 function invertConversion(conversion: Conversion | { problem: string }): Conversion | { problem: string } {
@@ -100,8 +100,8 @@ function invertConversion(conversion: Conversion | { problem: string }): Convers
 
 function popReservation(resource: Resource): Resource {
   const { reservations, ...rest } = resource;
-  const left = (reservations ?? []).slice(0, -1);
-  return left.length > 0 ? { ...rest, reservations: left } : rest;
+  const remainingReservations = (reservations ?? []).slice(0, -1);
+  return remainingReservations.length > 0 ? { ...rest, reservations: remainingReservations } : rest;
 }
 
 function buildConversion(consumed: readonly Resource[], made: readonly Resource[]): Conversion {

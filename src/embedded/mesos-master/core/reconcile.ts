@@ -37,7 +37,9 @@ function reconcileTask(cluster: MesosCluster, framework: Framework, requested: T
   const task = framework.tasks.get(requested.task_id.value);
   if (task) return buildLatestStatus(cluster, framework, task);
   const agentId = requested.agent_id?.value;
-  if (agentId === undefined ? cluster.recoveredAgents.size > 0 : cluster.recoveredAgents.has(agentId)) return undefined;
+  const { recoveredAgents } = cluster;
+  const mayAgentReregister = agentId === undefined ? recoveredAgents.size > 0 : recoveredAgents.has(agentId);
+  if (mayAgentReregister) return undefined;
   const status = (state: TaskStatus['state'], message: string, more: Partial<TaskStatus> = {}) =>
     createMasterStatus(cluster, {
       taskId: requested.task_id.value,

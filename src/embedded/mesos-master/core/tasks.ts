@@ -1,3 +1,4 @@
+/** The master's bookkeeping of tasks and executors: their statuses, the resources that they use, and their history. */
 import { addResources, subtractResources } from '../../../protocols/mesos/resources.ts';
 import {
   type ExecutorInfo,
@@ -18,8 +19,6 @@ import {
   taskKey,
 } from './model.ts';
 import { recoverResources, requestAllocation } from './offers.ts';
-
-/** The master's bookkeeping of tasks and executors: their statuses, the resources that they use, and their history. */
 
 /** States that require PARTITION_AWARE; other frameworks get TASK_LOST instead. */
 const partitionStates: ReadonlySet<TaskState> = new Set([
@@ -143,14 +142,14 @@ export function removeExecutor(cluster: MesosCluster, agent: Agent, executor: Ex
 /** Adds a status to the task's history, updates its state, and frees its resources if it has ended. */
 export function updateTaskStatus(cluster: MesosCluster, task: Task, status: TaskStatus): void {
   if (!isTerminal(task.state)) task.state = status.state;
-  const { data: _, ...kept } = status;
+  const { data: _, ...storedStatus } = status;
   const last = task.statuses.at(-1);
-  const repeated = last?.state === status.state;
-  if (repeated) task.statuses[task.statuses.length - 1] = kept;
-  else task.statuses.push(kept);
+  const isSameState = last?.state === status.state;
+  if (isSameState) task.statuses[task.statuses.length - 1] = storedStatus;
+  else task.statuses.push(storedStatus);
   const isCheck =
     status.reason === 'REASON_TASK_CHECK_STATUS_UPDATED' || status.reason === 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED';
-  if (!repeated || isCheck) cluster.effects.toOperators({ type: 'TASK_UPDATED', task, status });
+  if (!isSameState || isCheck) cluster.effects.toOperators({ type: 'TASK_UPDATED', task, status });
   if (!task.released && (isTerminal(task.state) || task.state === 'TASK_UNREACHABLE')) {
     task.released = true;
     countTaskEnd(cluster, status);

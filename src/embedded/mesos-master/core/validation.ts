@@ -1,3 +1,8 @@
+/**
+ * Validates tasks and task groups. The messages are those of the upstream master, since frameworks show and match them.
+ * Each `validate…` function returns such a message, or undefined for valid input. Source: src/master/validation.cpp and
+ * src/common/validation.cpp of Apache Mesos.
+ */
 import {
   addResources,
   allocateRest,
@@ -16,12 +21,6 @@ import type {
   TaskInfo,
 } from '../../../protocols/mesos/types.ts';
 import { type Agent, type Framework, taskKey } from './model.ts';
-
-/**
- * Validates tasks and task groups. The messages are those of the upstream master, since frameworks show and match them.
- * Each `validate…` function returns such a message, or undefined for valid input. Source: src/master/validation.cpp and
- * src/common/validation.cpp of Apache Mesos.
- */
 
 /** Ids become parts of file paths, which limits their length and characters. */
 export function validateId(id: string): string | undefined {
@@ -82,8 +81,8 @@ export function checkTask(
 ): Checked<{ task: Resource[]; executor: Resource[] | undefined }> {
   const problem = validateTask(task, framework, agent);
   if (problem !== undefined) return { problem };
-  const own = taskResources(task, role);
-  if ('problem' in own) return own;
+  const taskResult = taskResources(task, role);
+  if ('problem' in taskResult) return taskResult;
   if ((task.executor === undefined) === (task.command === undefined))
     return { problem: 'Task should have at least one (but not both) of CommandInfo or ExecutorInfo present' };
   let executor: Resource[] | undefined;
@@ -91,16 +90,16 @@ export function checkTask(
     const type = task.executor.type;
     if (type !== undefined && type !== 'CUSTOM') return { problem: "'ExecutorInfo.type' must be 'CUSTOM'" };
     if (!task.executor.command) return { problem: "'ExecutorInfo.command' must be set" };
-    const checked = checkExecutor(task.executor, framework, agent, role);
-    if (checked.problem !== undefined) return checked;
-    executor = checked.resources;
+    const executorResult = checkExecutor(task.executor, framework, agent, role);
+    if (executorResult.problem !== undefined) return executorResult;
+    executor = executorResult.resources;
   }
-  const total = addResources(own.resources, executor ?? []);
+  const total = addResources(taskResult.resources, executor ?? []);
   if (!containsResources(available, total))
     return {
       problem: `Total resources ${formatResources(total)} required by task and its executor is more than available ${formatResources(available)}`,
     };
-  return { task: own.resources, executor };
+  return { task: taskResult.resources, executor };
 }
 
 /** Checks a LAUNCH_GROUP. @returns the resources of each task, and those of the executor if it is a new one */
@@ -112,9 +111,9 @@ export function checkTaskGroup(
   const resources: Resource[][] = [];
   for (const task of tasks) {
     const problem = validateTask(task, framework, agent) ?? validateGroupTask(task);
-    const own = problem === undefined ? taskResources(task, role) : { problem };
-    if ('problem' in own) return { problem: `Task '${task.task_id.value}' is invalid: ${own.problem}` };
-    resources.push(own.resources);
+    const taskResult = problem === undefined ? taskResources(task, role) : { problem };
+    if ('problem' in taskResult) return { problem: `Task '${task.task_id.value}' is invalid: ${taskResult.problem}` };
+    resources.push(taskResult.resources);
   }
   if (executor.type === undefined) return { problem: "'ExecutorInfo.type' must be set" };
   if (executor.container?.type === 'DOCKER')
@@ -125,25 +124,26 @@ export function checkTaskGroup(
       return {
         problem: `The \`ExecutorInfo\` of task '${task.task_id.value}' is different from executor '${id}'`,
       };
-  const read = readResources(executor.resources, role);
-  if ('problem' in read) return { problem: `Executor uses invalid resources: ${read.problem}` };
+  const executorResources = readResources(executor.resources, role);
+  if ('problem' in executorResources)
+    return { problem: `Executor uses invalid resources: ${executorResources.problem}` };
   const checkMinimum = (name: string, label: string, min: number, formattedMin: string) => {
-    const amount = scalarOf(read.resources, name);
+    const amount = scalarOf(executorResources.resources, name);
     if (amount >= min) return undefined;
-    const given = read.resources.some((resource) => resource.name === name) ? String(amount) : 'None';
+    const given = executorResources.resources.some((resource) => resource.name === name) ? String(amount) : 'None';
     return `Executor '${id}' uses less ${label} (${given}) than the minimum required (${formattedMin})`;
   };
-  const low = checkMinimum('cpus', 'CPUs', 0.01, '0.01') ?? checkMinimum('mem', 'memory', 32, '32MB');
-  if (low !== undefined) return { problem: low };
-  if (scalarOf(read.resources, 'disk') === 0) return { problem: `Executor '${id}' uses no disk` };
-  const checked = checkExecutor(executor, framework, agent, role);
-  if (checked.problem !== undefined) return checked;
-  const total = addResources(...resources, checked.resources ?? []);
+  const minimumError = checkMinimum('cpus', 'CPUs', 0.01, '0.01') ?? checkMinimum('mem', 'memory', 32, '32MB');
+  if (minimumError !== undefined) return { problem: minimumError };
+  if (scalarOf(executorResources.resources, 'disk') === 0) return { problem: `Executor '${id}' uses no disk` };
+  const executorResult = checkExecutor(executor, framework, agent, role);
+  if (executorResult.problem !== undefined) return executorResult;
+  const total = addResources(...resources, executorResult.resources ?? []);
   if (!containsResources(available, total))
     return {
       problem: `Total resources ${formatResources(total)} required by task group and its executor are more than available ${formatResources(available)}`,
     };
-  return { tasks: resources, executor: checked.resources };
+  return { tasks: resources, executor: executorResult.resources };
 }
 
 /** @returns the executor's resources if it is new on this agent */
@@ -159,11 +159,11 @@ function checkExecutor(
     return {
       problem: `ExecutorInfo has an invalid FrameworkID (Actual: ${executor.framework_id.value} vs Expected: ${framework.id})`,
     };
-  const environment = executor.command && validateCommand(executor.command);
-  if (environment !== undefined) return { problem: `Executor's \`CommandInfo\` is invalid: ${environment}` };
-  const running = agent.executors.get(taskKey(framework.id, executor.executor_id.value));
-  if (running) {
-    if (toComparableText(running.info) !== toComparableText(executor))
+  const commandError = executor.command && validateCommand(executor.command);
+  if (commandError !== undefined) return { problem: `Executor's \`CommandInfo\` is invalid: ${commandError}` };
+  const runningExecutor = agent.executors.get(taskKey(framework.id, executor.executor_id.value));
+  if (runningExecutor) {
+    if (toComparableText(runningExecutor.info) !== toComparableText(executor))
       return { problem: 'ExecutorInfo is not compatible with existing ExecutorInfo with same ExecutorID' };
     return { resources: undefined };
   }
@@ -198,12 +198,12 @@ function validateTask(task: TaskInfo, framework: Framework, agent: Agent): strin
   if ((task.kill_policy?.grace_period?.nanoseconds ?? 0) < 0)
     return "Task's 'kill_policy.grace_period' must be non-negative";
   if ((task.max_completion_time?.nanoseconds ?? 0) < 0) return "Task's `max_completion_time` must be non-negative";
-  const check = task.check && validateCheck(task.check);
-  if (check !== undefined) return `Task uses invalid check: ${check}`;
-  const health = task.health_check && validateHealthCheck(task.health_check);
-  if (health !== undefined) return `Task uses invalid health check: ${health}`;
-  const command = task.command && validateCommand(task.command);
-  if (command !== undefined) return `Task's \`CommandInfo\` is invalid: ${command}`;
+  const checkError = task.check && validateCheck(task.check);
+  if (checkError !== undefined) return `Task uses invalid check: ${checkError}`;
+  const healthCheckError = task.health_check && validateHealthCheck(task.health_check);
+  if (healthCheckError !== undefined) return `Task uses invalid health check: ${healthCheckError}`;
+  const commandError = task.command && validateCommand(task.command);
+  if (commandError !== undefined) return `Task's \`CommandInfo\` is invalid: ${commandError}`;
   return undefined;
 }
 

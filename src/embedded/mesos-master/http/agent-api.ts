@@ -54,7 +54,7 @@ function validateMessageShape(message: unknown): string | undefined {
   const findInvalidFields = (names: readonly string[], test: (value: unknown) => boolean) =>
     names.filter((name) => !test(fields[name])).map((name) => `'${name}'`);
   const isValue = (value: unknown) => typeof (value as { value?: unknown } | undefined)?.value === 'string';
-  const missing = (() => {
+  const invalidFields = (() => {
     switch (fields.type) {
       case 'SUBSCRIBE':
         return [
@@ -93,5 +93,5 @@ function validateMessageShape(message: unknown): string | undefined {
         return ["a known 'type'"];
     }
   })();
-  return missing.length > 0 ? `Expecting ${missing.join(', ')}` : undefined;
+  return invalidFields.length > 0 ? `Expecting ${invalidFields.join(', ')}` : undefined;
 }

@@ -180,8 +180,8 @@ export function toDriverMessage(event: SchedulerEvent, context: DriverContext): 
       };
       // A pid in the message requests an acknowledgement. Old drivers send it to that pid, and all others to the
       // master.
-      const acknowledged = uuid === undefined ? { update } : { update: { ...update, uuid }, pid: context.master };
-      return encodeMessage<InternalStatusUpdateMessage>('StatusUpdateMessage', acknowledged);
+      const updateMessage = uuid === undefined ? { update } : { update: { ...update, uuid }, pid: context.master };
+      return encodeMessage<InternalStatusUpdateMessage>('StatusUpdateMessage', updateMessage);
     }
     case 'MESSAGE':
       return encodeMessage<InternalExecutorToFrameworkMessage>('ExecutorToFrameworkMessage', {
@@ -192,8 +192,8 @@ export function toDriverMessage(event: SchedulerEvent, context: DriverContext): 
       const { agent_id, executor_id, status = 0 } = event.failure;
       if (!agent_id) return undefined;
       if (!executor_id) return encodeMessage<InternalLostSlaveMessage>('LostSlaveMessage', { agent_id });
-      const exited = { agent_id, framework_id, executor_id, status };
-      return encodeMessage<InternalExitedExecutorMessage>('ExitedExecutorMessage', exited);
+      const exitMessage = { agent_id, framework_id, executor_id, status };
+      return encodeMessage<InternalExitedExecutorMessage>('ExitedExecutorMessage', exitMessage);
     }
     case 'ERROR':
       return errorMessage(event.error.message);

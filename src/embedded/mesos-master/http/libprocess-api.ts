@@ -96,18 +96,18 @@ function subscribeDriver(
 ): void {
   const pid = formatLibprocessPid(sender);
   const id = info.id?.value;
-  const connected = drivers.links.get(pid);
-  if (connected?.registered) {
+  const driverLink = drivers.links.get(pid);
+  if (driverLink?.registered) {
     // A driver repeats its request until it is confirmed, so confirm it again. A request for another framework from the
     // same address is ignored.
-    if (!id || id === connected.context.frameworkId)
-      connected.link.send(connected.registered.name, connected.registered.body);
+    if (!id || id === driverLink.context.frameworkId)
+      driverLink.link.send(driverLink.registered.name, driverLink.registered.body);
     return;
   }
-  const known = id ? leader.cluster.frameworks.get(id) : undefined;
+  const framework = id ? leader.cluster.frameworks.get(id) : undefined;
   const context: DriverContext = {
     frameworkId: id ?? '',
-    isReregistering: known !== undefined && !known.recovered && !force,
+    isReregistering: framework !== undefined && !framework.recovered && !force,
     master: drivers.server.info.pid ?? '',
     agentPid: (agentId) => leader.cluster.agents.get(agentId)?.pid,
   };
@@ -125,17 +125,17 @@ function openDriver(
 ): RecordStream {
   const { links, network } = drivers;
   const pid = formatLibprocessPid(driver);
-  let ended = false;
+  let wasEndedByMaster = false;
   const link = connectToProcess(network, driver, context.master, () => {
-    if (links.get(pid) === connected) links.delete(pid);
+    if (links.get(pid) === driverLink) links.delete(pid);
     onClose();
     // If the driver is still alive, it believes that it is connected and would never reconnect, so send it an error.
-    if (!ended) sendDriverError(drivers, driver, 'Framework disconnected');
+    if (!wasEndedByMaster) sendDriverError(drivers, driver, 'Framework disconnected');
   });
-  const connected: DriverLink = { context, link };
-  links.set(pid, connected);
+  const driverLink: DriverLink = { context, link };
+  links.set(pid, driverLink);
   const end = () => {
-    ended = true;
+    wasEndedByMaster = true;
     link.end();
   };
   return {
@@ -144,7 +144,7 @@ function openDriver(
       if (event.type === 'SUBSCRIBED') context.frameworkId = event.subscribed.framework_id.value;
       const message = toDriverMessage(event, context);
       if (!message) return;
-      if (event.type === 'SUBSCRIBED') connected.registered = message;
+      if (event.type === 'SUBSCRIBED') driverLink.registered = message;
       link.send(message.name, message.body);
     },
     end,

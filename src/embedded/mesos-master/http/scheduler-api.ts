@@ -57,7 +57,7 @@ export function schedulerRoute(server: MasterServer): Route {
 /** Returns why a call is invalid, in the upstream master's words, or undefined if it is valid. */
 export function validateSchedulerCall(call: SchedulerCall): string | undefined {
   if (call.type === undefined || call.type === 'UNKNOWN') return "Expecting 'type' to be present";
-  const needed = withoutPayload.has(call.type) ? undefined : call.type.toLowerCase();
+  const payloadField = withoutPayload.has(call.type) ? undefined : call.type.toLowerCase();
   if (call.type === 'SUBSCRIBE') {
     if (!call.subscribe) return "Expecting 'subscribe' to be present";
     if ((call.framework_id?.value ?? '') !== (call.subscribe.framework_info.id?.value ?? ''))
@@ -65,8 +65,8 @@ export function validateSchedulerCall(call: SchedulerCall): string | undefined {
     return undefined;
   }
   if (!call.framework_id) return "Expecting 'framework_id' to be present";
-  if (needed !== undefined && (call as unknown as Record<string, unknown>)[needed] === undefined)
-    return `Expecting '${needed}' to be present`;
+  if (payloadField !== undefined && (call as unknown as Record<string, unknown>)[payloadField] === undefined)
+    return `Expecting '${payloadField}' to be present`;
   if (call.type === 'ACKNOWLEDGE') return validateStatusUuid(call.acknowledge!.uuid);
   if (call.type === 'UPDATE_FRAMEWORK' && call.framework_id.value !== call.update_framework!.framework_info.id?.value)
     return "'framework_id' differs from 'update_framework.framework_info.id'";
@@ -82,11 +82,11 @@ function requireSubscribedFramework(
   const id = call.framework_id!.value;
   const framework = leader.cluster.frameworks.get(id);
   if (!framework) throw new HttpError(400, 'Framework cannot be found');
-  const current = leader.subscribers.frameworks.get(id)?.id;
-  if (!framework.connected || current === undefined) throw new HttpError(403, 'Framework is not subscribed');
+  const currentStreamId = leader.subscribers.frameworks.get(id)?.id;
+  if (!framework.connected || currentStreamId === undefined) throw new HttpError(403, 'Framework is not subscribed');
   if (streamId === undefined)
     throw new HttpError(400, "All non-subscribe calls should include the 'Mesos-Stream-Id' header");
-  if (streamId !== current)
+  if (streamId !== currentStreamId)
     throw new HttpError(
       400,
       `The stream ID '${streamId}' included in this request didn't match the stream ID currently associated with framework ID ${id}`,

@@ -37,7 +37,7 @@ export async function openFileRegistry(workDir: string | undefined, clock: Clock
   const state = workDir === undefined ? undefined : await readRegistryFile(workDir, log);
   const records = new Map(state && toAgentRecords(state));
   let failure: unknown;
-  let storing = Promise.resolve();
+  let lastWrite = Promise.resolve();
   const write = coalesce(async () => {
     if (workDir === undefined) return;
     try {
@@ -54,13 +54,13 @@ export async function openFileRegistry(workDir: string | undefined, clock: Clock
     save(id, record) {
       if (record) records.set(id, record);
       else records.delete(id);
-      storing = write();
+      lastWrite = write();
     },
     async stored() {
-      await storing;
+      await lastWrite;
       if (failure !== undefined) throw new Error(`The registry could not be written: ${messageOf(failure)}`);
     },
-    close: () => storing,
+    close: () => lastWrite,
   };
 }
 
@@ -71,12 +71,12 @@ export async function readRegistryFile(workDir: string, log: Logger): Promise<Re
   const state = text === undefined ? undefined : parseRegistryState(text);
   if (text === undefined || state) return state;
   // Move the file aside, or the next change would overwrite it.
-  const kept = `${file}.unreadable`;
-  await rename(file, kept);
+  const backupPath = `${file}.unreadable`;
+  await rename(file, backupPath);
   log.error(
     "The registry isn't in this master's format: agents that were deactivated or marked gone are treated like others, " +
       'unless another master knows better. To restore it, stop all masters and put it back for the devcluster that wrote it',
-    { kept },
+    { kept: backupPath },
   );
   return undefined;
 }

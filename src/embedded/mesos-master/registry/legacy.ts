@@ -12,11 +12,11 @@ import { parseRegistryState, type RegistryState, readRegistryFile, registryFile,
 import type { AgentRecords } from './records.ts';
 
 /**
- * Supports the registry of the releases 57d14b0 and b77af15. There, each master had a copy of the registry in a file,
- * and the leader sent it to this path of the others at each change. Masters still accept such copies, since `up`
- * replaces the nodes of a running cluster one at a time. The first leader of a later release imports the latest copy.
+ * Supports the registry of the first two releases. There, each master had a copy of the registry in a file, and the
+ * leader sent it to this path of the others at each change. Masters still accept such copies, since `up` replaces the
+ * nodes of a running cluster one at a time. The first leader of a later release imports the latest copy.
  */
-const path = '/internal/registry';
+const legacyRoutePath = '/internal/registry';
 const requestTimeoutMs = 1000;
 
 /** The largest expected difference of the masters' clocks, in milliseconds. */
@@ -55,9 +55,10 @@ export async function readLegacyRegistry({
 
 async function fetchRegistryCopy(master: MasterInfo, { httpAgent }: Network): Promise<RegistryState | undefined> {
   const { ip, port } = masterAddress(master);
-  const reply = await httpCall(`http://${ip}:${port}${path}`, { agent: httpAgent, timeoutMs: requestTimeoutMs }).catch(
-    () => undefined,
-  );
+  const reply = await httpCall(`http://${ip}:${port}${legacyRoutePath}`, {
+    agent: httpAgent,
+    timeoutMs: requestTimeoutMs,
+  }).catch(() => undefined);
   return reply?.status === 200 ? parseRegistryState(reply.body.toString('utf8')) : undefined;
 }
 
@@ -77,7 +78,7 @@ export function legacyRegistryRoutes(
   return [
     {
       method: 'GET',
-      path: new RegExp(`^${path}$`),
+      path: new RegExp(`^${legacyRoutePath}$`),
       async handler() {
         const state = await readRegistryFile(workDir, log);
         return state ? { status: 200, body: state } : { status: 404 };
@@ -85,13 +86,13 @@ export function legacyRegistryRoutes(
     },
     {
       method: 'PUT',
-      path: new RegExp(`^${path}$`),
+      path: new RegExp(`^${legacyRoutePath}$`),
       async handler(request) {
         const state = parseRegistryState((await request.body()).toString('utf8'));
         if (!state) throw new HttpError(400, 'Expecting a registry');
         return oneAtATime(async () => {
-          const own = await readRegistryFile(workDir, log);
-          if (leader() || (own && !isLater(state, own, clock.now())))
+          const ownCopy = await readRegistryFile(workDir, log);
+          if (leader() || (ownCopy && !isLater(state, ownCopy, clock.now())))
             throw new HttpError(409, 'This master has a later registry');
           await mkdir(workDir, { recursive: true, mode: 0o700 });
           await writeFileAtomic(registryFile(workDir), JSON.stringify(state));

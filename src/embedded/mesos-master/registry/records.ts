@@ -8,8 +8,9 @@ import type { MesosCluster, RecoveredAgent } from '../core/model.ts';
 export interface AgentRecord {
   /** Undefined while the agent isn't registered. */
   registered?: Omit<RecoveredAgent, 'id'> | undefined;
-  /** When the agent was marked as unreachable, or below as gone, in seconds since 1970. */
+  /** When the agent was marked as unreachable, in seconds since 1970. */
   unreachable?: number | undefined;
+  /** When the agent was marked as gone, in seconds since 1970. */
   gone?: number | undefined;
   deactivated?: true | undefined;
 }
@@ -23,10 +24,7 @@ export type AgentRecords = ReadonlyMap<string, AgentRecord>;
 export interface Registry {
   /** The records that the previous leader stored. */
   readonly records: AgentRecords;
-  /**
-   * Saves an agent's record, or removes it if `record` is undefined.
-   * @param record undefined: the agent is forgotten
-   */
+  /** Saves an agent's record, or removes it if `record` is undefined. */
   save(id: string, record: AgentRecord | undefined): void;
   /**
    * Resolves when everything saved so far is stored. It never resolves if another master has taken over.

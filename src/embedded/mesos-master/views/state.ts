@@ -1,3 +1,7 @@
+/**
+ * The JSON of the master's own endpoints (not of the v1 API). Times are seconds since 1970.
+ * Source: src/master/readonly_handler.cpp, http.cpp and src/common/http.cpp of Apache Mesos, and recorded responses.
+ */
 import { attributesToState } from '../../../protocols/mesos/attributes.ts';
 import {
   addResources,
@@ -12,11 +16,6 @@ import { versionInfo } from '../../../protocols/mesos/version-info.ts';
 import { offeredResourcesOf } from '../core/allocator.ts';
 import type { Agent, Executor, Framework, MesosCluster, Offer, RecoveredAgent, Task } from '../core/model.ts';
 import type { MasterDetails } from './master-details.ts';
-
-/**
- * The JSON of the master's own endpoints (not of the v1 API). Times are seconds since 1970.
- * Source: src/master/readonly_handler.cpp, http.cpp and src/common/http.cpp of Apache Mesos, and recorded responses.
- */
 
 /** GET /state. */
 export function stateView(cluster: MesosCluster, details: MasterDetails) {

@@ -32,16 +32,16 @@ export function summaryView(cluster: MesosCluster, details: MasterDetails) {
   const byFramework = new Map<string, { counts: Counts; agents: Set<string> }>();
   for (const id of cluster.agents.keys()) byAgent.set(id, { counts: noCounts(), frameworks: new Set() });
   for (const framework of cluster.frameworks.values()) {
-    const own = { counts: noCounts(), agents: new Set<string>() };
-    byFramework.set(framework.id, own);
+    const frameworkTally = { counts: noCounts(), agents: new Set<string>() };
+    byFramework.set(framework.id, frameworkTally);
     for (const list of [framework.tasks.values(), framework.unreachableTasks.values(), framework.completedTasks]) {
       for (const task of list) {
         const agent = byAgent.get(task.agentId);
-        if (task.state in own.counts) {
-          own.counts[task.state as keyof Counts]++;
+        if (task.state in frameworkTally.counts) {
+          frameworkTally.counts[task.state as keyof Counts]++;
           if (agent) agent.counts[task.state as keyof Counts]++;
         }
-        own.agents.add(task.agentId);
+        frameworkTally.agents.add(task.agentId);
         agent?.frameworks.add(framework.id);
       }
     }
@@ -98,7 +98,7 @@ export interface RoleUsage {
 /** Collects the resources and frameworks of every known role, sorted by the role's name. */
 export function collectRoleUsage(cluster: MesosCluster): RoleUsage[] {
   const roles = new Map<string, RoleUsage>();
-  const role = (name: string) => {
+  const getOrCreateUsage = (name: string) => {
     let usage = roles.get(name);
     if (!usage) {
       const weight = cluster.settings.weights.get(name) ?? 1;
@@ -107,22 +107,22 @@ export function collectRoleUsage(cluster: MesosCluster): RoleUsage[] {
     }
     return usage;
   };
-  for (const name of cluster.settings.roles ?? []) role(name);
-  for (const name of cluster.settings.weights.keys()) role(name);
+  for (const name of cluster.settings.roles ?? []) getOrCreateUsage(name);
+  for (const name of cluster.settings.weights.keys()) getOrCreateUsage(name);
   for (const framework of cluster.frameworks.values()) {
-    for (const name of framework.roles) role(name).frameworks.push(framework.id);
+    for (const name of framework.roles) getOrCreateUsage(name).frameworks.push(framework.id);
     for (const resource of framework.used) {
-      const usage = role(resource.allocation_info?.role ?? '*');
+      const usage = getOrCreateUsage(resource.allocation_info?.role ?? '*');
       usage.allocated = addResources(usage.allocated, [resource]);
     }
     for (const offer of framework.offers.values()) {
-      const usage = role(offer.role);
+      const usage = getOrCreateUsage(offer.role);
       usage.offered = addResources(usage.offered, offer.resources);
     }
   }
   for (const agent of cluster.agents.values())
     for (const [name, resources] of reservationsByRole(agent.total)) {
-      const usage = role(name);
+      const usage = getOrCreateUsage(name);
       usage.reserved = addResources(usage.reserved, resources);
     }
   return [...roles.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
