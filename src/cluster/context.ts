@@ -52,7 +52,11 @@ export interface OpenCluster {
   runtime: Runtime;
 }
 
-/** @throws DevclusterError notFound */
+/**
+ * Reads an existing cluster's record, and loads its runtime. A cluster in the phase `kept`, of which `down --keep-data`
+ * has left only the data, counts as missing.
+ * @throws DevclusterError notFound
+ */
 export async function openCluster(context: ClusterContext, name: string): Promise<OpenCluster> {
   const record = await context.records.read(name);
   if (!isPlanned(record) || record.phase === 'kept')
@@ -62,10 +66,10 @@ export async function openCluster(context: ClusterContext, name: string): Promis
 
 async function noSuchClusterError(context: ClusterContext, name: string, isKept: boolean): Promise<DevclusterError> {
   const clusters = await context.records.names().catch(() => []);
-  const others = clusters.filter((other) => other !== name);
+  const otherNames = clusters.filter((other) => other !== name);
   const hint =
-    others.length > 0
-      ? adaptCommands`Existing clusters: ${others.join(', ')}. Choose one with -c, or create this one with \`devcluster up -c ${name}\`.`
+    otherNames.length > 0
+      ? adaptCommands`Existing clusters: ${otherNames.join(', ')}. Choose one with -c, or create this one with \`devcluster up -c ${name}\`.`
       : adaptCommands('Create it with `devcluster up`.');
   const message = isKept ? `The cluster '${name}' is down` : `There is no cluster '${name}'`;
   return new DevclusterError('notFound', 'NO_SUCH_CLUSTER', message, {

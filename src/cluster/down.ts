@@ -9,6 +9,7 @@ import { assertOwnStateFolder, type ClusterRecord } from './state/record.ts';
 
 export interface DownOptions {
   keepData: boolean;
+  /** Whether to wait for another command that is changing the cluster. */
   wait: boolean;
   /** Is called once the cluster is locked, to confirm a removal that was decided earlier. */
   onlyIf?: () => Promise<boolean>;
@@ -26,9 +27,9 @@ export async function down(context: ClusterContext, name: string, options: DownO
     { command: verbatim('devcluster down'), wait: options.wait, signal: context.signal, freesSpace: true },
     async () => {
       if (options.onlyIf && !(await options.onlyIf())) return false;
-      const isListed = (await records.names()).includes(name);
+      const hasFolder = (await records.names()).includes(name);
       const record = await readRecordForRemoval(context, name, options);
-      if (!isListed && !record) {
+      if (!hasFolder && !record) {
         // Parts may still exist, if a process was killed before it wrote a record, or somebody removed the record.
         await removeEverywhere(context, name, options.keepData);
         return false;
@@ -43,6 +44,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
       });
       // An `up` that was killed may have held other locks than the cluster's, such as that of the image.
       await removeAbandonedTickets(records.paths.locksDir);
+      // After an earlier `down --keep-data`, only data was left, which doesn't count as a removed cluster.
       return record?.phase !== 'kept';
     },
   );
@@ -70,7 +72,10 @@ export async function downAll(context: ClusterContext, options: DownOptions): Pr
   return removed;
 }
 
-/** An unreadable record must not prevent a removal. With `keepData` it does, since kept data needs its record. */
+/**
+ * Treats an unreadable record as missing, so that it doesn't prevent a removal. With `keepData`, the error is thrown,
+ * since kept data needs its record.
+ */
 async function readRecordForRemoval(
   context: ClusterContext,
   name: string,

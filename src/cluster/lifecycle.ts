@@ -19,6 +19,7 @@ export interface LifecycleOptions {
   /** A node, `node/component` or a component; default: the whole cluster. */
   part?: string | undefined;
   timeoutSeconds?: number | undefined;
+  /** Whether to wait for another command that is changing the cluster. */
   wait: boolean;
 }
 
@@ -38,23 +39,25 @@ export function stop(context: ClusterContext, name: string, options: LifecycleOp
 
 /** Starts what was stopped or has failed, and waits until it is ready. */
 export function start(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return changeCluster(context, { name, command: 'start', wait: options.wait }, async (found) => {
-    const cluster = await repairMissingParts(context, found);
+  return changeCluster(context, { name, command: 'start', wait: options.wait }, async (storedCluster) => {
+    const cluster = await repairMissingParts(context, storedCluster);
     const statuses = await inspectToStart(cluster, options);
     const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
-    await startParts(context, cluster, effectiveOptions, effectiveOptions === options ? statuses : undefined);
+    const wereAllStopped = effectiveOptions !== options;
+    await startParts(context, cluster, effectiveOptions, wereAllStopped ? undefined : statuses);
     return withPhase(cluster.record, 'up', options);
   });
 }
 
 export function restart(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return changeCluster(context, { name, command: 'restart', wait: options.wait }, async (found) => {
-    const cluster = await repairMissingParts(context, found);
+  return changeCluster(context, { name, command: 'restart', wait: options.wait }, async (storedCluster) => {
+    const cluster = await repairMissingParts(context, storedCluster);
     const statuses = await cluster.runtime.inspect(cluster.record.plan, { servicesOn: [] });
     const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
+    const wereAllStopped = effectiveOptions !== options;
     await healNodes(cluster, statuses, effectiveOptions);
     try {
-      if (effectiveOptions === options) await stopParts(context, cluster, options);
+      if (!wereAllStopped) await stopParts(context, cluster, options);
       await startParts(context, cluster, effectiveOptions);
     } catch (error) {
       if (context.signal.aborted)
@@ -66,8 +69,9 @@ export function restart(context: ClusterContext, name: string, options: Lifecycl
 }
 
 /**
- * Nodes of the first release can't work with newer ones. If any of them runs, this stops all nodes, and returns options
- * for the whole cluster; otherwise it returns the same `options` object.
+ * Nodes that run devcluster's first release can't work with newer ones. If any such node runs, this stops all nodes,
+ * and returns new options for the whole cluster. Otherwise it returns the same `options` object, which is how callers
+ * tell the two cases apart.
  */
 async function widenForFirstRelease(
   context: ClusterContext,
@@ -75,8 +79,8 @@ async function widenForFirstRelease(
   statuses: readonly UnitStatus[],
   options: LifecycleOptions,
 ): Promise<LifecycleOptions> {
-  const stopped = await stopIfFirstReleaseRuns(context, runtime, record.plan, statuses);
-  return stopped ? { ...options, part: undefined } : options;
+  const wereStopped = await stopIfFirstReleaseRuns(context, runtime, record.plan, statuses);
+  return wereStopped ? { ...options, part: undefined } : options;
 }
 
 /** Ends the partitions of the selected nodes, since a partitioned node would never get ready after its restart. */
@@ -85,10 +89,10 @@ async function healNodes(
   statuses: readonly UnitStatus[],
   { part }: LifecycleOptions,
 ): Promise<void> {
-  const cutOff = new Set(statuses.flatMap(({ node, partitioned }) => (partitioned ? node : [])));
+  const partitionedNodes = new Set(statuses.flatMap(({ node, partitioned }) => (partitioned ? node : [])));
   const nodes = new Set(findParts(plan, part).map(({ node }) => node));
   await settleAll(
-    [...nodes].filter(({ name }) => cutOff.has(name)).map((node) => runtime.partition(plan, node, false)),
+    [...nodes].filter(({ name }) => partitionedNodes.has(name)).map((node) => runtime.partition(plan, node, false)),
   );
 }
 
@@ -132,10 +136,10 @@ async function changeCluster(
   return withClusterLock(context.records.paths, name, lock, async () => {
     const startedMs = performance.now();
     const cluster = await openCluster(context, name);
-    const after = await work(cluster);
+    const newRecord = await work(cluster);
     const seconds = Math.round(performance.now() - startedMs) / 1000;
-    if (after !== cluster.record) await context.records.write(after);
-    return { record: after, runtime: cluster.runtime, seconds };
+    if (newRecord !== cluster.record) await context.records.write(newRecord);
+    return { record: newRecord, runtime: cluster.runtime, seconds };
   });
 }
 
@@ -146,10 +150,10 @@ async function stopParts(
 ): Promise<void> {
   const { plan } = record;
   const parts = findParts(plan, part);
-  const whole = parts.flatMap(({ node, component }) => (component ? [] : node));
+  const wholeNodes = parts.flatMap(({ node, component }) => (component ? [] : node));
   await runAsStep(progress, `Stopping ${part ?? `the cluster '${plan.name}'`}`, async () => {
     await settleAll([
-      stopNodes(runtime, plan, whole),
+      stopNodes(runtime, plan, wholeNodes),
       ...parts.map(async ({ node, component }) => {
         if (component) await runtime.stopService(plan, node, component);
       }),
@@ -157,26 +161,29 @@ async function stopParts(
   });
 }
 
-/** Stopped services only matter on nodes that are started as a whole. */
+/** Fetches the units' state. The slow query for stopped services is only made for nodes that are started as a whole. */
 function inspectToStart({ record: { plan }, runtime }: OpenCluster, { part }: LifecycleOptions): Promise<UnitStatus[]> {
   const servicesOn = findParts(plan, part).flatMap(({ node, component }) => (component ? [] : node));
   return runtime.inspect(plan, { servicesOn });
 }
 
-/** @param known the units' current state, if the caller has it; fetching it takes seconds if a node hangs */
+/**
+ * Starts the selected nodes or services, and waits until they are ready.
+ * @param knownStatuses the units' current state, if the caller has it; fetching it takes seconds if a node hangs
+ */
 async function startParts(
   context: ClusterContext,
   { record, runtime }: OpenCluster,
   options: LifecycleOptions,
-  known?: readonly UnitStatus[],
+  knownStatuses?: readonly UnitStatus[],
 ): Promise<void> {
   const { plan, config } = record;
   const parts = findParts(plan, options.part);
   const components = parts.flatMap(({ component }) => component ?? []);
-  const statuses = known ?? (await inspectToStart({ record, runtime }, options));
+  const statuses = knownStatuses ?? (await inspectToStart({ record, runtime }, options));
   for (const { node, component } of parts) {
-    const paused = statuses.find((status) => status.node === node.name && status.state === 'paused');
-    if (paused && component) throw pausedError(node);
+    const pausedUnit = statuses.find((status) => status.node === node.name && status.state === 'paused');
+    if (pausedUnit && component) throw pausedError(node);
   }
   await startAndWait(
     {
@@ -192,9 +199,9 @@ async function startParts(
       probe: context.probe,
     },
     async (limitedRuntime) => {
-      const whole = parts.flatMap(({ node, component }) => (component ? [] : [node]));
+      const wholeNodes = parts.flatMap(({ node, component }) => (component ? [] : [node]));
       await settleAll([
-        runStartActions(limitedRuntime, plan, findStartActions(whole, statuses), { signal: context.signal }),
+        runStartActions(limitedRuntime, plan, findStartActions(wholeNodes, statuses), { signal: context.signal }),
         ...parts.map(async ({ node, component }) => {
           if (component) await limitedRuntime.startService(plan, node, component);
         }),

@@ -35,9 +35,9 @@ async function describeListedCluster(context: ClusterContext, name: string): Pro
     };
     if (record.phase === 'kept') return { ...summary, state: 'absent', dataKept: true };
     const units = await (await context.runtime(record.runtime)).inspect(record.plan);
-    const running = units.filter((unit) => unit.state === 'running' && unit.stoppedServices.length === 0).length;
+    const runningCount = units.filter((unit) => unit.state === 'running' && unit.stoppedServices.length === 0).length;
     if (units.every((unit) => unit.state === 'stopped')) return { ...summary, state: 'stopped' };
-    return { ...summary, state: running === units.length ? 'running' : 'degraded' };
+    return { ...summary, state: runningCount === units.length ? 'running' : 'degraded' };
   } catch (error) {
     return { name, state: 'unknown', reason: messageOf(error) };
   }

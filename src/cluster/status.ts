@@ -95,7 +95,7 @@ export interface StatusSources {
   probe?: typeof probe | undefined;
   /** Whether all services were ready a moment ago, so that a slow response is worth waiting for. */
   ready?: boolean;
-  /** Finds out why apps don't run. */
+  /** Finds out why apps don't run. The result becomes the document's `troubles`. */
   troubles?:
     | ((
         marathon: MarathonClient,
@@ -136,30 +136,30 @@ export async function fetchClusterStatus(
 export async function inspectCluster(
   record: PlannedRecord,
   runtime: Runtime,
-  { probe: given = probe, troubles: diagnose, ready = false }: StatusSources = {},
+  { probe: runProbe = probe, troubles: diagnose, ready = false }: StatusSources = {},
 ): Promise<StatusDocument> {
   const { plan } = record;
   const timeoutMs = ready ? probeTimeoutsMs.ready : probeTimeoutsMs.any;
-  const probeService = (service: ServicePlan, node: NodePlan) => given(service, node, { timeoutMs });
-  const ports = runtime.inspectPorts?.(plan);
+  const probeService = (service: ServicePlan, node: NodePlan) => runProbe(service, node, { timeoutMs });
+  const portsPromise = runtime.inspectPorts?.(plan);
   // This promise is awaited later, so an early rejection must not count as unhandled.
-  ports?.catch(() => {});
-  const { units, observed } = await observeServices(plan, runtime, probeService);
+  portsPromise?.catch(() => {});
+  const { units, observed: observedNodes } = await observeServices(plan, runtime, probeService);
   // Failures explain the nodes' states, so they are read after those states.
-  const failing = runtime.inspectFailures?.(plan).catch(() => []);
+  const failuresPromise = runtime.inspectFailures?.(plan).catch(() => []);
 
-  const services = listPartitionedLast(observed, units);
+  const services = listPartitionedLast(observedNodes, units);
   const clients = createClusterClients(plan, timeoutMs);
-  const diagnosing =
+  const diagnosesPromise =
     findLeader(services, 'marathon') &&
     diagnose?.(clients.marathon, clients.mesos, plan, findLostNodes(plan, [...units.values()])).catch(() => undefined);
-  const figures = await fetchFigures(plan, services, timeoutMs);
-  const diagnosed = await diagnosing;
+  const counts = await fetchFigures(plan, services, timeoutMs);
+  const diagnoses = await diagnosesPromise;
   const accessNotes = accessNotesOf(record, runtime);
-  const [portForwarder, failures = []] = await Promise.all([ports, failing]);
+  const [portForwarder, failures = []] = await Promise.all([portsPromise, failuresPromise]);
 
   const register = services.flatMap(({ health }) => (health.ready ? (health.register ?? []) : []))[0];
-  const nodes = observed.map(
+  const nodes = observedNodes.map(
     ({ node, services }): NodeReport => ({
       name: node.name,
       address: node.allocation.address,
@@ -181,8 +181,8 @@ export async function inspectCluster(
     nodes,
     outage: outageOf(plan, [...units.values()]),
     portForwarder,
-    ...figures,
-    troubles: diagnosed,
+    ...counts,
+    troubles: diagnoses,
   };
 }
 
@@ -218,19 +218,22 @@ async function fetchFigures(
   const entries = componentsIn(plan).flatMap((component) => {
     const leader = findLeader(services, component);
     const leaderHealth = leader && { url: leader.service.url ?? '', ...leader.health };
-    const counting = componentDefinitions[component].figures?.(leaderHealth, { timeoutMs });
+    const countsPromise = componentDefinitions[component].figures?.(leaderHealth, { timeoutMs });
+    // The document's field, `mesos` or `marathon`, has the name of the component's main endpoint.
     const field = portTable[portsOf(component)[0]!].endpoint;
-    return counting ? [counting.then((counts) => [field, { leader: leader?.node.name ?? null, ...counts }])] : [];
+    return countsPromise
+      ? [countsPromise.then((counts) => [field, { leader: leader?.node.name ?? null, ...counts }])]
+      : [];
   });
   return Object.fromEntries(await Promise.all(entries));
 }
 
 /** For each component, the node whose address is shown: the leader, or else any node on which the service is ready. */
 function chooseEndpointNodes(plan: ClusterPlan, services: readonly ObservedService[]): Leaders {
-  const choose = (component: Component) =>
+  const chooseService = (component: Component) =>
     findLeader(services, component) ??
     services.find(({ service, health }) => service.component === component && health.ready);
-  return Object.fromEntries(componentsIn(plan).map((component) => [component, choose(component)?.node.name]));
+  return Object.fromEntries(componentsIn(plan).map((component) => [component, chooseService(component)?.node.name]));
 }
 
 /** @param register the services that have registered with the leading master; undefined if no master leads */
@@ -316,9 +319,9 @@ function serviceState(
   const unit = units.get(unitOf(node, service).id);
   if (!unit) return { state: 'stopped' };
   if (unit.state !== 'running') return { state: unit.state };
-  const stopped = unit.stoppedServices.find(({ component }) => component === service.component);
-  if (!stopped) return { state: 'running' };
-  return { state: stopped.reason === stoppedOnRequest ? 'stopped' : 'failed', reason: stopped.reason };
+  const stoppedService = unit.stoppedServices.find(({ component }) => component === service.component);
+  if (!stoppedService) return { state: 'running' };
+  return { state: stoppedService.reason === stoppedOnRequest ? 'stopped' : 'failed', reason: stoppedService.reason };
 }
 
 /**
@@ -326,7 +329,7 @@ function serviceState(
  * runtime knows of these before Mesos does.
  */
 function findLostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitStatus[]): LostNodes {
-  const lostOf = (node: NodePlan) => {
+  const findLostPart = (node: NodePlan) => {
     const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
     const unit = agent && units.find(({ id }) => id === unitOf(node, agent).id);
     if (!unit) return [];
@@ -334,7 +337,7 @@ function findLostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly Un
     return unit.stoppedServices.some(({ component }) => component === 'mesos-agent') ? `${node.name}/mesos-agent` : [];
   };
   const partitioned = units.filter((unit) => unit.state === 'running' && unit.partitioned).map(({ node }) => node);
-  return Object.assign(new Set(nodes.flatMap(lostOf)), { partitioned });
+  return Object.assign(new Set(nodes.flatMap(findLostPart)), { partitioned });
 }
 
 /**
@@ -363,19 +366,22 @@ export function outageOf(plan: ClusterPlan, statuses: readonly UnitStatus[]): Ou
   return nodes.every(({ state }) => state === 'stopped') ? undefined : findOutage(nodes);
 }
 
-/** With upstream programs a node has several containers: while one of them runs, only services are down. */
+/**
+ * The node's state for the search for outages. With upstream programs a node has several containers; if some are
+ * stopped while another runs, the node counts as running, and only those services as down.
+ */
 function availabilityOf(node: NodePlan, units: ReadonlyMap<string, UnitStatus>): NodeState {
   const state = nodeState(node, units);
-  const own = node.units.flatMap((unit) => units.get(unit.id)?.state ?? []);
-  return state === 'failed' && own.includes('running') && !own.includes('failed') ? 'running' : state;
+  const unitStates = node.units.flatMap((unit) => units.get(unit.id)?.state ?? []);
+  return state === 'failed' && unitStates.includes('running') && !unitStates.includes('failed') ? 'running' : state;
 }
 
 function nodeState(node: NodePlan, units: ReadonlyMap<string, UnitStatus>): NodeState {
-  const own = node.units.flatMap((unit) => units.get(unit.id) ?? []);
-  if (own.length === 0 || own.every((unit) => unit.state === 'stopped')) return 'stopped';
-  if (own.some((unit) => unit.state === 'failed' || unit.state === 'stopped')) return 'failed';
-  if (own.some((unit) => unit.state === 'paused')) return 'paused';
-  return own.some((unit) => unit.partitioned) ? 'partitioned' : 'running';
+  const nodeUnits = node.units.flatMap((unit) => units.get(unit.id) ?? []);
+  if (nodeUnits.length === 0 || nodeUnits.every((unit) => unit.state === 'stopped')) return 'stopped';
+  if (nodeUnits.some((unit) => unit.state === 'failed' || unit.state === 'stopped')) return 'failed';
+  if (nodeUnits.some((unit) => unit.state === 'paused')) return 'paused';
+  return nodeUnits.some((unit) => unit.partitioned) ? 'partitioned' : 'running';
 }
 
 function warningOf(
@@ -383,35 +389,40 @@ function warningOf(
   units: ReadonlyMap<string, UnitStatus>,
   services: readonly { health: Health }[],
 ): Pick<NodeReport, 'warning'> {
-  const own = node.units.flatMap((unit) => units.get(unit.id) ?? []);
-  const lostMs = Math.max(0, ...own.map((unit) => unit.lostMs ?? 0));
-  const others = own.flatMap(({ state, other }) => (other && state !== 'stopped' ? describeOtherProgram(other) : []));
+  const nodeUnits = node.units.flatMap((unit) => units.get(unit.id) ?? []);
+  // `lostMs` is how long a busy machine kept the unit from running; `other` is set if it runs another devcluster build.
+  const lostMs = Math.max(0, ...nodeUnits.map((unit) => unit.lostMs ?? 0));
+  const buildWarnings = nodeUnits.flatMap(({ state, other }) =>
+    other && state !== 'stopped' ? describeOtherProgram(other) : [],
+  );
   const serviceWarnings = services.flatMap(({ health }) => (health.ready ? (health.troubles ?? []) : []));
-  const lost = own.flatMap(({ defect, other }) => {
+  const defectWarnings = nodeUnits.flatMap(({ defect, other }) => {
     if (!defect) return [];
     return other
       ? defectDescriptions[defect]
       : adaptCommands`${defectDescriptions[defect]}; \`devcluster up\` repairs that and keeps tasks and data`;
   });
-  const warnings = [describeOverload('this node', lostMs) ?? [], serviceWarnings, lost, others].flat();
+  const warnings = [describeOverload('this node', lostMs) ?? [], serviceWarnings, defectWarnings, buildWarnings].flat();
   return warnings.length === 0 ? {} : { warning: warnings.join('; ') };
 }
 
-/** A unit that is down matters more than one that runs again. */
+/** Picks the failure to show for a node. A unit that is down matters more than one that runs again. */
 function failureOf(
   node: NodePlan,
   units: ReadonlyMap<string, UnitStatus>,
   failures: readonly UnitFailure[],
 ): Pick<NodeReport, 'failure'> {
-  const own = failures.filter(({ unit }) => units.get(unit)?.node === node.name);
-  const failure = own.find(({ restart }) => restart !== 'done') ?? own[0];
+  const nodeFailures = failures.filter(({ unit }) => units.get(unit)?.node === node.name);
+  const failure = nodeFailures.find(({ restart }) => restart !== 'done') ?? nodeFailures[0];
   return failure ? { failure: describeNodeFailure(node.name, failure) } : {};
 }
 
 function clusterState(nodes: readonly NodeReport[], ports: PortsStatus | undefined): ClusterState {
   if (nodes.every((node) => node.state === 'stopped')) return 'stopped';
-  const well = nodes.every((node) => node.state === 'running' && node.services.every((service) => service.ready));
-  return well && (ports === undefined || ports.state === 'running') ? 'running' : 'degraded';
+  const areAllReady = nodes.every(
+    (node) => node.state === 'running' && node.services.every((service) => service.ready),
+  );
+  return areAllReady && (ports === undefined || ports.state === 'running') ? 'running' : 'degraded';
 }
 
 /**
@@ -427,6 +438,6 @@ export function endpointsByLeaders(plan: ClusterPlan, leaders: Leaders): Endpoin
       node && publishedAddress(node.allocation, port),
     ]);
   });
-  const present = addresses.filter(([name, address]) => name !== undefined && address !== undefined);
-  return { ...Object.fromEntries(present), zookeeper: plan.endpoints.zookeeper };
+  const knownAddresses = addresses.filter(([name, address]) => name !== undefined && address !== undefined);
+  return { ...Object.fromEntries(knownAddresses), zookeeper: plan.endpoints.zookeeper };
 }

@@ -1,5 +1,6 @@
 // `up` creates a cluster, or brings an existing one in line with its configuration. This file is the outline; the steps
-// are in `up/`. Deploying apps comes afterwards, in `operations/up.ts`.
+// are in `up/`. Deploying apps comes afterwards, in `operations/up.ts`. A unit is what a runtime starts: a process or a
+// container with some of a node's services.
 import type { Runtime } from '../runtime/types.ts';
 import { verbatim } from '../support/command-lines.ts';
 import { trace } from '../support/logging/trace.ts';
@@ -73,7 +74,7 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
   return markClusterUp(run, cluster, pending, leaders);
 }
 
-/** Stores that the cluster is ready, and drops the fields that only matter while an `up` is unfinished. */
+/** Stores that the cluster is ready, and builds the result of `up`. */
 async function markClusterUp(
   run: UpRun,
   cluster: PlannedCluster,
@@ -84,6 +85,8 @@ async function markClusterUp(
   const seconds = Math.round(performance.now() - startedMs - pullSeconds * 1000) / 1000;
   const outcome = determineOutcome(run, cluster, pending);
 
+  // `hasData` only matters until the cluster is first ready. Of the outdated units, only the deferred ones remain: they
+  // run a newer devcluster, which this one doesn't restart.
   const { outdatedUnits: _, hasData: __, ...lastingFields } = cluster.record;
   const record: PlannedRecord = { ...lastingFields, phase: 'up' };
   if (pending.deferredUnits.length > 0) record.outdatedUnits = pending.deferredUnits;
@@ -94,10 +97,12 @@ async function markClusterUp(
 }
 
 function determineOutcome({ previous }: UpRun, cluster: PlannedCluster, pending: PendingWork): UpResult['outcome'] {
+  // The phase `creating` means that the cluster has never been ready.
   if (!previous || previous.phase === 'creating') return 'created';
   const { addedNodes, removedNodes } = cluster.changes;
-  const hasOtherNodes = addedNodes.length > 0 || removedNodes.length > 0;
-  const hasUpdatedUnits = cluster.record.outdatedUnits.length > pending.deferredUnits.length;
-  if (hasOtherNodes || hasUpdatedUnits || pending.restarts.length > 0) return 'changed';
+  const hasAddedOrRemovedNodes = addedNodes.length > 0 || removedNodes.length > 0;
+  // The deferred units are a subset of the outdated ones. All other outdated units now run with the new plan.
+  const hasReconfiguredUnits = cluster.record.outdatedUnits.length > pending.deferredUnits.length;
+  if (hasAddedOrRemovedNodes || hasReconfiguredUnits || pending.restarts.length > 0) return 'changed';
   return pending.actions.length > 0 ? 'repaired' : 'unchanged';
 }

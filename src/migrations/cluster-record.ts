@@ -36,13 +36,15 @@ function addBudgets<R extends StoredRecord>(record: R): R {
 
 /** Marks components that are newer than the cluster as left out. The next `up` adds them. */
 function addComponents<R extends StoredRecord>(record: R): R {
-  const newer = components.filter((component) => !record.config.components[component]);
-  if (newer.length === 0) return record;
-  const added = Object.fromEntries(newer.map((component) => [component, { leftOut: 'newer', env: {}, flags: {} }]));
-  const config = { ...record.config, components: { ...record.config.components, ...added } };
+  const newComponents = components.filter((component) => !record.config.components[component]);
+  if (newComponents.length === 0) return record;
+  const leftOutSettings = Object.fromEntries(
+    newComponents.map((component) => [component, { leftOut: 'newer', env: {}, flags: {} }]),
+  );
+  const config = { ...record.config, components: { ...record.config.components, ...leftOutSettings } };
   if (!record.plan) return { ...record, config };
-  const none = Object.fromEntries(
+  const emptyEndpoints = Object.fromEntries(
     portNames.flatMap((port) => (portTable[port].endpoint ? [[portTable[port].endpoint, []]] : [])),
   );
-  return { ...record, config, plan: { ...record.plan, endpoints: { ...none, ...record.plan.endpoints } } };
+  return { ...record, config, plan: { ...record.plan, endpoints: { ...emptyEndpoints, ...record.plan.endpoints } } };
 }

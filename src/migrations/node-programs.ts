@@ -14,10 +14,11 @@ export interface OtherProgram {
 }
 
 /** @returns undefined if the node runs the program of this build */
-export function compareProgram(build: Build | undefined, own = thisBuild()): OtherProgram | undefined {
+export function compareProgram(build: Build | undefined, ownBuild = thisBuild()): OtherProgram | undefined {
   if (!build) return { age: 'older' };
-  if (build.nodes === own.nodes) return undefined;
-  return { age: build.time > own.time ? 'newer' : 'older', build };
+  // `nodes` is a hash of the programs that nodes run, so builds that differ only in their commands count as the same.
+  if (build.nodes === ownBuild.nodes) return undefined;
+  return { age: build.time > ownBuild.time ? 'newer' : 'older', build };
 }
 
 /** Recognises the first release on a node that can't be queried: only that release's unit files lack `access`. */

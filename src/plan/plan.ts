@@ -30,7 +30,7 @@ export function makePlan({ config, allocation, runtime, engine }: PlanInput): Cl
     if (!nodeAllocation) throw new Error(`the site has no place for ${node.name}`);
     return nodeAllocation;
   };
-  const control = config.nodes.filter((node) => node.control).map(allocationOf);
+  const controlAllocations = config.nodes.filter((node) => node.control).map(allocationOf);
   const engines = Object.fromEntries(
     components.map((component) => [component, chooseComponentEngine(config, engine, component, allocation.imageSet)]),
   ) as Record<Component, Engine>;
@@ -43,7 +43,7 @@ export function makePlan({ config, allocation, runtime, engine }: PlanInput): Cl
         allocation,
         node,
         nodeAllocation,
-        control,
+        control: controlAllocations,
         engine: engines[component],
         engines,
       }),
@@ -75,14 +75,14 @@ export function makePlan({ config, allocation, runtime, engine }: PlanInput): Cl
 }
 
 function collectEndpoints(nodes: readonly NodePlan[]): Endpoints {
-  const lists = Object.fromEntries(
+  const addressLists = Object.fromEntries(
     portNames.flatMap((port) => {
       const { endpoint } = portTable[port];
-      const having = nodes.filter((node) => servicesOf(node).some((service) => service.ports.includes(port)));
-      return endpoint ? [[endpoint, having.map(({ allocation }) => publishedAddress(allocation, port))]] : [];
+      const nodesWithPort = nodes.filter((node) => servicesOf(node).some((service) => service.ports.includes(port)));
+      return endpoint ? [[endpoint, nodesWithPort.map(({ allocation }) => publishedAddress(allocation, port))]] : [];
     }),
   ) as Record<EndpointName, string[]>;
-  return { ...lists, zookeeper: lists.zookeeper.join(',') };
+  return { ...addressLists, zookeeper: addressLists.zookeeper.join(',') };
 }
 
 /**
@@ -94,11 +94,12 @@ function groupIntoUnits(
   services: readonly ServicePlan[],
   access: Pick<UnitPlan, 'shared' | 'credentials'>,
 ): UnitPlan[] {
+  // Of the upstream programs, only those that run as local processes have a `command`.
   const isHosted = (service: ServicePlan) => service.engine === 'embedded' || service.command !== undefined;
-  const hosted = services.filter(isHosted);
-  const own = services.filter((service) => !isHosted(service));
+  const hostedServices = services.filter(isHosted);
+  const containerServices = services.filter((service) => !isHosted(service));
   return [
-    ...(hosted.length > 0 ? [{ id: node, node, ...access, services: hosted }] : []),
-    ...own.map((service) => ({ id: `${node}/${service.component}`, node, services: [service] })),
+    ...(hostedServices.length > 0 ? [{ id: node, node, ...access, services: hostedServices }] : []),
+    ...containerServices.map((service) => ({ id: `${node}/${service.component}`, node, services: [service] })),
   ];
 }

@@ -24,16 +24,16 @@ export function nodeOfTask(
   host: string,
   [port = 0]: readonly number[],
 ): NodePlan | undefined {
-  const atAddress = nodes.filter(({ allocation }) => allocation.address === host);
-  return atAddress.length > 1 ? atAddress.find((node) => offersPort(node, port)) : atAddress[0];
+  const nodesAtAddress = nodes.filter(({ allocation }) => allocation.address === host);
+  return nodesAtAddress.length > 1 ? nodesAtAddress.find((node) => offersPort(node, port)) : nodesAtAddress[0];
 }
 
 /** Whether a port is in the node's own range, or among the others that its agent is configured with. */
 export function offersPort(node: NodePlan, port: number): boolean {
-  const holds = ({ begin, end }: PortRange) => begin <= port && port <= end;
-  if (holds(node.allocation.taskPorts)) return true;
+  const containsPort = ({ begin, end }: PortRange) => begin <= port && port <= end;
+  if (containsPort(node.allocation.taskPorts)) return true;
   const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
   const resources = agent?.args.find((arg) => arg.startsWith('--resources=')) ?? agent?.env.MESOS_RESOURCES ?? '';
   const [, ranges = ''] = /\bports(?:\([^)]*\))?:\s*(\[[^\]]*\])/.exec(resources) ?? [];
-  return parseRanges(ranges)?.some(holds) ?? false;
+  return parseRanges(ranges)?.some(containsPort) ?? false;
 }

@@ -1,3 +1,4 @@
+// The plan of a cluster: its nodes, each node's units, and each unit's services. `makePlan` in plan.ts builds it.
 import type { NodeAllocation, ServicePlan } from '../components/types.ts';
 import type { Engine, ImageSetName, RuntimeKind } from '../config/types.ts';
 import type { EndpointName } from '../protocols/components.ts';

@@ -12,10 +12,12 @@ const probeTimeoutMs = 2000;
  * have one.
  */
 export async function findBalancerUrls(plan: ClusterPlan, apps: readonly BalancedApp[]): Promise<Map<string, string>> {
-  const exposed = apps.filter((app) => listBalancerServices(app).some(({ virtualHosts }) => virtualHosts.length > 0));
-  const address = exposed.length > 0 ? await findBalancerAddress(plan) : undefined;
+  const exposedApps = apps.filter((app) =>
+    listBalancerServices(app).some(({ virtualHosts }) => virtualHosts.length > 0),
+  );
+  const address = exposedApps.length > 0 ? await findBalancerAddress(plan) : undefined;
   return new Map(
-    exposed.flatMap((app) => {
+    exposedApps.flatMap((app) => {
       const url = address && balancerUrlOf(app, address);
       return url ? [[app.id, url]] : [];
     }),

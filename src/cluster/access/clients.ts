@@ -21,6 +21,7 @@ function agentUrl(plan: ClusterPlan, pid: string): string {
   const address = pid.slice(pid.indexOf('@') + 1);
   for (const { allocation } of plan.nodes)
     if (`${allocation.address}:${allocation.ports['mesos-agent']}` === address) {
+      // `published` has the address at which the host machine reaches each of the node's ports.
       const { host, port } = allocation.published['mesos-agent'];
       return `http://${host}:${port}`;
     }

@@ -14,7 +14,7 @@ import type { Credentials } from '../../support/secrets/credentials.ts';
  */
 export function withCredentials(
   allocation: Allocation,
-  before: Allocation | undefined,
+  previousAllocation: Allocation | undefined,
   config: ClusterConfig,
   runtime: RuntimeKind,
 ): Allocation {
@@ -28,21 +28,24 @@ export function withCredentials(
         hint: 'Leave out network.credentials, or use --runtime process.',
       },
     );
-  const generate = () => ({ user: 'devcluster', password: randomBytes(16).toString('hex') });
-  return { ...allocation, credentials: before?.credentials ?? generate() };
+  const generateCredentials = () => ({ user: 'devcluster', password: randomBytes(16).toString('hex') });
+  return { ...allocation, credentials: previousAllocation?.credentials ?? generateCredentials() };
 }
 
 /**
- * Makes all later requests to the cluster's services carry its credentials, and a key that saves the services from
- * looking up the caller. Neither is sent to another user who listens at the address of a service that is down.
+ * Registers the cluster's servers with this process's HTTP and TCP clients (`support/net/known-servers.ts`), which then
+ * send each server the credentials and its peer key. With the peer key, a server needn't look up which user is
+ * connecting. The key of a server that has stopped reads `closed`; the HTTP client then fails without connecting, since
+ * another user may be listening at that address.
  */
 export function registerServiceCredentials(plan: ClusterPlan, { keysDir }: ClusterPaths): void {
   const credentials = credentialsOf(plan);
-  const keys = createPeerKeys(keysDir);
+  const peerKeys = createPeerKeys(keysDir);
   for (const { host, port } of plan.nodes.flatMap(({ allocation }) => Object.values(allocation.published)))
-    registerKnownServer(`${host}:${port}`, { credentials, key: () => keys.of(port, host) });
+    registerKnownServer(`${host}:${port}`, { credentials, key: () => peerKeys.of(port, host) });
 }
 
+/** The credentials that clients need, if any. The plan stores the same ones in each node host's unit. */
 export function credentialsOf(plan: ClusterPlan): Credentials | undefined {
   return plan.nodes.flatMap(({ units }) => units).find(({ credentials }) => credentials)?.credentials;
 }

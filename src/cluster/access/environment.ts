@@ -14,21 +14,24 @@ export function clusterEnvironment(plan: ClusterPlan, endpoints: Endpoints = {})
   const credentials = credentialsOf(plan);
   const login = credentials && `${credentials.user}:${credentials.password}`;
   const withLogin = (url: string) => (login ? url.replace('://', `://${login}@`) : url);
-  const addresses = portNames.flatMap((port): [string, string][] => {
+  const portVariables = portNames.flatMap((port): [string, string][] => {
     const { endpoint, variable } = portTable[port];
     const address = endpoint && endpoints[endpoint];
     return variable && address ? [[variable, address]] : [];
   });
-  const others = componentsIn(plan).flatMap((component) =>
+  const componentVariables = componentsIn(plan).flatMap((component) =>
     Object.entries(componentDefinitions[component].variables?.(plan.endpoints.zookeeper) ?? {}),
   );
   // A scheduler that uses libmesos announces LIBPROCESS_IP, and the masters connect back to it. The default would be
   // the machine's host name, which is a loopback address on Debian.
-  const own = componentsIn(plan).includes('mesos-master') && findLocalAddressFor(plan.nodes[0]!.allocation.address);
+  const hostAddress =
+    componentsIn(plan).includes('mesos-master') && findLocalAddressFor(plan.nodes[0]!.allocation.address);
   return {
     DEVCLUSTER_NAME: plan.name,
-    ...Object.fromEntries([...addresses, ...others].map(([name, address]) => [name, withLogin(address)])),
-    ...(own ? { LIBPROCESS_IP: own } : {}),
+    ...Object.fromEntries(
+      [...portVariables, ...componentVariables].map(([name, address]) => [name, withLogin(address)]),
+    ),
+    ...(hostAddress ? { LIBPROCESS_IP: hostAddress } : {}),
     ...(login ? { ZK_AUTH: login } : {}),
   };
 }

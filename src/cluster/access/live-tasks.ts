@@ -10,10 +10,11 @@ import { createLostNodesQuery } from '../status.ts';
  * restarted as running, until Mesos tells it otherwise.
  */
 export async function fetchLiveTaskIds(cluster: { plan: ClusterPlan; runtime: Runtime }): Promise<Set<string>> {
-  const lost = await createLostNodesQuery(cluster)(false);
-  const nodes = cluster.plan.nodes.filter((node) => hasService(node, 'mesos-agent') && !lost.has(node.name));
-  const lists = await Promise.all(nodes.map((node) => fetchTaskIdsOn(node).catch(() => [])));
-  return new Set(lists.flat());
+  // `false` skips the slow search for stopped agents; a request to such an agent just fails below.
+  const lostNodes = await createLostNodesQuery(cluster)(false);
+  const nodes = cluster.plan.nodes.filter((node) => hasService(node, 'mesos-agent') && !lostNodes.has(node.name));
+  const taskIdsByNode = await Promise.all(nodes.map((node) => fetchTaskIdsOn(node).catch(() => [])));
+  return new Set(taskIdsByNode.flat());
 }
 
 async function fetchTaskIdsOn({ name, allocation }: NodePlan): Promise<string[]> {

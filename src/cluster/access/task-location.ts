@@ -17,18 +17,23 @@ export interface TaskLocation {
   node?: string;
 }
 
-/** @param host the task's host as Marathon names it */
+/**
+ * Finds the node of a task, and the address at which the host machine reaches it.
+ * @param host the task's host as Marathon names it
+ */
 export function locateTask(
   plan: ClusterPlan,
   host: string,
   ports: readonly number[] = [],
   findLocalAddress = findLocalAddressFor,
 ): TaskLocation {
-  const first = plan.nodes.find(({ allocation }) => allocation.address === host);
-  if (!first) return { host };
-  const published = publishedTaskHost(first.allocation);
-  // An engine on another machine may have the same subnet as a network of this one.
-  const isConnected = plan.runtime === 'process' || (published === '127.0.0.1' && findLocalAddress(host) !== undefined);
+  const nodeAtHost = plan.nodes.find(({ allocation }) => allocation.address === host);
+  if (!nodeAtHost) return { host };
+  const publishedHost = publishedTaskHost(nodeAtHost.allocation);
+  // A local address in the node's subnet only counts if Docker publishes ports on this machine, because a remote Docker
+  // engine may use the same subnet as one of this machine's networks.
+  const isConnected =
+    plan.runtime === 'process' || (publishedHost === '127.0.0.1' && findLocalAddress(host) !== undefined);
   const node = nodeOfTask(plan, host, ports);
-  return { host: isConnected ? host : published, ...(node ? { node: node.name } : {}) };
+  return { host: isConnected ? host : publishedHost, ...(node ? { node: node.name } : {}) };
 }

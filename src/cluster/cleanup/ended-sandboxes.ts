@@ -34,6 +34,7 @@ export async function findEndedSandboxes(
 ): Promise<ClusterSandboxes[]> {
   const names = (await context.records.names()).filter((name) => !except.includes(name));
   const records = await Promise.all(names.map((name) => context.records.read(name).catch(() => undefined)));
+  // Only temporary clusters have an owner.
   const candidates = records.filter(isPlanned).filter(({ owner, phase }) => !owner && phase !== 'creating');
   return Promise.all(candidates.map((record) => findInCluster(context, record)));
 }
@@ -85,6 +86,7 @@ async function fetchEndedSandboxes(node: NodePlan, signal: AbortSignal): Promise
     throw new Error(`the agent answered ${status}: ${text.trim().slice(0, 200)}`);
   };
   await httpJson(`http://${host}:${port}/health`, { timeoutMs: healthTimeoutMs, signal });
+  // `until` is the agent's time of the count. Passing it back spares the sandboxes of tasks that have ended since.
   const { count, bytes, until } = await callAgent('GET');
   return { node: node.name, count, bytes, remove: () => callAgent('DELETE', `?until=${until}`) };
 }

@@ -17,7 +17,7 @@ export interface OrphanedCluster {
   data: 'none' | 'kept' | 'persistent volumes' | 'Docker volumes';
 }
 
-type Reason = Pick<OrphanedCluster, 'why'> & { keepData?: boolean };
+type OrphanReason = Pick<OrphanedCluster, 'why'> & { keepData?: boolean };
 
 /**
  * Finds the clusters that crashed commands and tests left behind: those that were never ready, whose record is missing
@@ -26,17 +26,21 @@ type Reason = Pick<OrphanedCluster, 'why'> & { keepData?: boolean };
  */
 export async function findOrphanedClusters(context: ClusterContext): Promise<OrphanedCluster[]> {
   // The runtimes are listed first. A new cluster gets its record before any parts, so it can't look orphaned.
-  const found = await findClustersInRuntimes(context);
-  const listed = await context.records.names();
+  const inRuntimes = await findClustersInRuntimes(context);
+  const namesWithFolder = await context.records.names();
   const orphans = await Promise.all(
-    [...new Set([...listed, ...found.map(({ name }) => name)])].map(async (name): Promise<OrphanedCluster[]> => {
-      const own = found.filter((cluster) => cluster.name === name);
-      const reason: Reason | undefined = listed.includes(name)
-        ? await findOrphanReason(context, name)
-        : { why: `its record is gone, but not ${own.map(({ parts }) => parts).join(', ')}` };
-      if (!reason || !(await isUnlocked(context, name))) return [];
-      return [{ name, why: reason.why, data: reason.keepData ? 'kept' : await findVolumeKind(context, name, own) }];
-    }),
+    [...new Set([...namesWithFolder, ...inRuntimes.map(({ name }) => name)])].map(
+      async (name): Promise<OrphanedCluster[]> => {
+        const foundParts = inRuntimes.filter((cluster) => cluster.name === name);
+        const reason: OrphanReason | undefined = namesWithFolder.includes(name)
+          ? await findOrphanReason(context, name)
+          : { why: `its record is gone, but not ${foundParts.map(({ parts }) => parts).join(', ')}` };
+        if (!reason || !(await isUnlocked(context, name))) return [];
+        return [
+          { name, why: reason.why, data: reason.keepData ? 'kept' : await findVolumeKind(context, name, foundParts) },
+        ];
+      },
+    ),
   );
   return orphans.flat();
 }
@@ -59,6 +63,7 @@ export async function removeOrphanedCluster(
 ): Promise<boolean> {
   const keepData = data === 'kept';
   let isOrphaned = false;
+  // `down` calls this while it holds the lock. The user agreed to one outcome for the data, so that must not change.
   const onlyIf = async () => {
     const reason = await findOrphanReason(context, name);
     isOrphaned = reason !== undefined && (reason.keepData === true) === keepData;
@@ -75,12 +80,12 @@ export async function removeOrphanedCluster(
 async function findClustersInRuntimes(context: ClusterContext): Promise<FoundCluster[]> {
   const docker = await context.detectDocker({ runtime: 'auto' });
   const kinds = docker?.available ? (['process', 'docker'] as const) : (['process'] as const);
-  const found: FoundCluster[] = [];
-  for (const kind of kinds) found.push(...(await (await context.runtime(kind)).clusters()));
-  return found;
+  const clusters: FoundCluster[] = [];
+  for (const kind of kinds) clusters.push(...(await (await context.runtime(kind)).clusters()));
+  return clusters;
 }
 
-async function findOrphanReason(context: ClusterContext, name: string): Promise<Reason | undefined> {
+async function findOrphanReason(context: ClusterContext, name: string): Promise<OrphanReason | undefined> {
   try {
     const record = await context.records.read(name);
     if (!record) return { why: `it has a folder, but no record${repairHint(name)}` };
@@ -102,13 +107,13 @@ const repairHint = (name: string) => adaptCommands` (\`devcluster up -c ${name}\
 async function findVolumeKind(
   context: ClusterContext,
   name: string,
-  found: readonly FoundCluster[],
+  foundParts: readonly FoundCluster[],
 ): Promise<OrphanedCluster['data']> {
-  if (found.some(({ hasVolumes }) => hasVolumes)) return 'Docker volumes';
+  if (foundParts.some(({ hasVolumes }) => hasVolumes)) return 'Docker volumes';
   return (await hasPersistentVolumes(context, name)) ? 'persistent volumes' : 'none';
 }
 
-/** This only finds the volumes of nodes that are local processes. */
+/** Looks for persistent volumes in the cluster's folder, which only holds those of nodes that are local processes. */
 async function hasPersistentVolumes({ records }: ClusterContext, name: string): Promise<boolean> {
   const list = (folder: string) => readdir(folder).catch(() => []);
   const { nodesDir } = records.paths.cluster(name);
@@ -119,6 +124,7 @@ async function hasPersistentVolumes({ records }: ClusterContext, name: string): 
   return false;
 }
 
+/** Whether no other command holds the cluster's lock. This takes the lock, and releases it at once. */
 async function isUnlocked({ records }: ClusterContext, name: string): Promise<boolean> {
   const options = { command: verbatim('devcluster prune'), wait: false, freesSpace: true };
   return withClusterLock(records.paths, name, options, async () => true).catch(() => false);

@@ -40,12 +40,13 @@ export async function findSandboxesOnDisk(
 ): Promise<NodeSandboxes> {
   const { signal, records } = context;
   const workDir = join(node.allocation.dataDir, 'mesos-agent');
-  const running = (await findTaskRecords(workDir)).filter(({ record }) => !record.end && isAlive(record.leader));
-  const ended: string[] = [];
+  // `record.leader` is the task's first process, which may have outlived its agent.
+  const runningTasks = (await findTaskRecords(workDir)).filter(({ record }) => !record.end && isAlive(record.leader));
+  const endedSandboxes: string[] = [];
   for await (const directory of findSandboxes(workDir, signal))
-    if (!running.some(({ sandbox }) => `${sandbox}/`.startsWith(`${directory}/`))) ended.push(directory);
+    if (!runningTasks.some(({ sandbox }) => `${sandbox}/`.startsWith(`${directory}/`))) endedSandboxes.push(directory);
   const sizes = new Map<string, number>();
-  for (const batch of splitIntoBatches(ended, signal))
+  for (const batch of splitIntoBatches(endedSandboxes, signal))
     for (const [directory, bytes] of await measureFolders(batch, signal)) sizes.set(directory, bytes);
   const lock = { command: verbatim('devcluster prune'), wait: false, freesSpace: true };
   const remove = async () => {
@@ -63,9 +64,9 @@ export async function findSandboxesOnDisk(
 async function removeAll(workDir: string, sizes: ReadonlyMap<string, number>, signal: AbortSignal) {
   const result: Omit<EndedSandboxes, 'until'> = { count: 0, bytes: 0 };
   for (const batch of splitIntoBatches([...sizes.keys()], signal)) {
-    const left = await removeFoldersWithoutMounts(workDir, batch, signal);
-    for (const reason of left.values()) result.failure ??= reason;
-    for (const directory of batch.filter((each) => !left.has(each))) {
+    const failuresByFolder = await removeFoldersWithoutMounts(workDir, batch, signal);
+    for (const reason of failuresByFolder.values()) result.failure ??= reason;
+    for (const directory of batch.filter((each) => !failuresByFolder.has(each))) {
       removeEmptyParents(directory);
       result.count++;
       result.bytes += sizes.get(directory) ?? 0;

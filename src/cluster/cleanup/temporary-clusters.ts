@@ -25,8 +25,11 @@ export async function pruneTemporaryClusters(
     names.map(async (name) => {
       try {
         const record = await context.records.read(name);
-        if (record ? !record.owner || !isAbandoned(record.owner) : !(await hasOnlyTemporaryFiles(context, name)))
-          return;
+        // Only temporary clusters have an owner. A folder without a record is removed only if it holds no data.
+        const isRemovable = record
+          ? record.owner && isAbandoned(record.owner)
+          : await hasOnlyTemporaryFiles(context, name);
+        if (!isRemovable) return;
         // `up` holds the lock from the start, so a cluster without a record and with a free lock is abandoned.
         await down(context, name, { keepData: false, wait: record !== undefined });
         result.removed.push(name);
@@ -36,13 +39,16 @@ export async function pruneTemporaryClusters(
       }
     }),
   );
-  // A process that was killed before it wrote a record may have left a lock.
+  // A process that was killed before it wrote a record may have left its lock file (a ticket).
   await removeAbandonedTickets(context.records.paths.locksDir);
   result.removed.sort();
   return result;
 }
 
-/** Whether the cluster has a folder, but no record yet. */
+/**
+ * Whether the cluster's folder holds nothing but `.tmp` files, as when `up` was killed while writing the first record.
+ * It is false for a folder that can't be read.
+ */
 async function hasOnlyTemporaryFiles({ records }: ClusterContext, name: string): Promise<boolean> {
   const files = await readdir(records.paths.cluster(name).folder).catch(() => ['']);
   return files.every((file) => file.endsWith('.tmp'));

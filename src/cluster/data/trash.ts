@@ -12,7 +12,7 @@ import { httpCall, httpJson, httpStream } from '../../support/http/client.ts';
 /** The trash of a node. If its agent is unreachable, the entries are only known for a node that is a local process. */
 export interface NodeTrash extends TrashContent {
   node: string;
-  /** `upstream` and `older` agents have no trash. */
+  /** Upstream Mesos agents (`upstream`) and agents of an older devcluster (`older`) have no trash. */
   state: 'ready' | 'unreachable' | 'upstream' | 'older';
   url: string;
   /** The agent's work folder, if it is on this machine. */
@@ -28,25 +28,25 @@ const stallMs = 60_000;
 
 /** Fetches the trash of every agent. */
 export async function readTrashes(plan: ClusterPlan, signal: AbortSignal): Promise<NodeTrash[]> {
-  const found = await Promise.all(plan.nodes.map((node) => readTrash(plan, node, signal)));
+  const trashes = await Promise.all(plan.nodes.map((node) => readTrash(plan, node, signal)));
   signal.throwIfAborted();
-  return found.flatMap((trash) => trash ?? []);
+  return trashes.flatMap((trash) => trash ?? []);
 }
 
 async function readTrash(plan: ClusterPlan, node: NodePlan, signal: AbortSignal): Promise<NodeTrash | undefined> {
   const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
   if (!agent) return undefined;
   const { host, port } = node.allocation.published['mesos-agent'];
-  const base = `http://${host}:${port}`;
+  const agentUrl = `http://${host}:${port}`;
   const workDir = plan.runtime === 'process' ? join(node.allocation.dataDir, 'mesos-agent') : undefined;
-  const empty = { node: node.name, url: `${base}${trashPath}`, workDir, entries: [], volumes: [] };
-  if (agent.engine !== 'embedded') return { ...empty, state: 'upstream' };
-  const response = await httpCall(`${base}/health`, { timeoutMs: healthTimeoutMs, signal })
-    .then(() => httpJson<TrashContent>(empty.url, { timeoutMs: workTimeoutMs, signal }))
+  const emptyTrash = { node: node.name, url: `${agentUrl}${trashPath}`, workDir, entries: [], volumes: [] };
+  if (agent.engine !== 'embedded') return { ...emptyTrash, state: 'upstream' };
+  const response = await httpCall(`${agentUrl}/health`, { timeoutMs: healthTimeoutMs, signal })
+    .then(() => httpJson<TrashContent>(emptyTrash.url, { timeoutMs: workTimeoutMs, signal }))
     .catch(() => undefined);
-  if (response?.status === 404) return { ...empty, state: 'older' };
-  if (response?.status === 200) return { ...empty, ...response.json, state: 'ready' };
-  return { ...empty, state: 'unreachable', entries: workDir ? await readEntriesFromDisk(workDir, signal) : [] };
+  if (response?.status === 404) return { ...emptyTrash, state: 'older' };
+  if (response?.status === 200) return { ...emptyTrash, ...response.json, state: 'ready' };
+  return { ...emptyTrash, state: 'unreachable', entries: workDir ? await readEntriesFromDisk(workDir, signal) : [] };
 }
 
 function readEntriesFromDisk(workDir: string, signal: AbortSignal): Promise<TrashEntry[]> {
@@ -61,9 +61,11 @@ function readEntriesFromDisk(workDir: string, signal: AbortSignal): Promise<Tras
 /** The size of the cluster's trash, as far as it is known. */
 export async function trashBytes(plan: ClusterPlan, signal: AbortSignal): Promise<number> {
   const entries = (await readTrashes(plan, signal)).flatMap((trash) => trash.entries);
+  // An entry with `restore.into` has already handed its data to a volume, so it doesn't count.
   return entries.reduce((sum, { bytes = 0, restore }) => sum + (restore?.into === undefined ? bytes : 0), 0);
 }
 
+/** Suspends or resumes the agent's eviction of old entries from its trash. */
 export function setPaused(trash: NodeTrash, isPaused: boolean, signal: AbortSignal): Promise<void> {
   return sendTrashRequest(trash, { method: isPaused ? 'PUT' : 'DELETE', path: '/pause' }, signal);
 }
@@ -72,11 +74,15 @@ export function putEntry(trash: NodeTrash, entry: TrashEntry, signal: AbortSigna
   return sendTrashRequest(trash, { method: 'PUT', path: `/${entry.id}`, json: entry }, signal);
 }
 
+/**
+ * Deletes an entry with its data: directly on the disk if its local agent is unreachable, or else through the agent.
+ */
 export function removeEntry(trash: NodeTrash, id: string, signal: AbortSignal): Promise<void> {
   if (trash.state === 'unreachable' && trash.workDir) return deleteEntry(trash.workDir, id, signal);
   return sendTrashRequest(trash, { method: 'DELETE', path: `/${id}` }, signal);
 }
 
+/** Removes the mark that says that a restore of this entry is unfinished. */
 export function removeMark(trash: NodeTrash, id: string, signal: AbortSignal): Promise<void> {
   return sendTrashRequest(trash, { method: 'DELETE', path: `/${id}/mark` }, signal);
 }

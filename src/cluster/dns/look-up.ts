@@ -26,7 +26,7 @@ const forwardedTimeoutMs = 4800;
 export async function lookUpName(cluster: Cluster, name: string, type: RecordType): Promise<DnsReply> {
   const { plan } = cluster;
   // Mesos-DNS forwards a question by the transport that it came by, and some nameservers serve only UDP.
-  const forwarded = { transport: mayLackUdp(plan) ? 'tcp' : 'udp', timeoutMs: forwardedTimeoutMs } as const;
+  const forwardedQueryOptions = { transport: mayLackUdp(plan) ? 'tcp' : 'udp', timeoutMs: forwardedTimeoutMs } as const;
   let failure: unknown = createNotInClusterError('Mesos-DNS');
   for (const address of plan.endpoints.dns) {
     const server = parseDnsServer(address);
@@ -34,7 +34,7 @@ export async function lookUpName(cluster: Cluster, name: string, type: RecordTyp
     try {
       if (!isForwarded(plan, name)) return await queryDns(server, { name, type });
       await queryOwnName();
-      const reply = await queryDns(server, { name, type }, forwarded).catch(() => undefined);
+      const reply = await queryDns(server, { name, type }, forwardedQueryOptions).catch(() => undefined);
       if (reply) return reply;
       await queryOwnName();
     } catch (error) {
@@ -68,6 +68,7 @@ export function explainLookupFailure(cluster: Cluster, name: string, rcode: stri
   return `Mesos-DNS works, but got no usable answer from ${upstream}. ${hint}`;
 }
 
+/** Explains a failed lookup of a name that only the embedded Mesos-DNS serves: an alias, or a name of DC/OS. */
 function explainExtraName(plan: ClusterPlan, name: string): string | undefined {
   const { dcos, aliases = {} } = readForwardingSettings(plan).extraNames ?? {};
   if (Object.hasOwn(aliases, name))
@@ -77,17 +78,20 @@ function explainExtraName(plan: ClusterPlan, name: string): string | undefined {
   return undefined;
 }
 
+/** Names the nameservers to which Mesos-DNS forwards this name, with a hint for when they fail. */
 function describeUpstream({ plan, allocation }: Cluster, name: string): { upstream: string; hint: string } {
   const { resolvers, zones } = readForwardingSettings(plan);
-  const [, ofZone] = Object.entries(zones).find(([zone]) => isWithin(name, zone)) ?? [];
-  const servers = ofZone ?? resolvers;
+  const [, zoneServers] = Object.entries(zones).find(([zone]) => isWithin(name, zone)) ?? [];
+  const servers = zoneServers ?? resolvers;
   if (servers.length === 0)
     return {
       upstream: 'the nameservers in /etc/resolv.conf',
       hint: "Check this machine's network, and that the file lists any.",
     };
   const upstream = servers.join(', ');
-  return !ofZone && upstream === allocation.resolvers?.join(', ')
+  // `allocation.resolvers` are this machine's nameservers at the last `up`; any others come from devcluster.yml.
+  const usesMachineNameservers = !zoneServers && upstream === allocation.resolvers?.join(', ');
+  return usesMachineNameservers
     ? {
         upstream,
         hint: adaptCommands(
@@ -116,6 +120,7 @@ function readForwardingSettings(plan: ClusterPlan) {
   };
 }
 
+/** Whether Mesos-DNS passes the name on to another nameserver, instead of resolving it itself. */
 function isForwarded(plan: ClusterPlan, name: string): boolean {
   const { domain, extraNames } = readForwardingSettings(plan);
   return !isWithin(name, domain) && !isExtraName(name, extraNames);

@@ -60,16 +60,19 @@ export function installScript(setup: ResolverSetup): string {
     const colon = server.lastIndexOf(':');
     return { host: server.slice(0, colon), port: server.slice(colon + 1) };
   });
+  // systemd-resolved has no file: it is configured on a dummy network interface (a link).
   if (file === undefined) {
     const link = linkNameOf(cluster);
     // Before version 251, systemd-resolved only treats 127.0.0.1 and the links' own addresses as local, not all of
     // 127/8.
-    const own = [...new Set(endpoints.map(({ host }) => host).filter((host) => host !== '127.0.0.1'))];
+    const linkAddresses = [...new Set(endpoints.map(({ host }) => host).filter((host) => host !== '127.0.0.1'))];
     return joinLines(
       // The cluster needs its own link. Servers in resolved.conf get all queries, and Mesos-DNS would send those back.
       `ip link add ${link} type dummy`,
       // The link needs an address in any case; this one is reserved for documentation (RFC 5737).
-      ...(own.length > 0 ? own : ['192.0.2.53']).map((host) => `ip address add ${host}/32 scope global dev ${link}`),
+      ...(linkAddresses.length > 0 ? linkAddresses : ['192.0.2.53']).map(
+        (host) => `ip address add ${host}/32 scope global dev ${link}`,
+      ),
       `ip link set ${link} up`,
       // Versions before 246 don't accept ports.
       `resolvectl dns ${link} ${servers.map((server) => server.replace(/:53$/, '')).join(' ')}`,
@@ -111,12 +114,12 @@ function joinLines(...all: (string | undefined)[]): string {
  */
 export function findResolver(): ResolverKind {
   if (process.platform === 'darwin') return 'macos';
-  const signs: Partial<Record<ResolverKind, string[]>> = {
+  const markerFiles: Partial<Record<ResolverKind, string[]>> = {
     'systemd-resolved': ['/run/systemd/resolve/stub-resolv.conf'],
     networkmanager: ['/run/NetworkManager/dnsmasq.pid'],
     dnsmasq: ['/run/dnsmasq/dnsmasq.pid', '/run/dnsmasq.pid'],
   };
-  const resolver = resolverKinds.find((kind) => signs[kind]?.some((path) => existsSync(path)));
+  const resolver = resolverKinds.find((kind) => markerFiles[kind]?.some((path) => existsSync(path)));
   if (resolver) return resolver;
   throw new DevclusterError(
     'missing',

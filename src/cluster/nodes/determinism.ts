@@ -14,13 +14,13 @@ import { listUpstreamComponents } from '../up/choose-runtime.ts';
  * @throws DevclusterError missing
  */
 export function assertSeedIsSupported(config: ClusterConfig, engine: Engine): void {
-  const upstream = config.seed === undefined ? [] : listUpstreamComponents(config, engine);
-  if (upstream.length > 0)
+  const upstreamComponents = config.seed === undefined ? [] : listUpstreamComponents(config, engine);
+  if (upstreamComponents.length > 0)
     throw new DevclusterError(
       'missing',
       'SEED_NOT_POSSIBLE',
-      `A seed can't fix the choices of upstream programs (${upstream.join(', ')})`,
-      { hint: 'Leave the seed out, or use `engine: embedded`.', details: { components: upstream } },
+      `A seed can't fix the choices of upstream programs (${upstreamComponents.join(', ')})`,
+      { hint: 'Leave the seed out, or use `engine: embedded`.', details: { components: upstreamComponents } },
     );
 }
 
@@ -35,14 +35,14 @@ export async function advanceTime(
   nodes: readonly NodePlan[],
   ms: number,
 ): Promise<void> {
-  const upstream = plan.nodes
+  const upstreamService = plan.nodes
     .flatMap(servicesOf)
     .find(({ component, engine }) => engine !== 'embedded' && appComponents.includes(component));
-  if (upstream)
+  if (upstreamService)
     throw new DevclusterError(
       'missing',
       'CLOCK_NOT_POSSIBLE',
-      `The time of an upstream ${upstream.component} can't be advanced`,
+      `The time of an upstream ${upstreamService.component} can't be advanced`,
       { hint: 'Wait for it, shorten its interval in the app, or use `engine: embedded`.' },
     );
   await settleAll(nodes.map((node) => runtime.advance(plan, node, ms)));

@@ -14,15 +14,17 @@ export async function reportMissingParts(
 ): Promise<boolean> {
   const missing = await runtime.missingParts?.(plan);
   if (!missing) return false;
-  const { parts, dataOf } = missing;
+  const { parts, dataOf: nodesWithoutData } = missing;
   if (parts.length > 0) progress.note(`recreating missing parts of '${plan.name}': ${parts.join(', ')}`);
-  if (dataOf.length > 0) {
-    const keepers = plan.nodes.filter(({ name, control }) => control && !dataOf.includes(name));
+  if (nodesWithoutData.length > 0) {
+    const controlNodesWithData = plan.nodes.filter(({ name, control }) => control && !nodesWithoutData.includes(name));
     const effect =
-      keepers.length > 0 ? `the cluster's state is still on ${keepers[0]!.name}` : 'the apps are lost with it';
-    progress.warn(`the data of ${dataOf.join(', ')} was removed: ${effect}`);
+      controlNodesWithData.length > 0
+        ? `the cluster's state is still on ${controlNodesWithData[0]!.name}`
+        : 'the apps are lost with it';
+    progress.warn(`the data of ${nodesWithoutData.join(', ')} was removed: ${effect}`);
   }
-  return parts.length + dataOf.length > 0;
+  return parts.length + nodesWithoutData.length > 0;
 }
 
 /** Warns if the nodes had to move to another subnet. */

@@ -19,31 +19,32 @@ export interface NodeFailure {
 
 export function describeNodeFailure(node: string, failure: UnitFailure): NodeFailure {
   const { unit, cause, restart, error, time, count } = failure;
+  // A node host's unit has the node's name, which the caller prints in front of the message.
   const subject = unit === node ? 'it' : unit;
   const message = `${subject} ${describeCause(failure)}${error === undefined ? '' : `: ${error}`}`;
   return { cause, restart, message, hint: hintFor(node, failure), error, time, count };
 }
 
 function describeCause({ cause, restart, time, count = 1, exitCode }: UnitFailure): string {
-  const after = { done: ' and was restarted', pending: ' and is being restarted', none: '' }[restart];
+  const restartText = { done: ' and was restarted', pending: ' and is being restarted', none: '' }[restart];
   switch (cause) {
     case 'internal-error': {
-      const when = time === undefined ? '' : ` at ${time.replace(/\.\d+Z$/, 'Z')}`;
-      const often = count > 1 ? ` ${count} times in a row${when && ', last'}` : '';
-      return `crashed${often}${when}${after || ' and stays down'}`;
+      const timeText = time === undefined ? '' : ` at ${time.replace(/\.\d+Z$/, 'Z')}`;
+      const countText = count > 1 ? ` ${count} times in a row${timeText && ', last'}` : '';
+      return `crashed${countText}${timeText}${restartText || ' and stays down'}`;
     }
     case 'killed':
       return adaptCommands('was killed by `devcluster node kill`');
     case 'out-of-memory':
-      return `was killed for lack of memory${after}`;
+      return `was killed for lack of memory${restartText}`;
     case 'machine-restarted':
       return 'has not run since this machine was restarted';
     case 'removed':
       return 'has no container';
     case 'unknown':
       if (exitCode !== undefined)
-        return `ended with exit code ${exitCode}${exitCode === 137 ? ' (SIGKILL)' : ''}${after}`;
-      if (restart !== 'none') return `ended${after}`;
+        return `ended with exit code ${exitCode}${exitCode === 137 ? ' (SIGKILL)' : ''}${restartText}`;
+      if (restart !== 'none') return `ended${restartText}`;
       return 'ended without logging an error, as when another program kills it or the system runs out of memory';
   }
 }

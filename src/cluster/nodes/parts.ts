@@ -28,9 +28,9 @@ export function findParts(plan: ClusterPlan, text: string | undefined): Part[] {
   if (second === undefined) return [{ node }];
   if (isComponent(second) && hasService(node, second)) return [{ node, component: second }];
   const components = servicesOf(node).map((service) => service.component);
-  const meant = findClosestWord(second, components);
+  const suggestion = findClosestWord(second, components);
   throw new DevclusterError('notFound', 'NO_SUCH_SERVICE', `${node.name} has no service '${second}'`, {
-    hint: meant ? `Did you mean ${node.name}/${meant}?` : `It has ${components.join(', ')}.`,
+    hint: suggestion ? `Did you mean ${node.name}/${suggestion}?` : `It has ${components.join(', ')}.`,
   });
 }
 
@@ -39,9 +39,9 @@ export function findNode(plan: ClusterPlan, name: string): NodePlan {
   const node = plan.nodes.find((candidate) => candidate.name === name);
   if (node) return node;
   const names = plan.nodes.map((candidate) => candidate.name);
-  const meant = findClosestWord(name, [...names, ...components]);
+  const suggestion = findClosestWord(name, [...names, ...components]);
   throw new DevclusterError('notFound', 'NO_SUCH_NODE', `The cluster '${plan.name}' has no node '${name}'`, {
-    hint: meant ? `Did you mean ${meant}?` : `It has ${names.join(', ')}. Names of apps begin with a slash.`,
+    hint: suggestion ? `Did you mean ${suggestion}?` : `It has ${names.join(', ')}. Names of apps begin with a slash.`,
   });
 }
 

@@ -16,13 +16,14 @@ export async function repairMissingParts(context: ClusterContext, cluster: OpenC
   const { config, engine } = record;
   const allocation = await runtime.reserve(buildAllocationRequest(config, engine), record.allocation);
   await pullImages(context, runtime, record);
+  // In the same subnet, the nodes keep their addresses, so the stored plan is still right.
   if (allocation.subnet === record.allocation.subnet) return cluster;
   reportSubnetChange(context.progress, record.allocation, allocation);
-  const moved: PlannedRecord = {
+  const movedRecord: PlannedRecord = {
     ...record,
     allocation,
     plan: makePlan({ config, allocation, runtime: record.runtime, engine }),
   };
-  await context.records.write(moved);
-  return { ...cluster, record: moved };
+  await context.records.write(movedRecord);
+  return { ...cluster, record: movedRecord };
 }

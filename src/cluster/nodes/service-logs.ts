@@ -14,18 +14,18 @@ export async function readServiceLogs(
   query: LogQuery,
   onLine: (line: LogLine) => void,
 ): Promise<void> {
-  const past = await Promise.all(
+  const linesByPart = await Promise.all(
     findParts(plan, part).map(async (each) => {
-      const timed: { time: number; line: LogLine }[] = [];
+      const timedLines: { time: number; line: LogLine }[] = [];
       let time = 0;
       for await (const line of runtime.logs(plan, each, query)) {
         // A line without a time stays after the one before it.
         time = line.time ?? time;
         if (query.follow) onLine(line);
-        else timed.push({ time, line });
+        else timedLines.push({ time, line });
       }
-      return timed;
+      return timedLines;
     }),
   );
-  for (const { line } of past.flat().sort((a, b) => a.time - b.time)) onLine(line);
+  for (const { line } of linesByPart.flat().sort((a, b) => a.time - b.time)) onLine(line);
 }

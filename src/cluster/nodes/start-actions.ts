@@ -19,9 +19,9 @@ export function findStartActions(nodes: readonly NodePlan[], statuses: readonly 
   const byId = new Map(statuses.map((status) => [status.id, status]));
   const actions: StartAction[] = [];
   for (const node of nodes) {
-    const own = node.units.flatMap((unit) => byId.get(unit.id) ?? []);
-    if (own.some(({ partitioned }) => partitioned)) actions.push({ kind: 'heal', node });
-    if (own.some(({ state }) => state === 'paused')) actions.push({ kind: 'resume', node });
+    const nodeStatuses = node.units.flatMap((unit) => byId.get(unit.id) ?? []);
+    if (nodeStatuses.some(({ partitioned }) => partitioned)) actions.push({ kind: 'heal', node });
+    if (nodeStatuses.some(({ state }) => state === 'paused')) actions.push({ kind: 'resume', node });
     for (const unit of node.units) {
       const status = byId.get(unit.id);
       if (status?.state !== 'running' && status?.state !== 'paused') actions.push({ kind: 'start', unit });
@@ -36,8 +36,8 @@ export function findStartActions(nodes: readonly NodePlan[], statuses: readonly 
 
 /**
  * Resumes paused nodes, and reconnects partitioned ones.
- * @returns the remaining actions. They include the stopped services of the resumed nodes, which these couldn't report
- * while they were paused.
+ * @returns the remaining actions, including those for the resumed nodes' stopped services, which a paused node can't
+ * report
  */
 export async function resumeNodes(
   runtime: Runtime,
@@ -50,14 +50,16 @@ export async function resumeNodes(
       if (action.kind === 'heal') await runtime.partition(plan, action.node, false);
     }),
   );
-  const resumed = actions.flatMap((action) => (action.kind === 'resume' ? action.node : []));
-  const found =
-    resumed.length > 0 ? findStartActions(resumed, await runtime.inspect(plan, { servicesOn: resumed })) : [];
+  const resumedNodes = actions.flatMap((action) => (action.kind === 'resume' ? action.node : []));
+  const actionsAfterResume =
+    resumedNodes.length > 0
+      ? findStartActions(resumedNodes, await runtime.inspect(plan, { servicesOn: resumedNodes }))
+      : [];
   return [
     ...actions.filter(
-      (action) => action.kind === 'start' || (action.kind === 'start-services' && !resumed.includes(action.node)),
+      (action) => action.kind === 'start' || (action.kind === 'start-services' && !resumedNodes.includes(action.node)),
     ),
-    ...found.filter(({ kind }) => kind === 'start-services'),
+    ...actionsAfterResume.filter(({ kind }) => kind === 'start-services'),
   ];
 }
 
@@ -68,12 +70,12 @@ export async function runStartActions(
   actions: readonly StartAction[],
   options: { signal: AbortSignal; onBeforeStart?: () => void; onStarted?: (unit: UnitPlan) => void },
 ): Promise<void> {
-  const rest = await resumeNodes(runtime, plan, actions);
+  const remainingActions = await resumeNodes(runtime, plan, actions);
   options.onBeforeStart?.();
-  const units = rest.flatMap((action) => (action.kind === 'start' ? [action.unit] : []));
+  const units = remainingActions.flatMap((action) => (action.kind === 'start' ? [action.unit] : []));
   await settleAll([
     startUnits(runtime, plan, units, options),
-    ...rest.map(async (action) => {
+    ...remainingActions.map(async (action) => {
       if (action.kind !== 'start-services') return;
       for (const component of action.components) await runtime.startService(plan, action.node, component);
     }),

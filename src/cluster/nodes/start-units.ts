@@ -25,15 +25,15 @@ export async function startUnits(
   options: { signal: AbortSignal; onStarted?: (unit: UnitPlan) => void },
 ): Promise<void> {
   const limiter = createLimiter(runtime.startsAtOnce ?? units.length);
-  let failed = false;
+  let hasFailed = false;
   const start = async (unit: UnitPlan) => {
-    if (failed) return;
+    if (hasFailed) return;
     try {
       options.signal.throwIfAborted();
       await runtime.start(plan, unit);
       options.onStarted?.(unit);
     } catch (error) {
-      failed = true;
+      hasFailed = true;
       throw error;
     }
   };

@@ -8,7 +8,8 @@ import type { ClusterContext } from '../context.ts';
 
 /** Stops whole nodes with their tasks. */
 export async function stopNodes(runtime: Runtime, plan: ClusterPlan, nodes: readonly NodePlan[]): Promise<void> {
-  if (plan.nodes.every((node) => !node.control || nodes.includes(node))) await leaveElections(runtime, plan, nodes);
+  const stopsAllControlNodes = plan.nodes.every((node) => !node.control || nodes.includes(node));
+  if (stopsAllControlNodes) await leaveElections(runtime, plan, nodes);
   await settleAll(nodes.map((node) => runtime.stop(plan, node)));
 }
 
@@ -18,10 +19,10 @@ export async function stopNodes(runtime: Runtime, plan: ClusterPlan, nodes: read
  */
 async function leaveElections(runtime: Runtime, plan: ClusterPlan, nodes: readonly NodePlan[]): Promise<void> {
   const units = await runtime.inspect(plan, { servicesOn: [] });
-  const running = new Set(units.filter(({ state }) => state === 'running').map(({ node }) => node));
+  const runningNodes = new Set(units.filter(({ state }) => state === 'running').map(({ node }) => node));
   await Promise.allSettled(
     nodes
-      .filter((node) => node.control && running.has(node.name))
+      .filter((node) => node.control && runningNodes.has(node.name))
       .map(async (node) => {
         for (const component of electedComponents.toReversed())
           if (hasService(node, component)) await runtime.stopService(plan, node, component);
@@ -40,6 +41,7 @@ export async function stopIfFirstReleaseRuns(
   plan: ClusterPlan,
   statuses: readonly UnitStatus[],
 ): Promise<boolean> {
+  // `other` is set for a node that runs another build of devcluster.
   if (!statuses.some(({ other }) => other?.age === 'first')) return false;
   progress.note(
     `the nodes of '${plan.name}' run a devcluster that can't work together with this one, so all of them restart, with their apps`,

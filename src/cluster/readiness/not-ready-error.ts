@@ -1,3 +1,4 @@
+// Builds the error for a failed wait for services: the service at fault, its last log lines, and the likely cause.
 import { servicesOf } from '../../plan/services.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
@@ -34,8 +35,10 @@ export async function createNotReadyError(wait: FailedWait, failure: ReadinessFa
   const lines = describeWaitFailure(culprit, failure);
   if (log.length > 0) lines.push(`The last log lines of ${culprit}:`, ...log.map((line) => `  ${line}`));
 
-  const sign = component && isUpstream ? findKnownCause(component, [reason, ...fullLog]) : undefined;
-  const { kind, code, hint } = (await isDiskFull(wait.runtime, node)) ? diskFullCause() : findCause(failure, sign);
+  const knownCause = component && isUpstream ? findKnownCause(component, [reason, ...fullLog]) : undefined;
+  const { kind, code, hint } = (await isDiskFull(wait.runtime, node))
+    ? diskFullCause()
+    : findCause(failure, knownCause);
   const details = { service: culprit, reason, pending, log };
   return new DevclusterError(kind, code, lines.join('\n'), { hint, details });
 }
@@ -54,19 +57,20 @@ async function findDockerOutage({ runtime, plan, deadline }: FailedWait): Promis
 
 /** @returns the first lines of the error's message */
 function describeWaitFailure(culprit: string, { component, reason, pending, limit }: ReadinessFailure): string[] {
+  // `limit` is the timeout that has expired. Without one, the service or its node has exited.
   if (!limit) return [`${culprit} ${component ? 'keeps exiting' : 'has ended'}: ${reason}`];
-  const within = `${limit.seconds} s for ${limit.of === 'service' ? 'this service' : 'everything'}`;
-  const lines = [`${culprit} did not get ready in time, ${within}: ${reason}`];
-  const others = pending.map(({ service }) => service).filter((service) => service !== culprit);
-  if (others.length > 0) lines.push(`Not ready either: ${formatShortList(others)}`);
+  const timeoutText = `${limit.seconds} s for ${limit.of === 'service' ? 'this service' : 'everything'}`;
+  const lines = [`${culprit} did not get ready in time, ${timeoutText}: ${reason}`];
+  const otherPending = pending.map(({ service }) => service).filter((service) => service !== culprit);
+  if (otherPending.length > 0) lines.push(`Not ready either: ${formatShortList(otherPending)}`);
   const overload = describeContention(readCpuContention());
   if (overload) lines.push(`Possible cause: ${overload}`);
   return lines;
 }
 
-function formatShortList(words: readonly string[], most = 5): string {
-  const rest = words.length - most;
-  return rest > 1 ? `${words.slice(0, most).join(', ')} and ${rest} more` : words.join(', ');
+function formatShortList(words: readonly string[], maxShown = 5): string {
+  const omittedCount = words.length - maxShown;
+  return omittedCount > 1 ? `${words.slice(0, maxShown).join(', ')} and ${omittedCount} more` : words.join(', ');
 }
 
 /** Services report a full disk in different ways, or not at all, so it is checked here. */
@@ -81,11 +85,11 @@ function diskFullCause() {
 
 /**
  * Chooses the error's kind, code and hint. Nodes report why a service exited only as text, so that text is searched.
- * @param sign the cause that an upstream program's log shows
+ * @param knownCause the cause that an upstream program's log shows
  */
-function findCause(failure: ReadinessFailure, sign: ReturnType<typeof findKnownCause>) {
+function findCause(failure: ReadinessFailure, knownCause: ReturnType<typeof findKnownCause>) {
   const { reason } = failure;
-  if (sign) return { kind: 'missing', ...sign } as const;
+  if (knownCause) return { kind: 'missing', ...knownCause } as const;
   if (/EADDRINUSE|address already in use/i.test(reason)) {
     const hint = adaptCommands(
       'Another program has taken the port; stop that process, then run `devcluster up` again.',
@@ -108,8 +112,9 @@ function generalCause({ limit }: ReadinessFailure) {
     const hint = adaptCommands('Its log says why; `devcluster up --keep-failed` keeps everything for a closer look.');
     return { kind: 'timeout', code: 'SERVICE_FAILED', hint } as const;
   }
-  const longer = limit.of === 'service' ? `timeouts.service above ${limit.seconds} in devcluster.yml` : '--timeout';
-  const hint = adaptCommands`Give it longer with ${longer}, or look closer with \`devcluster up --keep-failed\` and \`devcluster logs\`.`;
+  const timeoutSetting =
+    limit.of === 'service' ? `timeouts.service above ${limit.seconds} in devcluster.yml` : '--timeout';
+  const hint = adaptCommands`Give it longer with ${timeoutSetting}, or look closer with \`devcluster up --keep-failed\` and \`devcluster logs\`.`;
   return { kind: 'timeout', code: 'NOT_READY', hint } as const;
 }
 

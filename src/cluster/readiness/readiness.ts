@@ -39,24 +39,24 @@ export function awaitReady(options: ReadinessOptions): Readiness {
   const { signal, eventsOnlyMs } = options;
   const scope = createScope();
   const checks = createChecks(options);
-  const present = components.filter((component) => awaited(checks, component).length > 0);
-  const progressSteps = options.progress.steps(present.map((component) => componentTable[component].title));
-  const steps = new Map(present.map((component, i) => [component, progressSteps[i]!]));
-  const end = () => {
+  const awaitedComponents = components.filter((component) => awaitedChecksOf(checks, component).length > 0);
+  const progressSteps = options.progress.steps(awaitedComponents.map((component) => componentTable[component].title));
+  const steps = new Map(awaitedComponents.map((component, i) => [component, progressSteps[i]!]));
+  const cleanUp = () => {
     for (const step of steps.values()) step.fail();
     steps.clear();
     void scope.close();
   };
   const finish = (result: ReadinessResult) => {
     resolve(result);
-    end();
+    cleanUp();
   };
   const onAbort = () => {
     reject(signal.reason);
-    end();
+    cleanUp();
   };
-  const known = { reported: new Set<string>(), register: undefined, isStarting: false };
-  const wait: ReadinessWait = { options, startedMs: performance.now(), checks, steps, scope, finish, ...known };
+  const initialState = { reported: new Set<string>(), register: undefined, isStarting: false };
+  const wait: ReadinessWait = { options, startedMs: performance.now(), checks, steps, scope, finish, ...initialState };
   signal.addEventListener('abort', onAbort, { signal: scope.signal });
   if (signal.aborted) onAbort();
   const pollingTimer = setTimeout(() => pollAllServices(wait), eventsOnlyMs);
@@ -78,6 +78,7 @@ export function awaitReady(options: ReadinessOptions): Readiness {
   };
 }
 
+/** Creates a check for each awaited service and for each master, in the order of the components' dependencies. */
 function createChecks({ plan, nodes, only }: ReadinessOptions): ServiceCheck[] {
   const checks = plan.nodes.flatMap((node) =>
     servicesOf(node).map((service): ServiceCheck => {
@@ -88,6 +89,7 @@ function createChecks({ plan, nodes, only }: ReadinessOptions): ServiceCheck[] {
         service,
         awaited: nodes.some(({ name }) => name === node.name) && (!only || only.includes(component)),
         reportedReady: false,
+        // Services that each register with the master (agents) aren't probed: being listed there is their only test.
         isHealthy: componentDefinitions[component].registration?.each === true,
         leads: false,
         reason: 'it is starting',
@@ -101,23 +103,24 @@ function createChecks({ plan, nodes, only }: ReadinessOptions): ServiceCheck[] {
   );
 }
 
+/** Whether the service is a Mesos master, whose leader lists the registered agents and frameworks. */
 const keepsRegister = ({ service }: ServiceCheck) => componentDefinitions[service.component].keepsRegister === true;
 
-function awaited(checks: readonly ServiceCheck[], component: Component): ServiceCheck[] {
+function awaitedChecksOf(checks: readonly ServiceCheck[], component: Component): ServiceCheck[] {
   return checks.filter((check) => check.awaited && check.service.component === component);
 }
 
 function onEvent(wait: ReadinessWait, event: UnitEvent): void {
   const { checks, scope } = wait;
   if (scope.closed) return;
-  const ofUnit = checks.filter((check) => check.awaited && unitOf(check.node, check.service).id === event.unit);
-  const end = (node: NodePlan, component: Component | undefined, reason: string) =>
+  const unitChecks = checks.filter((check) => check.awaited && unitOf(check.node, check.service).id === event.unit);
+  const failAt = (node: NodePlan, component: Component | undefined, reason: string) =>
     failWait(wait, { node: node.name, component, reason, limit: undefined });
   if (event.type === 'unit-exited') {
-    if (ofUnit[0]) end(ofUnit[0].node, undefined, event.reason);
+    if (unitChecks[0]) failAt(unitChecks[0].node, undefined, event.reason);
     return;
   }
-  const check = ofUnit.find(({ service }) => service.component === event.component);
+  const check = unitChecks.find(({ service }) => service.component === event.component);
   if (!check) return;
   trace(`event ${event.type} ${check.id}`);
   const { registration } = componentDefinitions[event.component];
@@ -135,7 +138,7 @@ function onEvent(wait: ReadinessWait, event: UnitEvent): void {
   wait.register = undefined;
   check.reason = event.reason;
   reportProgress(wait);
-  if (++check.exits >= maxExits) end(check.node, event.component, event.reason);
+  if (++check.exits >= maxExits) failAt(check.node, event.component, event.reason);
   else pollAllServices(wait);
 }
 
@@ -143,6 +146,7 @@ function onEvent(wait: ReadinessWait, event: UnitEvent): void {
 async function pollService(wait: ReadinessWait, check: ServiceCheck): Promise<void> {
   const { options, scope, startedMs } = wait;
   if (scope.closed || !needsProbe(wait, check)) return;
+  // If a probe is under way, its result may be outdated, so the next probe follows it without a pause.
   check.probeAgain = check.isProbing;
   if (check.isProbing) return;
   clearTimeout(check.timer);
@@ -171,34 +175,37 @@ function needsProbe(wait: ReadinessWait, check: ServiceCheck): boolean {
   return wait.checks.some((each) => isPending(each) && each.isHealthy && mayBeReady(wait, each));
 }
 
-/** Without an event, a service can't be ready before at least one service of each component that it needs. */
+/**
+ * Whether a probe of the service is worthwhile. It is if an event has reported the service as ready. Otherwise,
+ * `eventsOnlyMs` must have passed, and each component that the service needs must have a ready service.
+ */
 function mayBeReady({ options, startedMs, checks }: ReadinessWait, { reportedReady, service }: ServiceCheck): boolean {
   if (reportedReady) return true;
   if (performance.now() - startedMs < options.eventsOnlyMs) return false;
   return service.after.every((component) => {
-    const needed = awaited(checks, component);
-    return needed.length === 0 || !needed.every(isPending);
+    const dependencies = awaitedChecksOf(checks, component);
+    return dependencies.length === 0 || !dependencies.every(isPending);
   });
 }
 
 /** Updates what is known of a service, and of the services whose readiness depends on the leading master's register. */
 function applyProbeResult(wait: ReadinessWait, check: ServiceCheck, health: Health, probedMs: number): void {
-  const { isHealthy: workedBefore, leads: ledBefore } = check;
+  const { isHealthy: wasHealthy, leads: wasLeader } = check;
   check.isHealthy = health.ready;
   check.leads = health.ready && health.leader;
   if (!health.ready) check.reason = health.reason;
   else if (isPending(check)) reportNewWarnings(wait, check, health.troubles ?? []);
 
-  const affectsRegister = keepsRegister(check) && (check.leads || ledBefore);
+  const affectsRegister = keepsRegister(check) && (check.leads || wasLeader);
   if (affectsRegister) updateRegister(wait, check, health);
-  const affected = wait.checks.filter(
+  const affectedChecks = wait.checks.filter(
     (each) => isPending(each) && (each === check || (affectsRegister && each.isHealthy)),
   );
-  for (const each of affected) updateReadiness(wait, each, probedMs);
+  for (const each of affectedChecks) updateReadiness(wait, each, probedMs);
   reportProgress(wait);
 
   // Other services may have been waiting for this change.
-  if (check.isHealthy !== workedBefore || check.leads !== ledBefore || !affected.every(isPending))
+  if (check.isHealthy !== wasHealthy || check.leads !== wasLeader || !affectedChecks.every(isPending))
     pollAllServices(wait);
 }
 
@@ -224,8 +231,9 @@ function updateRegister(wait: ReadinessWait, master: ServiceCheck, health: Healt
 function updateReadiness({ register, options, startedMs }: ReadinessWait, check: ServiceCheck, probedMs: number): void {
   const { component } = check.service;
   const { registration } = componentDefinitions[component];
-  if (check.isHealthy && registration && !(register && registration.isIn(register, check.node.allocation)))
-    check.reason = registration.missing;
+  const isUnregistered =
+    check.isHealthy && registration && !(register && registration.isIn(register, check.node.allocation));
+  if (isUnregistered) check.reason = registration.missing;
   else if (check.isHealthy && keepsRegister(check) && !register)
     check.reason = `no ${componentTable[component].label} leads`;
   else if (check.isHealthy) {
@@ -240,11 +248,11 @@ function updateReadiness({ register, options, startedMs }: ReadinessWait, check:
 /** Shows what each component is waiting for, and ends the wait when all services are ready. */
 function reportProgress({ checks, steps, finish }: ReadinessWait): void {
   for (const [component, step] of steps) {
-    const all = awaited(checks, component);
-    const waiting = all.find(isPending);
-    if (waiting) step.update(`${waiting.id}: ${waiting.reason}`);
+    const componentChecks = awaitedChecksOf(checks, component);
+    const pendingCheck = componentChecks.find(isPending);
+    if (pendingCheck) step.update(`${pendingCheck.id}: ${pendingCheck.reason}`);
     else {
-      step.done(summarizeComponent(component, all));
+      step.done(summarizeComponent(component, componentChecks));
       steps.delete(component);
     }
   }

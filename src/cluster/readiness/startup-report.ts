@@ -17,7 +17,7 @@ export interface ServiceTimings {
   readyMs: number;
 }
 
-/** The time between having everything that must be downloaded and knowing that all services are ready. */
+/** The moments of one start, from having all images (`imagesMs`) to knowing that all services are ready. */
 export interface StartupTimings {
   imagesMs: number;
   /** When the runtime began to start the first container or process. */
@@ -26,13 +26,13 @@ export interface StartupTimings {
   services: readonly ServiceTimings[];
 }
 
-/** @param started when each unit was started, by its id */
+/** @param unitStartsMs when each unit was started, by its id */
 export function collectStartupTimings(
   checks: readonly ServiceCheck[],
-  started: ReadonlyMap<string, number>,
+  unitStartsMs: ReadonlyMap<string, number>,
 ): ServiceTimings[] {
   return checks.map(({ id, node, service, notReadyMs, readyMs = 0 }) => {
-    const startedMs = started.get(unitOf(node, service).id);
+    const startedMs = unitStartsMs.get(unitOf(node, service).id);
     return { id, component: service.component, after: service.after, startedMs, notReadyMs, readyMs };
   });
 }
@@ -53,33 +53,37 @@ export function analyzeStartup({ imagesMs, firstStartMs, readyMs, services }: St
   const firstReady = (component: Component) =>
     sortByReadyTime(services.filter((each) => each.component === component))[0];
   const startOf = (service: ServiceTimings) => {
-    const own = service.startedMs ?? imagesMs;
-    if (!componentTable[service.component].quorum) return own;
-    const peers = services
+    const ownStartMs = service.startedMs ?? imagesMs;
+    if (!componentTable[service.component].quorum) return ownStartMs;
+    const peerStartsMs = services
       .filter(({ component }) => component === service.component)
       .map(({ startedMs }) => startedMs ?? imagesMs);
-    peers.sort((a, b) => a - b);
-    return Math.max(own, peers[peers.length >> 1] ?? own);
+    peerStartsMs.sort((a, b) => a - b);
+    // A majority of the servers has started when the middle one has.
+    return Math.max(ownStartMs, peerStartsMs[peerStartsMs.length >> 1] ?? ownStartMs);
   };
-  /** @param by ignore whatever happened after that moment */
-  const beginOf = (service: ServiceTimings, by: number) => {
-    const needed = sortByReadyTime(service.after.flatMap((component) => firstReady(component) ?? [])).at(-1);
-    const started = Math.min(startOf(service), by);
-    if (!needed || needed.readyMs <= started) return { ms: started, needed: undefined };
-    return { ms: Math.min(needed.readyMs, by), needed };
+  /**
+   * Finds when a service's own time began, and the dependency that it waited for until then, if any.
+   * @param cutoffMs later moments are ignored
+   */
+  const findOwnTimeStart = (service: ServiceTimings, cutoffMs: number) => {
+    const dependency = sortByReadyTime(service.after.flatMap((component) => firstReady(component) ?? [])).at(-1);
+    const launchedMs = Math.min(startOf(service), cutoffMs);
+    if (!dependency || dependency.readyMs <= launchedMs) return { ms: launchedMs, needed: undefined };
+    return { ms: Math.min(dependency.readyMs, cutoffMs), needed: dependency };
   };
 
   /** The slowest chain, earliest service first. `noticedMs` is the time that polling took to notice the readiness. */
   const chain: { id: string; ownMs: number; noticedMs: number }[] = [];
-  let head = readyMs;
-  let next = sortByReadyTime(services).at(-1);
-  const lastReadyMs = next?.readyMs ?? readyMs;
-  for (let by = lastReadyMs; next; ) {
-    const begin = beginOf(next, by);
-    const knownMs = Math.min(Math.max(next.notReadyMs ?? begin.ms, begin.ms), by);
-    chain.unshift({ id: next.id, ownMs: knownMs - begin.ms, noticedMs: by - knownMs });
-    head = by = begin.ms;
-    next = begin.needed;
+  let chainStartMs = readyMs;
+  let current = sortByReadyTime(services).at(-1);
+  const lastReadyMs = current?.readyMs ?? readyMs;
+  for (let cutoffMs = lastReadyMs; current; ) {
+    const ownTimeStart = findOwnTimeStart(current, cutoffMs);
+    const knownMs = Math.min(Math.max(current.notReadyMs ?? ownTimeStart.ms, ownTimeStart.ms), cutoffMs);
+    chain.unshift({ id: current.id, ownMs: knownMs - ownTimeStart.ms, noticedMs: cutoffMs - knownMs });
+    chainStartMs = cutoffMs = ownTimeStart.ms;
+    current = ownTimeStart.needed;
   }
   const chainMs = chain.reduce((sum, { ownMs }) => sum + ownMs, 0);
   return {
@@ -88,16 +92,16 @@ export function analyzeStartup({ imagesMs, firstStartMs, readyMs, services }: St
       id: service.id,
       startedMs: service.startedMs === undefined ? undefined : service.startedMs - imagesMs,
       readyMs: service.readyMs - imagesMs,
-      ownMs: service.readyMs - beginOf(service, service.readyMs).ms,
+      ownMs: service.readyMs - findOwnTimeStart(service, service.readyMs).ms,
     })),
     chain,
     chainMs,
     /** The time that the services of the chain didn't take themselves. */
     rest: {
       totalMs: readyMs - imagesMs - chainMs,
-      planningMs: Math.min(firstStartMs, head) - imagesMs,
+      planningMs: Math.min(firstStartMs, chainStartMs) - imagesMs,
       /** Until the first service of the chain could start: mostly the Docker engine's work. */
-      startingMs: Math.max(0, head - firstStartMs),
+      startingMs: Math.max(0, chainStartMs - firstStartMs),
       noticingMs: chain.reduce((sum, { noticedMs }) => sum + noticedMs, 0),
       afterMs: readyMs - lastReadyMs,
     },

@@ -8,29 +8,32 @@ const tickMs = 250;
 const slowMs = 10_000;
 const slowAgainMs = 30_000;
 
+/** Starts a timer that runs until the wait's scope is closed. */
 export function startTimeoutChecks(wait: ReadinessWait): void {
   const { options, scope } = wait;
-  const passed = createLoadAdjustedStopwatch(options.contention);
+  const takeElapsedMs = createLoadAdjustedStopwatch(options.contention);
   let totalMs = 0;
   const ticker = setInterval(() => {
-    const elapsedMs = passed();
+    const elapsedMs = takeElapsedMs();
     totalMs += elapsedMs;
     const pending = wait.checks.filter(isPending);
     // A service's timeout only counts down while its dependencies are ready.
-    const counted = wait.isStarting
+    const unblockedChecks = wait.isStarting
       ? []
       : pending.filter(({ service }) => !pending.some((other) => service.after.includes(other.service.component)));
-    for (const check of counted) check.waitedMs += elapsedMs;
-    const late = counted.find((check) => check.waitedMs >= serviceTimeoutSecondsOf(wait, check) * 1000);
+    for (const culprit of unblockedChecks) culprit.waitedMs += elapsedMs;
+    const timedOutCheck = unblockedChecks.find(
+      (culprit) => culprit.waitedMs >= serviceTimeoutSecondsOf(wait, culprit) * 1000,
+    );
     const { deadline, timeoutSeconds } = options;
-    const isOver = deadline === undefined ? totalMs >= timeoutSeconds * 1000 : performance.now() >= deadline;
-    const check = late ?? (isOver ? pending[0] : undefined);
-    const limit = late
-      ? ({ of: 'service', seconds: serviceTimeoutSecondsOf(wait, late) } as const)
+    const isTotalTimeUp = deadline === undefined ? totalMs >= timeoutSeconds * 1000 : performance.now() >= deadline;
+    const culprit = timedOutCheck ?? (isTotalTimeUp ? pending[0] : undefined);
+    const limit = timedOutCheck
+      ? ({ of: 'service', seconds: serviceTimeoutSecondsOf(wait, timedOutCheck) } as const)
       : ({ of: 'all', seconds: timeoutSeconds } as const);
-    if (check)
-      failWait(wait, { node: check.node.name, component: check.service.component, reason: check.reason, limit });
-    else reportSlow(wait, counted, elapsedMs);
+    if (culprit)
+      failWait(wait, { node: culprit.node.name, component: culprit.service.component, reason: culprit.reason, limit });
+    else reportSlow(wait, unblockedChecks, elapsedMs);
   }, tickMs);
   scope.defer(() => clearInterval(ticker));
 }
@@ -42,13 +45,14 @@ function serviceTimeoutSecondsOf({ options }: ReadinessWait, { service }: Servic
 
 /** Mentions a slow start, which would look like a hang in a log, where progress isn't redrawn. */
 function reportSlow(wait: ReadinessWait, checks: readonly ServiceCheck[], elapsedMs: number): void {
-  const reports = (ms: number) => Math.floor((ms - slowMs) / slowAgainMs);
-  const slow = checks.find(
-    ({ service, waitedMs }) => service.startSeconds !== undefined && reports(waitedMs) > reports(waitedMs - elapsedMs),
+  const countReportsDue = (ms: number) => Math.floor((ms - slowMs) / slowAgainMs);
+  const slowCheck = checks.find(
+    ({ service, waitedMs }) =>
+      service.startSeconds !== undefined && countReportsDue(waitedMs) > countReportsDue(waitedMs - elapsedMs),
   );
-  if (!slow) return;
-  const seconds = Math.round(slow.waitedMs / 1000);
+  if (!slowCheck) return;
+  const seconds = Math.round(slowCheck.waitedMs / 1000);
   wait.options.progress.note(
-    `${slow.id} is still starting after ${seconds} s of at most ${serviceTimeoutSecondsOf(wait, slow)} s: ${slow.reason}`,
+    `${slowCheck.id} is still starting after ${seconds} s of at most ${serviceTimeoutSecondsOf(wait, slowCheck)} s: ${slowCheck.reason}`,
   );
 }

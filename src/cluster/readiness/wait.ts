@@ -29,12 +29,12 @@ export function computeStartTimeout({ timeouts }: ClusterConfig, plan: ClusterPl
  * @throws DevclusterError naming the service at fault, with its last log lines; the signal's reason
  */
 export async function startAndWait(
-  given: WaitOptions,
+  requestedOptions: WaitOptions,
   start: (runtime: Runtime) => Promise<void>,
 ): Promise<Extract<ReadinessResult, { ready: true }>> {
-  const options = given.isHardDeadline
-    ? { ...given, ...enforceHardDeadline(given.runtime, given.timeoutSeconds) }
-    : given;
+  const options = requestedOptions.isHardDeadline
+    ? { ...requestedOptions, ...enforceHardDeadline(requestedOptions.runtime, requestedOptions.timeoutSeconds) }
+    : requestedOptions;
   const { runtime, plan, signal } = options;
   const stopWaiting = new AbortController();
   const readiness = awaitReady({
@@ -43,26 +43,27 @@ export async function startAndWait(
     eventsOnlyMs: chooseEventsOnlyMs(runtime, plan),
   });
   // Only the awaited nodes are watched, because watching a running node is expensive in Docker.
-  const awaited = plan.nodes.filter((node) => options.nodes.some(({ name }) => name === node.name));
-  runtime.watch({ ...plan, nodes: awaited }, readiness.event, stopWaiting.signal);
+  const awaitedNodes = plan.nodes.filter((node) => options.nodes.some(({ name }) => name === node.name));
+  runtime.watch({ ...plan, nodes: awaitedNodes }, readiness.event, stopWaiting.signal);
   const timeoutMs = Math.min(options.serviceTimeoutSeconds, options.timeoutSeconds) * 1000;
-  const opening = runtime.openPorts?.(plan, { timeoutMs, signal: stopWaiting.signal });
-  const starting = settleAll([start(runtime), Promise.resolve(opening)]).then(() => {});
-  readiness.starting(starting);
+  const portsOpened = runtime.openPorts?.(plan, { timeoutMs, signal: stopWaiting.signal });
+  const unitsStarted = settleAll([start(runtime), Promise.resolve(portsOpened)]).then(() => {});
+  readiness.starting(unitsStarted);
   try {
     // A failed start ends the wait, and a failed service ends it before everything was started.
-    const [result] = await Promise.all([readiness.result, starting]);
+    const [result] = await Promise.all([readiness.result, unitsStarted]);
     if (!result.ready) throw await createNotReadyError(options, result.failure);
     return result;
   } finally {
     stopWaiting.abort();
-    await Promise.allSettled([readiness.result, starting]);
+    await Promise.allSettled([readiness.result, unitsStarted]);
   }
 }
 
 /**
- * Docker's proxies accept connections before a service listens, so an early probe may hang. Containers also start one
- * after the other, so their events take longer. Upstream programs in containers send no events at all.
+ * Chooses for how long services are only probed after an event. In Docker this is longer, because its proxies accept
+ * connections before a service listens, so an early probe may hang, and because containers start one after the other.
+ * Upstream programs in containers send no events, so they are polled from the start.
  */
 function chooseEventsOnlyMs(runtime: Runtime, plan: ClusterPlan): number {
   if (runtime.kind === 'process') return 500;

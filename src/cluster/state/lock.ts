@@ -30,19 +30,20 @@ export async function withClusterLock<T>(
   options: LockOptions,
   work: () => Promise<T>,
 ): Promise<T> {
-  let held = false;
-  const locked = async () => {
-    held = true;
+  let wasAcquired = false;
+  const runLocked = async () => {
+    wasAcquired = true;
     return work();
   };
   try {
-    return await withLock(paths.locksDir, `cluster ${name}`, locked, {
+    return await withLock(paths.locksDir, `cluster ${name}`, runLocked, {
       timeoutMs: options.wait ? waitTimeoutMs : 0,
       holder: `${options.command}, pid ${process.pid}`,
       signal: options.signal,
     });
   } catch (error) {
-    if (held) throw error;
+    // An error of `work` itself is passed on unchanged. The rest handles failures to get the lock.
+    if (wasAcquired) throw error;
     const isFull = ['ENOSPC', 'EDQUOT'].includes(systemCode(error) ?? '');
     if (isFull && options.freesSpace && (await readdir(paths.locksDir).catch(() => [])).length === 0) return work();
     if (!(error instanceof DevclusterError) || error.code !== 'LOCK_HELD') throw toStateFolderError(error, paths.root);

@@ -36,12 +36,12 @@ export function isOwnerAlive(owner: ClusterOwner): boolean {
  * @throws DevclusterError conflict
  */
 export function assertSameOwner(
-  found: { name: string; owner?: ClusterOwner } | undefined,
+  existingCluster: { name: string; owner?: ClusterOwner } | undefined,
   owner: ClusterOwner | undefined,
 ): void {
-  if (!owner || !found || found.owner?.id === owner.id) return;
-  throw new DevclusterError('conflict', 'CLUSTER_EXISTS', `There is already a cluster '${found.name}'`, {
-    hint: adaptCommands`A test cluster needs a unique name: leave the name out, or choose another. \`devcluster down -c ${found.name}\` would delete that cluster's data.`,
-    details: { cluster: found.name },
+  if (!owner || !existingCluster || existingCluster.owner?.id === owner.id) return;
+  throw new DevclusterError('conflict', 'CLUSTER_EXISTS', `There is already a cluster '${existingCluster.name}'`, {
+    hint: adaptCommands`A test cluster needs a unique name: leave the name out, or choose another. \`devcluster down -c ${existingCluster.name}\` would delete that cluster's data.`,
+    details: { cluster: existingCluster.name },
   });
 }

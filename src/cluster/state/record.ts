@@ -67,7 +67,10 @@ export function isPlanned(record: ClusterRecord | undefined): record is PlannedR
 
 export interface RecordStore {
   readonly paths: StatePaths;
-  /** @throws DevclusterError when it can't be read or understood */
+  /**
+   * Reads a record. Like `write`, it also registers the cluster's credentials for this process's later requests.
+   * @throws DevclusterError when it can't be read or understood
+   */
   read(name: string): Promise<ClusterRecord | undefined>;
   /** Creates the cluster's folder if needed. @throws DevclusterError missing when it can't be written */
   write(record: ClusterRecord): Promise<void>;
@@ -142,11 +145,16 @@ function parseRecord(text: string, name: string, file: string): ClusterRecord {
   return migrateClusterRecord(fromStoredNames(record) as ClusterRecord);
 }
 
-function recordTooNewError(name: string, by: Build | undefined): DevclusterError {
-  const maker = by ? adaptCommands`devcluster ${describeBuild(by)}` : 'a newer devcluster';
-  return new DevclusterError('unexpected', 'RECORD_TOO_NEW', `The cluster '${name}' was last changed by ${maker}`, {
-    hint: `This is ${describeBuild(thisBuild())}, which can't read its record: use that version, or a newer one.`,
-  });
+function recordTooNewError(name: string, writtenBy: Build | undefined): DevclusterError {
+  const writerText = writtenBy ? adaptCommands`devcluster ${describeBuild(writtenBy)}` : 'a newer devcluster';
+  return new DevclusterError(
+    'unexpected',
+    'RECORD_TOO_NEW',
+    `The cluster '${name}' was last changed by ${writerText}`,
+    {
+      hint: `This is ${describeBuild(thisBuild())}, which can't read its record: use that version, or a newer one.`,
+    },
+  );
 }
 
 function recordDamagedError(name: string, file: string, why: string): DevclusterError {

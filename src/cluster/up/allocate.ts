@@ -21,13 +21,21 @@ export interface AllocatedCluster {
 }
 
 /** Reserves addresses and ports, and tells the user what is new about them. */
-export async function allocateAddresses({ context, previous, record: initial }: UpRun): Promise<AllocatedCluster> {
+export async function allocateAddresses({
+  context,
+  previous,
+  record: initialRecord,
+}: UpRun): Promise<AllocatedCluster> {
   const { progress } = context;
-  const { record, runtime, reserved } = await reserveWithFallback(context, initial, previous !== undefined);
-  const allocation = withCredentials(reserved, record.allocation, record.config, record.runtime);
+  const {
+    record,
+    runtime,
+    reserved: reservedAllocation,
+  } = await reserveWithFallback(context, initialRecord, previous !== undefined);
+  const allocation = withCredentials(reservedAllocation, record.allocation, record.config, record.runtime);
   trace('places reserved');
 
-  if (initial.allocation) reportSubnetChange(progress, initial.allocation, allocation);
+  if (initialRecord.allocation) reportSubnetChange(progress, initialRecord.allocation, allocation);
   const alreadyReported = previous?.allocation?.warnings ?? [];
   for (const warning of allocation.warnings) if (!alreadyReported.includes(warning)) progress.note(warning);
 
@@ -74,8 +82,8 @@ async function reserveInRuntime(runtime: Runtime, record: ClusterRecord, existed
   const { name, config, engine, allocation, removedNodeAllocations = [], phase } = record;
   const request = { ...buildAllocationRequest(config, engine), canFallBack: canFallBack(record, existed) };
   try {
-    const known = allocation && { ...allocation, nodes: [...allocation.nodes, ...removedNodeAllocations] };
-    return await runtime.reserve(request, known);
+    const previousAllocation = allocation && { ...allocation, nodes: [...allocation.nodes, ...removedNodeAllocations] };
+    return await runtime.reserve(request, previousAllocation);
   } catch (error) {
     const isTaken = error instanceof DevclusterError && error.kind === 'conflict';
     const mayMove = !existed || phase === 'creating';
@@ -89,16 +97,16 @@ async function reserveInRuntime(runtime: Runtime, record: ClusterRecord, existed
 
 /** The allocations to remember for nodes that have left the cluster. They are useless once the cluster has moved. */
 function findRemovedNodeAllocations(record: ClusterRecord, current: Allocation): NodeAllocation[] | undefined {
-  const known = [...(record.allocation?.nodes ?? []), ...(record.removedNodeAllocations ?? [])];
+  const earlierNodes = [...(record.allocation?.nodes ?? []), ...(record.removedNodeAllocations ?? [])];
   const findCurrent = ({ name }: NodeAllocation) => current.nodes.find((node) => node.name === name);
-  const hasMoved = known.some((node) => (findCurrent(node) ?? node).address !== node.address);
-  const removed = known.filter((node) => !findCurrent(node));
-  return hasMoved || removed.length === 0 ? undefined : removed;
+  const hasMoved = earlierNodes.some((node) => (findCurrent(node) ?? node).address !== node.address);
+  const removedNodes = earlierNodes.filter((node) => !findCurrent(node));
+  return hasMoved || removedNodes.length === 0 ? undefined : removedNodes;
 }
 
 /** What a runtime needs to know to reserve ports and addresses for a cluster. */
 export function buildAllocationRequest(config: ClusterConfig, engine: Engine): AllocationRequest {
-  const upstream = listUpstreamComponents(config, engine);
+  const upstreamComponents = listUpstreamComponents(config, engine);
   return {
     cluster: config.name,
     nodes: config.nodes.map(({ name, control, taskPorts }) => ({
@@ -115,8 +123,8 @@ export function buildAllocationRequest(config: ClusterConfig, engine: Engine): A
     subnet: config.network.subnet,
     timeoutSeconds: config.timeouts.up,
     programs:
-      upstream.length === 0
+      upstreamComponents.length === 0
         ? undefined
-        : upstream.map((component) => ({ component, version: config.components[component].version })),
+        : upstreamComponents.map((component) => ({ component, version: config.components[component].version })),
   };
 }

@@ -36,7 +36,10 @@ export function chooseRuntimeAndEngine(config: ChoiceSettings, docker: DockerDet
   return choice;
 }
 
-/** Credentials only work with local processes. If other settings need Docker, `withCredentials` names the conflict. */
+/**
+ * Whether `auto` must choose local processes, because credentials only work there. If other settings need Docker, this
+ * is false, and `withCredentials` reports the conflict later.
+ */
 function needsProcesses(config: ChoiceSettings): boolean {
   if (!config.network.credentials) return false;
   const upstream = listUpstreamComponents(config, config.engine === 'auto' ? 'embedded' : config.engine);
@@ -47,9 +50,9 @@ function needsProcesses(config: ChoiceSettings): boolean {
  * Rejects combinations of embedded and upstream components that can't work together.
  * @throws DevclusterError usage
  */
-function assertEnginesAreCompatible(config: ChoiceSettings, engine: Engine, suitable: ImageSetName | undefined): void {
+function assertEnginesAreCompatible(config: ChoiceSettings, engine: Engine, imageSet: ImageSetName | undefined): void {
   const engineFor = (component: Component) =>
-    config.components[component].leftOut ? undefined : chooseComponentEngine(config, engine, component, suitable);
+    config.components[component].leftOut ? undefined : chooseComponentEngine(config, engine, component, imageSet);
   const engines = {
     'mesos-master': engineFor('mesos-master'),
     'mesos-agent': engineFor('mesos-agent'),
@@ -64,14 +67,15 @@ function assertEnginesAreCompatible(config: ChoiceSettings, engine: Engine, suit
 }
 
 function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {
-  const available = docker?.available ? docker : undefined;
-  const missing = available ? findMissingImages(config, available) : ['the images'];
-  const lacksCgroups = available?.traits.cgroups === 'none';
-  const bestEngine = missing.length === 0 && !lacksCgroups ? 'mesos' : 'embedded';
+  const usableDocker = docker?.available ? docker : undefined;
+  const missingImages = usableDocker ? findMissingImages(config, usableDocker) : ['the images'];
+  const lacksCgroups = usableDocker?.traits.cgroups === 'none';
+  // `auto` only chooses the upstream programs (the engine `mesos`) if they can run without a download.
+  const bestEngine = missingImages.length === 0 && !lacksCgroups ? 'mesos' : 'embedded';
   const engine = config.engine === 'auto' ? bestEngine : config.engine;
   if (
     lacksCgroups &&
-    listUpstreamComponents(config, engine, chooseSuitableImageSet(available.traits)).includes('mesos-agent')
+    listUpstreamComponents(config, engine, chooseSuitableImageSet(usableDocker.traits)).includes('mesos-agent')
   )
     throw new DevclusterError(
       'missing',
@@ -81,11 +85,11 @@ function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefi
         hint: 'Rootless Docker can use them on a machine with cgroup v2 whose systemd delegates them to the user. Or use --engine embedded.',
       },
     );
-  const picked: string[] = [];
+  const autoChoices: string[] = [];
   if (config.runtime === 'auto')
-    picked.push(`Docker${available ? ` ${available.version}` : ''} (or --runtime process)`);
-  if (config.engine === 'auto') picked.push(describeEngineInDocker(engine, lacksCgroups));
-  return { runtime: 'docker', engine, explanation: explainChoice(picked) };
+    autoChoices.push(`Docker${usableDocker ? ` ${usableDocker.version}` : ''} (or --runtime process)`);
+  if (config.engine === 'auto') autoChoices.push(describeEngineInDocker(engine, lacksCgroups));
+  return { runtime: 'docker', engine, explanation: explainChoice(autoChoices) };
 }
 
 function describeEngineInDocker(engine: Engine, lacksCgroups: boolean): string {
@@ -99,29 +103,29 @@ function findMissingImages(
   config: ChoiceSettings,
   { traits, images }: DockerDetection & { available: true },
 ): string[] {
-  const suitable = chooseSuitableImageSet(traits);
-  const needed = listNeededImages(config, 'mesos', suitable).map(({ reference }) => reference);
-  return [...new Set(needed)].filter((reference) => !images.has(reference));
+  const imageSet = chooseSuitableImageSet(traits);
+  const neededImages = listNeededImages(config, 'mesos', imageSet).map(({ reference }) => reference);
+  return [...new Set(neededImages)].filter((reference) => !images.has(reference));
 }
 
 function chooseAsProcess(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {
   const engine = config.engine === 'auto' ? 'embedded' : config.engine;
-  const upstream = listUpstreamComponents(config, engine);
-  for (const component of upstream)
+  const upstreamComponents = listUpstreamComponents(config, engine);
+  for (const component of upstreamComponents)
     if (!localPrograms.includes(component))
       throw needsDockerError(
         config.components[component].engine ? `the engine 'mesos' of ${component}` : `engine: ${engine}`,
         docker,
       );
-  const image = upstream.find((component) => config.components[component].image !== undefined);
-  if (image) throw needsDockerError(`the image of ${image}`, docker);
-  const picked: string[] = [];
-  if (config.runtime === 'auto') picked.push(`local processes (${whyNotDocker(docker)})`);
+  const componentWithImage = upstreamComponents.find((component) => config.components[component].image !== undefined);
+  if (componentWithImage) throw needsDockerError(`the image of ${componentWithImage}`, docker);
+  const autoChoices: string[] = [];
+  if (config.runtime === 'auto') autoChoices.push(`local processes (${whyNotDocker(docker)})`);
   if (config.engine === 'auto') {
-    const exceptions = upstream.length > 0 ? ` for all but ${upstream.join(', ')}` : '';
-    picked.push(`the embedded servers${exceptions} (the upstream ones run in Docker)`);
+    const exceptions = upstreamComponents.length > 0 ? ` for all but ${upstreamComponents.join(', ')}` : '';
+    autoChoices.push(`the embedded servers${exceptions} (the upstream ones run in Docker)`);
   }
-  return { runtime: 'process', engine, explanation: explainChoice(picked) };
+  return { runtime: 'process', engine, explanation: explainChoice(autoChoices) };
 }
 
 function whyNotDocker(docker: DockerDetection | undefined): string {
@@ -129,8 +133,8 @@ function whyNotDocker(docker: DockerDetection | undefined): string {
   return docker.available ? "credentials don't work in Docker" : lowerFirst(docker.reason);
 }
 
-function explainChoice(picked: readonly string[]): string | undefined {
-  return picked.length > 0 ? `Using ${picked.join(' and ')}` : undefined;
+function explainChoice(autoChoices: readonly string[]): string | undefined {
+  return autoChoices.length > 0 ? `Using ${autoChoices.join(' and ')}` : undefined;
 }
 
 function lowerFirst(text: string): string {
@@ -141,10 +145,10 @@ function lowerFirst(text: string): string {
 export function listUpstreamComponents(
   config: Pick<ClusterConfig, 'components' | 'images'>,
   engine: Engine,
-  suitable?: ImageSetName,
+  imageSet?: ImageSetName,
 ): Component[] {
   return listEnabledComponents(config).filter(
-    (component) => chooseComponentEngine(config, engine, component, suitable) === 'mesos',
+    (component) => chooseComponentEngine(config, engine, component, imageSet) === 'mesos',
   );
 }
 

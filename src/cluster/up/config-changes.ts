@@ -1,5 +1,5 @@
 // Compares a new configuration with an existing cluster: which changes `up` must reject, and which nodes and units the
-// others affect.
+// accepted changes affect.
 import { chooseComponentEngine } from '../../components/image-sets.ts';
 import { listEnabledComponents } from '../../config/enabled-components.ts';
 import type { ClusterConfig, Engine, RuntimeKind } from '../../config/types.ts';
@@ -31,22 +31,23 @@ export function assertClusterCanChange(record: ClusterRecord, config: ClusterCon
   assertUnchanged('the engine', record.engine, config.engine);
   assertSameEngines(record, config);
   assertAgentsDoNotShrink(record, config);
-  // The load balancer keeps no data, so it may come and go.
+  // The load balancer keeps no data, so it may come and go. A component that is left out as `newer` didn't exist when
+  // the cluster was created, and may be added.
   const isFixed = (component: Component) =>
     component !== 'load-balancer' && record.config.components[component].leftOut !== 'newer';
-  const [had, desired] = [
+  const [existingComponents, requestedComponents] = [
     listEnabledComponents(record.config).filter(isFixed),
     listEnabledComponents(config).filter(isFixed),
   ];
-  if (had.join() !== desired.join())
+  if (existingComponents.join() !== requestedComponents.join())
     throw clusterDiffersError(
       record.name,
-      `the components ${had.join(', ')}`,
-      `the configuration asks for ${desired.join(', ')}`,
+      `the components ${existingComponents.join(', ')}`,
+      `the configuration asks for ${requestedComponents.join(', ')}`,
       recreateWithDataHint(record.name),
     );
-  const control = (of: ClusterConfig) => of.nodes.filter((node) => node.control).map((node) => node.name);
-  const [existing, requested] = [control(record.config), control(config)];
+  const listControlNodes = (of: ClusterConfig) => of.nodes.filter((node) => node.control).map((node) => node.name);
+  const [existing, requested] = [listControlNodes(record.config), listControlNodes(config)];
   if (existing.join() !== requested.join())
     throw clusterDiffersError(
       record.name,
@@ -54,8 +55,9 @@ export function assertClusterCanChange(record: ClusterRecord, config: ClusterCon
       `the configuration has ${requested.join(', ') || 'none'}`,
       `${dataLossHint(record.name)} Agents can be added: list them under \`nodes\` with \`control: true\` on the present control nodes.`,
     );
-  const network = (of: ClusterConfig) => JSON.stringify([of.network.addresses, of.network.subnet, of.network.publish]);
-  if (network(record.config) !== network(config))
+  const serializeNetwork = (of: ClusterConfig) =>
+    JSON.stringify([of.network.addresses, of.network.subnet, of.network.publish]);
+  if (serializeNetwork(record.config) !== serializeNetwork(config))
     throw clusterDiffersError(
       record.name,
       'its own addresses',
@@ -83,14 +85,14 @@ export function assertKeptDataIsUsable(record: ClusterRecord, config: ClusterCon
 function assertSameEngines(record: ClusterRecord, config: ClusterConfig): void {
   const requested = config.engine === 'auto' ? record.engine : config.engine;
   for (const component of components) {
-    const suitable = record.allocation?.imageSet;
-    const existing = chooseComponentEngine(record.config, record.engine, component, suitable);
-    const now = chooseComponentEngine(config, requested, component, suitable);
-    if (existing !== now)
+    const imageSet = record.allocation?.imageSet;
+    const existingEngine = chooseComponentEngine(record.config, record.engine, component, imageSet);
+    const newEngine = chooseComponentEngine(config, requested, component, imageSet);
+    if (existingEngine !== newEngine)
       throw clusterDiffersError(
         record.name,
-        `${component} of the engine '${existing}'`,
-        `the configuration asks for '${now}'`,
+        `${component} of the engine '${existingEngine}'`,
+        `the configuration asks for '${newEngine}'`,
       );
   }
 }
@@ -104,30 +106,34 @@ function assertAgentsDoNotShrink(record: ClusterRecord, config: ClusterConfig): 
       '`platform: dcos`',
       'the configuration lacks it, and agents keep their roles',
     );
-  const port = record.config.network.fixedPorts?.find((each) => !config.network.fixedPorts?.includes(each));
-  if (port !== undefined)
+  const droppedPort = record.config.network.fixedPorts?.find((each) => !config.network.fixedPorts?.includes(each));
+  if (droppedPort !== undefined)
     throw clusterDiffersError(
       record.name,
-      `the fixed port ${port}`,
+      `the fixed port ${droppedPort}`,
       '`network.fixedPorts` lacks it, and agents keep their ports',
       ' To keep the cluster, put the port back.',
     );
-  for (const had of record.config.nodes) {
-    const node = config.nodes.find(({ name }) => name === had.name);
+  for (const oldNode of record.config.nodes) {
+    const node = config.nodes.find(({ name }) => name === oldNode.name);
     if (!node) continue;
-    const less = (['cpus', 'mem', 'disk', 'gpus'] as const).find((resource) => node[resource] < had[resource]);
-    if (less)
+    const reducedResource = (['cpus', 'mem', 'disk', 'gpus'] as const).find(
+      (resource) => node[resource] < oldNode[resource],
+    );
+    if (reducedResource)
       throw clusterDiffersError(
         record.name,
-        `${less}: ${had[less]} on ${had.name}`,
-        `the configuration has ${node[less]}, and agents can only get more`,
+        `${reducedResource}: ${oldNode[reducedResource]} on ${oldNode.name}`,
+        `the configuration has ${node[reducedResource]}, and agents can only get more`,
       );
-    const lost = Object.entries(had.attributes).find(([name, value]) => node.attributes[name] !== value);
-    if (lost)
+    const changedAttribute = Object.entries(oldNode.attributes).find(
+      ([name, value]) => node.attributes[name] !== value,
+    );
+    if (changedAttribute)
       throw clusterDiffersError(
         record.name,
-        `the attribute ${lost.join(': ')} on ${had.name}`,
-        `the configuration has ${node.attributes[lost[0]] ?? 'none'}, and agents keep theirs`,
+        `the attribute ${changedAttribute.join(': ')} on ${oldNode.name}`,
+        `the configuration has ${node.attributes[changedAttribute[0]] ?? 'none'}, and agents keep theirs`,
       );
   }
 }

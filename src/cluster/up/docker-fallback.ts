@@ -11,9 +11,9 @@ import { chooseRuntimeAndEngine, type RuntimeChoice } from './choose-runtime.ts'
 export function canFallBack(record: ClusterRecord, existed: boolean): boolean {
   const isNew = !existed && !record.allocation && !record.hasData;
   if (!isNew || record.runtime !== 'docker' || record.config.runtime !== 'auto') return false;
-  return (
-    valueOr(() => chooseWithoutDocker(record, new DevclusterError('missing', 'NO_DOCKER', '')), undefined) !== undefined
-  );
+  // Choosing without Docker throws if a setting needs Docker. The placeholder error is never shown.
+  const placeholderError = new DevclusterError('missing', 'NO_DOCKER', '');
+  return valueOr(() => chooseWithoutDocker(record, placeholderError), undefined) !== undefined;
 }
 
 /**
@@ -33,9 +33,9 @@ export function fallBackToProcesses(
 
 /** @throws DevclusterError when the configuration needs Docker */
 function chooseWithoutDocker({ config }: ClusterRecord, error: DevclusterError): RuntimeChoice {
-  const next =
+  const advice =
     error.code === 'IMAGE_UNUSABLE'
       ? adaptCommands('see `devcluster doctor`')
       : 'use --runtime docker to see how to solve it';
-  return chooseRuntimeAndEngine(config, { available: false, reason: `${error.message}; ${next}`, error });
+  return chooseRuntimeAndEngine(config, { available: false, reason: `${error.message}; ${advice}`, error });
 }

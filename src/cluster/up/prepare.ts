@@ -19,21 +19,22 @@ import { findExistingState, hasDataWithoutRecord } from './undo.ts';
 export async function prepareRun(context: ClusterContext, options: UpOptions): Promise<UpRun> {
   const { loaded, owner } = options;
   const startedMs = performance.now();
-  const stored = await context.records.read(loaded.config.name);
-  assertSameOwner(stored, owner);
+  const storedRecord = await context.records.read(loaded.config.name);
+  assertSameOwner(storedRecord, owner);
 
-  const config = applyStoredOverrides(loaded, stored);
-  const kept = stored?.phase === 'kept' ? stored : undefined;
-  const previous = kept ? undefined : stored;
+  const config = applyStoredOverrides(loaded, storedRecord);
+  // In the phase `kept`, only the data of `down --keep-data` is left, so the cluster is created anew around that data.
+  const keptRecord = storedRecord?.phase === 'kept' ? storedRecord : undefined;
+  const previous = keptRecord ? undefined : storedRecord;
   if (previous) assertClusterCanChange(previous, config);
-  if (kept) assertKeptDataIsUsable(kept, config);
+  if (keptRecord) assertKeptDataIsUsable(keptRecord, config);
 
   const record: ClusterRecord = {
-    ...(previous ?? (await createInitialRecord(context, config, kept))),
+    ...(previous ?? (await createInitialRecord(context, config, keptRecord))),
     config,
     configFolder: loaded.file === undefined ? undefined : dirname(loaded.file),
     configFile: loaded.file,
-    overrides: { ...stored?.overrides, ...loaded.overrides },
+    overrides: { ...storedRecord?.overrides, ...loaded.overrides },
     ...(owner && { owner }),
   };
   assertSeedIsSupported(config, record.engine);

@@ -17,7 +17,7 @@ export async function pullImages(
   const images = listNeededImages(config, engine, allocation.imageSet ?? 'clusterd');
   if (!runtime.ensureImages || images.length === 0) return 0;
   const startedMs = performance.now();
-  const pulled = await runtime.ensureImages({ images, policy, configFolder, progress, signal });
+  const hasPulled = await runtime.ensureImages({ images, policy, configFolder, progress, signal });
   trace('images are available');
-  return pulled ? (performance.now() - startedMs) / 1000 : 0;
+  return hasPulled ? (performance.now() - startedMs) / 1000 : 0;
 }

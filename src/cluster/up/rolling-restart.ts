@@ -20,14 +20,14 @@ export interface UnitRestart {
 /**
  * Finds the running units that need a restart: those with an outdated configuration, an older devcluster, or a defect.
  * Units of a newer devcluster are left alone, and returned as `newer`.
- * @param changed ids of the units whose configuration has changed
+ * @param changedUnitIds the units whose configuration has changed
  */
 export function findUnitsToRestart(
   plan: ClusterPlan,
   statuses: readonly UnitStatus[],
-  changed: readonly string[],
+  changedUnitIds: readonly string[],
 ): { restarts: UnitRestart[]; newer: string[] } {
-  const running = plan.nodes
+  const runningUnits = plan.nodes
     .flatMap((node) => node.units)
     .flatMap((unit) => {
       const status = statuses.find(({ id }) => id === unit.id);
@@ -36,8 +36,8 @@ export function findUnitsToRestart(
         : [];
     });
   return {
-    newer: running.flatMap(({ unit, age }) => (age === 'newer' ? [unit.id] : [])),
-    restarts: running.flatMap(({ unit, age, defect }): UnitRestart[] => {
+    newer: runningUnits.flatMap(({ unit, age }) => (age === 'newer' ? [unit.id] : [])),
+    restarts: runningUnits.flatMap(({ unit, age, defect }): UnitRestart[] => {
       if (defect && age !== 'newer')
         return [
           {
@@ -46,8 +46,10 @@ export function findUnitsToRestart(
             isUnreachable: defect === 'no-control-socket',
           },
         ];
-      if (age === 'newer' || (!age && !changed.includes(unit.id))) return [];
-      const reason = changed.includes(unit.id)
+      // `age` is only set for a unit that runs another build of devcluster.
+      const isUpToDate = !age && !changedUnitIds.includes(unit.id);
+      if (age === 'newer' || isUpToDate) return [];
+      const reason = changedUnitIds.includes(unit.id)
         ? 'its new configuration'
         : adaptCommands`devcluster ${describeBuild(thisBuild())}`;
       return [{ unit, title: `Restarting ${unit.id} with ${reason}` }];
@@ -69,30 +71,36 @@ export async function runRollingRestart(
 ): Promise<readonly StartAction[]> {
   if (restarts.length === 0) return actions;
   const { runtime, plan, signal, progress } = options;
-  // A host without a control socket only learns at its start that a partition has ended. So all such hosts restart
+  // A node host without a control socket only learns at its start that a partition has ended. So all such hosts restart
   // along with the first unit.
-  const unreachable = actions.some(({ kind }) => kind === 'heal')
+  const unreachableRestarts = actions.some(({ kind }) => kind === 'heal')
     ? restarts.filter(({ isUnreachable }) => isUnreachable)
     : [];
-  await settleAll(unreachable.map(({ unit }) => runtime.stop(plan, nodeOf(plan, unit), unit)));
-  const rest = await resumeNodes(runtime, plan, actions);
-  const only = (desiredKind: StartAction['kind']) => rest.filter(({ kind }) => kind === desiredKind);
-  await runStartActions(runtime, plan, only('start-services'), { signal }).catch(() => {});
-  let down = [...only('start'), ...unreachable.map(({ unit }): StartAction => ({ kind: 'start', unit }))];
+  await settleAll(unreachableRestarts.map(({ unit }) => runtime.stop(plan, nodeOf(plan, unit), unit)));
+  const remainingActions = await resumeNodes(runtime, plan, actions);
+  const actionsOfKind = (desiredKind: StartAction['kind']) =>
+    remainingActions.filter(({ kind }) => kind === desiredKind);
+  // A failure is ignored here, because these actions are returned to the caller for a second attempt.
+  await runStartActions(runtime, plan, actionsOfKind('start-services'), { signal }).catch(() => {});
+  let pendingStarts = [
+    ...actionsOfKind('start'),
+    ...unreachableRestarts.map(({ unit }): StartAction => ({ kind: 'start', unit })),
+  ];
   for (const { unit, title } of restarts) {
     const node = nodeOf(plan, unit);
     const [step] = progress.steps([title]);
     await runtime.stop(plan, node, unit);
     await startAndWait({ ...options, nodes: [node], progress: withoutSteps(progress) }, async (limitedRuntime) => {
-      await settleAll([runStartActions(limitedRuntime, plan, down, { signal }), runtime.start(plan, unit)]);
+      await settleAll([runStartActions(limitedRuntime, plan, pendingStarts, { signal }), runtime.start(plan, unit)]);
     });
-    down = [];
+    pendingStarts = [];
     step?.done();
     await onRestarted(unit);
   }
-  return only('start-services');
+  return actionsOfKind('start-services');
 }
 
+/** Returns a `Progress` that shows notes and warnings, but no steps. */
 export function withoutSteps(progress: Progress): Progress {
   return { ...progress, steps: (titles) => titles.map(() => ({ update() {}, done() {}, fail() {} })) };
 }

@@ -32,14 +32,17 @@ export async function pullMissingImages(
 export async function findPendingWork(run: UpRun, cluster: PlannedCluster): Promise<PendingWork> {
   const { plan, outdatedUnits } = cluster.record;
   const statuses = await inspectAfterStoppingIncompatibleNodes(run, cluster);
-  const { restarts, newer } = findUnitsToRestart(plan, statuses, outdatedUnits);
-  const deferredUnits = outdatedUnits.filter((id) => newer.includes(id));
+  const { restarts, newer: unitsOfNewerBuild } = findUnitsToRestart(plan, statuses, outdatedUnits);
+  const deferredUnits = outdatedUnits.filter((id) => unitsOfNewerBuild.includes(id));
   if (deferredUnits.length > 0)
     run.context.progress.note(`${deferredUnits.join(', ')} of a newer devcluster: changed by its next \`up\``);
-  return { actions: findStartActions(plan.nodes, statuses), restarts: restarts, deferredUnits };
+  return { actions: findStartActions(plan.nodes, statuses), restarts, deferredUnits };
 }
 
-/** A cluster without a previous plan has no units yet, so the runtime isn't queried. */
+/**
+ * Stops the nodes if any runs devcluster's first release, and returns the units' state after that. A cluster without a
+ * previous plan has no units yet, so the runtime isn't queried.
+ */
 async function inspectAfterStoppingIncompatibleNodes(
   { context, previous }: UpRun,
   { record, runtime }: PlannedCluster,
@@ -103,7 +106,7 @@ export async function startAndWaitUntilReady(
 
   if (wasAnythingDown) {
     const services = collectStartupTimings(checks, unitStartsMs);
-    const breakdown = analyzeStartup({ imagesMs, firstStartMs: firstStartMs, readyMs: performance.now(), services });
+    const breakdown = analyzeStartup({ imagesMs, firstStartMs, readyMs: performance.now(), services });
     for (const line of formatStartupReport(breakdown)) progress.detail(line);
   }
   return leaders;

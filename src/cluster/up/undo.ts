@@ -1,3 +1,4 @@
+// Works out what existed before an `up`, and removes only what a failed or interrupted `up` has added.
 import { readdir } from 'node:fs/promises';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { messageOf } from '../../support/errors.ts';
@@ -27,8 +28,8 @@ export async function hasDataWithoutRecord(
   const files = await readdir(context.records.paths.cluster(name).folder).catch(() => []);
   if (files.some((file) => !file.endsWith('.tmp'))) return true;
   if (runtime !== 'docker') return false;
-  const found = await (await context.runtime('docker')).clusters().catch(() => []);
-  return found.some((cluster) => cluster.name === name && cluster.hasVolumes);
+  const dockerClusters = await (await context.runtime('docker')).clusters().catch(() => []);
+  return dockerClusters.some((cluster) => cluster.name === name && cluster.hasVolumes);
 }
 
 /**
@@ -51,13 +52,13 @@ export async function cleanUpAfterFailure(
 /** Removes what a failed `up` has created. Whatever can't be removed is reported, and left for `down`. */
 async function rollBack(context: ClusterContext, record: ClusterRecord, existing: 'nothing' | 'data'): Promise<void> {
   const keepData = existing === 'data';
-  const now = await context.records.read(record.name).catch(() => undefined);
+  const latestRecord = await context.records.read(record.name).catch(() => undefined);
   const title = `Removing the failed cluster${keepData ? ', except for its data' : ''}`;
-  const [step] = now?.plan ? context.progress.steps([title]) : [];
+  const [step] = latestRecord?.plan ? context.progress.steps([title]) : [];
   try {
-    const runtime = await context.runtime((now ?? record).runtime);
+    const runtime = await context.runtime((latestRecord ?? record).runtime);
     await runtime.remove(record.name, { keepData });
-    if (keepData) await context.records.write({ ...(now ?? record), phase: 'kept' });
+    if (keepData) await context.records.write({ ...(latestRecord ?? record), phase: 'kept' });
     else await context.records.remove(record.name);
     step?.done();
   } catch (error) {
@@ -73,8 +74,8 @@ export async function undoUp(
 ): Promise<void> {
   if (existing === 'cluster') return;
   const onlyIf = async () => {
-    const now = await context.records.read(record.name);
-    return now?.id === record.id && now.phase === 'up';
+    const latestRecord = await context.records.read(record.name);
+    return latestRecord?.id === record.id && latestRecord.phase === 'up';
   };
   await down(context, record.name, { keepData: existing === 'data', wait: true, onlyIf });
 }
