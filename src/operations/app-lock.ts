@@ -25,12 +25,12 @@ export async function withAppLock<T>(
   const { locksDir } = statePaths(context.env);
   const lock = { holder: `${command}, pid ${process.pid}`, signal: context.signal };
   let hasStarted = false;
-  const begin = () => {
+  const runLocked = () => {
     hasStarted = true;
     return work();
   };
   const tryLock = (timeoutMs: number) =>
-    withLock(locksDir, `${id} of ${destination.name}`, begin, { ...lock, timeoutMs });
+    withLock(locksDir, `${id} of ${destination.name}`, runLocked, { ...lock, timeoutMs });
   try {
     return await tryLock(0);
   } catch (error) {

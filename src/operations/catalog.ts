@@ -44,15 +44,20 @@ export function describeEntryDestination(
  * repositories are skipped, so that they are fetched only once.
  */
 export async function checkEntries(context: OperationContext, entries: readonly string[]): Promise<void> {
-  const known = new Map<string, string>();
+  const entriesByName = new Map<string, string>();
   for (const entry of entries.filter((each) => !isInRepository(each))) {
-    const name = await withEntry(entry, context, async (found) => found.name);
-    const other = known.get(name);
-    if (other !== undefined)
-      throw new DevclusterError('usage', 'NAME_TAKEN', `${other} and ${entry} would both be ${entryId(name)}`, {
-        hint: 'Rename the folder of one of them; `catalog` in devcluster.yml lists both.',
-      });
-    known.set(name, entry);
+    const name = await withEntry(entry, context, async (catalogEntry) => catalogEntry.name);
+    const sameNamedEntry = entriesByName.get(name);
+    if (sameNamedEntry !== undefined)
+      throw new DevclusterError(
+        'usage',
+        'NAME_TAKEN',
+        `${sameNamedEntry} and ${entry} would both be ${entryId(name)}`,
+        {
+          hint: 'Rename the folder of one of them; `catalog` in devcluster.yml lists both.',
+        },
+      );
+    entriesByName.set(name, entry);
   }
 }
 
@@ -64,7 +69,7 @@ async function findEntry(
   context: OperationContext,
   destination: Destination,
   text: string,
-  wish: EntryChoices = {},
+  choices: EntryChoices = {},
 ): Promise<PreparedEntry> {
   const apps = await destination.marathon.apps();
   const { cwd, signal, env } = context;
@@ -75,7 +80,7 @@ async function findEntry(
     ...(destination.cluster && { scratch: statePaths(env).cluster(destination.name).folder }),
   };
   const prepared = await withEntry(text, lookup, (entry) =>
-    prepareEntry(entry, describeEntryDestination(context, destination, apps), wish),
+    prepareEntry(entry, describeEntryDestination(context, destination, apps), choices),
   );
   await checkSecrets(context, destination, [prepared.definitions]);
   for (const note of prepared.notes) context.progress.note(note);
@@ -90,8 +95,8 @@ async function deployEntry(
   options: DeployOptions,
 ): Promise<Deployed> {
   const { marathon } = destination;
-  const [defined] = splitIntoChanges(marathon, definitions);
-  const deployment = { title: `add ${id}`, apps: [id], change: defined!.change };
+  const [entryChange] = splitIntoChanges(marathon, definitions);
+  const deployment = { title: `add ${id}`, apps: [id], change: entryChange!.change };
   await noteEarlierData(context, destination, [definitions]);
   try {
     return await runDeployment(context, destination, deployment, { ...options, logsInstanceChanges: false });
@@ -100,7 +105,9 @@ async function deployEntry(
     const isApp = definitions.apps.length > 0;
     const { kind, code, message, details } = error;
     const wasChanged = isFailedDeployment(error) && error.details.apps.length > 0;
-    if (!isNew && !(isApp && wasChanged)) throw error;
+    // The hint is only replaced if something can be undone: a new entry is removed, and an app can be rolled back.
+    const canRollBack = isApp && wasChanged;
+    if (!isNew && !canRollBack) throw error;
     if (isNew) await (isApp ? marathon.removeApp : marathon.removeGroup)(id, { force: true });
     const hint = isNew
       ? adaptCommands('It was removed again. `devcluster catalog show` names the options of an entry.')
@@ -123,9 +130,9 @@ export async function addEntry(
     ...options
   }: DeployOptions & { wish?: EntryChoices; confirm?: (entry: PreparedEntry) => Promise<void> },
 ): Promise<{ id: string; deployed: Deployed }> {
-  const found = await findEntry(context, destination, text, wish);
-  await confirm?.(found);
-  const { id, isNew } = found;
+  const preparedEntry = await findEntry(context, destination, text, wish);
+  await confirm?.(preparedEntry);
+  const { id, isNew } = preparedEntry;
   return withAppLock(
     context,
     destination,
@@ -136,7 +143,8 @@ export async function addEntry(
       const isInstalled = findInstalledEntry(await destination.marathon.apps(), id) !== undefined;
       if (!isInstalled && !isNew)
         context.progress.note(`${id} was removed meanwhile, so it begins anew, without earlier data`);
-      const entry = isInstalled === isNew ? await findEntry(context, destination, text, wish) : found;
+      const hasChangedMeanwhile = isInstalled === isNew;
+      const entry = hasChangedMeanwhile ? await findEntry(context, destination, text, wish) : preparedEntry;
       return { id, deployed: await deployEntry(context, destination, entry, options) };
     },
   );

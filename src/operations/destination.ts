@@ -90,12 +90,12 @@ export async function requireMesos(destination: Destination, hint: string): Prom
  */
 export async function targetEndpoint(context: OperationContext, target: AppTarget): Promise<ServiceEndpoint> {
   const { url, credentials, caFile, proxy } = target;
-  const aboutProxy = proxy
+  const proxyHint = proxy
     ? `It is reached through the proxy ${hideUriCredentials(proxy)}.`
     : adaptCommands`http_proxy and https_proxy are ignored; \`devcluster target add NAME ${url} --proxy URL\` sets a proxy.`;
   return {
     urls: [url],
-    hint: adaptCommands`Is ${url} right, and can this machine reach it (VPN, certificate)? \`devcluster target list\` shows what is set. ${aboutProxy}`,
+    hint: adaptCommands`Is ${url} right, and can this machine reach it (VPN, certificate)? \`devcluster target list\` shows what is set. ${proxyHint}`,
     proxy,
     credentials,
     ca: caFile && (await readTargetCertificates(resolve(context.cwd, caFile))),

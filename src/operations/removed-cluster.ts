@@ -25,14 +25,15 @@ export async function failIfClusterRemoved<T>(
   const records = createRecordStore(context.env);
   const assertExists = async (cause?: unknown) => {
     // If the record can't be read at the moment, the cluster is assumed to exist.
-    const now = await records.read(name).catch(() => cluster.record);
-    if (now?.id === id && now.phase !== 'kept') return;
+    const latestRecord = await records.read(name).catch(() => cluster.record);
+    // Another id is a new cluster of the same name, and the phase `kept` is what `down --keep-data` leaves.
+    if (latestRecord?.id === id && latestRecord.phase !== 'kept') return;
     throw clusterRemovedError(name, cause);
   };
-  const done = new AbortController();
+  const stopPolling = new AbortController();
   const pollForRemoval = async (): Promise<never> => {
     for (;;) {
-      await sleep(pollIntervalMs, done.signal);
+      await sleep(pollIntervalMs, stopPolling.signal);
       await assertExists();
     }
   };
@@ -42,6 +43,6 @@ export async function failIfClusterRemoved<T>(
     if (!context.signal.aborted) await assertExists(error);
     throw error;
   } finally {
-    done.abort();
+    stopPolling.abort();
   }
 }

@@ -22,7 +22,8 @@ export async function renderSampleGroup({
   );
   const image = hasUpstreamAgents ? await runtime.samplesImage?.() : undefined;
   // The cluster may have been started by a devcluster or Node.js that was moved since.
-  const existingOr = (path: string, own: string) => (plan.runtime === 'process' && !existsSync(path) ? own : path);
+  const existingOr = (path: string, currentPath: string) =>
+    plan.runtime === 'process' && !existsSync(path) ? currentPath : path;
   return sampleDefinitions(templatesDir, {
     cluster: { name: plan.name, domain: plan.domain },
     node: existingOr(allocation.nodeBinary, process.execPath),
@@ -45,20 +46,20 @@ export async function planSampleRepair(
   if (plan.runtime !== 'process' || !componentsIn(plan).includes('marathon')) return undefined;
   // The cluster is ready even without its samples, so a failed request is ignored.
   const apps = await marathon.apps().catch(() => []);
-  const broken = apps.flatMap(({ id, version, args }) => {
+  const brokenApps = apps.flatMap(({ id, version, args }) => {
     const repaired = id.startsWith(`${samplesGroup}/`) ? repairedArgs(args ?? [], allocation) : undefined;
     return repaired ? [{ id, version, args: repaired }] : [];
   });
-  if (broken.length === 0) return undefined;
+  if (brokenApps.length === 0) return undefined;
   const definitions = await Promise.all(
-    broken.map(async ({ id, version, args }) => {
+    brokenApps.map(async ({ id, version, args }) => {
       const { version: _, versionInfo: __, ...definition } = await marathon.version(id, version);
       return { ...definition, args };
     }),
   );
   return {
     title: 'Updating the paths of the sample apps',
-    apps: broken.map(({ id }) => id),
+    apps: brokenApps.map(({ id }) => id),
     change: () => marathon.putApps(definitions, { force: true }),
   };
 }
@@ -66,9 +67,9 @@ export async function planSampleRepair(
 /** @returns undefined unless these are a sample's arguments, with a file that is gone */
 function repairedArgs(args: readonly string[], { nodeBinary, samplesDir }: Allocation): string[] | undefined {
   const [node = '', program = '', ...rest] = args;
-  const present = join(samplesDir, basename(program));
-  if (!dirname(program).endsWith('/templates/samples') || !existsSync(present)) return undefined;
+  const currentProgram = join(samplesDir, basename(program));
+  if (!dirname(program).endsWith('/templates/samples') || !existsSync(currentProgram)) return undefined;
   const isGone = (path: string) => path.startsWith('/') && !existsSync(path);
   if (!isGone(node) && !isGone(program)) return undefined;
-  return [isGone(node) ? nodeBinary : node, isGone(program) ? present : program, ...rest];
+  return [isGone(node) ? nodeBinary : node, isGone(program) ? currentProgram : program, ...rest];
 }

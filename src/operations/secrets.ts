@@ -35,10 +35,10 @@ export function openSecretStore({ env }: Pick<OperationContext, 'env'>, cluster:
 export async function storeSecrets(
   context: OperationContext,
   { record, runtime }: OpenCluster,
-  { sources: named, folder }: SecretSources,
+  { sources: sourcesByName, folder }: SecretSources,
 ): Promise<Pick<SecretSources, 'sources'> & { store: SecretStore; problems: string[] }> {
   const store = openSecretStore(context, record.name);
-  const sources = Object.fromEntries(Object.entries(named).map(([name, source]) => [secretPath(name), source]));
+  const sources = Object.fromEntries(Object.entries(sourcesByName).map(([name, source]) => [secretPath(name), source]));
   const { changed, problems } = await storeConfiguredSecrets(store, sources, { env: context.env, folder });
   if (changed.length > 0) await runtime.refreshSecrets?.(record.plan, []);
   return { sources, store, problems };
@@ -53,16 +53,16 @@ export async function checkSecrets(
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
 ): Promise<void> {
-  const [first] = definitions.flatMap(({ source, secrets }) =>
+  const [firstReference] = definitions.flatMap(({ source, secrets }) =>
     [...secrets].map(([name, at]) => ({ name, where: `${source}, at ${at}` })),
   );
-  if (!first) return;
+  if (!firstReference) return;
   const { cluster } = destination;
   if (!(await resolvesSecrets(destination)))
     throw new DevclusterError(
       'missing',
       'NO_SECRETS_THERE',
-      `${first.where}: ${cluster ? 'the upstream Mesos' : destination.name} can't resolve secrets`,
+      `${firstReference.where}: ${cluster ? 'the upstream Mesos' : destination.name} can't resolve secrets`,
       {
         hint: "With --plain-secrets the value is put into the app's definition, where all who may see the app can read it.",
       },
@@ -71,17 +71,17 @@ export async function checkSecrets(
   if (!cluster) return;
   const configured = (await destination.secretSources?.()) ?? { sources: {}, folder: context.cwd };
   const { store, problems } = await storeSecrets(context, cluster, configured);
-  const missing = new Map<string, string>();
+  const messagesByMissingName = new Map<string, string>();
   for (const { source, secrets } of definitions)
     for (const [name, at] of secrets)
-      if (!missing.has(name) && !(await store.has(name)))
-        missing.set(name, `${source}, at ${at}: there is no secret '${name}'`);
-  const names = [...missing.keys()];
+      if (!messagesByMissingName.has(name) && !(await store.has(name)))
+        messagesByMissingName.set(name, `${source}, at ${at}: there is no secret '${name}'`);
+  const names = [...messagesByMissingName.keys()];
   if (names.length === 0) return assertVariablesAreText(store, definitions);
   const commands = names.map((name) => adaptCommands`\`devcluster secret set ${name}\``).join(', ');
   // `run` and the library have no `secretSources`; `secret set` would change another cluster than their temporary one.
   const advice = destination.secretSources ? `Set it with ${commands}, or name` : 'Name';
-  throw new DevclusterError('usage', 'SECRET_MISSING', [...missing.values(), ...problems].join('\n'), {
+  throw new DevclusterError('usage', 'SECRET_MISSING', [...messagesByMissingName.values(), ...problems].join('\n'), {
     hint: `${advice} where it is under \`secrets\` in devcluster.yml.`,
     details: { secrets: names },
   });

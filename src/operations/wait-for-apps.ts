@@ -77,17 +77,18 @@ async function pollApps(
   let step: Step | undefined;
   let wasComplete = false;
   do {
-    const latest = await fetchInTime().catch(() => undefined);
-    state = latest ?? state;
-    const awaited = latest?.missing.filter(isWorthWaiting).map(({ id }) => id) ?? ['Marathon'];
-    const isComplete: boolean = awaited.length === 0;
-    const pauseMs = isComplete ? (latest?.stayUpMs ?? 0) : pollMs;
+    const latestState = await fetchInTime().catch(() => undefined);
+    state = latestState ?? state;
+    const awaitedNames = latestState?.missing.filter(isWorthWaiting).map(({ id }) => id) ?? ['Marathon'];
+    const isComplete: boolean = awaitedNames.length === 0;
+    const pauseMs = isComplete ? (latestState?.stayUpMs ?? 0) : pollMs;
+    // When all apps run, one more pause and check shows whether their youngest tasks stay up.
     if (isComplete && (wasComplete || pauseMs === 0)) break;
     signal.throwIfAborted();
     if (!step && !isComplete && (await isLeaderless(cluster))) return [];
     wasComplete = isComplete;
     step ??= progress.steps(['Waiting for the apps'])[0];
-    step?.update(awaited.join(', '));
+    step?.update(awaitedNames.join(', '));
     await sleep(Math.max(0, Math.min(pauseMs, deadline - performance.now())), signal);
   } while (performance.now() < deadline);
   if (state?.missing.length === 0) step?.done();
@@ -106,7 +107,10 @@ function createWaitFilter(deadline: number): (app: MissingApp) => boolean {
       return now - since < stuckLimitMs;
     }
     stuckSince.delete(id);
-    return diagnosis?.kind !== 'ended' || !(diagnosis.hopeless || now + diagnosis.nextTrySeconds * 1000 > deadline);
+    if (diagnosis?.kind !== 'ended') return true;
+    // The app's tasks have ended, so waiting only helps if Marathon's next launch may succeed and comes in time.
+    const isNextLaunchTooLate = now + diagnosis.nextTrySeconds * 1000 > deadline;
+    return !diagnosis.hopeless && !isNextLaunchTooLate;
   };
 }
 
@@ -153,8 +157,10 @@ function computeUnhealthyLimitMs(
   if (checks.length === 0) return undefined;
   const startupMs = 1000 * Math.max(...checks.map((check) => check.gracePeriodSeconds + (check.delaySeconds ?? 0)));
   const dueIfStartedBy = Math.max(commandStartedAt, Date.now() - startupMs);
-  const due = tasks.filter(({ id, startedAt = '' }) => liveIds.has(id) && Date.parse(startedAt) < dueIfStartedBy);
-  if (due.length < instances) return undefined;
+  const tasksPastGracePeriod = tasks.filter(
+    ({ id, startedAt = '' }) => liveIds.has(id) && Date.parse(startedAt) < dueIfStartedBy,
+  );
+  if (tasksPastGracePeriod.length < instances) return undefined;
   const intervalMs = 1000 * Math.max(...checks.map(({ intervalSeconds }) => intervalSeconds));
   return Math.min(retriedChecks * intervalMs * readCpuContention(), maxUnhealthyMs);
 }

@@ -47,6 +47,7 @@ export async function checkWithPreflight(
     if (error instanceof DevclusterError && error.kind === 'usage') return error;
     throw error;
   });
+  // A SECRET_MISSING error already names the missing secrets, so they aren't warned of as well.
   const findings = (await findProblems(context, destination, definitions)).filter(
     ({ kind }) => kind !== 'secret' || rejection?.code !== 'SECRET_MISSING',
   );

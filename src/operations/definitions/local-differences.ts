@@ -24,23 +24,24 @@ export async function describeLocalDifferences(
 
 /**
  * Returns a warning for each `user` that is ignored, since only clusters that root owns can switch users.
- * @param own the cluster's owner
+ * @param ownerName the user who owns the cluster
  */
 export function describeIgnoredUsers(
   runtime: Cluster['plan']['runtime'],
   definitions: readonly Definitions[],
-  own: string,
+  ownerName: string,
 ): string[] {
-  const actual = runtime === 'docker' ? 'root' : own;
+  const actualUser = runtime === 'docker' ? 'root' : ownerName;
   return definitions.flatMap(allApps).flatMap(({ id, definition }) => {
     const { user, container, containers = [] } = definition as UncheckedRunSpec;
     // Docker's own containers have the user of their image, here as elsewhere.
     if (container?.type === 'DOCKER') return [];
-    const others = new Set([user, ...containers.map((each) => each.user)].filter((name) => name !== undefined));
-    return [...others]
-      .filter((name) => name !== own && name !== actual)
+    const requestedUsers = new Set([user, ...containers.map((each) => each.user)].filter((name) => name !== undefined));
+    return [...requestedUsers]
+      .filter((name) => name !== ownerName && name !== actualUser)
       .map(
-        (name) => `${id} runs as ${actual}, not as '${name}': only clusters that root made run tasks as other users`,
+        (name) =>
+          `${id} runs as ${actualUser}, not as '${name}': only clusters that root made run tasks as other users`,
       );
   });
 }
@@ -50,16 +51,16 @@ async function describeInvisibleFolders(
   { plan, runtime }: Cluster,
   definitions: readonly Definitions[],
 ): Promise<string[]> {
-  const users = new Map<string, string>();
+  const appIdsByFolder = new Map<string, string>();
   for (const each of definitions)
     for (const { id, definition } of allApps(each)) {
       const { container, volumes = [] } = definition as UncheckedRunSpec;
       const paths = [...(container?.volumes ?? []).map(({ hostPath }) => hostPath), ...volumes.map(({ host }) => host)];
       for (const path of paths)
         if (typeof path === 'string' && each.sources && `${path}/`.startsWith(`${each.sources}/`) && existsSync(path))
-          users.set(path, id);
+          appIdsByFolder.set(path, id);
     }
-  const sentences = [...users].map(async ([folder, id]) =>
+  const sentences = [...appIdsByFolder].map(async ([folder, id]) =>
     (await runtime.seesFolder?.(plan, folder).catch(() => undefined)) === false
       ? `${id} won't find your files: the Docker engine can't see ${folder}, since it is on another machine or doesn't share that folder`
       : '',

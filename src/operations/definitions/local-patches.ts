@@ -20,6 +20,8 @@ export async function patchFiles(
   cluster: ClusterValues,
 ): Promise<DefinitionFile[]> {
   const { patches = [], usage = new Map() } = local;
+  // A patch may name an app by its id with the templates filled in. `patchDocument` records in `usage` what has
+  // matched.
   const aliasOf = (id: string) => valueOr(() => String(renderStrings(id, { cluster, env: context.env }, '')), id);
   const patch = (file: DefinitionFile) => ({
     ...file,
@@ -62,13 +64,13 @@ async function listProjectFiles(
 ): Promise<string[]> {
   const listFolder = async (folder: string) =>
     (await readdir(folder).catch(() => [])).map((name) => join(folder, name));
-  const loaded = new Set(files.map(({ path }) => resolve(cwd, path)));
-  const siblings = (await Promise.all([...new Set([...loaded].map(dirname))].map(listFolder))).flat();
+  const loadedPaths = new Set(files.map(({ path }) => resolve(cwd, path)));
+  const siblings = (await Promise.all([...new Set([...loadedPaths].map(dirname))].map(listFolder))).flat();
   const folders = file === undefined ? [] : [dirname(file), ...(await listFolder(dirname(file)))];
   const paths = new Set([
     ...apps,
     ...folders.flatMap((folder) => projectNames.map((name) => join(folder, name))),
     ...siblings.filter((path) => /\.(json|ya?ml)$/i.test(path)),
   ]);
-  return [...paths].filter((path) => !loaded.has(path));
+  return [...paths].filter((path) => !loadedPaths.has(path));
 }

@@ -44,9 +44,12 @@ export async function findDeploymentProblems(
 ): Promise<Finding[]> {
   if (!cluster) return [];
   const isIn = (ids: readonly string[], id: string) => ids.some((root) => isWithin(id, root));
-  const all = await fetchWorkloads(marathon);
-  const earlier = all.filter(({ id }) => isIn(siblings, id) && !isIn(roots, id));
-  const input = await createInput(context, cluster, [...earlier, ...all.filter(({ id }) => isIn(roots, id))]);
+  const workloads = await fetchWorkloads(marathon);
+  const siblingWorkloads = workloads.filter(({ id }) => isIn(siblings, id) && !isIn(roots, id));
+  const input = await createInput(context, cluster, [
+    ...siblingWorkloads,
+    ...workloads.filter(({ id }) => isIn(roots, id)),
+  ]);
   return runPreflight(input).filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
 }
 
@@ -66,9 +69,9 @@ async function findMissing(
   { record, runtime, plan }: Cluster,
   needed: Prerequisites,
 ): Promise<Prerequisites> {
-  const lacking = async (names: ReadonlySet<string>, exists: (name: string) => boolean | Promise<boolean>) => {
-    const present = await Promise.all([...names].map(exists));
-    return new Set([...names].filter((_, i) => !present[i]));
+  const filterMissing = async (names: ReadonlySet<string>, exists: (name: string) => boolean | Promise<boolean>) => {
+    const existence = await Promise.all([...names].map(exists));
+    return new Set([...names].filter((_, i) => !existence[i]));
   };
   // Where a lookup fails, nothing is reported, since the check must not stop a deployment.
   const hasNetwork = (name: string) => runtime.hasNetwork?.(name).catch(() => true) ?? true;
@@ -80,9 +83,9 @@ async function findMissing(
   const hasFile = (path: string) =>
     plan.runtime === 'process' ? existsSync(path) : path.startsWith(`${record.allocation?.samplesDir}/`);
   const [dockerNetworks, secrets, files] = await Promise.all([
-    lacking(needed.dockerNetworks, hasNetwork),
-    lacking(needed.secrets, hasSecret),
-    lacking(needed.files, hasFile),
+    filterMissing(needed.dockerNetworks, hasNetwork),
+    filterMissing(needed.secrets, hasSecret),
+    filterMissing(needed.files, hasFile),
   ]);
   return { dockerNetworks, secrets, files };
 }

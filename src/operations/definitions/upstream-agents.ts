@@ -13,9 +13,13 @@ interface RunSpec {
   volumes?: { persistent?: unknown }[];
 }
 
-/** @throws DevclusterError usage / UNSUPPORTED_BY_AGENTS, which names every app and pod that can't run */
+/**
+ * Rejects apps and pods that the cluster's upstream agents can't run. The first agent's flags stand for all agents.
+ * @throws DevclusterError usage / UNSUPPORTED_BY_AGENTS, which names every app and pod that can't run
+ */
 export function assertAgentsSupport(plan: ClusterPlan, definitions: readonly Definitions[]): void {
   const agent = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-agent');
+  // The engine `mesos` stands for the upstream programs. Embedded agents don't have these limits.
   if (agent?.engine !== 'mesos') return;
   const problems = definitions.flatMap(allApps).flatMap(({ id, definition }) => {
     const problem = findProblem(agent, definition);
@@ -30,6 +34,7 @@ export function assertAgentsSupport(plan: ClusterPlan, definitions: readonly Def
 
 function findProblem(agent: ServicePlan, definition: Readonly<Record<string, unknown>>): string | undefined {
   const { container, volumes } = definition as RunSpec;
+  // The limits are those of the Mesos containerizer, and concern pods and MESOS containers.
   if (!isPod(definition) && container?.type !== 'MESOS') return undefined;
   if (imagesOf(definition).length > 0 && !readFlag(agent, 'image_providers'))
     return "an image in a MESOS container or a pod needs the agents' flag image_providers";

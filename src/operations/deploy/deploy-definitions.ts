@@ -23,11 +23,11 @@ export async function deployDefinitions(
   await noteEarlierData(context, destination, definitions);
   for (const [i, { apps, change, group }] of changes.entries())
     try {
-      const before = group && (await ifFound(destination.marathon.group(group.id)));
+      const existingGroup = group && (await ifFound(destination.marathon.group(group.id)));
       const losses = await announceLosses(
         context,
         destination,
-        group && before ? listRemovedByGroup(group, before) : [],
+        group && existingGroup ? listRemovedByGroup(group, existingGroup) : [],
       );
       const title = `${verb}${apps.join(', ')}`;
       const siblings = changes.slice(0, i).flatMap((each) => each.apps);
@@ -40,8 +40,8 @@ export async function deployDefinitions(
       const deployment = { title, apps, change, siblings, afterRollback };
       deployed.push(await runDeployment(context, destination, deployment, options));
     } catch (error) {
-      const left = changes.slice(i + 1).flatMap((each) => each.apps);
-      if (left.length > 0) context.progress.warn(`not deployed: ${left.join(', ')}`);
+      const undeployedApps = changes.slice(i + 1).flatMap((each) => each.apps);
+      if (undeployedApps.length > 0) context.progress.warn(`not deployed: ${undeployedApps.join(', ')}`);
       throw error;
     }
   return deployed;

@@ -89,6 +89,7 @@ export async function runDeployment(
 ): Promise<Deployed> {
   const [step] = context.progress.steps([deployment.title]);
   const snapshot = options.rollback ? await readSnapshot(destination.marathon) : undefined;
+  // With --timeout, the requests that prepared this deployment count too. `restart` returns the time that they took.
   const preparationMs = destination.timeout?.restart() ?? 0;
   const deadline = performance.now() + Math.max(0, options.timeoutSeconds * 1000 - preparationMs);
   const interruptMessage = adaptCommands`'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
@@ -132,7 +133,7 @@ async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
   const { context, destination, step, deadline } = run;
   const { apps, change, siblings = [] } = run.deployment;
   const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, logsInstanceChanges } = run.options;
-  let ended = false;
+  let hasEnded = false;
   const findProblems = async () =>
     (await import('../definitions/preflight.ts')).findDeploymentProblems(context, destination, apps, siblings);
   const options: Parameters<typeof deployCompletely>[3] = {
@@ -140,10 +141,11 @@ async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
     deadline,
     timeoutSetting,
     signal: context.signal,
+    // `proof` says which apps must really run before the deployment counts as a success.
     proof: { apps, stayUpMs, mayEnd, evidence: createDestinationEvidence(destination), findProblems },
     onProgress: (text) => context.progress.note(`  ${text}`),
     onInstance: (text, summary) => {
-      if (!ended) step?.update(summary);
+      if (!hasEnded) step?.update(summary);
       if (logsInstanceChanges) context.progress.note(`  ${text}`);
     },
   };
@@ -152,7 +154,7 @@ async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
       deployCompletely(destination.marathon, (next) => submitAndRecord(run, next), change, options),
     );
   } finally {
-    ended = true;
+    hasEnded = true;
   }
 }
 

@@ -28,8 +28,8 @@ const retentionMs = 7 * 24 * 3600 * 1000;
  */
 export function trackOwnDeployments(folder: string, shared: boolean): OwnDeployments {
   const fileOf = (id: string) => join(folder, encodeURIComponent(id));
-  const write = (id: string, waiting: ProcessIdentity | undefined) =>
-    writeFileSync(fileOf(id), JSON.stringify(waiting), { mode: 0o600 });
+  const write = (id: string, waitingProcess: ProcessIdentity | undefined) =>
+    writeFileSync(fileOf(id), JSON.stringify(waitingProcess), { mode: 0o600 });
   return {
     begin: (id) =>
       ignoringErrors(() => {

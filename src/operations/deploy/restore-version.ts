@@ -23,6 +23,7 @@ export async function planRollback(
   const folder = await findSourceFolder(desired, current);
   const plan = planRestore(current, desired, folder, new Date());
   const deployment = { title: `roll ${id} back to ${version}`, apps: [id] };
+  // A `stored` version can be restored as Marathon has it. Otherwise, its source labels have to be rewritten.
   if (plan.kind === 'stored') return { ...deployment, change: (force) => marathon.restoreVersion(id, version, force) };
   const { definition, mismatch, isSourceOnly } = plan;
   if (mismatch && isSourceOnly)

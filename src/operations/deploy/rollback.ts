@@ -34,18 +34,20 @@ export async function rollBack(
   const waiting: string[] = [];
   const run: RunRollbackChange = (apps, change) =>
     awaitRestored(context, destination, { apps, change, waiting, ...limits });
-  const files = await describeOtherFiles(details.apps, before);
+  const fileWarnings = await describeOtherFiles(details.apps, before);
   try {
     await revert(marathon, details, before, run);
     step?.done();
-    const restored = files.length > 0 ? 'The earlier definition' : 'What ran before';
-    const again = waiting.length > 0 ? `${restored} is restored, but waits. ${waiting}` : `${restored} runs again`;
-    const then = details.apps.some((app) => before.has(app)) ? again : 'It was removed again';
-    const hint = [`${then}. Correct the app, then deploy it again.`, ...files].join('\n');
+    const subject = fileWarnings.length > 0 ? 'The earlier definition' : 'What ran before';
+    const restoredText = waiting.length > 0 ? `${subject} is restored, but waits. ${waiting}` : `${subject} runs again`;
+    const outcomeText = details.apps.some((app) => before.has(app)) ? restoredText : 'It was removed again';
+    const hint = [`${outcomeText}. Correct the app, then deploy it again.`, ...fileWarnings].join('\n');
     return new DevclusterError(kind, 'ROLLED_BACK', message, { hint, details, cause: error });
   } catch (failure) {
     step?.fail(messageOf(failure));
-    const hint = [adaptCommands('It could not be rolled back either; see `devcluster apps`.'), ...files].join('\n');
+    const hint = [adaptCommands('It could not be rolled back either; see `devcluster apps`.'), ...fileWarnings].join(
+      '\n',
+    );
     return new DevclusterError(kind, error.code, message, { hint, details, cause: error });
   }
 }
@@ -76,8 +78,8 @@ async function revert(
   const { added, apps, pods } = planUndo(failed.apps, before, await readSnapshot(marathon));
   // Added apps go first, since they may hold ports and resources that the earlier ones need.
   for (const id of added) await run([], async () => (await planRemoval(marathon, id))(options));
-  const others = failed.apps.filter((id) => before.has(id) && !pods.some((pod) => pod.id === id));
-  if (others.length > 0) await run(others, () => marathon.putApps(apps, options));
+  const earlierAppIds = failed.apps.filter((id) => before.has(id) && !pods.some((pod) => pod.id === id));
+  if (earlierAppIds.length > 0) await run(earlierAppIds, () => marathon.putApps(apps, options));
   for (const pod of pods) await run([pod.id], () => marathon.putPod(pod, options));
 }
 
@@ -97,19 +99,20 @@ async function awaitRestored(
 ): Promise<true> {
   const proof = { apps, stayUpMs, evidence: createDestinationEvidence(destination) };
   // An app that needs an unreachable node can't run until the node returns, so the wait is aborted.
-  const restored = new AbortController();
+  const stopWaiting = new AbortController();
   const onProgress = (text: string, diagnosis?: Diagnosis) => {
-    if (diagnosis?.kind !== 'unplaced' || !diagnosis.away) return;
+    const needsUnreachableNode = diagnosis?.kind === 'unplaced' && diagnosis.away;
+    if (!needsUnreachableNode) return;
     waiting.push(text);
-    restored.abort();
+    stopWaiting.abort();
   };
-  const signal = AbortSignal.any([context.signal, restored.signal]);
+  const signal = AbortSignal.any([context.signal, stopWaiting.signal]);
   const outcome = await deployAndWait(destination.marathon, change, { timeoutMs, signal, proof, onProgress }).catch(
     (failure: unknown) => {
       if (isFailedDeployment(failure))
         for (const diagnosis of failure.details.troubles)
           onProgress(`${diagnosis.app}: ${diagnosis.sentence}`, diagnosis);
-      if (!restored.signal.aborted) throw failure;
+      if (!stopWaiting.signal.aborted) throw failure;
     },
   );
   if (outcome?.state === 'failed') throw new Error(outcome.reason);

@@ -5,8 +5,8 @@ import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 
 /**
- * Like `submitWhenUnlocked`. If no Marathon answers in the end, but one has received the change, the error says that it may
- * still take effect.
+ * Submits a change through `submitWhenUnlocked`, which deals with other deployments that lock the same apps. If no
+ * Marathon responds in the end, but one may have received the change, the error says that it may still take effect.
  */
 export async function submitChange(
   change: MarathonChange,

@@ -42,16 +42,16 @@ export async function saveFailure(
 ): Promise<string> {
   const report = await collectFailure(subject, test);
   const save = async () => {
-    const own = await createReportFolder(folder, test.file, test.name);
-    await indexReport(folder, test.file, await writeReport(report, own));
-    return `full report: ${own}`;
+    const reportFolder = await createReportFolder(folder, test.file, test.name);
+    await indexReport(folder, test.file, await writeReport(report, reportFolder));
+    return `full report: ${reportFolder}`;
   };
-  const saved = await save().catch((error: unknown) => {
+  const locationText = await save().catch((error: unknown) => {
     const warning = `the report can't be written: ${messageOf(error)}`;
     warn?.(warning);
     return warn ? 'there is no full report' : `warning: ${warning}`;
   });
-  return concludeFailure(subject, test, report, saved);
+  return concludeFailure(subject, test, report, locationText);
 }
 
 /** The report about a failed test, with a summary. */
@@ -72,8 +72,8 @@ export async function concludeFailure(
 ): Promise<string> {
   const head = `devcluster: the cluster '${record.name}' when ${test.name ? `'${test.name}'` : 'a test'} failed`;
   const lines = [...formatLastOutput(output, test.startedAt), saved].map((line) => `  ${line}`);
-  const kept = shouldKeepFailedCluster(env) ? await keepCluster(record.name, env, program) : [];
-  return sanitizeForTerminal([head, ...summary, ...lines, ...kept].join('\n'), false);
+  const keptHints = shouldKeepFailedCluster(env) ? await keepCluster(record.name, env, program) : [];
+  return sanitizeForTerminal([head, ...summary, ...lines, ...keptHints].join('\n'), false);
 }
 
 async function describeFailure(subject: ReportSubject, test: FailedTest): Promise<string[]> {

@@ -24,10 +24,10 @@ export async function createReportFolder(folder: string, file: string, name: str
   const parent = join(folder, ...parts.map(folderName));
   await mkdir(parent, { recursive: true });
   for (let number = 1; ; number++) {
-    const own = join(parent, number === 1 ? folderName(name) : `${folderName(name)}-${number}`);
+    const reportFolder = join(parent, number === 1 ? folderName(name) : `${folderName(name)}-${number}`);
     try {
-      await mkdir(own);
-      return own;
+      await mkdir(reportFolder);
+      return reportFolder;
     } catch (error) {
       if (systemCode(error) !== 'EEXIST') throw error;
     }
@@ -35,10 +35,10 @@ export async function createReportFolder(folder: string, file: string, name: str
 }
 
 /** Adds the files of a report to the index, so that `removeReports` finds them. */
-export async function indexReport(folder: string, file: string, written: readonly string[]): Promise<void> {
-  const list = indexFileOf(folder, file);
-  await mkdir(dirname(list), { recursive: true });
-  await appendFile(list, written.map((path) => `${relative(folder, path)}\n`).join(''));
+export async function indexReport(folder: string, file: string, reportFiles: readonly string[]): Promise<void> {
+  const indexFile = indexFileOf(folder, file);
+  await mkdir(dirname(indexFile), { recursive: true });
+  await appendFile(indexFile, reportFiles.map((path) => `${relative(folder, path)}\n`).join(''));
 }
 
 /**
@@ -47,11 +47,11 @@ export async function indexReport(folder: string, file: string, written: readonl
  */
 export async function removeReports(folder: string, file?: string): Promise<void> {
   const names = file === undefined ? await readdir(join(folder, indexFolder)).catch(() => []) : [];
-  for (const list of file === undefined
-    ? names.map((name) => join(folder, indexFolder, name))
-    : [indexFileOf(folder, file)]) {
-    const written = (await readTextIfExists(list))?.split('\n').filter(Boolean) ?? [];
-    for (const path of [...written.map((each) => join(folder, each)), list])
+  const indexFiles =
+    file === undefined ? names.map((name) => join(folder, indexFolder, name)) : [indexFileOf(folder, file)];
+  for (const indexFile of indexFiles) {
+    const reportFiles = (await readTextIfExists(indexFile))?.split('\n').filter(Boolean) ?? [];
+    for (const path of [...reportFiles.map((each) => join(folder, each)), indexFile])
       if (isBelow(folder, path)) await removeWithFolders(folder, path);
   }
 }

@@ -22,6 +22,7 @@ export function formatLastOutput(output: readonly TaskOutput[], startedAt: numbe
   const isOld = ({ writtenAt }: TaskOutput) => Number(writtenAt < startedAt);
   const byStream = (a: TaskOutput, b: TaskOutput) => Number(b.stream === 'stderr') - Number(a.stream === 'stderr');
   const all = output
+    // Tasks that ended before the test began are left out.
     .filter(({ endedAt = startedAt }) => endedAt >= startedAt)
     .sort((a, b) => isOld(a) - isOld(b) || byStream(a, b) || b.writtenAt - a.writtenAt)
     .map(sectionOf)
@@ -55,20 +56,20 @@ function firstOfEach(sections: readonly Section[], keyOf: (section: Section) => 
 /** How many lines each section gets; stderr gets three for each of stdout, since stack traces are long. */
 function shareLines(sections: readonly Section[]): number[] {
   const counts = sections.map(() => 0);
-  let left = maxLines;
+  let remainingLines = maxLines;
   for (let round = 0; round < maxLines; round++)
     sections.forEach(({ stream, lines }, i) => {
-      const added = Math.min(stream === 'stderr' ? 3 : 1, lines.length - counts[i]!, left);
+      const added = Math.min(stream === 'stderr' ? 3 : 1, lines.length - counts[i]!, remainingLines);
       counts[i]! += added;
-      left -= added;
+      remainingLines -= added;
     });
   return counts;
 }
 
 function sectionLines({ app, stream, lines }: Section, count: number): string[] {
-  const cut = (line: string) => (line.length > maxLineLength ? `${line.slice(0, maxLineLength)}…` : line);
+  const truncate = (line: string) => (line.length > maxLineLength ? `${line.slice(0, maxLineLength)}…` : line);
   const selected = tailWithErrorLine(lines, count);
-  const part = `, ${selected.length > count ? 'an error and the ' : ''}last ${count} lines`;
-  const head = `${stream} of ${app}${count < lines.length ? part : ''}:`;
-  return [head, ...selected.map((line) => `  ${cut(line)}`)];
+  const truncationNote = `, ${selected.length > count ? 'an error and the ' : ''}last ${count} lines`;
+  const head = `${stream} of ${app}${count < lines.length ? truncationNote : ''}:`;
+  return [head, ...selected.map((line) => `  ${truncate(line)}`)];
 }

@@ -37,14 +37,14 @@ export async function saveRemovedOutput(folder: string, removed: RemovedOutput):
 /** @param since only of resets since then, in milliseconds since 1970 */
 export async function readRemovedOutput(folder: string, since = 0): Promise<RemovedOutput[]> {
   const names = await readdir(folder).catch(() => []);
-  const recent = names.filter((name) => /^\d+-\w+\.json$/.test(name) && Number.parseInt(name, 10) >= since);
-  const found: RemovedOutput[] = [];
+  const recentNames = names.filter((name) => /^\d+-\w+\.json$/.test(name) && Number.parseInt(name, 10) >= since);
+  const outputs: RemovedOutput[] = [];
   let length = 0;
-  for (const name of recent.sort().reverse()) {
+  for (const name of recentNames.sort().reverse()) {
     const text = await readFile(join(folder, name), 'utf8');
-    found.push(JSON.parse(text) as RemovedOutput);
+    outputs.push(JSON.parse(text) as RemovedOutput);
     length += text.length;
     if (length > maxCharacters) break;
   }
-  return found;
+  return outputs;
 }

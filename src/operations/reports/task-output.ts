@@ -45,12 +45,12 @@ export async function readTaskOutput(
   const signal = AbortSignal.timeout(timeoutMs);
   const output: TaskOutput[] = [];
   const problems = new Set<string>();
-  const note = (error: unknown) =>
+  const recordProblem = (error: unknown) =>
     problems.add(error === signal.reason ? `timeout after ${timeoutMs / 1000} s` : messageOf(error));
   const readTask = async (state: MasterState, { id, endedAt }: ListedTask) => {
     const sandbox = await ifFound(mesos.sandbox(id, state));
-    const found = sandbox ? await readSandboxOutput(mesos, sandbox) : [];
-    output.push(...found.map((each) => ({ ...each, endedAt })));
+    const taskOutput = sandbox ? await readSandboxOutput(mesos, sandbox) : [];
+    output.push(...taskOutput.map((each) => ({ ...each, endedAt })));
   };
   try {
     const state = await untilAborted(mesos.state(), signal);
@@ -58,11 +58,11 @@ export async function readTaskOutput(
     // An agent that hangs doesn't delay the others.
     const readAgent = async (agent: string) => {
       for (const task of tasks.filter((each) => each.slave_id === agent))
-        if (!signal.aborted) await untilAborted(readTask(state, task), signal).catch(note);
+        if (!signal.aborted) await untilAborted(readTask(state, task), signal).catch(recordProblem);
     };
     await Promise.all([...new Set(tasks.map((task) => task.slave_id))].map(readAgent));
   } catch (error) {
-    note(error);
+    recordProblem(error);
   }
   return { output: [...output], problems: [...problems] };
 }

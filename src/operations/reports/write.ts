@@ -51,29 +51,30 @@ export async function collectReport(
   summary: Promise<string[]> | string[] = [],
 ): Promise<Report> {
   const { record, isOwn } = subject;
-  const find = async (name: string, content: Promise<unknown>) =>
+  const collectFile = async (name: string, content: Promise<unknown>) =>
     [name, await content.catch((error: unknown) => `can't be read: ${messageOf(error)}\n`)] as const;
   const ownApps = async () =>
     (await createClusterClients(record.plan).marathon.appsWithTasks()).filter(({ id }) => isOwn(id));
   const nodeLog = async (name: string) =>
     (await readServiceLines(subject, name, since)).map(({ source, text }) => `${source} ${text}\n`).join('');
   const apps = ownApps();
-  const [secrets, tasks, lines, ...found] = await Promise.all([
+  const [secrets, tasks, lines, ...namedContents] = await Promise.all([
     storedValues(openSecretStore(subject, record.name)),
     collectTaskOutput(subject, apps, since),
     summary,
-    find('status.json', fetchSubjectStatus(subject)),
-    find('apps.json', apps),
-    find('history.json', Promise.resolve(buildHistory(subject))),
-    ...record.plan.nodes.map(({ name }) => find(`${name}.log`, nodeLog(name))),
+    collectFile('status.json', fetchSubjectStatus(subject)),
+    collectFile('apps.json', apps),
+    collectFile('history.json', Promise.resolve(buildHistory(subject))),
+    ...record.plan.nodes.map(({ name }) => collectFile(`${name}.log`, nodeLog(name))),
   ]);
-  const all = { tasks, lines, contents: found.map(([, content]) => content) };
-  const safe = redact([all], secrets)[0]!.content;
-  const files = found.map(([name], i) => [name, asText(safe.contents[i])]);
+  // Everything is redacted in one call, so that a secret that is recognised in one part is removed from all of them.
+  const unredacted = { tasks, lines, contents: namedContents.map(([, content]) => content) };
+  const redacted = redact([unredacted], secrets)[0]!.content;
+  const files = namedContents.map(([name], i) => [name, asText(redacted.contents[i])]);
   return {
-    files: { ...Object.fromEntries(files), 'tasks.log': formatTasksLog(safe.tasks) },
-    output: safe.tasks.output,
-    summary: safe.lines,
+    files: { ...Object.fromEntries(files), 'tasks.log': formatTasksLog(redacted.tasks) },
+    output: redacted.tasks.output,
+    summary: redacted.lines,
   };
 }
 
@@ -122,18 +123,18 @@ async function collectTaskOutput(
 ) {
   const { mesos, marathon } = createClusterClients(record.plan);
   // The group is fetched for redaction, which finds the secrets of pods nowhere else.
-  const current = marathon.group(group).catch(() => undefined);
+  const currentGroup = marathon.group(group).catch(() => undefined);
   // The apps of a run's set-up are outside the worker's group.
-  const others = group === '/' ? [] : await apps.catch(() => []);
+  const visibleApps = group === '/' ? [] : await apps.catch(() => []);
   const [{ output, problems }, removed] = await Promise.all([
-    readTaskOutput(mesos, [group, ...others.map(({ id }) => id)]),
+    readTaskOutput(mesos, [group, ...visibleApps.map(({ id }) => id)]),
     readRemovedOutput(removedOutputFolder(env, record.name), since).catch(() => []),
   ]);
-  const earlier = removed.flatMap((each) => each.output).filter(({ taskId }) => isTaskOf(taskId, group));
+  const outputBeforeResets = removed.flatMap((each) => each.output).filter(({ taskId }) => isTaskOf(taskId, group));
   return {
-    output: [...earlier, ...output].sort((a, b) => a.writtenAt - b.writtenAt),
+    output: [...outputBeforeResets, ...output].sort((a, b) => a.writtenAt - b.writtenAt),
     problems,
-    definitions: [await current, ...removed.map(({ definitions }) => definitions)],
+    definitions: [await currentGroup, ...removed.map(({ definitions }) => definitions)],
   };
 }
 

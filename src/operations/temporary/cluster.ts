@@ -34,20 +34,20 @@ export async function startTemporaryCluster(
   loaded: LoadedConfig,
   owner?: ClusterOwner,
 ): Promise<TemporaryCluster> {
-  const clusters = createClusterContext(context);
+  const clusterContext = createClusterContext(context);
   const { name } = loaded.config;
-  // If another process owns the cluster, its reaper is responsible.
-  const release = owner ? async () => {} : acquireReaper(clusters.records.paths.root, context.env);
+  // A reaper is a detached process that removes the cluster if its owner dies. Another owner has its own reaper.
+  const releaseReaper = owner ? async () => {} : acquireReaper(clusterContext.records.paths.root, context.env);
   const remove = async () => {
     const cleanupContext = createClusterContext({ ...context, signal: new AbortController().signal });
     const record = await cleanupContext.records.read(name).catch(() => undefined);
     // A record without an owner means that the cluster is kept because a test has failed.
     if (!record || record.owner) await down(cleanupContext, name, { keepData: false, wait: true });
-    await release();
+    await releaseReaper();
   };
   let result: UpResult | undefined;
   try {
-    result = await up(clusters, { loaded, keepFailed: false, wait: true, owner: owner ?? currentOwner() });
+    result = await up(clusterContext, { loaded, keepFailed: false, wait: true, owner: owner ?? currentOwner() });
     const problems = await storeLoadedSecrets(context, result, loaded);
     if (problems.length > 0)
       throw new DevclusterError('missing', 'SECRET_MISSING', problems.join('\n'), {
@@ -56,7 +56,7 @@ export async function startTemporaryCluster(
     const { plan } = result.record;
     return { ...result, environment: clusterEnvironment(plan, endpointsByLeaders(plan, result.leaders)), remove };
   } catch (error) {
-    await (result?.outcome === 'created' ? remove().catch(warnNotRemoved(context, name)) : release());
+    await (result?.outcome === 'created' ? remove().catch(warnNotRemoved(context, name)) : releaseReaper());
     throw error;
   }
 }

@@ -13,15 +13,15 @@ const workerVariables = ['VITEST_POOL_ID', 'JEST_WORKER_ID', 'MOCHA_WORKER_ID', 
 /** The packages with the programs of those workers. */
 const workerProgram = /node_modules\/(vitest|tinypool|jest-worker|mocha|playwright)\//;
 
-/** The pid of the test runner's main process, if this process is one of its workers. */
+/** The pid of the test runner's main process, if this process is one of its workers; `ended` if the runner is gone. */
 export function findTestRunner(env: Variables = process.env): number | 'ended' | undefined {
   if (!isMainThread) return undefined;
   // A process that a test has forked has the variables and an IPC channel too, and may be meant to outlive that.
-  const isOfRunner =
+  const looksLikeWorker =
     workerProgram.test(process.argv[1] ?? '') && workerVariables.some((name) => env[name] !== undefined);
   // Workers have an IPC channel, except those of node:test. Jest defines `process.send` even without one.
-  if (isOfRunner && process.connected !== undefined) return process.connected ? process.ppid : 'ended';
-  return env.NODE_TEST_CONTEXT && / --test( |$)/.test(inspect(process.ppid).command) ? process.ppid : undefined;
+  if (looksLikeWorker && process.connected !== undefined) return process.connected ? process.ppid : 'ended';
+  return env.NODE_TEST_CONTEXT && / --test( |$)/.test(inspectProcess(process.ppid).command) ? process.ppid : undefined;
 }
 
 const pollMs = 1_000;
@@ -52,14 +52,14 @@ export function watchNpm(env: Variables, onEnd: () => void): () => void {
  */
 function findNpm({ npm_lifecycle_script: script }: Variables): number | undefined {
   if (script === undefined || /(?<![&<>])&(?!&)/.test(script)) return undefined;
-  const parent = inspect(process.ppid);
-  const launcher = /^\S*sh -c /.test(parent.command) ? inspect(parent.parent) : parent;
+  const parent = inspectProcess(process.ppid);
+  const launcher = /^\S*sh -c /.test(parent.command) ? inspectProcess(parent.parent) : parent;
   // npx has the title `npm exec …`.
   return launcher.command.startsWith('npm ') ? launcher.pid : undefined;
 }
 
 /** The command line is empty if it can't be read. */
-function inspect(pid: number): { pid: number; parent: number; command: string } {
+function inspectProcess(pid: number): { pid: number; parent: number; command: string } {
   if (process.platform === 'linux') {
     const command = valueOr(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' '), '');
     return { pid, parent: readStat(pid)?.parent ?? 0, command };

@@ -38,7 +38,7 @@ const inheritedVariables = [
  * died. Only in the latter case does it start Node.js to prune; until then it is a sleeping shell that takes a
  * megabyte.
  */
-const script = `
+const reaperScript = `
 while read -r word && [ "$word" != bye ]; do :; done
 trap '' TERM; kill -s TERM -- -$$; trap - TERM
 [ "$word" = bye ] || exec "$@"`;
@@ -48,21 +48,22 @@ trap '' TERM; kill -s TERM -- -$$; trap - TERM
  * notice: its test may block the event loop. The reaper ends this loop by signalling its own process group. If the
  * reaper was killed instead, the loop ends by itself, before another process can get the owner's pid.
  */
-const watchScript = (runner: number | 'ended') => `
+const watchRunnerScript = (runner: number | 'ended') => `
 while sleep 2 && kill -0 $$ && kill -0 $PPID; do
   read -r stat < /proc/${runner}/stat
   case $stat in *') Z '*) ;; *) kill -0 ${runner} && continue ;; esac
   kill $PPID; sleep 2; kill -9 $PPID; break
 done &`;
 
-let owner: ClusterOwner | undefined;
+/** Created on first use by `currentOwner`, so that all clusters of this process or thread share one owner id. */
+let processOwner: ClusterOwner | undefined;
 /** The running reapers, by the folder of the clusters' records, each with the number of clusters that need it. */
 const reapers = new Map<string, { child: ChildProcess; clusters: number }>();
 
 /** This process, or this worker thread, as the owner of the clusters it starts. */
 export function currentOwner(): ClusterOwner {
-  owner ??= createProcessOwner();
-  return owner;
+  processOwner ??= createProcessOwner();
+  return processOwner;
 }
 
 /**
@@ -100,7 +101,7 @@ function startReaper(root: string, env: Readonly<Record<string, string | undefin
   const variables = inheritedVariables.flatMap((name) => (env[name] === undefined ? [] : [[name, env[name]]]));
   const prune = [process.execPath, join(packageRoot(), 'bin', 'devcluster.js'), 'prune', '--test', '--quiet'];
   const runner = findTestRunner();
-  const lines = runner === undefined ? script : watchScript(runner) + script;
+  const lines = runner === undefined ? reaperScript : watchRunnerScript(runner) + reaperScript;
   const child = spawn('/bin/sh', ['-c', lines, 'devcluster-reaper', ...prune, '--owner', currentOwner().id], {
     cwd: '/',
     // So that Ctrl-C and signals to the owner's group don't reach it.

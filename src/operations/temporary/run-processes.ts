@@ -24,12 +24,13 @@ export async function findRunProcesses(
   known: readonly ProcessIdentity[],
   scope: Scope = 'all',
 ): Promise<TaggedProcess[]> {
+  // A process's `tag` is its value of one of these variables.
   const all = await listProcesses([hostVariable, reaperVariable, runVariable]);
   // Nodes and reapers are recognised by their tag, which is a path, whereas the tag of a run is JSON.
-  const others = all.filter(({ pid, tag }) => pid !== process.pid && !tag?.startsWith('/'));
-  const members = findTreeMembers(others, { leaders: known, tagged: (tag) => ownerIn(tag) === ownerId });
-  const own = all.find(({ pid }) => pid === process.pid);
-  return scope === 'all' ? members : members.filter(({ group }) => group === own?.group);
+  const candidates = all.filter(({ pid, tag }) => pid !== process.pid && !tag?.startsWith('/'));
+  const members = findTreeMembers(candidates, { leaders: known, tagged: (tag) => ownerIn(tag) === ownerId });
+  const thisProcess = all.find(({ pid }) => pid === process.pid);
+  return scope === 'all' ? members : members.filter(({ group }) => group === thisProcess?.group);
 }
 
 /** Ends what `findRunProcesses` finds, when a run was interrupted or its owner has ended. */
@@ -38,11 +39,11 @@ export async function endRunProcesses(
   known: readonly ProcessIdentity[] = [],
   scope?: Scope,
 ): Promise<void> {
-  const commands = await findRunProcesses(ownerId, known, scope);
-  if (commands.length === 0) return;
-  signalAll(commands, 'SIGTERM');
-  await awaitEnd(commands, graceMs);
-  await killAll(() => findRunProcesses(ownerId, commands, scope));
+  const processes = await findRunProcesses(ownerId, known, scope);
+  if (processes.length === 0) return;
+  signalAll(processes, 'SIGTERM');
+  await awaitEnd(processes, graceMs);
+  await killAll(() => findRunProcesses(ownerId, processes, scope));
 }
 
 function ownerIn(tag: string): string | undefined {

@@ -1,8 +1,10 @@
+// Constants that `devcluster run` and the test library share. Test runs themselves are in
+// `fixture/runners/test-run.ts`.
 import { join } from 'node:path';
 
 /**
- * The variable with the settings of the current run of tests, as JSON, for workers of runners that have no other way to
- * pass them.
+ * The environment variable through which workers find their test run. `devcluster run` and `startRun()` set it to a
+ * `TestRun` as JSON, and `joinCluster()` reads it.
  */
 export const runVariable = 'DEVCLUSTER_TEST_RUN';
 

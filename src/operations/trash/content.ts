@@ -41,10 +41,11 @@ export async function readTrash(
     const nodes = await readTrashes(plan, signal);
     const volumes = nodes.flatMap((node) => node.volumes).filter((id) => belongsToGroup(id, group));
     const workloads = volumes.length > 0 ? await readWorkloads(marathon).catch(() => undefined) : undefined;
-    const used = workloads?.flatMap(volumesOf).flat() ?? volumes;
-    const isSettled = volumes.every((id) => used.includes(id));
-    const located = nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ ...entry, node })));
-    if (isSettled || performance.now() > deadline) return { nodes, removals: removalsOf(located), isSettled };
+    // A volume that no app or pod uses is on its way to the trash. If Marathon doesn't respond, nothing is waited for.
+    const usedVolumes = workloads?.flatMap(volumesOf).flat() ?? volumes;
+    const isSettled = volumes.every((id) => usedVolumes.includes(id));
+    const entriesWithNode = nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ ...entry, node })));
+    if (isSettled || performance.now() > deadline) return { nodes, removals: removalsOf(entriesWithNode), isSettled };
     await sleep(100, signal);
   }
 }

@@ -20,7 +20,7 @@ export async function findLosses(
   removed: readonly string[],
 ): Promise<VolumeLoss[]> {
   if (removed.length === 0) return [];
-  const found = (await readWorkloads(marathon))
+  const appsWithVolumes = (await readWorkloads(marathon))
     .filter(({ id }) => removed.some((root) => isWithin(id, root)))
     .map((each) => ({
       app: each.id,
@@ -28,14 +28,19 @@ export async function findLosses(
       declared: declaredVolumes('spec' in each ? each.spec : each),
     }))
     .filter(({ declared }) => declared.length > 0);
-  const nodes = cluster && found.length > 0 ? await readTrashes(cluster.plan, signal) : undefined;
-  return found.flatMap(({ app, volumes, declared }) => {
+  const nodes = cluster && appsWithVolumes.length > 0 ? await readTrashes(cluster.plan, signal) : undefined;
+  return appsWithVolumes.flatMap(({ app, volumes, declared }) => {
     const outcome = declared.every(({ isOnRootDisk }) => isOnRootDisk) ? predictDataOutcome(volumes, nodes) : 'disk';
     return outcome ? { app, fate: outcome, volumes } : [];
   });
 }
 
-/** Returns undefined if the app has never had data. An upstream Marathon may not list stopped instances' volumes. */
+/**
+ * Predicts where an app's data goes: to the trash now (`trash`) or when its node is back (`later`). The other values
+ * name the reason why the data is deleted. It returns undefined if the app has never had data. Upstream agents are
+ * checked before that, since an upstream Marathon may not list stopped instances' volumes.
+ * @param nodes undefined for a target
+ */
 function predictDataOutcome(
   volumes: readonly string[],
   nodes: readonly NodeTrash[] | undefined,

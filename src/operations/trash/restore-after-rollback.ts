@@ -48,15 +48,15 @@ async function restoreLoss(
   timeoutSeconds: number,
 ): Promise<void> {
   const { signal } = context;
-  const notYet = new Error("it hasn't arrived in the trash");
-  const arrived = async () => {
+  const notArrivedError = new Error("it hasn't arrived in the trash");
+  const assertArrived = async () => {
     const nodes = await readTrashes(destination.cluster.plan, signal);
-    if (nodes.some((node) => node.volumes.some((id) => volumes.includes(id)))) throw notYet;
+    if (nodes.some((node) => node.volumes.some((id) => volumes.includes(id)))) throw notArrivedError;
   };
-  await retry(arrived, { timeoutMs: timeoutSeconds * 1000, maxDelayMs: 200, signal });
+  await retry(assertArrived, { timeoutMs: timeoutSeconds * 1000, maxDelayMs: 200, signal });
   const choose = ({ removals }: ClusterTrash) => {
     const removal = removals.find(({ entries }) => entries.some(({ volume }) => volumes.includes(volume)));
-    if (!removal) throw notYet;
+    if (!removal) throw notArrivedError;
     return removal;
   };
   await restoreApp(context, destination, { app, choose }, { timeoutSeconds });

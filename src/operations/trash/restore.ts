@@ -61,6 +61,7 @@ interface RestoreRun {
   removal: Removal;
 }
 
+/** How long the trash keeps data that an error's hint tells the user to restore later. */
 const keptForHintMs = 24 * 3_600_000;
 
 /** The app as Marathon has it. */
@@ -91,18 +92,19 @@ export function restoreApp(
       });
     const restore: RestoreRun = { context, destination, options, trash, removal: choose(trash) };
     const mark = await prepareRestore(restore);
-    const ready = trash.nodes.filter(({ state }) => state === 'ready');
-    const unfinished = `No data is lost, but ${app} may be stopped or lack it until ${restoreCommand(app, restore.removal.id)} has finished.`;
-    interruptMessages?.add(unfinished);
+    const readyNodes = trash.nodes.filter(({ state }) => state === 'ready');
+    const unfinishedMessage = `No data is lost, but ${app} may be stopped or lack it until ${restoreCommand(app, restore.removal.id)} has finished.`;
+    interruptMessages?.add(unfinishedMessage);
     try {
-      await Promise.all(ready.map((node) => setPaused(node, true, signal)));
+      // Eviction from the trash is suspended while data is moved.
+      await Promise.all(readyNodes.map((node) => setPaused(node, true, signal)));
       await moveData(restore, mark).catch((error: unknown) => {
-        throw withOutcome(error, unfinished);
+        throw withOutcome(error, unfinishedMessage);
       });
       return await startAgain(restore, mark);
     } finally {
-      interruptMessages?.delete(unfinished);
-      await Promise.allSettled(ready.map((node) => setPaused(node, false, AbortSignal.timeout(1000))));
+      interruptMessages?.delete(unfinishedMessage);
+      await Promise.allSettled(readyNodes.map((node) => setPaused(node, false, AbortSignal.timeout(1000))));
     }
   });
 }
@@ -110,28 +112,37 @@ export function restoreApp(
 /** Checks the preconditions before the app is changed, and returns the mark to put on the trash entries. */
 async function prepareRestore(restore: RestoreRun): Promise<RestoreMark> {
   const { context, trash, removal } = restore;
-  const { app, entries, missing } = removal;
+  const { app, entries, missing: missingCount } = removal;
   const unreachable = unreachableNodes(trash);
-  const needed = missing > 0 ? unreachable : unreachable.filter((name) => entries.some(({ node }) => node === name));
-  if (needed.length > 0) throw nodesDownError(`The data of ${app}`, needed);
-  if (missing > 0 && !removal.isUnfinished)
-    context.progress.warn(`${missing} of the volumes of ${app} aren't in the trash; only the others are restored`);
+  // If some volumes weren't found in the trash, any unreachable node may have them.
+  const neededDownNodes =
+    missingCount > 0 ? unreachable : unreachable.filter((name) => entries.some(({ node }) => node === name));
+  if (neededDownNodes.length > 0) throw nodesDownError(`The data of ${app}`, neededDownNodes);
+  if (missingCount > 0 && !removal.isUnfinished)
+    context.progress.warn(`${missingCount} of the volumes of ${app} aren't in the trash; only the others are restored`);
   const current = await readCurrent(restore);
   const holders = current ? findHolders(app, trash.nodes, current) : [];
-  const names = declaredVolumes(current?.definition ?? storedDefinition(removal)).map(({ name }) => name);
-  const lacking = entries.map(({ volume }) => parseVolume(volume)?.name ?? '').find((name) => !names.includes(name));
-  if (lacking !== undefined) {
+  const declaredNames = declaredVolumes(current?.definition ?? storedDefinition(removal)).map(({ name }) => name);
+  const undeclaredVolume = entries
+    .map(({ volume }) => parseVolume(volume)?.name ?? '')
+    .find((name) => !declaredNames.includes(name));
+  if (undeclaredVolume !== undefined) {
     // The hint recommends removing the app, which could evict this older data from the trash, so it is protected.
     const keptUntil = Date.now() + keptForHintMs;
     for (const { node, ...entry } of entries)
       await putEntry(trashOn(trash, node), { ...entry, keptUntil }, context.signal);
-    throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} has no persistent volume '${lacking}' any more`, {
-      hint: adaptCommands`\`devcluster remove ${app}\` moves its present data to the trash; then ${restoreCommand(app, removal.id)} restores its earlier definition too. The trash keeps that for at least a day.`,
-    });
+    throw new DevclusterError(
+      'conflict',
+      'VOLUMES_DIFFER',
+      `${app} has no persistent volume '${undeclaredVolume}' any more`,
+      {
+        hint: adaptCommands`\`devcluster remove ${app}\` moves its present data to the trash; then ${restoreCommand(app, removal.id)} restores its earlier definition too. The trash keeps that for at least a day.`,
+      },
+    );
   }
-  const earlier = entries.find((entry) => entry.restore)?.restore;
+  const earlierMark = entries.find((entry) => entry.restore)?.restore;
   // Marathon chooses which stopped instances it starts, so all of them have to run.
-  const counts = [instancesIn(removal), earlier?.instances, current?.instances, holders.length];
+  const counts = [instancesIn(removal), earlierMark?.instances, current?.instances, holders.length];
   const startedAt = replacementTime(removal, trash.removals, Date.now());
   return { startedAt, instances: Math.max(...counts.map((count) => count ?? 0)) };
 }
@@ -144,26 +155,28 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
   const { current, holders } = await runAsStep(progress, `find volumes for ${removal.app}`, () =>
     awaitVolumes(restore),
   );
-  const assigned = assignVolumes(entries, holders);
-  if (!assigned) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${removal.app} was changed meanwhile`);
+  const volumesByEntryId = assignVolumes(entries, holders);
+  if (!volumesByEntryId)
+    throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${removal.app} was changed meanwhile`);
+  // `into` is set once an entry's data is in a volume, so an interrupted restore may have moved everything already.
   if (entries.every(({ restore: { into } }) => into !== undefined)) return;
   const stop = { title: `stop ${removal.app}`, apps: [], change: asInterim(planScaling(restore, current, 0)) };
   await runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true });
-  const replaced = { removedAt: mark.startedAt, volumes: assigned.size, definition: current.definition };
+  const replaced = { removedAt: mark.startedAt, volumes: volumesByEntryId.size, definition: current.definition };
   await runAsStep(progress, `restore the data of ${removal.app}`, async () => {
-    for (const [id, { node, volume }] of assigned) {
+    for (const [id, { node, volume }] of volumesByEntryId) {
       const copies = entries.filter((entry) => entry.id === id);
       await moveEntryTo(restore, copies, node);
       await swapEntry(trashOn(trash, node), id, { volume, replaced }, options.timeoutSeconds * 1000, signal);
     }
   });
-  const moves = entries.filter(({ id, node }) => assigned.get(id)?.node !== node);
-  if (moves.length === 0) return;
-  const targets = [...new Set(moves.map(({ id }) => assigned.get(id)?.node))].join(', ');
-  const lookUp = isWithin(removal.app, catalogGroup)
+  const movedEntries = entries.filter(({ id, node }) => volumesByEntryId.get(id)?.node !== node);
+  if (movedEntries.length === 0) return;
+  const targets = [...new Set(movedEntries.map(({ id }) => volumesByEntryId.get(id)?.node))].join(', ');
+  const addressHint = isWithin(removal.app, catalogGroup)
     ? adaptCommands('`devcluster env` prints its URL')
     : adaptCommands('`devcluster apps` shows it');
-  progress.warn(`the data of ${removal.app} has moved to ${targets}, so its address changes; ${lookUp}`);
+  progress.warn(`the data of ${removal.app} has moved to ${targets}, so its address changes; ${addressHint}`);
 }
 
 /** Moves an entry to the target node and deletes its other copies, which would be outdated once the app runs. */
@@ -187,11 +200,11 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
   const { ownDeployments, cluster } = destination;
   const timeoutMs = options.timeoutSeconds * 1000;
   const deadline = performance.now() + timeoutMs;
-  const desired = instancesIn(removal);
-  const before = await readCurrent(restore);
-  if (!before || findHolders(removal.app, trash.nodes, before).length < desired) {
-    const change = before
-      ? asInterim(planScaling(restore, before, Math.max(desired, before.instances)))
+  const desiredInstances = instancesIn(removal);
+  const existingApp = await readCurrent(restore);
+  if (!existingApp || findHolders(removal.app, trash.nodes, existingApp).length < desiredInstances) {
+    const change = existingApp
+      ? asInterim(planScaling(restore, existingApp, Math.max(desiredInstances, existingApp.instances)))
       : await planCreation(restore);
     const submitted = submitChange(change, ownDeployments.isAbandoned, options.force === true);
     await withDeadline(submitted, deadline + graceMs, () => createUnconfirmedChangeError(timeoutMs));
@@ -199,8 +212,8 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
   const checkVolumes = async () => {
     const current = await readCurrent(restore);
     const holders = current ? findHolders(removal.app, await readTrashes(cluster.plan, signal), current) : [];
-    if (current && holders.length >= desired) return { current, holders };
-    const message = `${removal.app} has volumes for ${holders.length} of ${desired} instances`;
+    if (current && holders.length >= desiredInstances) return { current, holders };
+    const message = `${removal.app} has volumes for ${holders.length} of ${desiredInstances} instances`;
     throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, {
       hint: adaptCommands('`devcluster apps` says why.'),
     });
@@ -216,7 +229,7 @@ async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Prom
   const { context, destination, options, removal } = restore;
   const { app, id } = removal;
   const ids = new Set(removal.entries.map((entry) => entry.id));
-  const finish = async () => {
+  const removeMarks = async () => {
     for (const node of await readTrashes(destination.cluster.plan, context.signal))
       for (const entry of node.entries) if (ids.has(entry.id)) await removeMark(node, entry.id, context.signal);
   };
@@ -229,17 +242,17 @@ async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Prom
   await runDeployment(context, destination, start, { ...options, throwsIfReplaced: true }).catch(async (error) => {
     if (!(error instanceof DevclusterError) || error.kind !== 'deployment')
       throw withOutcome(error, `Its data is restored; ${restoreCommand(app, id)} starts it.`);
-    await finish();
+    await removeMarks();
     throw withOutcome(error, 'Its data is restored.');
   });
-  await finish();
+  await removeMarks();
   return { app, id, volumes: ids.size, instances };
 }
 
 async function readCurrent({ destination, removal }: RestoreRun): Promise<CurrentApp | undefined> {
-  const found = (await readWorkloads(destination.marathon)).find(({ id }) => id === removal.app);
-  const instances = found && ('spec' in found ? found.spec.scaling.instances : found.instances);
-  return found && { definition: toAppDefinition(found), instances: instances ?? 0, volumes: volumesOf(found) };
+  const workload = (await readWorkloads(destination.marathon)).find(({ id }) => id === removal.app);
+  const instances = workload && ('spec' in workload ? workload.spec.scaling.instances : workload.instances);
+  return workload && { definition: toAppDefinition(workload), instances: instances ?? 0, volumes: volumesOf(workload) };
 }
 
 /**

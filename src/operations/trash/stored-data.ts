@@ -10,15 +10,15 @@ import { valueOr } from '../../support/errors.ts';
 export async function describeStoredData({ plan, phase }: PlannedRecord, signal: AbortSignal): Promise<string[]> {
   const nodes = await readTrashes(plan, signal);
   const volumes = nodes.flatMap((node) => (node.workDir ? listFilledVolumes(node.workDir) : node.volumes));
-  const trashed = nodes.flatMap(({ entries }) => entries).filter(({ bytes }) => bytes !== 0);
+  const trashEntries = nodes.flatMap(({ entries }) => entries).filter(({ bytes }) => bytes !== 0);
   // Marathon knows the volumes of agents in Docker that can't list them, unless the cluster is down.
-  const unlisted = nodes.filter(({ workDir, state }) => !workDir && state !== 'ready').map(({ node }) => node);
+  const unlistedNodes = nodes.filter(({ workDir, state }) => !workDir && state !== 'ready').map(({ node }) => node);
   const isDown = phase === 'stopped' || phase === 'kept';
-  const others = unlisted.length > 0 && !isDown ? await findAppsWithDataOn(plan, unlisted) : [];
+  const appsOnUnlistedNodes = unlistedNodes.length > 0 && !isDown ? await findAppsWithDataOn(plan, unlistedNodes) : [];
   const kinds = {
-    'the persistent volumes of': [...volumes.map(ownerOf), ...others],
-    'the trash with the data of': trashed.map(({ volume }) => ownerOf(volume)),
-    'any persistent volumes and trash on the stopped': isDown ? unlisted : [],
+    'the persistent volumes of': [...volumes.map(ownerOf), ...appsOnUnlistedNodes],
+    'the trash with the data of': trashEntries.map(({ volume }) => ownerOf(volume)),
+    'any persistent volumes and trash on the stopped': isDown ? unlistedNodes : [],
   };
   return Object.entries(kinds).flatMap(([kind, names]) =>
     names.length > 0 ? `${kind} ${[...new Set(names)].sort().join(', ')}` : [],
