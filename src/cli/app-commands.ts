@@ -1,6 +1,6 @@
 import type { CommandSpec, OptionsOf } from './spec.ts';
 
-const app = {
+const appArgument = {
   name: 'app',
   summary: 'app id, for instance /shop/web',
   required: true,
@@ -14,20 +14,19 @@ export const targetOption = {
   names: 'targets',
 } as const;
 
-const timeout = {
+const timeoutOption = {
   flags: '--timeout <seconds>',
   summary: 'how long to wait for the deployment; default: timeouts.deployment, or 120',
   type: 'seconds',
 } as const;
 
-const waitOrForce = [
-  { flags: '--no-wait', summary: "don't wait for the deployment" },
-  { flags: '--force', summary: 'cancel running deployments of the same apps' },
-] as const;
+const forceOption = { flags: '--force', summary: 'cancel running deployments of the same apps' } as const;
+
+const waitOrForce = [{ flags: '--no-wait', summary: "don't wait for the deployment" }, forceOption] as const;
 
 /** The options of all commands that start a deployment. */
-const waiting = [targetOption, timeout, ...waitOrForce] as const;
-export type WaitingOptions = OptionsOf<(typeof waiting)[number]>;
+const deploymentOptions = [targetOption, timeoutOption, ...waitOrForce] as const;
+export type WaitingOptions = OptionsOf<(typeof deploymentOptions)[number]>;
 
 const definitionOptions = [
   { flags: '--image <repository>', summary: 'name for {{image}}, without tag; default: devcluster/<folder>' },
@@ -64,7 +63,7 @@ export const appCommands = [
       { flags: '--pull', summary: 'like --build, with the newest base images' },
       { flags: '--rollback', summary: 'on failure, go back to what ran before' },
       ...definitionOptions,
-      ...waiting,
+      ...deploymentOptions,
     ],
     details: deployHelp,
     examples: [
@@ -90,53 +89,53 @@ export const appCommands = [
     name: 'scale',
     group: 'apps',
     summary: 'set the number of instances',
-    arguments: [app, { name: 'instances', summary: 'how many', required: true }],
-    options: waiting,
+    arguments: [appArgument, { name: 'instances', summary: 'how many', required: true }],
+    options: deploymentOptions,
   },
   {
     name: 'update',
     group: 'apps',
     summary: 'change single fields of an app',
-    arguments: [app],
+    arguments: [appArgument],
     options: [
       {
         flags: '--set <field=value>',
         summary: `such as env.COLOR=tomato or cpus=0.5; repeatable. env.COLOR= removes it, 'env.COLOR=""' empties it`,
         type: 'list',
       },
-      ...waiting,
+      ...deploymentOptions,
     ],
   },
   {
     name: 'restart-app',
     group: 'apps',
     summary: 'restart an app or a pod',
-    arguments: [app],
-    options: waiting,
+    arguments: [appArgument],
+    options: deploymentOptions,
   },
   {
     name: 'rollback',
     group: 'apps',
     summary: 'go back to an earlier version of an app',
-    arguments: [app],
+    arguments: [appArgument],
     options: [
       { flags: '--to <version>', summary: 'version or commit from `history`; default: the last that did not fail' },
-      ...waiting,
+      ...deploymentOptions,
     ],
   },
   {
     name: 'history',
     group: 'apps',
     summary: 'list the versions of an app',
-    arguments: [app],
+    arguments: [appArgument],
     options: [{ flags: '--limit <n>', summary: 'how many; default: 10', type: 'integer' }, targetOption],
   },
   {
     name: 'remove',
     group: 'apps',
     summary: 'remove an app, a pod or a group',
-    arguments: [app],
-    options: waiting,
+    arguments: [appArgument],
+    options: deploymentOptions,
   },
   {
     name: 'trash',
@@ -148,8 +147,8 @@ export const appCommands = [
     ],
     options: [
       { flags: '--id <id>', summary: 'restore and empty: one removal from the list; restore takes the newest' },
-      timeout,
-      waitOrForce[1],
+      timeoutOption,
+      forceOption,
     ],
     details: `restore deploys the app if it is gone, stops it, moves the data into its volumes, and starts it. What these held goes to
 the trash. If it is interrupted, run it again.`,
@@ -272,7 +271,7 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
       { flags: '--set <option=value>', summary: 'an option that `show` names; repeatable', type: 'list' },
       { flags: '--name <name>', summary: "what it is called in the cluster; default: the entry's name" },
       targetOption,
-      { ...timeout, summary: 'how long to wait, also for its image; default: 600' },
+      { ...timeoutOption, summary: 'how long to wait, also for its image; default: 600' },
       ...waitOrForce,
     ],
     details: `add waits until it is ready, and prints where it is. remove takes its data too (see \`trash\`); to keep that, stop it with
@@ -288,6 +287,6 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
     group: 'apps',
     summary: 'list, deploy or remove the sample apps',
     arguments: [{ name: 'action', summary: 'default: list', choices: ['list', 'deploy', 'remove'] }],
-    options: waiting,
+    options: deploymentOptions,
   },
 ] as const satisfies readonly CommandSpec[];

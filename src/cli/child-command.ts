@@ -42,23 +42,23 @@ export async function startChildCommand(
     forceKillAfterDelay: false,
   });
   let processes: ProcessIdentity[] = [];
-  const forward = async () => {
+  const forwardSignal = async () => {
     // The descendants are listed before the kill, because they get another parent when the command ends.
     const identity = child.pid === undefined ? undefined : identifyProcess(child.pid);
     processes = await findRunProcesses(currentOwner().id, identity ? [identity] : []).catch(() => []);
     if (!isCtrlC(signal)) child.kill(signalName(signal));
   };
-  signal.addEventListener('abort', forward);
-  if (signal.aborted) void forward();
-  const exitCode = child.then(({ exitCode: code, signal: ended, cause }) => {
-    signal.removeEventListener('abort', forward);
-    if (ended) return 128 + constants.signals[ended];
+  signal.addEventListener('abort', forwardSignal);
+  if (signal.aborted) void forwardSignal();
+  const exitCode = child.then(({ exitCode: code, signal: exitSignal, cause }) => {
+    signal.removeEventListener('abort', forwardSignal);
+    if (exitSignal) return 128 + constants.signals[exitSignal];
     if (code === undefined) throw notStartedError(file, env, cause);
     return code;
   });
   return {
     exitCode,
-    wait: (until) => untilAborted(exitCode, until).catch(() => (until.aborted ? undefined : exitCode)),
+    wait: (waitSignal) => untilAborted(exitCode, waitSignal).catch(() => (waitSignal.aborted ? undefined : exitCode)),
     async endProcesses() {
       await endRunProcesses(currentOwner().id, processes, scope);
       // The command itself may have left the process group.

@@ -46,13 +46,13 @@ function formatSection({
   name,
   summary,
   details,
-  arguments: given = [],
+  arguments: argumentSpecs = [],
   options = [],
   examples = [],
 }: CommandSpec): string {
-  const usage = [name, ...given.map(argumentText), ...(options.length > 0 ? ['[options]'] : [])].join(' ');
+  const usage = [name, ...argumentSpecs.map(argumentText), ...(options.length > 0 ? ['[options]'] : [])].join(' ');
   const parts = [`### ${name}`, toSentence(summary), adaptCommands`\`\`\`\ndevcluster ${usage}\n\`\`\``];
-  if (given.length > 0) parts.push(argumentTable(given));
+  if (argumentSpecs.length > 0) parts.push(argumentTable(argumentSpecs));
   if (options.length > 0) parts.push(optionTable(options));
   if (details) parts.push(details);
   if (examples.length > 0) parts.push(`\`\`\`sh\n${examples.join('\n')}\n\`\`\``);
@@ -64,10 +64,10 @@ function argumentText({ name, required, variadic }: ArgumentSpec): string {
   return required ? `<${word}>` : `[${word}]`;
 }
 
-function argumentTable(given: readonly ArgumentSpec[]): string {
+function argumentTable(argumentSpecs: readonly ArgumentSpec[]): string {
   return formatMarkdownTable(
     'argument',
-    given.map((each) => [argumentText(each), withChoices(each)]),
+    argumentSpecs.map((each) => [argumentText(each), withChoices(each)]),
   );
 }
 

@@ -34,6 +34,7 @@ async function findDockerDisk({ env }: CommandContext): Promise<FullDisk | undef
     const { DockerRootDir: path, Name: machine } = await openEngine(env, 2000).info();
     if (path === undefined || machine !== hostname()) return undefined;
     const disk = await findFullDisk(path);
+    // `findFullDisk` falls back to a parent of a missing folder, which needn't be on Docker's disk.
     return disk?.path === path ? disk : undefined;
   } catch {
     return undefined;

@@ -43,10 +43,11 @@ export async function writeConfigFor(
   const variables = proposal.solved.flatMap(({ kind, fix }) =>
     kind === 'secret' && fix?.type === 'setting' ? Object.values(fix.value as object) : [],
   );
-  const next = variables.length > 0 ? `Set ${[...new Set(variables)].join(', ')} for the secrets, then run` : 'Next';
+  const nextStepText =
+    variables.length > 0 ? `Set ${[...new Set(variables)].join(', ')} for the secrets, then run` : 'Next';
   context.output.result(
     { file, name, nodes, runtime, engine, samples: false, apps, findings: proposal.unsolved.map(findingToJson) },
-    adaptCommands`Wrote devcluster.yml for ${proposal.appCount} ${proposal.appCount === 1 ? 'app' : 'apps'}. ${next}: devcluster up`,
+    adaptCommands`Wrote devcluster.yml for ${proposal.appCount} ${proposal.appCount === 1 ? 'app' : 'apps'}. ${nextStepText}: devcluster up`,
   );
 }
 
@@ -55,8 +56,11 @@ export async function printAdditions(context: CommandContext, file: string, path
   const apps = toConfigPaths(context, paths);
   const { config } = await loadConfig({ cwd: context.cwd, env: {}, file });
   const proposal = await proposeConfigForFiles(context, apps, config);
-  const unlisted = apps.filter((path) => !config.apps.includes(resolve(context.cwd, path)));
-  const lines = [...(unlisted.length > 0 ? [`apps: ${formatInline(unlisted)}`] : []), ...formatProposal(proposal)];
+  const unlistedApps = apps.filter((path) => !config.apps.includes(resolve(context.cwd, path)));
+  const lines = [
+    ...(unlistedApps.length > 0 ? [`apps: ${formatInline(unlistedApps)}`] : []),
+    ...formatProposal(proposal),
+  ];
   for (const paragraph of formatFindings(proposal.unsolved)) context.progress.warn(paragraph);
   const additions = `Add this to devcluster.yml, under the keys that it has already:\n\n${lines.join('\n').trim()}\n`;
   context.progress.note(lines.length > 0 ? additions : 'devcluster.yml has all that these definitions need.');

@@ -17,9 +17,12 @@ export function buildInventory(plan: ClusterPlan, { inNodes = false } = {}): obj
   const hosts = Object.fromEntries(
     plan.nodes.map((node) => [node.name, { ...connection(plan, node), ...hostVariables(node) }]),
   );
-  const present = componentsIn(plan);
+  const clusterComponents = componentsIn(plan);
   const children = Object.fromEntries(
-    present.map((component) => [groupOf(component), { hosts: membersOf(plan, (node) => hasService(node, component)) }]),
+    clusterComponents.map((component) => [
+      groupOf(component),
+      { hosts: membersOf(plan, (node) => hasService(node, component)) },
+    ]),
   );
   return {
     all: {
@@ -30,8 +33,10 @@ export function buildInventory(plan: ClusterPlan, { inNodes = false } = {}): obj
         devcluster_name: plan.name,
         devcluster_domain: plan.domain,
         zk_hosts: plan.endpoints.zookeeper,
-        ...(present.includes('mesos-master') ? { mesos_master: `zk://${plan.endpoints.zookeeper}/mesos` } : {}),
-        ...(present.includes('marathon') ? { marathon_urls: plan.endpoints.marathon } : {}),
+        ...(clusterComponents.includes('mesos-master')
+          ? { mesos_master: `zk://${plan.endpoints.zookeeper}/mesos` }
+          : {}),
+        ...(clusterComponents.includes('marathon') ? { marathon_urls: plan.endpoints.marathon } : {}),
       },
       hosts,
       children: { control: { hosts: membersOf(plan, (node) => node.control) }, ...children },
@@ -55,10 +60,12 @@ function nodeConnection(plan: ClusterPlan, node: NodePlan): Record<string, strin
 
 function hostVariables(node: NodePlan): Record<string, unknown> {
   const { address, ports } = node.allocation;
-  const own = components.filter((component) => hasService(node, component));
+  const nodeComponents = components.filter((component) => hasService(node, component));
   return {
     node_address: address,
-    ...Object.fromEntries(own.map((component) => [`${groupOf(component)}_port`, ports[portsOf(component)[0]!]])),
+    ...Object.fromEntries(
+      nodeComponents.map((component) => [`${groupOf(component)}_port`, ports[portsOf(component)[0]!]]),
+    ),
     ...Object.fromEntries(Object.entries(node.attributes).map(([name, value]) => [`attribute_${name}`, value])),
   };
 }

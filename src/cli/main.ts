@@ -63,6 +63,7 @@ export async function loadAll(): Promise<void> {
   await import('../apps/definitions/samples.ts');
 }
 
-// The build runs the bundle's loader directly, whereas users start it through bin/devcluster.js.
+// To write V8's code cache, the build runs this program's bundle with `--write-cache`, and only calls `loadAll`. Users
+// start the program through bin/devcluster.js, where `--write-cache` is an unknown option like any other.
 const isWritingCodeCache = process.argv[2] === '--write-cache' && !process.argv[1]?.endsWith('/devcluster.js');
 if (!isWritingCodeCache) void main(process.argv.slice(2));

@@ -31,14 +31,15 @@ export function resolveClusterName(context: CommandContext): Promise<string> {
 
 /** Warns if the cluster isn't that of the configuration file, as after `eval "$(devcluster env)"` in another project. */
 export async function warnOfHiddenName(context: CommandContext, name: string): Promise<void> {
-  const hidden = await nameHiddenByVariable(configSources(context));
-  if (hidden) context.progress.warn(`DEVCLUSTER_NAME selects '${name}', not '${hidden}' of the configuration file`);
+  const configuredName = await nameHiddenByVariable(configSources(context));
+  if (configuredName)
+    context.progress.warn(`DEVCLUSTER_NAME selects '${name}', not '${configuredName}' of the configuration file`);
 }
 
 /** @throws DevclusterError notFound if there is no such cluster */
 export async function openCluster(context: CommandContext): Promise<CliCluster> {
-  const clusters = toClusterContext(context);
-  const { record, runtime } = await open(clusters, await resolveClusterName(context));
+  const clusterContext = toClusterContext(context);
+  const { record, runtime } = await open(clusterContext, await resolveClusterName(context));
   const { plan, allocation } = record;
-  return { context: clusters, record, plan, allocation, runtime, ...createClusterClients(plan) };
+  return { context: clusterContext, record, plan, allocation, runtime, ...createClusterClients(plan) };
 }

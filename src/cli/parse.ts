@@ -56,10 +56,10 @@ export const globalOptions: readonly OptionSpec[] = [
  * @throws DevclusterError usage, with the nearest known word as its hint
  */
 export function parseArguments(argv: readonly string[], commands: readonly CommandSpec[]): CliRequest {
-  let text = '';
+  let helpText = '';
   let request: CommandRequest | undefined;
   const program = createProgram((chunk) => {
-    text += chunk;
+    helpText += chunk;
   });
   for (const spec of commands) {
     const command = program.command(spec.name).description(spec.summary).helpGroup(`${commandGroups[spec.group]}:`);
@@ -75,13 +75,13 @@ export function parseArguments(argv: readonly string[], commands: readonly Comma
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     // Commander also throws after it has written the help.
-    const wantsHelp = text !== '' || error.code === 'commander.help';
+    const wantsHelp = helpText !== '' || error.code === 'commander.help';
     const name = findCommandName(argv);
     const isKnown = name === undefined || commands.some((spec) => spec.name === name);
     if (!isKnown && (wantsHelp || error.code === 'commander.unknownCommand')) throw unknownCommandError(name, commands);
     if (!wantsHelp) throw toParseError(error, name, commands);
   }
-  return request ?? { kind: 'text', text: text || program.helpInformation() };
+  return request ?? { kind: 'text', text: helpText || program.helpInformation() };
 }
 
 /** Creates the root command. Subcommands inherit its handling of output, exits and --help. */
@@ -132,17 +132,20 @@ function formatHelpWithOptionsLast(program: Command, help: Help): string {
   return `${[...parts.filter((part) => !isAboutOptions(part)), ...parts.filter(isAboutOptions)].join('\n\n')}\n`;
 }
 
-function toGlobals(outer: Record<string, OptionValue>, inner: Record<string, OptionValue>): GlobalOptions {
-  const either = (name: string) => outer[name] === true || inner[name] === true;
-  const last = (name: string) => (inner[name] ?? outer[name]) as string | undefined;
+function toGlobals(
+  beforeCommand: Record<string, OptionValue>,
+  afterCommand: Record<string, OptionValue>,
+): GlobalOptions {
+  const isSet = (name: string) => beforeCommand[name] === true || afterCommand[name] === true;
+  const lastValue = (name: string) => (afterCommand[name] ?? beforeCommand[name]) as string | undefined;
   return {
-    cluster: last('cluster'),
-    config: last('config'),
-    json: either('json'),
-    quiet: either('quiet'),
-    verbose: either('verbose'),
-    color: outer.color !== false && inner.color !== false,
-    yes: either('yes'),
+    cluster: lastValue('cluster'),
+    config: lastValue('config'),
+    json: isSet('json'),
+    quiet: isSet('quiet'),
+    verbose: isSet('verbose'),
+    color: beforeCommand.color !== false && afterCommand.color !== false,
+    yes: isSet('yes'),
   };
 }
 
@@ -179,7 +182,10 @@ function findCommandName(argv: readonly string[]): string | undefined {
   return first === 'help' ? second : first;
 }
 
-/** Maps the commands of other tools to ours. Similar names are left out, since `nearest` finds them. */
+/**
+ * Maps the commands of other tools to ours. Similar names are left out, since `findClosestWord` finds them.
+ * `suggestCommand` puts each value between backticks, which is why values with two commands have unbalanced ones.
+ */
 const listCommandEquivalents = (): Readonly<Record<string, string>> => ({
   create: 'up',
   delete: adaptCommands('down` (the cluster) or `devcluster remove'),

@@ -17,12 +17,12 @@ export async function printHistory(
 ): Promise<void> {
   const { output, progress, signal, options } = context;
   const { style } = output;
-  let after = 0;
+  let lastRevision = 0;
   const print = (entries: readonly ActivityEntry[]) => {
     for (const entry of entries) {
       const { time, subject, text, tone } = formatActivityEntry(entry, cluster?.plan);
       output.event(entry, `${style.dim(time)} ${style.cyan(subject)} ${tone === 'bad' ? style.red(text) : text}`);
-      after = Math.max(after, entry.revision);
+      lastRevision = Math.max(lastRevision, entry.revision);
     }
   };
   const { entries, partial } = await readActivity(marathon, query);
@@ -33,7 +33,7 @@ export async function printHistory(
     await sleep(pauseMs, signal).catch(() => {});
     if (signal.aborted) return;
     try {
-      print((await readActivity(marathon, { ...query, after })).entries);
+      print((await readActivity(marathon, { ...query, after: lastRevision })).entries);
     } catch (error) {
       // The leader is probably changing.
       if (!isUnreachable(error)) throw error;

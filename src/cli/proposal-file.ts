@@ -25,15 +25,18 @@ export function formatProposal({ solved, unsolved, nodes }: Proposal): string[] 
     ...(nodes ? [{ parents: [], lines: formatNodes(nodes.list, nodes.apps) }] : []),
     ...groupByFix(findings).flatMap(toEntry),
   ];
+  // Entries are sorted by their top-level key, and then by their key within `network`.
   const rankOf = ({ parents: [top, inner = ''], lines: [first = ''] }: Entry) =>
     10 * order.indexOf(top ?? first.split(':')[0]!) + networkOrder.indexOf(inner);
-  const written = new Set<string>();
+  const writtenHeadings = new Set<string>();
   return entries
     .toSorted((a, b) => rankOf(a) - rankOf(b))
     .flatMap(({ parents, lines, isExample }) => {
       const headings = parents.flatMap((key, depth) => {
         const path = parents.slice(0, depth + 1).join('.');
-        return written.has(path) ? [] : written.add(path) && [`${'  '.repeat(depth)}${key}:`];
+        if (writtenHeadings.has(path)) return [];
+        writtenHeadings.add(path);
+        return [`${'  '.repeat(depth)}${key}:`];
       });
       const block = [...headings, ...lines.map((line) => `${'  '.repeat(parents.length)}${line}`)];
       const startsSection = headings.length === parents.length;

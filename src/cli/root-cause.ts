@@ -31,11 +31,11 @@ function withOutage(error: DevclusterError, outage: Outage | undefined): Devclus
   const [firstLine = '', ...outcome] = error.message.split('\n');
   const cause = outage.leaderless ? [`${firstLine.split(': ')[0]}: ${outage.message}`] : [firstLine, outage.message];
   const message = [...cause, ...outcome].join('\n');
-  const after = mayHaveBeenProcessed(error)
+  const followUpHint = mayHaveBeenProcessed(error)
     ? adaptCommands(' After that, `devcluster apps` shows whether the change was stored.')
     : '';
   return new DevclusterError(error.kind, error.code, message, {
-    hint: outage.hint + after,
+    hint: outage.hint + followUpHint,
     details: { ...(error.details as object | undefined), outage },
     cause: error,
   });

@@ -49,10 +49,12 @@ interface CliCall {
 export async function runCli(argv: readonly string[], io: CliIo): Promise<number> {
   const call: CliCall = { argv, io };
   try {
+    // The adapter rewrites the command lines in hints. The parser's errors already need the program's name in them.
     io.setCommandAdapter(createCommandAdapter(io));
     const request = parseArguments(argv, commands);
     if (request.kind === 'text') return printHelp(io, request.text);
     call.request = request;
+    // Now that the line is parsed, hints also repeat its -c and --target.
     io.setCommandAdapter(createCommandAdapter(io, request));
     call.progress = await createProgress(call, request);
     call.context = createContext(io, request, call.progress);
@@ -83,7 +85,9 @@ function findTargetToRepeat({ options: { target } }: CommandRequest) {
 
 function printHelp(io: CliIo, help: string): number {
   // The help comes from tables that were loaded before the program's name was known, so it is adapted as a whole.
-  io.stdout.write(createCommandAdapter(io)([help]));
+  // The adapter is a template tag, so a text without interpolated values is passed as a list with one literal.
+  const adaptTemplate = createCommandAdapter(io);
+  io.stdout.write(adaptTemplate([help]));
   return exitCodes.ok;
 }
 
@@ -139,7 +143,8 @@ async function runCommand(io: CliIo, { command, options }: CommandRequest, conte
 /** Replaces an error by one that names its root cause, such as a missing `--`, a stopped cluster or a full disk. */
 async function explainError({ argv, io, request, context }: CliCall, thrown: unknown): Promise<unknown> {
   const { explainMissingSeparator } = await import('./missing-separator.ts');
-  // If `--` is missing, the word after -c wasn't meant as a cluster, so that hint must not repeat it.
+  // If `--` is missing, the word after -c wasn't meant as a cluster. So this one hint is built with an adapter that
+  // doesn't repeat -c, and the request's adapter is restored afterwards.
   io.setCommandAdapter(createCommandAdapter(io));
   const separatorError = explainMissingSeparator(thrown, argv, commands);
   io.setCommandAdapter(createCommandAdapter(io, request));

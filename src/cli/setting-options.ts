@@ -10,6 +10,7 @@ const types = {
   choices: 'list',
 } as const;
 
+/** The literal type of a setting's option, or `never` if the command has no flag for that setting. */
 type OptionOf<Row, Command> = Row extends {
   kind: infer Kind;
   flag: { flags: infer Flags; commands: readonly (infer C)[] };

@@ -60,25 +60,27 @@ export async function collectBundle(context: CommandContext, name: string): Prom
 }
 
 async function collectRaw(context: CommandContext, name: string): Promise<RawFile[]> {
-  const clusters = toClusterContext(context);
-  const record = await clusters.records.read(name).catch(() => undefined);
-  const document = async (file: string, find: () => Promise<unknown>): Promise<RawFile> => ({
+  const clusterContext = toClusterContext(context);
+  const record = await clusterContext.records.read(name).catch(() => undefined);
+  const collectDocument = async (file: string, fetchContent: () => Promise<unknown>): Promise<RawFile> => ({
     name: file,
-    content: await find().catch((error: unknown) => ({ error: messageOf(error) })),
+    content: await fetchContent().catch((error: unknown) => ({ error: messageOf(error) })),
   });
   const files = [
-    document('versions.json', collectVersions),
-    document('doctor.json', () => runChecks({ root: clusters.records.paths.root, env: context.env })),
-    document('clusters.json', () => listClusters(clusters)),
-    document('status.json', () => fetchClusterStatus(clusters, name, fetchDiagnoses)),
+    collectDocument('versions.json', collectVersions),
+    collectDocument('doctor.json', () => runChecks({ root: clusterContext.records.paths.root, env: context.env })),
+    collectDocument('clusters.json', () => listClusters(clusterContext)),
+    collectDocument('status.json', () => fetchClusterStatus(clusterContext, name, fetchDiagnoses)),
   ];
-  if (record) files.push(document('record.json', async () => toStoredNames(record)));
+  if (record) files.push(collectDocument('record.json', async () => toStoredNames(record)));
   if (isPlanned(record)) {
     const { plan } = record;
     for (const service of (['marathon', 'mesos'] as const).filter((name) => plan.endpoints[name].length > 0))
       for (const [what, path] of Object.entries(apiPaths[service]))
-        files.push(document(`${service}/${what}.json`, () => fetchFromAnyInstance(plan.endpoints[service], path)));
-    const runtime = await clusters.runtime(record.runtime).catch(() => undefined);
+        files.push(
+          collectDocument(`${service}/${what}.json`, () => fetchFromAnyInstance(plan.endpoints[service], path)),
+        );
+    const runtime = await clusterContext.runtime(record.runtime).catch(() => undefined);
     for (const node of runtime ? plan.nodes : [])
       files.push(
         collectLog(node.name, runtime!.logs(plan, { node }, { tail: logLines, follow: false, signal: context.signal })),

@@ -33,16 +33,18 @@ export async function run(context: Context<'apps'>): Promise<void> {
 
 async function fetchRows({ marathon, mesos, cluster }: Destination): Promise<Row[]> {
   const locate: LocateTask = (host, ports) => (cluster ? locateTask(cluster.plan, host, ports) : { host });
-  const findLost = cluster && createLostNodesQuery(cluster);
-  const [responses, lost, recorded] = await Promise.all([
+  const queryLostNodes = cluster && createLostNodesQuery(cluster);
+  const [responses, lostNodes, recordedCrashes] = await Promise.all([
     fetchMarathonState(marathon),
-    findLost?.(false),
+    queryLostNodes?.(false),
     marathon.activity({ type: 'crash' }).catch(() => undefined),
   ]);
-  const activity = recorded ?? partialActivity(responses.apps, {});
-  const findLostNodes = lost && (async (thorough: boolean) => (thorough ? findLost!(true) : lost));
-  const found = await diagnoseApps(responses, createEvidence(mesos, cluster?.plan, findLostNodes));
-  const diagnoses = new Map(found.map((diagnosis) => [diagnosis.app, diagnosis]));
+  // If Marathon has no history of crashes, as with an upstream one, a partial history is derived from the apps.
+  const activity = recordedCrashes ?? partialActivity(responses.apps, {});
+  // The quick query above is reused. Only a thorough one, which also finds stopped agents, asks the runtime again.
+  const findLostNodes = lostNodes && (async (thorough: boolean) => (thorough ? queryLostNodes!(true) : lostNodes));
+  const diagnosisList = await diagnoseApps(responses, createEvidence(mesos, cluster?.plan, findLostNodes));
+  const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
   const balancerUrls = cluster && (await findBalancerUrls(cluster.plan, responses.apps));
   return [
     ...responses.apps.map((app) => ({
@@ -79,10 +81,13 @@ export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style:
   return [table, ...(diagnoses.length > 0 ? ['', ...diagnoses] : [])].join('\n');
 }
 
-function appRow({ document: app, instancesRunning, checked, balancerUrl }: Row, style: Style): string[] {
+function appRow(
+  { document: app, instancesRunning, checked: hasHealthChecks, balancerUrl }: Row,
+  style: Style,
+): string[] {
   const count = `${instancesRunning}/${app.instances}`;
-  const health = checked ? formatAppHealth(app, style) : '–';
-  const where = app.tasks
+  const health = hasHealthChecks ? formatAppHealth(app, style) : '–';
+  const addresses = app.tasks
     .filter(({ state, ports }) => state !== 'TASK_UNREACHABLE' && ports.length > 0)
     .map(({ host, ports }) => `${host}:${ports[0]}`);
   const deploying = app.deployments.length > 0 ? style.yellow('deploying') : '';
@@ -90,7 +95,7 @@ function appRow({ document: app, instancesRunning, checked, balancerUrl }: Row, 
     app.id,
     instancesRunning === app.instances ? style.green(count) : style.yellow(count),
     health,
-    balancerUrl ?? formatAddresses(where),
+    balancerUrl ?? formatAddresses(addresses),
     [app.pod ? style.dim('pod') : '', deploying].filter(Boolean).join(' '),
   ];
 }

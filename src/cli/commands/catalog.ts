@@ -62,13 +62,14 @@ function addressingOf({ cluster }: Destination) {
 }
 
 async function add(context: Context<'catalog'>, destination: Destination, text: string): Promise<number> {
-  const wish = { name: context.options.name, settings: context.options.set ?? [] };
+  const choices = { name: context.options.name, settings: context.options.set ?? [] };
   const { id, deployed: result } = await addEntry(context, destination, text, {
     ...(await readDeployOptions(context, destination)),
     timeoutSeconds: context.options.timeout ?? entryTimeoutSeconds,
-    wish,
+    wish: choices,
     confirm: (entry) => confirmChange(context, destination, `Add ${entry.id}`),
   });
+  // With --no-wait, the result has no `state`, and the entry has no address to show yet.
   if (!('state' in result) || result.state === 'failed') return reportDeployments(context, [result]);
   const added = findInstalledEntry(await destination.marathon.appsWithTasks(), id, addressingOf(destination));
   context.output.result(
@@ -93,19 +94,20 @@ function formatAddedEntry({ id, urls }: InstalledEntry, entry: string, style: St
 async function remove(context: Context<'catalog'>, destination: Destination, name: string): Promise<number> {
   const { marathon } = destination;
   const id = entryId(name);
-  const find = async () => {
+  const findOrThrow = async () => {
     const found = findInstalledEntry(await marathon.apps(), id);
     if (found) return found;
     throw new DevclusterError('notFound', 'NOT_ADDED', `There is no ${id}`, {
       hint: adaptCommands('`devcluster catalog` lists what was added.'),
     });
   };
-  const installed = await find();
+  const installed = await findOrThrow();
   const losses = await announceLosses(context, destination, [id]);
-  const data = losses.every(isRestorable) ? 'move its data to the trash' : 'delete its data';
-  const what = installed.keepsData ? `Remove ${id} and ${data}` : `Remove ${id}`;
-  if (installed.keepsData && !destination.remote) await confirm(context, `${what}?`);
-  await confirmChange(context, destination, what);
+  const dataText = losses.every(isRestorable) ? 'move its data to the trash' : 'delete its data';
+  const actionText = installed.keepsData ? `Remove ${id} and ${dataText}` : `Remove ${id}`;
+  // For a remote destination, `confirmChange` prompts anyway, and the user isn't asked twice.
+  if (installed.keepsData && !destination.remote) await confirm(context, `${actionText}?`);
+  await confirmChange(context, destination, actionText);
   const title = `remove ${id}`;
   const options = await readDeployOptions(context, destination);
   const lock = {
@@ -114,7 +116,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
     timeoutSeconds: context.options.timeout ?? entryTimeoutSeconds,
   };
   const result = await withAppLock(context, destination, lock, async () => {
-    const change = (await find()).isGroup ? marathon.removeGroup : marathon.removeApp;
+    const change = (await findOrThrow()).isGroup ? marathon.removeGroup : marathon.removeApp;
     return runDeployment(context, destination, { title, apps: [], change: (force) => change(id, force) }, options);
   });
   return reportDeployments(context, [result], id);
@@ -154,29 +156,35 @@ async function findAddedEntries(
 async function list(context: Context<'catalog'>): Promise<number> {
   const { destination, added, diagnoses = [] } = await findAddedEntries(context);
   // The addresses are left out, because free ports only matter when an entry is added.
-  const where = destination
+  const entryDestination = destination
     ? { ...describeEntryDestination(context, destination, []), addresses: [] }
     : describeTargetDestination({ name: '', url: '' }, context.env, []);
-  const known = await Promise.all(
+  const builtInRows = await Promise.all(
     (await entryNames()).map((name) =>
       withEntry(name, context, async (entry): Promise<CatalogRow> => {
         const { summary } = entry;
-        const own = added.filter((each) => each.entry === name);
-        const fits = await prepareEntry(entry, where).then(
+        const addedInstances = added.filter((each) => each.entry === name);
+        const requirements = await prepareEntry(entry, entryDestination).then(
           ({ mem }) => ({ mem }),
           (error: Error) => ({
             lacks: error instanceof DevclusterError ? describeMissingPrerequisite(error) : error.message,
           }),
         );
-        return { name, summary, ...fits, added: own };
+        return { name, summary, ...requirements, added: addedInstances };
       }),
     ),
   );
-  const others = added.filter(({ entry }) => !known.some(({ name }) => name === entry));
-  const all = [...known, ...others.map((one) => ({ name: one.entry ?? one.id, summary: '', added: [one] }))];
+  const customEntries = added.filter(({ entry }) => !builtInRows.some(({ name }) => name === entry));
+  const all = [
+    ...builtInRows,
+    ...customEntries.map((one) => ({ name: one.entry ?? one.id, summary: '', added: [one] })),
+  ];
   const { style } = context.output;
-  const why = formatDiagnoses(diagnoses, style);
-  context.output.result(all, [formatEntries(all, style), ...(why.length > 0 ? ['', ...why] : [])].join('\n'));
+  const diagnosisLines = formatDiagnoses(diagnoses, style);
+  context.output.result(
+    all,
+    [formatEntries(all, style), ...(diagnosisLines.length > 0 ? ['', ...diagnosisLines] : [])].join('\n'),
+  );
   return exitCodes.ok;
 }
 
@@ -195,7 +203,7 @@ function formatEntries(entries: readonly CatalogRow[], style: Style): string {
   return formatTable([['ENTRY', 'WHAT', 'MEMORY', ''].map(style.bold), ...rows]);
 }
 
-function formatState({ id, well, urls }: InstalledEntry, style: Style): string {
-  const state = well ? style.green('runs') : style.yellow('not ready');
+function formatState({ id, well: isHealthy, urls }: InstalledEntry, style: Style): string {
+  const state = isHealthy ? style.green('runs') : style.yellow('not ready');
   return [state, urls?.here ?? id].join(' ');
 }

@@ -8,25 +8,31 @@ import { isInForeground } from '../terminal/foreground.ts';
 
 /** `down`: removes the cluster, or all clusters with --all. */
 export async function run(context: Context<'down'>): Promise<void> {
-  const clusters = toClusterContext(context);
+  const clusterContext = toClusterContext(context);
   const options = { keepData: context.options.keepData === true, wait: context.options.wait === true };
   if (context.options.all === true) {
     if (context.globals.cluster !== undefined)
       throw new DevclusterError('usage', 'USAGE', "--all and -c can't be used together", { hint: 'Leave one out.' });
-    const names = await clusters.records.names();
+    const names = await clusterContext.records.names();
     await warnOfDataLoss(context, names);
-    const removed = await downAll(clusters, options);
+    const removed = await downAll(clusterContext, options);
     const hadData = names.length > 0 && !options.keepData;
-    const none = `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
-    context.output.result({ removed }, removed.length > 0 ? describeRemovals(removed, options.keepData) : none);
+    const noClusterText = `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
+    context.output.result(
+      { removed },
+      removed.length > 0 ? describeRemovals(removed, options.keepData) : noClusterText,
+    );
     return;
   }
   const name = await resolveClusterName(context);
   await warnOfHiddenName(context, name);
   await warnOfDataLoss(context, [name]);
-  const before = await clusters.records.read(name).catch(() => undefined);
-  const removed = await down(clusters, name, options);
-  context.output.result({ name, removed }, describeRemoval(name, removed, before?.phase === 'kept', options.keepData));
+  const recordBefore = await clusterContext.records.read(name).catch(() => undefined);
+  const removed = await down(clusterContext, name, options);
+  context.output.result(
+    { name, removed },
+    describeRemoval(name, removed, recordBefore?.phase === 'kept', options.keepData),
+  );
 }
 
 /** How long a user has to press Ctrl-C; the help of `down` states it. */

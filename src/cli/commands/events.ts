@@ -48,9 +48,9 @@ export async function run(context: Context<'events'>): Promise<void> {
 export function parseEventType(name: string): MarathonEventType {
   const type = marathonEventTypes.find((each) => each === name || each === `${name}_event`);
   if (type) return type;
-  const meant = findClosestWord(name, marathonEventTypes);
+  const suggestion = findClosestWord(name, marathonEventTypes);
   throw new DevclusterError('usage', 'USAGE', `Marathon has no events of the type '${name}'`, {
-    hint: meant ? `Did you mean ${meant}?` : `There is ${marathonEventTypes.join(', ')}.`,
+    hint: suggestion ? `Did you mean ${suggestion}?` : `There is ${marathonEventTypes.join(', ')}.`,
   });
 }
 

@@ -37,8 +37,8 @@ async function pickRunningTask(context: Context<'exec'>, cluster: CliCluster, id
   const { marathon, mesos, plan } = cluster;
   const tasks = (await liveTasks(marathon)).filter(({ appId }) => appId === id);
   if (tasks.length === 0) await assertAppExists(marathon, id);
-  const running = tasks.filter(({ state }) => state === 'TASK_RUNNING').sort((a, b) => (a.host < b.host ? -1 : 1));
-  const [first, ...others] = running;
+  const runningTasks = tasks.filter(({ state }) => state === 'TASK_RUNNING').sort((a, b) => (a.host < b.host ? -1 : 1));
+  const [first, ...others] = runningTasks;
   if (!first) {
     const reason = await explainAppState(id, marathon, async () => mesos, plan, createLostNodesQuery(cluster)).catch(
       () => undefined,
@@ -47,7 +47,7 @@ async function pickRunningTask(context: Context<'exec'>, cluster: CliCluster, id
       hint: reason === undefined ? adaptCommands`See \`devcluster logs ${id}\`.` : `Why: ${reason}`,
     });
   }
-  if (others.length > 0) context.progress.detail(`in ${first.id} on ${first.host}, one of ${running.length}`);
+  if (others.length > 0) context.progress.detail(`in ${first.id} on ${first.host}, one of ${runningTasks.length}`);
   return first.id;
 }
 

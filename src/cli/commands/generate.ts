@@ -30,17 +30,17 @@ export async function run(context: Context<'generate'>): Promise<void> {
     throw new DevclusterError('usage', 'USAGE', `generate ${what} takes no definitions`, {
       hint: adaptCommands('Only `devcluster generate kubernetes` does; --output names the file to write.'),
     });
-  const { document, text, beside = [] } = await generators[what]!(context);
+  const { document, text, beside: companionFiles = [] } = await generators[what]!(context);
   const file = context.options.output;
   if (file === undefined) {
-    if (beside.length > 0)
-      throw new DevclusterError('usage', 'USAGE', `${beside.length} more files belong beside this one`, {
+    if (companionFiles.length > 0)
+      throw new DevclusterError('usage', 'USAGE', `${companionFiles.length} more files belong beside this one`, {
         hint: 'Name a file with --output; the others are written into its folder.',
       });
     return context.output.result(document, text);
   }
   await writeNewFile(context, file, text);
-  for (const { path, content, mode } of beside) {
+  for (const { path, content, mode } of companionFiles) {
     const target = resolve(context.cwd, dirname(file), path);
     await mkdir(dirname(target), { recursive: true });
     await writeFile(target, content, { mode });
@@ -90,6 +90,7 @@ function toFileFormat({ nodes, components, ...config }: ClusterConfig, defaultPo
     ...config,
     nodes: nodes.map(({ taskPorts, ...node }) => ({ ...node, ports: taskPorts ?? defaultPorts })),
     components: Object.fromEntries(
+      // Components without any settings are left out.
       Object.entries(settings).filter(([, component]) => JSON.stringify(component) !== '{"env":{},"flags":{}}'),
     ),
   };

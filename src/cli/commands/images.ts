@@ -46,10 +46,10 @@ async function selectImages(context: Context<'images'>, engine: DockerEngine) {
   const { config, file } = await readConfiguration(context, settingValues('images', context.options));
   const [{ arch }, info] = await Promise.all([engine.version(), engine.info()]);
   const traits = { arch, cgroups: readCgroupVersion(info) };
-  const suitable = chooseSuitableImageSet(traits);
-  const set = imageSetOf(config, suitable);
+  const suitableSet = chooseSuitableImageSet(traits);
+  const set = imageSetOf(config, suitableSet);
   return {
-    images: listNeededImages(config, config.engine === 'embedded' ? 'embedded' : 'mesos', suitable),
+    images: listNeededImages(config, config.engine === 'embedded' ? 'embedded' : 'mesos', suitableSet),
     set,
     traits,
     pinsFile: pinsFileIn(file === undefined ? undefined : dirname(file), statePaths(context.env)),
@@ -63,9 +63,9 @@ async function list(context: Context<'images'>): Promise<void> {
   const rows = await engine.with((docker) =>
     Promise.all(
       images.map(async ({ component, reference }) => {
-        const here = await findImage(docker, reference);
+        const localImage = await findImage(docker, reference);
         const pinned = pins[reference];
-        return { component, reference, here: here !== undefined, ...here, ...(pinned ? { pinned } : {}) };
+        return { component, reference, here: localImage !== undefined, ...localImage, ...(pinned ? { pinned } : {}) };
       }),
     ),
   );
@@ -138,6 +138,7 @@ async function pull(context: Context<'images'>): Promise<void> {
 }
 
 function describeSet(set: string, images: readonly NeededImage[]): string {
+  // An image is `own` if the configuration names it, instead of taking it from the set.
   return images.every(({ own }) => own) ? 'the configuration' : `the set '${set}'`;
 }
 

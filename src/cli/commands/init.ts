@@ -17,20 +17,21 @@ export async function run(context: Context<'init'>): Promise<void> {
   try {
     await confirmReplacement(context, file);
   } catch (error) {
+    // The existing file stays, so --from prints what to add to it instead.
     if (from && error instanceof DevclusterError && error.code !== 'INTERRUPTED')
       await (await import('../init-from.ts')).printAdditions(context, file, from);
     throw error;
   }
-  const chosen = await chooseSettings(context);
-  if (!clusterNamePattern.test(chosen.name))
-    throw new DevclusterError('usage', 'USAGE', `'${chosen.name}' is not a valid cluster name`, {
+  const chosenSettings = await chooseSettings(context);
+  if (!clusterNamePattern.test(chosenSettings.name))
+    throw new DevclusterError('usage', 'USAGE', `'${chosenSettings.name}' is not a valid cluster name`, {
       hint: `Use ${clusterNameRule}.`,
     });
-  if (chosen.nodes < 1 || chosen.nodes > maxNodes)
-    throw new DevclusterError('usage', 'USAGE', `A cluster has 1 to ${maxNodes} nodes, not ${chosen.nodes}`);
-  if (from) return (await import('../init-from.ts')).writeConfigFor(context, file, from, chosen);
-  await writeFile(file, formatInitFile(chosen));
-  context.output.result({ file, ...chosen }, adaptCommands('Wrote devcluster.yml. Next: devcluster up'));
+  if (chosenSettings.nodes < 1 || chosenSettings.nodes > maxNodes)
+    throw new DevclusterError('usage', 'USAGE', `A cluster has 1 to ${maxNodes} nodes, not ${chosenSettings.nodes}`);
+  if (from) return (await import('../init-from.ts')).writeConfigFor(context, file, from, chosenSettings);
+  await writeFile(file, formatInitFile(chosenSettings));
+  context.output.result({ file, ...chosenSettings }, adaptCommands('Wrote devcluster.yml. Next: devcluster up'));
 }
 
 async function confirmReplacement(context: Context<'init'>, file: string): Promise<void> {
@@ -44,7 +45,7 @@ async function confirmReplacement(context: Context<'init'>, file: string): Promi
 
 async function chooseSettings(context: Context<'init'>): Promise<InitSettings> {
   const { options } = context;
-  const chosen: InitSettings = {
+  const chosenSettings: InitSettings = {
     name: context.globals.cluster ?? toClusterName(basename(context.cwd)),
     nodes: options.nodes ?? settings.nodes.default,
     runtime: options.runtime ?? settings.runtime.default,
@@ -52,52 +53,55 @@ async function chooseSettings(context: Context<'init'>): Promise<InitSettings> {
     samples: options.samples ?? settings.samples.default,
   };
   const hasSettingOptions = options.from !== undefined || Object.keys(settingValues('init', options)).length > 0;
-  if (hasSettingOptions || context.globals.yes || !canPrompt(context)) return chosen;
-  return runPrompts(async (prompts, on) => ({
+  if (hasSettingOptions || context.globals.yes || !canPrompt(context)) return chosenSettings;
+  return runPrompts(async (prompts, promptContext) => ({
     name: await prompts.input(
       {
         message: 'Name of the cluster:',
-        default: chosen.name,
+        default: chosenSettings.name,
         validate: (text) => clusterNamePattern.test(text) || `Use ${clusterNameRule}.`,
       },
-      on,
+      promptContext,
     ),
     nodes: await prompts.select<number>(
       {
         message: 'How many nodes?',
-        default: chosen.nodes,
+        default: chosenSettings.nodes,
         choices: [
           { value: 3, name: '3: survives the loss of one' },
           { value: 1, name: '1: smallest and fastest' },
           { value: 5, name: '5: survives the loss of two' },
         ],
       },
-      on,
+      promptContext,
     ),
     runtime: await prompts.select<InitSettings['runtime']>(
       {
         message: 'Where should it run?',
-        default: chosen.runtime,
+        default: chosenSettings.runtime,
         choices: [
           { value: 'auto', name: 'auto: in Docker if there is one, else as processes' },
           { value: 'process', name: 'process: local processes, no Docker needed' },
           { value: 'docker', name: 'docker: containers' },
         ],
       },
-      on,
+      promptContext,
     ),
     engine: await prompts.select<InitSettings['engine']>(
       {
         message: 'Which programs?',
-        default: chosen.engine,
+        default: chosenSettings.engine,
         choices: [
           { value: 'auto', name: 'auto: upstream if its images are pulled, else embedded' },
           { value: 'embedded', name: "embedded: devcluster's own implementations" },
           { value: 'mesos', name: 'mesos: the upstream programs' },
         ],
       },
-      on,
+      promptContext,
     ),
-    samples: await prompts.confirm({ message: 'Deploy the sample apps?', default: chosen.samples }, on),
+    samples: await prompts.confirm(
+      { message: 'Deploy the sample apps?', default: chosenSettings.samples },
+      promptContext,
+    ),
   }));
 }

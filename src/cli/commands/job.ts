@@ -64,20 +64,20 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
     cpus: context.options.cpus ?? jobDefaults.cpus,
     mem: context.options.mem ?? jobDefaults.mem,
   };
-  const written = { stdout: '', stderr: '' };
-  let lastErrors = '';
+  const jsonOutput = { stdout: '', stderr: '' };
+  let stderrTail = '';
   const options: JobOptions = {
     placementTimeoutMs: (context.options.timeout ?? defaultTimeoutSeconds) * 1000,
     signal: context.signal,
     async onWaiting(why) {
-      const down = await describeLostNodes(destination);
-      context.progress.note(`The job ${why}${down && `; ${down}`}.`);
+      const lostNodesText = await describeLostNodes(destination);
+      context.progress.note(`The job ${why}${lostNodesText && `; ${lostNodesText}`}.`);
     },
     onStart: (id, host) => context.progress.detail(`${id} on ${host}`),
     mayLackOutput: !destination.cluster,
     async onOutput(data, stream) {
-      if (stream === 'stderr') lastErrors = (lastErrors + data.toString()).slice(-keptCharacters);
-      if (context.output.json) written[stream] += data.toString();
+      if (stream === 'stderr') stderrTail = (stderrTail + data.toString()).slice(-keptCharacters);
+      if (context.output.json) jsonOutput[stream] += data.toString();
       else
         await writers[stream].write(
           process[stream].isTTY ? sanitizeForTerminal(data.toString(), context.output.color) : data,
@@ -86,17 +86,19 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   };
   const { taskId, exitCode } = await failIfClusterRemoved(context, destination.cluster, () =>
     runJob(mesos, job, options).catch(async (error: unknown) => {
-      const down =
+      const lostNodesText =
         error instanceof DevclusterError && error.code === 'JOB_NOT_PLACED' && (await describeLostNodes(destination));
-      if (!down) throw error;
+      if (!lostNodesText) throw error;
       const { kind, code, message, hint, details } = error;
-      throw new DevclusterError(kind, code, message, { hint: `${down}.\n${hint}`, details, cause: error });
+      throw new DevclusterError(kind, code, message, { hint: `${lostNodesText}.\n${hint}`, details, cause: error });
     }),
   );
-  const runtime = exitCode !== 0 && image === undefined && destination.cluster?.plan.runtime;
-  const advice = runtime && jobAdvice(command, lastErrors, runtime, context.cwd);
+  // Only a job without an image can fail for lack of the user's files or programs.
+  const mayLackFiles = exitCode !== 0 && image === undefined;
+  const runtime = mayLackFiles && destination.cluster?.plan.runtime;
+  const advice = runtime && jobAdvice(command, stderrTail, runtime, context.cwd);
   if (advice) context.progress.note(advice);
-  context.output.result({ task: taskId, exitCode, ...written }, '');
+  context.output.result({ task: taskId, exitCode, ...jsonOutput }, '');
   return exitCode;
 }
 

@@ -16,8 +16,7 @@ import { createSourceColors } from '../terminal/source-colors.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';
 
 /**
- * `logs [TARGET]`: reads the logs of services and nodes through the runtime, and those of apps and tasks from the
- * agents.
+ * `logs [PART]`: reads the logs of services and nodes through the runtime, and those of apps and tasks from the agents.
  */
 export async function run(context: Context<'logs'>): Promise<void> {
   const part = partOf(context.arguments.part);
@@ -74,11 +73,11 @@ async function printTaskLogs(
   const name = 'app' in selection ? selection.app : selection.task;
   if (query.since !== undefined) return context.progress.note(`${name} has written nothing since.`);
   const { marathon, mesos, cluster } = destination;
-  const why = async () =>
+  const explainState = async () =>
     explainAppState(name, marathon, mesos, cluster?.plan, cluster && createLostNodesQuery(cluster));
-  const reason = 'app' in selection ? await why().catch(() => undefined) : undefined;
-  const none = `${name} has no output, or none that its agents still list.`;
-  context.progress.note(reason === undefined ? none : `${name} has no output: ${reason}`);
+  const reason = 'app' in selection ? await explainState().catch(() => undefined) : undefined;
+  const noOutputText = `${name} has no output, or none that its agents still list.`;
+  context.progress.note(reason === undefined ? noOutputText : `${name} has no output: ${reason}`);
 }
 
 const unitMs: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 };

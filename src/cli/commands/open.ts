@@ -23,9 +23,9 @@ export async function run(context: Context<'open'>): Promise<void> {
   const target = await findSelectedTarget(context);
   if (target) return serveTarget(context, target);
   const cluster = await openCluster(context);
-  const own = pageEndpoints.filter((name) => cluster.plan.endpoints[name]?.length > 0);
+  const availablePages = pageEndpoints.filter((name) => cluster.plan.endpoints[name]?.length > 0);
   // The console is the last page in the list, so it is the default if the cluster has one.
-  const page = context.arguments.page ?? own.at(-1);
+  const page = context.arguments.page ?? availablePages.at(-1);
   if (page === undefined)
     throw new DevclusterError('notFound', 'NO_PAGES', `The cluster '${cluster.plan.name}' has no web pages`, {
       hint: `It has ${componentsIn(cluster.plan).join(', ')} only.`,
@@ -82,17 +82,17 @@ function findPodAddress({ plan }: CliCluster, pod: PodStatus): Address | undefin
 /** @throws DevclusterError notFound */
 async function findAppAddress(cluster: CliCluster, id: string, inBrowser: boolean): Promise<Address | undefined> {
   const app = await readApp(cluster.marathon, id);
-  const running = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
-  if (running.length === 0) return undefined;
+  const runningTasks = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
+  if (runningTasks.length === 0) return undefined;
   const balancerUrl = (await findBalancerUrls(cluster.plan, [app])).get(id);
-  const task = running.find(({ host, ports }) => host && ports[0]);
+  const task = runningTasks.find(({ host, ports }) => host && ports[0]);
   // The load balancer also reaches a task in a named network that has no host port.
   if (!task) return balancerUrl === undefined ? undefined : { url: balancerUrl, balancerUrl };
-  const direct = `http://${taskHost(cluster.plan, task.host)}:${task.ports[0]}`;
+  const taskUrl = `http://${taskHost(cluster.plan, task.host)}:${task.ports[0]}`;
   const appProxy = await findAppProxy(cluster);
-  if (!appProxy) return { url: direct, balancerUrl };
-  const named = `http://${[...id.split('/').slice(1).reverse(), appProxy.name].join('.')}:${appProxy.port}/`;
-  return { url: (await isResolvable(named, inBrowser)) ? named : direct, named, balancerUrl };
+  if (!appProxy) return { url: taskUrl, balancerUrl };
+  const proxyUrl = `http://${[...id.split('/').slice(1).reverse(), appProxy.name].join('.')}:${appProxy.port}/`;
+  return { url: (await isResolvable(proxyUrl, inBrowser)) ? proxyUrl : taskUrl, named: proxyUrl, balancerUrl };
 }
 
 /**
@@ -102,8 +102,8 @@ async function findAppAddress(cluster: CliCluster, id: string, inBrowser: boolea
 async function isResolvable(url: string, inBrowser: boolean): Promise<boolean> {
   if (inBrowser && process.platform !== 'darwin') return true;
   const host = URL.canParse(url) && new URL(url).hostname;
-  const found = host ? await lookup(host).catch(() => undefined) : undefined;
-  return found?.address === '127.0.0.1';
+  const resolved = host ? await lookup(host).catch(() => undefined) : undefined;
+  return resolved?.address === '127.0.0.1';
 }
 
 /** Returns the domain and port at which a running console proxies apps, as in `web.shop.<cluster>.localhost:<port>`. */
@@ -114,8 +114,8 @@ async function findAppProxy({
 }: CliCluster): Promise<{ name: string; port: number } | undefined> {
   const { endpoints } = await inspectCluster(record, runtime);
   const node = plan.nodes.find(({ allocation }) => publishedAddress(allocation, 'console') === endpoints?.console);
-  const at = node?.allocation.published['console-apps'];
-  return at?.host === '127.0.0.1' ? { name: `${plan.name}.localhost`, port: at.port } : undefined;
+  const proxyAddress = node?.allocation.published['console-apps'];
+  return proxyAddress?.host === '127.0.0.1' ? { name: `${plan.name}.localhost`, port: proxyAddress.port } : undefined;
 }
 
 /** Makes a target's Marathon and Mesos available on this machine, for as long as this command runs. */

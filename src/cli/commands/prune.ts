@@ -39,18 +39,18 @@ export async function run(context: Context<'prune'>): Promise<number> {
     context.options.test === true ? await pruneTests(context) : await pruneLeftovers(context);
   const { removed, failed, keptData, sandboxes = [] } = result;
   for (const { name, reason } of failed) context.progress.warn(`'${name}' was not removed: ${reason}`);
-  const kept = keptData ? ` The data of ${keptData.join(', ')} is kept for the next \`up\`.` : '';
+  const keptDataText = keptData ? ` The data of ${keptData.join(', ')} is kept for the next \`up\`.` : '';
   const failures = sandboxes.flatMap(({ name, failures }) => failures.map((why) => `'${name}' are left on ${why}`));
   for (const failure of failures) context.progress.warn(`Sandboxes of ${failure}`);
   const lines = [
-    ...(removed.length > 0 ? [`Removed ${removed.join(', ')}.${kept}`] : []),
+    ...(removed.length > 0 ? [`Removed ${removed.join(', ')}.${keptDataText}`] : []),
     ...sandboxes
       .filter(({ count }) => count > 0)
       .map((each) => `Removed ${formatSandboxCount(each)} from ${each.name}.`),
   ];
   const hasFailed = failed.length + failures.length > 0;
-  const nothing = isAnyLeft || hasFailed ? 'Nothing was removed.' : 'There was nothing to remove.';
-  context.output.result(result, lines.join('\n') || nothing);
+  const nothingRemovedText = isAnyLeft || hasFailed ? 'Nothing was removed.' : 'There was nothing to remove.';
+  context.output.result(result, lines.join('\n') || nothingRemovedText);
   return hasFailed ? exitCodes.unexpected : exitCodes.ok;
 }
 
@@ -62,23 +62,31 @@ async function pruneTests(context: Context<'prune'>): Promise<PrunedClusters> {
 }
 
 async function pruneLeftovers(context: Context<'prune'>): Promise<Outcome> {
-  const clusters = toClusterContext(context);
-  const orphans = await findOrphanedClusters(clusters);
+  const clusterContext = toClusterContext(context);
+  const orphans = await findOrphanedClusters(clusterContext);
   const names = orphans.map(({ name }) => name);
-  const all = await findEndedSandboxes(clusters, names);
-  for (const cluster of all) noteSkipped(context, cluster);
-  const found = all.filter(({ count }) => count > 0);
-  const lines = [...orphans.map(describeOrphanedCluster), ...found.map(describeSandboxes)];
-  if (lines.length === 0) return { removed: [], failed: [], isAnyLeft: all.some(({ skipped }) => skipped.length > 0) };
+  const sandboxesByCluster = await findEndedSandboxes(clusterContext, names);
+  for (const cluster of sandboxesByCluster) noteSkipped(context, cluster);
+  const clustersWithSandboxes = sandboxesByCluster.filter(({ count }) => count > 0);
+  const lines = [...orphans.map(describeOrphanedCluster), ...clustersWithSandboxes.map(describeSandboxes)];
+  if (lines.length === 0)
+    return { removed: [], failed: [], isAnyLeft: sandboxesByCluster.some(({ skipped }) => skipped.length > 0) };
   // Nearly every cluster has ended tasks, so sandboxes alone must not make a script fail for lack of consent.
   if (orphans.length === 0 && !context.globals.yes && !canPrompt(context)) {
     for (const line of [...lines, adaptCommands('`devcluster prune --yes` removes them.')]) context.progress.note(line);
     return { removed: [], failed: [], isAnyLeft: true };
   }
-  await confirm(context, `Remove ${orphans.length === 1 && found.length === 0 ? 'it' : 'them'}?`, lines);
+  await confirm(
+    context,
+    `Remove ${orphans.length === 1 && clustersWithSandboxes.length === 0 ? 'it' : 'them'}?`,
+    lines,
+  );
   const result = await pruneOrphans(context, orphans);
   const sandboxes = await Promise.all(
-    found.map(async (cluster) => ({ name: cluster.name, ...(await removeEndedSandboxes(cluster, context.signal)) })),
+    clustersWithSandboxes.map(async (cluster) => ({
+      name: cluster.name,
+      ...(await removeEndedSandboxes(cluster, context.signal)),
+    })),
   );
   return sandboxes.length > 0 ? { ...result, sandboxes } : result;
 }
@@ -99,12 +107,12 @@ function noteSkipped({ progress }: Context<'prune'>, { name, skipped }: ClusterS
 }
 
 async function pruneOrphans(context: Context<'prune'>, orphans: readonly OrphanedCluster[]): Promise<Pruned> {
-  const clusters = toClusterContext(context);
+  const clusterContext = toClusterContext(context);
   const result: Pruned = { removed: [], failed: [] };
   for (const orphan of orphans) {
     const { name, data } = orphan;
     try {
-      if (!(await removeOrphanedCluster(clusters, orphan))) continue;
+      if (!(await removeOrphanedCluster(clusterContext, orphan))) continue;
       result.removed.push(name);
       if (data === 'kept') result.keptData = [...(result.keptData ?? []), name];
     } catch (error) {

@@ -25,7 +25,7 @@ export async function run(context: Context<'resolver'>): Promise<void> {
   const { record, plan } = cluster;
   const { domain } = record.config.network;
   const installed = await readInstalledResolver(cluster.context.records, record.name);
-  const chosen = context.options.for;
+  const requestedKind = context.options.for;
   const action = context.arguments.action ?? 'status';
   const missingUdp = action === 'remove' ? undefined : await describeMissingUdp(plan);
   if (missingUdp) context.progress.warn(`${missingUdp.title}. ${missingUdp.hint}`);
@@ -35,7 +35,7 @@ export async function run(context: Context<'resolver'>): Promise<void> {
     return printStatus(context, cluster, { installed: isActive, timeoutMs: 0 });
   }
 
-  const kind = chosen ?? installed?.kind ?? findResolver();
+  const kind = requestedKind ?? installed?.kind ?? findResolver();
   const setup = { kind, cluster: record.name, domain, servers: plan.endpoints.dns };
   const script = action === 'install' ? installScript(setup) : removeScript(setup);
   if (context.options.print === true) return context.output.result({ resolver: kind, script }, script);
@@ -44,8 +44,8 @@ export async function run(context: Context<'resolver'>): Promise<void> {
     const text = removed ? `${kind} does not ask '${record.name}' any more.` : 'Nothing was installed.';
     return context.output.result({ removed }, text);
   }
-  const what = ['This will be run as root:', ...script.trimEnd().split('\n')];
-  await confirm(context, `Let ${kind} ask '${record.name}' for names in '${domain}'?`, what);
+  const explanation = ['This will be run as root:', ...script.trimEnd().split('\n')];
+  await confirm(context, `Let ${kind} ask '${record.name}' for names in '${domain}'?`, explanation);
   await installResolver(cluster.context, setup);
   await printStatus(context, cluster, { installed: true, timeoutMs: reloadTimeoutMs });
 }

@@ -28,18 +28,18 @@ import { settingValues } from '../setting-options.ts';
  * `run -- COMMAND…`: makes a cluster for one command, and exits with the command's exit code. Without a command, the
  * cluster lives until a signal.
  */
-export async function run(given: Context<'run'>): Promise<number> {
-  const orphaned = new AbortController();
-  const stopWatching = watchNpm(given.env, () =>
-    orphaned.abort(new DevclusterError('interrupted', 'INTERRUPTED', 'Interrupted, since npm has ended')),
+export async function run(commandContext: Context<'run'>): Promise<number> {
+  const npmEnded = new AbortController();
+  const stopWatching = watchNpm(commandContext.env, () =>
+    npmEnded.abort(new DevclusterError('interrupted', 'INTERRUPTED', 'Interrupted, since npm has ended')),
   );
-  const signal = AbortSignal.any([given.signal, orphaned.signal]);
+  const signal = AbortSignal.any([commandContext.signal, npmEnded.signal]);
   try {
     return await runWithCluster({
-      ...given,
-      env: resolveTestEnvironment({}, given.env),
+      ...commandContext,
+      env: resolveTestEnvironment({}, commandContext.env),
       signal,
-      orphaned: orphaned.signal,
+      orphaned: npmEnded.signal,
     });
   } finally {
     stopWatching();
@@ -93,6 +93,7 @@ async function executeTests(context: RunContext, cluster: OpenCluster, variables
   const code = (await command.wait(signal)) ?? (await command.wait(AbortSignal.timeout(reportDelayMs)));
   if (code !== exitCodes.ok && !isCtrlC(signal)) await reportFailure(context, cluster, startedAt);
   if (signal.aborted) {
+    // The command has received the signal, and may take its time to exit, unless the npm that started us is gone.
     await command.wait(context.orphaned);
     await command.endProcesses();
   }

@@ -118,9 +118,11 @@ async function remove(
 ): Promise<void> {
   if (!(await store.has(name))) throw noSuchSecret(name);
   const path = secretPath(name);
-  const users = await findAppsUsing(cluster, [path]);
-  if (users.length > 0)
-    await confirm(context, `Remove '${name}' all the same?`, [`${users.join(', ')} could not start new tasks then.`]);
+  const appsUsingSecret = await findAppsUsing(cluster, [path]);
+  if (appsUsingSecret.length > 0)
+    await confirm(context, `Remove '${name}' all the same?`, [
+      `${appsUsingSecret.join(', ')} could not start new tasks then.`,
+    ]);
   await store.remove(name);
   await cluster.runtime.refreshSecrets?.(cluster.plan, [path]);
   context.output.result({ name, removed: true }, `The secret '${name}' is removed.`);
@@ -128,9 +130,9 @@ async function remove(
 
 /** Appends the commands that restart the apps with these secrets, since running tasks keep the old values. */
 async function withRestartHint(cluster: CliCluster, names: readonly string[], text: string): Promise<string> {
-  const users = await findAppsUsing(cluster, names);
-  if (users.length === 0) return text;
-  return `${text}\nTasks get it when they are restarted:\n${users.map((id) => adaptCommands`  devcluster restart-app ${id}`).join('\n')}`;
+  const appsUsingSecrets = await findAppsUsing(cluster, names);
+  if (appsUsingSecrets.length === 0) return text;
+  return `${text}\nTasks get it when they are restarted:\n${appsUsingSecrets.map((id) => adaptCommands`  devcluster restart-app ${id}`).join('\n')}`;
 }
 
 /** Apps that refer to one of the secrets, given by their paths; none if Marathon doesn't answer. */

@@ -43,7 +43,7 @@ async function add(context: Context<'target'>): Promise<void> {
   const target: AppTarget = {
     url,
     ...(proxy === undefined ? {} : { proxy: checkProxyUrl(proxy) }),
-    ...(await credentials(context, name)),
+    ...(await readCredentials(context, name)),
     ...(caFile === undefined ? {} : { caFile: resolve(context.cwd, caFile) }),
   };
   if (target.caFile)
@@ -63,7 +63,7 @@ async function add(context: Context<'target'>): Promise<void> {
   );
 }
 
-async function credentials(context: Context<'target'>, name: string): Promise<Pick<AppTarget, 'credentials'>> {
+async function readCredentials(context: Context<'target'>, name: string): Promise<Pick<AppTarget, 'credentials'>> {
   const user = context.options.user;
   if (user !== undefined && context.options.token === true)
     throw new DevclusterError('usage', 'USAGE', "--user and --token can't be used together", {
@@ -99,13 +99,14 @@ async function probeTarget({ url, credentials, caFile, proxy }: AppTarget): Prom
 async function use(context: Context<'target'>): Promise<void> {
   const name = requireName(context);
   const file = targetsFile(context.env);
-  const { current: _, ...known } = await readTargets(file);
+  const { current: _, ...withoutCurrent } = await readTargets(file);
   if (name === ownCluster) {
-    await writeTargets(file, known);
+    await writeTargets(file, withoutCurrent);
     return context.output.result({ current: ownCluster }, 'Commands are about your own cluster again.');
   }
-  findTarget(known, name);
-  await writeTargets(file, { ...known, current: name });
+  // This throws for an unknown name.
+  findTarget(withoutCurrent, name);
+  await writeTargets(file, { ...withoutCurrent, current: name });
   context.output.result(
     { current: name },
     adaptCommands`Commands about apps go to '${name}' now; \`devcluster target use ${ownCluster}\` ends that.`,
@@ -116,6 +117,7 @@ async function remove(context: Context<'target'>): Promise<void> {
   const name = requireName(context);
   const file = targetsFile(context.env);
   const { current, targets } = await readTargets(file);
+  // This throws for an unknown name.
   findTarget({ targets }, name);
   const { [name]: _, ...rest } = targets;
   await writeTargets(file, { targets: rest, ...(current && current !== name ? { current } : {}) });

@@ -84,9 +84,9 @@ function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, tra
     '',
     `Kept for ${trashDays} days, up to ${megabytes} MB on each node. ${restoreCommand('APP')} restores the newest.`,
   ];
-  const isAll = group === '/' && trash.nodes.every(({ state }) => state === 'ready');
-  const nothing = isAll ? 'The trash is empty.' : 'Nothing was found in the trash.';
-  output.result({ removals, unreachable: unreachableNodes(trash) }, rows.length > 0 ? lines.join('\n') : nothing);
+  const coversWholeTrash = group === '/' && trash.nodes.every(({ state }) => state === 'ready');
+  const emptyText = coversWholeTrash ? 'The trash is empty.' : 'Nothing was found in the trash.';
+  output.result({ removals, unreachable: unreachableNodes(trash) }, rows.length > 0 ? lines.join('\n') : emptyText);
 }
 
 async function empty(context: Context<'trash'>, trash: ClusterTrash, group: string): Promise<void> {
@@ -109,11 +109,11 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
   const { id } = context.options;
   const choose = (trash: ClusterTrash) => {
     warnOfNodes(context, trash);
-    const own = trash.removals.filter((each) => each.app === app && hasData(each));
-    const removal = id === undefined ? defaultRemoval(trash.removals, app) : own.find((each) => each.id === id);
+    const appRemovals = trash.removals.filter((each) => each.app === app && hasData(each));
+    const removal = id === undefined ? defaultRemoval(trash.removals, app) : appRemovals.find((each) => each.id === id);
     if (removal) return removal;
     const unqueriedNodes = trash.nodes.filter(({ state }) => state === 'older' || state === 'unreachable');
-    if (own.length === 0 && unqueriedNodes.length > 0)
+    if (appRemovals.length === 0 && unqueriedNodes.length > 0)
       throw new DevclusterError(
         'notFound',
         'NOT_IN_TRASH',
@@ -123,7 +123,7 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
         },
       );
     const message =
-      id === undefined && own.length > 0
+      id === undefined && appRemovals.length > 0
         ? `${app} has been restored since its last removal`
         : `The trash has no data of ${app}${id === undefined ? '' : ` with the id ${id}`}`;
     throw new DevclusterError('notFound', 'NOT_IN_TRASH', message, { hint: notInTrashHint(trash.removals, app) });

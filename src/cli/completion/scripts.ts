@@ -60,18 +60,18 @@ function argumentCases(specs: readonly ArgumentSpec[] = []): string[] {
  * `$@`, and sets `options`, `fixed` (the choices), `kind` (of the names to fetch) and `cluster`.
  */
 function sharedShellFunctions(commands: readonly CompletableCommand[], globals: readonly OptionSpec[]): string {
-  const values = valueOptions(commands, globals);
-  const valueNames = values.flatMap(allNames).join('|');
+  const optionsWithValue = valueOptions(commands, globals);
+  const valueNames = optionsWithValue.flatMap(allNames).join('|');
   const commandCases = commands.flatMap((command) => {
-    const own = argumentCases(command.arguments);
+    const positionCases = argumentCases(command.arguments);
     return [
       `  ${command.name})`,
       `    options="${[...longNames(command.options), ...longNames(globals)].join(' ')}"`,
-      ...(own.length > 0 ? ['    case "$position" in', ...own, '    esac'] : []),
+      ...(positionCases.length > 0 ? ['    case "$position" in', ...positionCases, '    esac'] : []),
       '    ;;',
     ];
   });
-  const valueCases = values
+  const valueCases = optionsWithValue
     .filter(({ choices, names }) => choices || names)
     .map(
       (option) =>
@@ -152,23 +152,23 @@ if [[ "$funcstack[1]" == _devcluster ]]; then _devcluster "$@"; else compdef _de
 
 /** The script defines its own conditions, because those of fish ignore the arguments that were already typed. */
 function fishScript(commands: readonly CompletableCommand[], globals: readonly OptionSpec[]): string {
-  const live = (kind: string) => quoteFishWord(`(__devcluster_names ${kind})`);
+  const fetchNamesCall = (kind: string) => quoteFishWord(`(__devcluster_names ${kind})`);
   const optionLine = (condition: string, option: OptionSpec) => {
     const names = allNames(option).map((name) =>
       name.startsWith('--') ? `-l ${name.slice(2)}` : `-s ${name.slice(1)}`,
     );
     const values = option.choices ? ` -x -a ${quoteFishWord(option.choices.join(' '))}` : '';
-    const liveValues = option.names ? ` -x -a ${live(option.names)}` : '';
-    const any = !values && !liveValues && takesValue(option) ? ' -r' : '';
-    return `complete -c devcluster${condition} ${names.join(' ')}${values}${liveValues}${any} -d ${quoteFishWord(option.summary)}`;
+    const liveValues = option.names ? ` -x -a ${fetchNamesCall(option.names)}` : '';
+    const requiresValue = !values && !liveValues && takesValue(option) ? ' -r' : '';
+    return `complete -c devcluster${condition} ${names.join(' ')}${values}${liveValues}${requiresValue} -d ${quoteFishWord(option.summary)}`;
   };
   const lines = commands.flatMap((command) => [
     `complete -c devcluster -n '__devcluster_at "" 0 0' -f -a ${command.name} -d ${quoteFishWord(command.summary)}`,
     ...(command.arguments ?? []).flatMap(({ choices, names, variadic }, i) => {
-      const here = ` -n '__devcluster_at ${command.name} ${i} ${variadic ? 99 : i}' -f`;
+      const positionCondition = ` -n '__devcluster_at ${command.name} ${i} ${variadic ? 99 : i}' -f`;
       return [
-        ...(choices ? [`complete -c devcluster${here} -a ${quoteFishWord(choices.join(' '))}`] : []),
-        ...(names ? [`complete -c devcluster${here} -a ${live(names)}`] : []),
+        ...(choices ? [`complete -c devcluster${positionCondition} -a ${quoteFishWord(choices.join(' '))}`] : []),
+        ...(names ? [`complete -c devcluster${positionCondition} -a ${fetchNamesCall(names)}`] : []),
       ];
     }),
     ...(command.options ?? []).map((option) => optionLine(` -n '__devcluster_at ${command.name} 0 99'`, option)),

@@ -18,17 +18,17 @@ export interface SplitChanges {
  * @returns a function of the changed files and the milliseconds since the last deployment began
  */
 export function createAppWrittenFilter(): (saved: readonly string[], afterMs: number) => SplitChanges {
-  let times = new Map<string, number>();
-  const known = new Set<string>();
+  let repeatCounts = new Map<string, number>();
+  const ignoredFiles = new Set<string>();
   return (saved, afterMs) => {
     if (afterMs > soonMs) {
-      times.clear();
+      repeatCounts.clear();
       return { changes: [...saved], appWritten: [] };
     }
-    const others = saved.filter((file) => !known.has(file));
-    times = new Map(others.map((file) => [file, (times.get(file) ?? 0) + 1]));
-    const appWritten = others.filter((file) => times.get(file) === maxRepeats);
-    for (const file of appWritten) known.add(file);
-    return { changes: others.filter((file) => !known.has(file)), appWritten };
+    const candidates = saved.filter((file) => !ignoredFiles.has(file));
+    repeatCounts = new Map(candidates.map((file) => [file, (repeatCounts.get(file) ?? 0) + 1]));
+    const appWritten = candidates.filter((file) => repeatCounts.get(file) === maxRepeats);
+    for (const file of appWritten) ignoredFiles.add(file);
+    return { changes: candidates.filter((file) => !ignoredFiles.has(file)), appWritten };
   };
 }

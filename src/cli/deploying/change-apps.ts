@@ -56,16 +56,21 @@ export function reportDeployments(
   removed?: string,
   defined: readonly string[] = [],
 ): number {
+  // A result has no `state` if the command didn't wait for the deployment (--no-wait).
   const deployments = results.map((result) =>
     'state' in result ? result : { id: result.deploymentId, version: result.version, state: 'submitted' },
   );
   const failed = results.filter(
     (result): result is DeploymentOutcome => 'state' in result && result.state === 'failed',
   );
-  const isByApp = results.length > 1 && defined.length > 0 && results.every((result) => 'state' in result);
-  const changed = new Set(results.flatMap((result) => ('state' in result ? result.apps : [])));
-  const unchanged = isByApp ? defined.filter((id) => !changed.has(id)).map((id) => `unchanged: ${id}`) : [];
-  const reported = isByApp ? results.filter(({ state, apps }) => state === 'failed' || apps.length > 0) : results;
+  const listsUnchangedApps = results.length > 1 && defined.length > 0 && results.every((result) => 'state' in result);
+  const changedApps = new Set(results.flatMap((result) => ('state' in result ? result.apps : [])));
+  const unchanged = listsUnchangedApps
+    ? defined.filter((id) => !changedApps.has(id)).map((id) => `unchanged: ${id}`)
+    : [];
+  const reported = listsUnchangedApps
+    ? results.filter(({ state, apps }) => state === 'failed' || apps.length > 0)
+    : results;
   const text = reported.map((result) =>
     'state' in result
       ? describeOutcome(result, removed)
@@ -75,12 +80,15 @@ export function reportDeployments(
   return failed.length > 0 ? exitCodes.deployment : exitCodes.ok;
 }
 
-function describeOutcome({ state, apps, removed = [], reason }: DeploymentOutcome, root: string | undefined): string {
-  const own = apps.filter((app) => root === undefined || isWithin(app, root));
+function describeOutcome(
+  { state, apps, removed = [], reason }: DeploymentOutcome,
+  removedRoot: string | undefined,
+): string {
+  const namedApps = apps.filter((app) => removedRoot === undefined || isWithin(app, removedRoot));
   const line = (verb: string, ids: readonly string[]) => `${verb}: ${ids.join(', ') || 'nothing to change'}`;
-  if (state === 'failed') return `${line('failed', own)}${reason ? ` (${reason})` : ''}`;
-  if (root !== undefined) return line('removed', own);
-  const deployed = own.filter((app) => !removed.includes(app));
+  if (state === 'failed') return `${line('failed', namedApps)}${reason ? ` (${reason})` : ''}`;
+  if (removedRoot !== undefined) return line('removed', namedApps);
+  const deployed = namedApps.filter((app) => !removed.includes(app));
   if (removed.length === 0) return line('deployed', deployed);
   return [...(deployed.length > 0 ? [line('deployed', deployed)] : []), line('removed', removed)].join('\n');
 }

@@ -56,11 +56,12 @@ function truncate(text: string): string {
 /** How many common characters are shown before the difference of two long texts. */
 const contextLength = 12;
 
+/** Shortens two long texts so that the first place where they differ stays visible. */
 function trimToDifference(...texts: [string, string]): string[] {
   const [a, b] = texts;
   if (a.length <= maxValueLength && b.length <= maxValueLength) return texts;
-  let common = 0;
-  while (common < a.length && a[common] === b[common]) common++;
-  const begin = common - contextLength;
-  return texts.map((text) => truncate(begin > 1 ? `…${text.slice(begin)}` : text));
+  let commonLength = 0;
+  while (commonLength < a.length && a[commonLength] === b[commonLength]) commonLength++;
+  const startIndex = commonLength - contextLength;
+  return texts.map((text) => truncate(startIndex > 1 ? `…${text.slice(startIndex)}` : text));
 }

@@ -11,8 +11,8 @@ import { isOpenPipe } from '../../support/files/text-file.ts';
  */
 export async function readConfiguredPatches(sources: ConfigSources, record: ClusterRecord): Promise<LocalPatches> {
   const { config, configFile } = record;
-  const own = await readPatches(sources);
-  if (own) return own;
+  const commandPatches = await readPatches(sources);
+  if (commandPatches) return commandPatches;
   if (configFile === undefined || isOpenPipe(configFile) || !existsSync(configFile)) return config;
   return (await readPatches({ ...sources, file: configFile })) ?? { apps: [] };
 }

@@ -41,6 +41,7 @@ async function openTargetOrCluster(context: TargetContext): Promise<Destination>
 /** The target that the command applies to, if it doesn't apply to a cluster. */
 export async function findSelectedTarget(context: TargetContext): Promise<(AppTarget & { name: string }) | undefined> {
   const requested = context.options.target ?? (context.globals.cluster ? undefined : context.env.DEVCLUSTER_TARGET);
+  // `ownCluster` is the reserved target name `local`.
   if (requested === ownCluster || (!requested && context.globals.cluster)) return undefined;
   if (requested?.includes('://')) return { name: requested, url: checkTargetUrl(requested) };
   const list = await readTargets(targetsFile(context.env));

@@ -38,12 +38,12 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
   const { file: patchFile } = (await destination.readPatches?.()) ?? {};
   const definitionFiles = new Set(patchFile === undefined || isOpenPipe(patchFile) ? paths : [...paths, patchFile]);
   const files = watchFiles([...definitionFiles], statePaths(context.env).root, (text) => context.progress.warn(text));
-  const apps = new Set<string>();
+  const followedApps = new Set<string>();
   const undeployedFiles = new Set<string>();
-  const split = createAppWrittenFilter();
+  const splitChanges = createAppWrittenFilter();
   const nextChanges = async (startedAt: number): Promise<string[]> => {
     for (;;) {
-      const { changes, appWritten } = split(
+      const { changes, appWritten } = splitChanges(
         await waitForSavedSources(files, definitionFiles),
         performance.now() - startedAt,
       );
@@ -53,16 +53,17 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
   };
   // Only the first deployment asks for confirmation.
   await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
-  void followOutput(context, destination, apps);
+  // This runs until Ctrl-C, and picks up the apps that `onPlanned` adds to the set.
+  void followOutput(context, destination, followedApps);
   const onPlanned = ({ definitions }: PlannedDeployment) => {
-    for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) apps.add(id);
+    for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) followedApps.add(id);
     for (const { source } of definitions) definitionFiles.add(resolve(context.cwd, source));
   };
   while (!context.signal.aborted) {
     const startedAt = performance.now();
     const round = new AbortController();
     const signal = AbortSignal.any([context.signal, round.signal]);
-    const deploying = deployAgain({ ...context, signal }, destination, {
+    const deploymentPromise = deployAgain({ ...context, signal }, destination, {
       files,
       saved: [...undeployedFiles],
       onPlanned,
@@ -76,7 +77,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     );
     for (const file of await nextChanges(startedAt)) undeployedFiles.add(file);
     round.abort();
-    await deploying;
+    await deploymentPromise;
   }
   return exitCodes.interrupted;
 }
@@ -129,18 +130,18 @@ async function deployAgain(
 
 /** The folders with files that apps may run. */
 function listSourceFolders({ definitions, images }: PlannedDeployment): string[] {
-  const named = definitions.flatMap(({ sources, apps, groups }) =>
+  const mentionedFolders = definitions.flatMap(({ sources, apps, groups }) =>
     sources && mentionsFolder(sources, [apps, groups]) ? [sources] : [],
   );
-  return [...named, ...images.map(({ folder }) => folder)];
+  return [...mentionedFolders, ...images.map(({ folder }) => folder)];
 }
 
 /** Waits until a definition is saved, or another file that git doesn't ignore. */
 async function waitForSavedSources(files: FileWatch, definitions: ReadonlySet<string>): Promise<string[]> {
   for (;;) {
     const saved = await files.next();
-    const kept = new Set(await withoutIgnored(saved));
-    const sources = saved.filter((file) => kept.has(file) || definitions.has(file));
+    const unignoredFiles = new Set(await withoutIgnored(saved));
+    const sources = saved.filter((file) => unignoredFiles.has(file) || definitions.has(file));
     if (sources.length > 0) return sources;
   }
 }
@@ -153,14 +154,14 @@ async function followOutput(
   const mesos = await destination.mesos().catch(() => undefined);
   if (!mesos) return context.progress.warn(`${destination.name} doesn't say where its Mesos is, so no output is shown`);
   const finders = new Map<string, ReturnType<typeof createTaskFinder>>();
-  const earlier = new Set((await liveTasks(destination.marathon).catch(() => [])).map(({ id }) => id));
+  const preexistingTasks = new Set((await liveTasks(destination.marathon).catch(() => [])).map(({ id }) => id));
   const tasks = async () => {
     for (const id of apps)
       if (!finders.has(id)) finders.set(id, createTaskFinder(destination.marathon, mesos, id, { finished: false }));
     // Errors are ignored, because Marathon doesn't know a new app until it has been submitted.
     return (await Promise.all([...finders.values()].map((find) => find().catch(() => [])))).flat();
   };
-  const tail = (id: string) => (earlier.has(id) ? earlierLines : undefined);
+  const tail = (id: string) => (preexistingTasks.has(id) ? earlierLines : undefined);
   const options = { follow: true, streams: ['stdout', 'stderr'] as const, signal: context.signal, tasks, tail };
   await readTaskLogs(mesos, options, createTaskLinePrinter(context));
 }

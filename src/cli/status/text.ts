@@ -33,6 +33,7 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
     formatTable([...status.nodes.map((node) => nodeRow(node, style)), ...(forwarderRow ? [forwarderRow] : [])]),
     '',
   );
+  // A partitioned node may still believe that it leads, so it is skipped.
   const leaders = Object.fromEntries(
     status.nodes
       .filter(({ state }) => state !== 'partitioned')
@@ -50,7 +51,7 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
     formatCount(marathon?.deployments, 'deployment'),
   ].flat();
   if (counts.length > 0) lines.push('', style.dim(counts.join(', ')));
-  const unhealthy = status.nodes.flatMap((node) =>
+  const unreadyServices = status.nodes.flatMap((node) =>
     node.state === 'running' || node.state === 'partitioned'
       ? node.services
           .filter((service) => !service.ready)
@@ -60,8 +61,8 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
   const warnings = status.nodes.flatMap(({ name, warning }) =>
     warning === undefined ? [] : [`${style.yellow('!')} ${name}: ${warning}`],
   );
-  const closed = (portForwarder?.problems ?? []).map((problem) => `${style.red('✖')} ${problem}`);
-  const unknown =
+  const portProblems = (portForwarder?.problems ?? []).map((problem) => `${style.red('✖')} ${problem}`);
+  const marathonProblem =
     status.state !== 'stopped' && marathon?.apps === null
       ? [`${style.red('✖')} apps: status unknown: Marathon is not responding`]
       : [];
@@ -69,9 +70,9 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
   const problems = [
     ...formatCauses(status, style),
     ...status.nodes.flatMap((node) => formatFailure(node, style)),
-    ...unhealthy,
-    ...closed,
-    ...unknown,
+    ...unreadyServices,
+    ...portProblems,
+    ...marathonProblem,
     ...diagnoses,
     ...warnings,
   ];

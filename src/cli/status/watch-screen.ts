@@ -29,26 +29,29 @@ export function renderStatusScreen(
   { columns, rows, clean }: Screen,
   style: Style,
 ): string[] {
-  const fold = (text: string) =>
+  const toWrappedLines = (text: string) =>
     clean(text)
       .split('\n')
       .flatMap((line) => wrapLine(line, columns));
-  const { troubles: diagnoses = [], ...rest } = status;
-  const cluster = fold(formatStatus(rest, style));
-  const last = fold(style.dim('Ctrl-C ends'));
-  const freeRows = rows - cluster.length - last.length - 2;
+  const { troubles: diagnoses = [], ...statusWithoutDiagnoses } = status;
+  const clusterLines = toWrappedLines(formatStatus(statusWithoutDiagnoses, style));
+  const footerLines = toWrappedLines(style.dim('Ctrl-C ends'));
+  const freeRows = rows - clusterLines.length - footerLines.length - 2;
   const diagnosisByApp = new Map(diagnoses.map((diagnosis) => [diagnosis.app, diagnosis]));
-  const all = fold(formatApps(apps, diagnosisByApp, style));
+  const allAppLines = toWrappedLines(formatApps(apps, diagnosisByApp, style));
   const summarizeApps = () => {
-    const failing = apps.filter(({ id }) => diagnosisByApp.has(id));
-    const others = apps.length - failing.length;
+    const failingApps = apps.filter(({ id }) => diagnosisByApp.has(id));
+    const runningCount = apps.length - failingApps.length;
     const healthyCount = style.dim(
-      `${others} more ${others === 1 ? 'app runs' : 'apps run'} as ${others === 1 ? 'it' : 'they'} should`,
+      `${runningCount} more ${runningCount === 1 ? 'app runs' : 'apps run'} as ${runningCount === 1 ? 'it' : 'they'} should`,
     );
-    return [...(failing.length > 0 ? fold(formatApps(failing, diagnosisByApp, style)) : []), ...fold(healthyCount)];
+    return [
+      ...(failingApps.length > 0 ? toWrappedLines(formatApps(failingApps, diagnosisByApp, style)) : []),
+      ...toWrappedLines(healthyCount),
+    ];
   };
-  const appLines = apps.length === 0 ? [] : ['', ...(all.length <= freeRows ? all : summarizeApps())];
-  return [...[...cluster, ...appLines].slice(0, Math.max(0, rows - last.length - 1)), ...last];
+  const appLines = apps.length === 0 ? [] : ['', ...(allAppLines.length <= freeRows ? allAppLines : summarizeApps())];
+  return [...[...clusterLines, ...appLines].slice(0, Math.max(0, rows - footerLines.length - 1)), ...footerLines];
 }
 
 function formatApps(

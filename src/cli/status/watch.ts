@@ -1,5 +1,6 @@
 import { diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
 import { createEvidence, fetchMarathonState } from '../../apps/diagnosis/fetch.ts';
+import type { ClusterContext } from '../../cluster/context.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
 import { clusterRemovedError } from '../../operations/removed-cluster.ts';
 import type { QueueItem } from '../../protocols/marathon/types.ts';
@@ -28,31 +29,37 @@ const countdownStepSeconds = 10;
  * @throws DevclusterError notFound / CLUSTER_REMOVED if the cluster is removed meanwhile
  */
 export async function watchStatus(context: CommandContext, name: string): Promise<number> {
-  const clusters = toClusterContext(context);
+  const clusterContext = toClusterContext(context);
   const waitForChange = watchForChanges(context);
   const isScreen = process.stdout.isTTY && !context.output.json;
   const show = isScreen ? createScreenPrinter(context) : createLinePrinter(context);
-  let existed = false;
+  let hasExisted = false;
   while (!context.signal.aborted) {
-    let apps: StatusView['apps'];
-    const status = await fetchClusterStatus(clusters, name, async (marathon, mesos, plan, lost) => {
-      const responses = await fetchMarathonState(marathon);
-      apps = responses.apps;
-      const queue = responses.queue.map((item) => ({ ...item, delay: roundDelay(item.delay) }));
-      return diagnoseApps(
-        { ...responses, queue },
-        createEvidence(async () => mesos, plan, lost),
-      );
-    });
-    if (existed && status.state === 'absent') {
+    const { status, apps } = await fetchStatusAndApps(clusterContext, name);
+    if (hasExisted && status.state === 'absent') {
       if (isScreen) process.stdout.write('\n');
       throw clusterRemovedError(name);
     }
-    existed = status.state !== 'absent';
+    hasExisted = status.state !== 'absent';
     show({ status: await withDisk(context, status), apps });
     await waitForChange();
   }
   return exitCodes.interrupted;
+}
+
+/** Fetches the status, and the apps that the screen lists. `apps` is undefined unless Marathon has responded. */
+async function fetchStatusAndApps(clusterContext: ClusterContext, name: string): Promise<StatusView> {
+  let apps: StatusView['apps'];
+  // The status calls this function for its diagnoses. They need the apps too, so keeping those saves a request.
+  const status = await fetchClusterStatus(clusterContext, name, async (marathon, mesos, plan, lostNodes) => {
+    const responses = await fetchMarathonState(marathon);
+    apps = responses.apps;
+    // Diagnoses quote the launch delays, which would otherwise change with every update.
+    const queue = responses.queue.map((item) => ({ ...item, delay: roundDelay(item.delay) }));
+    const evidence = createEvidence(async () => mesos, plan, lostNodes);
+    return diagnoseApps({ ...responses, queue }, evidence);
+  });
+  return { status, apps };
 }
 
 function roundDelay(delay: QueueItem['delay']): QueueItem['delay'] {
@@ -61,22 +68,22 @@ function roundDelay(delay: QueueItem['delay']): QueueItem['delay'] {
 
 /** Prints a line for each change, or a document. */
 function createLinePrinter({ output }: CommandContext): (view: StatusView) => void {
-  let last: StatusWithDisk | undefined;
+  let lastStatus: StatusWithDisk | undefined;
   return ({ status }) => {
-    if (last && JSON.stringify(last) === JSON.stringify(status)) return;
+    if (lastStatus && JSON.stringify(lastStatus) === JSON.stringify(status)) return;
     if (output.json) output.event(status, '');
-    else if (!last) output.event(status, formatStatus(status, output.style));
+    else if (!lastStatus) output.event(status, formatStatus(status, output.style));
     else
-      for (const change of describeStatusChanges(last, status))
+      for (const change of describeStatusChanges(lastStatus, status))
         output.event(status, `${new Date().toTimeString().slice(0, 8)} ${change}`);
-    last = status;
+    lastStatus = status;
   };
 }
 
 /** Redraws the screen line by line, and only when something has changed, so that it doesn't flicker. */
 function createScreenPrinter({ output }: CommandContext): (view: StatusView) => void {
   const { stdout } = process;
-  let last = '';
+  let lastFrame = '';
   process.once('exit', () => stdout.write(showCursor));
   return (view) => {
     const { columns = 80, rows = 24 } = stdout;
@@ -84,10 +91,10 @@ function createScreenPrinter({ output }: CommandContext): (view: StatusView) => 
     const lines = renderStatusScreen(view, { columns, rows, clean }, output.style);
     const text = lines.map((line) => `${line}${clearRest}`).join('\n');
     // Resizing a terminal moves its text, so it has to be drawn again.
-    const drawn = `${columns} ${rows} ${text}`;
-    if (drawn === last) return;
-    stdout.write(`${last === '' ? hideCursor + clearAll : ''}${home}${text}${clearBelow}`);
-    last = drawn;
+    const frame = `${columns} ${rows} ${text}`;
+    if (frame === lastFrame) return;
+    stdout.write(`${lastFrame === '' ? hideCursor + clearAll : ''}${home}${text}${clearBelow}`);
+    lastFrame = frame;
   };
 }
 
@@ -97,19 +104,19 @@ const [hideCursor, showCursor] = ['\u001b[?25l', '\u001b[?25h\n'];
 
 /** @returns a function that resolves soon after something happened to the cluster, or after a while */
 function watchForChanges(context: CommandContext): () => Promise<void> {
-  const changed = createAutoResetEvent();
-  process.stdout.on('resize', changed.set);
+  const changeEvent = createAutoResetEvent();
+  process.stdout.on('resize', changeEvent.set);
   void openCluster(context).then(
     (cluster) => {
-      cluster.runtime.watch(cluster.plan, changed.set, context.signal);
-      void followMarathon(cluster, context.signal, changed.set);
+      cluster.runtime.watch(cluster.plan, changeEvent.set, context.signal);
+      void followMarathon(cluster, context.signal, changeEvent.set);
     },
     // The cluster doesn't exist yet. Polling will find it.
     () => {},
   );
   return async () => {
-    if (await changed.wait(pollIntervalMs)) await sleep(debounceMs, context.signal).catch(() => {});
-    changed.reset();
+    if (await changeEvent.wait(pollIntervalMs)) await sleep(debounceMs, context.signal).catch(() => {});
+    changeEvent.reset();
   };
 }
 

@@ -19,24 +19,24 @@ const drawAfterMs = 120;
 
 /** Shows longer steps as listr2's spinning tasks, and prints plain lines for the rest. */
 export function createTerminalProgress(write: (text: string) => void, options: ProgressOptions): CliProgress {
-  const plain = createPlainProgress(write, options);
-  const open = new Set<TerminalStep>();
+  const plainProgress = createPlainProgress(write, options);
+  const openSteps = new Set<TerminalStep>();
   const renderings = new Set<Promise<void>>();
   /** Redrawing would overwrite printed lines, so they are held back until no step is being drawn. */
-  const held: (() => void)[] = [];
-  let drawing = 0;
+  const heldPrints: (() => void)[] = [];
+  let activeDrawings = 0;
   const whenIdle = (text: string, print: () => void) => {
-    if (drawing === 0) return print();
-    held.push(print);
+    if (activeDrawings === 0) return print();
+    heldPrints.push(print);
     // So that the user sees a held line at once, it also becomes the text of the newest step.
-    const step = [...open].at(-1);
+    const step = [...openSteps].at(-1);
     if (!step) return;
     step.text = text.trim();
     step.changed();
   };
 
   const draw = async (steps: readonly TerminalStep[]) => {
-    drawing++;
+    activeDrawings++;
     try {
       const { Listr } = await import('listr2');
       await new Listr(
@@ -49,27 +49,27 @@ export function createTerminalProgress(write: (text: string) => void, options: P
         },
       ).run();
     } finally {
-      drawing--;
-      if (drawing === 0) for (const print of held.splice(0)) print();
+      activeDrawings--;
+      if (activeDrawings === 0) for (const print of heldPrints.splice(0)) print();
     }
   };
 
   const show = async (steps: readonly TerminalStep[]) => {
-    if (await endsSoon(steps, drawAfterMs)) printPlainly(plain, steps);
+    if (await endsSoon(steps, drawAfterMs)) printPlainly(plainProgress, steps);
     else await draw(steps);
   };
 
   return {
     steps(titles) {
       const steps = titles.map((title): TerminalStep => ({ title, text: '', state: 'open', changed: () => {} }));
-      for (const step of steps) open.add(step);
+      for (const step of steps) openSteps.add(step);
       const rendering = show(steps).catch(() => {});
       renderings.add(rendering);
       void rendering.then(() => renderings.delete(rendering));
       return steps.map((step): Step => {
         const end = (state: TerminalStep['state']) => (text?: string) => {
           if (step.state !== 'open') return;
-          open.delete(step);
+          openSteps.delete(step);
           step.state = state;
           step.text = text ?? '';
           step.changed();
@@ -85,18 +85,18 @@ export function createTerminalProgress(write: (text: string) => void, options: P
         };
       });
     },
-    note: (text) => whenIdle(text, () => plain.note(text)),
-    warn: (text) => whenIdle(text, () => plain.warn(text)),
+    note: (text) => whenIdle(text, () => plainProgress.note(text)),
+    warn: (text) => whenIdle(text, () => plainProgress.warn(text)),
     detail(text) {
-      if (options.verbose) whenIdle(text, () => plain.detail(text));
+      if (options.verbose) whenIdle(text, () => plainProgress.detail(text));
     },
     async close() {
-      for (const step of open) {
+      for (const step of openSteps) {
         step.state = 'failed';
         step.text = '';
         step.changed();
       }
-      open.clear();
+      openSteps.clear();
       await Promise.all(renderings);
     },
   };

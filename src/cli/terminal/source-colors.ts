@@ -3,10 +3,10 @@ import { styleText } from 'node:util';
 const colors = ['cyan', 'green', 'yellow', 'magenta', 'blue', 'cyanBright', 'greenBright', 'magentaBright'] as const;
 
 /** Gives each source of lines its own colour, in order of appearance, as long as there are enough. */
-export function createSourceColors(on: boolean): (source: string) => string {
+export function createSourceColors(isEnabled: boolean): (source: string) => string {
   const colorOf = new Map<string, (typeof colors)[number]>();
   return (source) => {
-    if (!on) return source;
+    if (!isEnabled) return source;
     const color = colorOf.get(source) ?? colors[colorOf.size % colors.length]!;
     colorOf.set(source, color);
     return styleText(color, source);

@@ -9,9 +9,10 @@ export interface OutputStream {
   columns?: number;
 }
 
-/** @param on if false, every function returns the text unchanged */
-export function createStyle(on: boolean): Style {
-  const paint = (format: Parameters<typeof styleText>[0]) => (text: string) => (on ? styleText(format, text) : text);
+/** @param isEnabled if false, every function returns the text unchanged */
+export function createStyle(isEnabled: boolean): Style {
+  const paint = (format: Parameters<typeof styleText>[0]) => (text: string) =>
+    isEnabled ? styleText(format, text) : text;
   return {
     bold: paint('bold'),
     dim: paint('dim'),

@@ -13,23 +13,27 @@ export function createTaskLinePrinter(
   { output }: Pick<CommandContext, 'output'>,
   stdout: NodeJS.WritableStream & { isTTY?: boolean } = process.stdout,
 ): (lines: TaskLines) => Promise<void> {
-  const paint = createSourceColors(output.color);
+  const colorize = createSourceColors(output.color);
   /** The last printed line, if its task hasn't finished it yet. */
-  let open: { source: string; text: string } | undefined;
+  let unfinishedLine: { source: string; text: string } | undefined;
   const format = ({ taskId, stream, lines, isUnfinished }: TaskLines) => {
-    const prefix = `${paint(shortName(taskId))}${stream === 'stderr' ? output.style.red('!') : ' '} `;
+    const prefix = `${colorize(shortName(taskId))}${stream === 'stderr' ? output.style.red('!') : ' '} `;
     const source = `${taskId}/${stream}`;
-    const [first = '', ...rest] = lines;
-    // If another line came in between, the unfinished one is repeated, so that every line appears whole.
-    const continued =
-      open?.source === source && first.startsWith(open.text) ? first.slice(open.text.length) : undefined;
-    const head = continued ?? `${open ? '\n' : ''}${prefix}${first}`;
-    open = isUnfinished ? { source, text: first } : undefined;
-    const end = isUnfinished ? '' : '\n';
-    if (!stdout.isTTY) return `${[head, ...rest].join(`\n${prefix}`)}${end}`;
+    const [firstLine = '', ...otherLines] = lines;
+    // A line without a newline arrives alone, with `isUnfinished`, and arrives again in full when it has grown or is
+    // complete. If it is still the last printed line, only the added text is printed. Otherwise the whole line is
+    // repeated, so that every line appears in one piece.
+    const addedText =
+      unfinishedLine?.source === source && firstLine.startsWith(unfinishedLine.text)
+        ? firstLine.slice(unfinishedLine.text.length)
+        : undefined;
+    const firstOutput = addedText ?? `${unfinishedLine ? '\n' : ''}${prefix}${firstLine}`;
+    unfinishedLine = isUnfinished ? { source, text: firstLine } : undefined;
+    const lineEnd = isUnfinished ? '' : '\n';
+    if (!stdout.isTTY) return `${[firstOutput, ...otherLines].join(`\n${prefix}`)}${lineEnd}`;
     // A task's colours must end with their line.
-    return [head, ...rest.map((line) => prefix + line)]
-      .map((line) => sanitizeFor(stdout, line + end, output.color))
+    return [firstOutput, ...otherLines.map((line) => prefix + line)]
+      .map((line) => sanitizeFor(stdout, line + lineEnd, output.color))
       .join('');
   };
   return (lines) =>

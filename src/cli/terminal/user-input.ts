@@ -40,8 +40,8 @@ export async function confirm(context: CommandContext, question: string, what: r
       },
     );
   for (const line of what) context.progress.note(line);
-  const yes = await runPrompts((prompts, on) =>
-    prompts.confirm({ message: sanitizeForTerminal(question, false), default: false }, on),
+  const yes = await runPrompts((prompts, promptContext) =>
+    prompts.confirm({ message: sanitizeForTerminal(question, false), default: false }, promptContext),
   );
   if (!yes) throw new DevclusterError('interrupted', 'DECLINED', 'Nothing was changed');
 }
@@ -62,5 +62,7 @@ export async function readSecretInput(context: CommandContext, message: string):
     throw new DevclusterError('usage', 'NO_VALUE', 'There is no value on standard input', {
       hint: 'Pipe it in: printf %s "$VALUE" | devcluster …',
     });
-  return Buffer.from(await runPrompts((prompts, on) => prompts.password({ message, mask: '*' }, on)));
+  return Buffer.from(
+    await runPrompts((prompts, promptContext) => prompts.password({ message, mask: '*' }, promptContext)),
+  );
 }

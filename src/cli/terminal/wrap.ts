@@ -7,35 +7,35 @@ const hangingIndent = 4;
  */
 export function wrapLine(line: string, columns: number): string[] {
   const width = Math.max(1, columns);
-  const folded: string[] = [];
-  let current = '';
-  let used = 0;
-  let gap = '';
-  const next = (needed: number) => {
-    folded.push(current);
+  const lines: string[] = [];
+  let currentLine = '';
+  let usedColumns = 0;
+  let pendingSpace = '';
+  const startNewLine = (neededColumns: number) => {
+    lines.push(currentLine);
     // A part that wouldn't fit with the full indentation is indented less.
-    used = Math.max(0, Math.min(hangingIndent, width - needed));
-    current = ' '.repeat(used);
+    usedColumns = Math.max(0, Math.min(hangingIndent, width - neededColumns));
+    currentLine = ' '.repeat(usedColumns);
   };
   for (const [part] of line.matchAll(tokens)) {
-    if (part.startsWith('\u001b')) current += part;
-    else if (/^\s/.test(part)) gap = part;
+    if (part.startsWith('\u001b')) currentLine += part;
+    else if (/^\s/.test(part)) pendingSpace = part;
     else {
-      if (used + gap.length + part.length > width && used > 0) next(part.length);
+      if (usedColumns + pendingSpace.length + part.length > width && usedColumns > 0) startNewLine(part.length);
       else {
-        current += gap;
-        used += gap.length;
+        currentLine += pendingSpace;
+        usedColumns += pendingSpace.length;
       }
-      gap = '';
+      pendingSpace = '';
       // Only a part that is longer than a line is broken in the middle.
       for (const character of part) {
-        if (used >= width) next(part.length);
-        current += character;
-        used++;
+        if (usedColumns >= width) startNewLine(part.length);
+        currentLine += character;
+        usedColumns++;
       }
     }
   }
-  return [...folded, current];
+  return [...lines, currentLine];
 }
 
 /** Colours, spaces, and words, which end with a comma if they have one. */
