@@ -47,16 +47,17 @@ export function createCommandLineAdapter(
   const namesDestination = /^(?:(?! -- )[^`\n])* (-c|--target) /;
   return (literals, ...values) => {
     const text = joinTemplate(literals, ...values);
+    // Blanking the interpolated values keeps all offsets, and shows whether a match is in the template's own text.
     const withoutValues = joinTemplate(literals, ...values.map((value) => ' '.repeat(`${value}`.length)));
-    return text.replace(pattern, (found, command: string, at: number) => {
-      if (!withoutValues.startsWith('devcluster', at)) return found;
-      const line = text.slice(at);
-      const before = cluster === undefined || namesCluster.test(line) ? '' : ` -c ${cluster}`;
-      const after =
+    return text.replace(pattern, (match, command: string, offset: number) => {
+      if (!withoutValues.startsWith('devcluster', offset)) return match;
+      const line = text.slice(offset);
+      const clusterOption = cluster === undefined || namesCluster.test(line) ? '' : ` -c ${cluster}`;
+      const targetOption =
         target?.commands.includes(command) && !namesDestination.test(line)
           ? ` --target ${formatShellLine([target.name])}`
           : '';
-      return `${program}${before} ${command}${after}`;
+      return `${program}${clusterOption} ${command}${targetOption}`;
     });
   };
 }

@@ -27,8 +27,8 @@ export type BringUpOptions = UpOptions &
 
 export type BringUpResult = UpResult & { deployed: Deployed[] };
 
-/** What the steps share once the cluster is ready. */
-interface UpRun {
+/** What the steps share after `cluster/up.ts` has made the cluster ready. */
+interface DeployPhase {
   context: OperationContext;
   cluster: UpResult;
   loaded: LoadedConfig;
@@ -45,18 +45,18 @@ export async function bringUp(
   { logsInstanceChanges = false, labelledFile, ...options }: BringUpOptions,
 ): Promise<BringUpResult> {
   const { loaded } = options;
-  const clusters = createClusterContext(context);
-  const project = await loadConfiguredProject(context, clusters, loaded, labelledFile);
-  const cluster = await up(clusters, options);
-  const run: UpRun = { context, cluster, loaded, logsInstanceChanges };
+  const clusterContext = createClusterContext(context);
+  const project = await loadConfiguredProject(context, clusterContext, loaded, labelledFile);
+  const cluster = await up(clusterContext, options);
+  const phase: DeployPhase = { context, cluster, loaded, logsInstanceChanges };
   try {
-    await storeSecretsOrWarn(run);
-    const deployed = await deploySamplesAndProject(run, project);
-    const waitedSeconds = await waitForExistingApps(run);
+    await storeSecretsOrWarn(phase);
+    const deployed = await deploySamplesAndProject(phase, project);
+    const waitedSeconds = await waitForExistingApps(phase);
     context.signal.throwIfAborted();
     return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed };
   } catch (error) {
-    if (context.signal.aborted && !options.keepFailed) await undoInterruptedUp(run);
+    if (context.signal.aborted && !options.keepFailed) await undoInterruptedUp(phase);
     throw error;
   }
 }
@@ -64,53 +64,59 @@ export async function bringUp(
 /** Reads the configured apps and catalog entries. Returns undefined if there are none. */
 async function loadConfiguredProject(
   context: OperationContext,
-  clusters: ClusterContext,
+  clusterContext: ClusterContext,
   { config, file }: LoadedConfig,
   labelledFile: string | undefined,
 ): Promise<Project | undefined> {
   if (config.apps.length + config.catalog.length === 0) return undefined;
   const { loadProject } = await import('./project.ts');
   const containers =
-    config.apps.length > 0 && chooseRuntimeAndEngine(config, await clusters.detectDocker(config)).runtime !== 'process';
+    config.apps.length > 0 &&
+    chooseRuntimeAndEngine(config, await clusterContext.detectDocker(config)).runtime !== 'process';
   return loadProject(context, config, { apps: config.apps, configFile: file, containers, labelledFile });
 }
 
-async function storeSecretsOrWarn({ context, cluster, loaded }: UpRun): Promise<void> {
+async function storeSecretsOrWarn({ context, cluster, loaded }: DeployPhase): Promise<void> {
   for (const problem of await storeLoadedSecrets(context, cluster, loaded)) context.progress.warn(problem);
 }
 
 /** The samples are deployed after the project has been checked, so that an invalid project changes no app. */
-async function deploySamplesAndProject(run: UpRun, project: Project | undefined): Promise<Deployed[]> {
-  const { context, cluster, loaded, logsInstanceChanges } = run;
+async function deploySamplesAndProject(phase: DeployPhase, project: Project | undefined): Promise<Deployed[]> {
+  const { context, cluster, loaded, logsInstanceChanges } = phase;
   const destination = createClusterDestination(context, cluster, async () => secretSourcesOf(context, loaded));
-  if (!project) return ensureSamples(run, destination);
+  if (!project) return ensureSamples(phase, destination);
   const { checkProject, deployCheckedProject } = await import('./project.ts');
   const checked = await checkProject(context, destination, project);
-  const samples = await ensureSamples(run, destination);
+  const samples = await ensureSamples(phase, destination);
   const options: DeployOptions = { ...configuredTimeout(loaded.config), logsInstanceChanges };
   return [...samples, ...(await deployCheckedProject(context, destination, checked, options))];
 }
 
-/** Repairs the samples of an existing cluster, and deploys them on a new one. */
-async function ensureSamples(run: UpRun, destination: Destination): Promise<Deployed[]> {
-  const { existing, outcome, record } = run.cluster;
-  const repaired = existing === 'nothing' ? [] : await repairSamples(run, destination);
-  const created = outcome === 'created' && record.config.samples ? await deploySamples(run, destination) : [];
+/**
+ * Repairs the samples if the cluster or its data existed before this command, and deploys them on a new cluster. Both
+ * apply to a cluster that is created with kept data.
+ */
+async function ensureSamples(phase: DeployPhase, destination: Destination): Promise<Deployed[]> {
+  const { existing, outcome, record } = phase.cluster;
+  const repaired = existing === 'nothing' ? [] : await repairSamplePaths(phase, destination);
+  const created = outcome === 'created' && record.config.samples ? await deploySamples(phase, destination) : [];
   return [...repaired, ...created];
 }
 
-async function repairSamples({ context, cluster }: UpRun, destination: Destination): Promise<Deployed[]> {
+/** Updates sample apps that refer to a Node.js or a devcluster that was moved or removed since they were deployed. */
+async function repairSamplePaths({ context, cluster }: DeployPhase, destination: Destination): Promise<Deployed[]> {
   const { record, seconds } = cluster;
+  // Planning the repair may use what the cluster's start has left of `timeouts.up`.
   const remainingTime = createSharedTimeout((record.config.timeouts.up - seconds) * 1000);
   const repair = await planSampleRepair(withSharedTimeout(destination.marathon, remainingTime), record);
   return repair ? [await runDeployment(context, destination, repair, sampleOptions(record.config))] : [];
 }
 
-async function deploySamples({ context, cluster }: UpRun, destination: Destination): Promise<Deployed[]> {
+async function deploySamples({ context, cluster }: DeployPhase, destination: Destination): Promise<Deployed[]> {
   const { plan, config } = cluster.record;
-  const missing = appComponents.filter((component) => !componentsIn(plan).includes(component));
-  if (missing.length > 0) {
-    const titles = missing.map((component) => componentTable[component].title);
+  const missingComponents = appComponents.filter((component) => !componentsIn(plan).includes(component));
+  if (missingComponents.length > 0) {
+    const titles = missingComponents.map((component) => componentTable[component].title);
     context.progress.note(`no sample apps: the cluster has no ${titles.join(' and no ')}`);
     return [];
   }
@@ -131,14 +137,14 @@ function sampleOptions(config: ClusterConfig): DeployOptions {
  * Waits until the apps of a repaired or changed cluster run again.
  * @returns the seconds that it has waited
  */
-async function waitForExistingApps({ context, cluster, loaded }: UpRun): Promise<number> {
+async function waitForExistingApps({ context, cluster, loaded }: DeployPhase): Promise<number> {
   if (cluster.existing === 'nothing' || cluster.outcome === 'unchanged') return 0;
   const { waitForApps } = await import('./wait-for-apps.ts');
   return waitForApps(context, cluster, loaded.givenTimeout);
 }
 
 /** The clean-up gets a new signal, because the command's signal is aborted already. */
-async function undoInterruptedUp({ context, cluster }: UpRun): Promise<void> {
+async function undoInterruptedUp({ context, cluster }: DeployPhase): Promise<void> {
   await undoUp(createClusterContext({ ...context, signal: new AbortController().signal }), cluster);
 }
 

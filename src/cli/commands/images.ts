@@ -138,7 +138,7 @@ async function pull(context: Context<'images'>): Promise<void> {
 }
 
 function describeSet(set: string, images: readonly NeededImage[]): string {
-  // An image is `own` if the configuration names it, instead of taking it from the set.
+  // An image is `own` if the user chose it in the configuration.
   return images.every(({ own }) => own) ? 'the configuration' : `the set '${set}'`;
 }
 

@@ -46,6 +46,8 @@ function toBringUpOptions({ options }: Context<'up'>, loaded: LoadedConfig): Bri
 /** Prints the full status with --json, and otherwise a summary, which saves a request to every service. */
 async function printResult({ output }: Context<'up'>, result: BringUpResult): Promise<void> {
   if (output.json) {
+    // `troubles` is the JSON field with the apps' diagnoses. `ready` allows slow responses, since all services just
+    // worked.
     const status = await inspectCluster(result.record, result.runtime, { ready: true, troubles: fetchDiagnoses });
     output.result(status, '');
   } else {
@@ -58,10 +60,12 @@ async function printResult({ output }: Context<'up'>, result: BringUpResult): Pr
 async function diagnoseExistingApps({ record: { plan, config }, outcome, seconds }: UpResult): Promise<Diagnosis[]> {
   if (outcome === 'created' || plan.endpoints.marathon.length === 0) return [];
   const { marathon, mesos } = createClusterClients(plan);
-  const pending = marathon.queue().then((queue) => (queue.length > 0 ? fetchDiagnoses(marathon, mesos, plan) : []));
+  const diagnosesPromise = marathon
+    .queue()
+    .then((queue) => (queue.length > 0 ? fetchDiagnoses(marathon, mesos, plan) : []));
   const deadline = performance.now() + Math.max(graceMs, (config.timeouts.up - seconds) * 1000);
   // The cluster is ready either way, so a failure here is ignored.
-  const diagnoses = await withDeadline(pending, deadline, () => new Error('no answer')).catch(() => []);
+  const diagnoses = await withDeadline(diagnosesPromise, deadline, () => new Error('no answer')).catch(() => []);
   // On nodes that have just started, every app is still starting, which isn't worth reporting.
   return diagnoses.filter(({ kind }) => kind !== 'starting' || outcome === 'unchanged');
 }

@@ -61,10 +61,10 @@ function describeEngine({ name, runtime, nodes }: ClusterPlan): string {
 }
 
 function suggestCommands({ record, outcome }: UpResult, deployedApp: string | undefined): string[] {
-  const present = componentsIn(record.plan);
-  const canRunApps = appComponents.every((component) => present.includes(component));
+  const clusterComponents = componentsIn(record.plan);
+  const canRunApps = appComponents.every((component) => clusterComponents.includes(component));
   return [
-    ...(present.includes('console') ? [adaptCommands('  devcluster open')] : []),
+    ...(clusterComponents.includes('console') ? [adaptCommands('  devcluster open')] : []),
     adaptCommands('  devcluster status'),
     ...(canRunApps
       ? [adaptCommands('  devcluster apps'), suggestAppCommand(outcome, deployedApp)]

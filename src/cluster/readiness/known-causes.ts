@@ -55,11 +55,11 @@ export function findKnownCause(component: Component, lines: readonly string[]): 
  * would delete all of the engine's containers and images.
  */
 export function removeLogNoise(log: readonly string[]): string[] {
-  let advice = false;
+  let isInAdvice = false;
   return log.filter((line) => {
-    if (/^If recovery failed due to a change in configuration/.test(line)) advice = true;
-    const isUseful = !advice && !stackLine.test(line);
-    if (/^Finally, restart the agent/.test(line)) advice = false;
+    if (/^If recovery failed due to a change in configuration/.test(line)) isInAdvice = true;
+    const isUseful = !isInAdvice && !stackLine.test(line);
+    if (/^Finally, restart the agent/.test(line)) isInAdvice = false;
     return isUseful;
   });
 }

@@ -70,11 +70,11 @@ export interface LoadedDefinitions {
  */
 export async function loadDefinitions(context: OperationContext, options: LoadOptions): Promise<LoadedDefinitions> {
   const { image, shouldLabel, lenient, plainSecret, local } = options;
-  const written = await readDefinitionFiles(options.paths);
-  const files = local ? await patchFiles(context, written, local, options.cluster) : written;
-  const raw = files.map(({ path, document }) => toDefinitions(path, document));
-  if (!options.containers) assertNoImages(raw);
-  if (!lenient) assertNotEmpty(raw);
+  const unpatchedFiles = await readDefinitionFiles(options.paths);
+  const files = local ? await patchFiles(context, unpatchedFiles, local, options.cluster) : unpatchedFiles;
+  const unrenderedDefinitions = files.map(({ path, document }) => toDefinitions(path, document));
+  if (!options.containers) assertNoImages(unrenderedDefinitions);
+  if (!lenient) assertNotEmpty(unrenderedDefinitions);
   const images: BuiltImage[] = [];
   const getGitInfo = memoize((folder) => readGitInfo(folder, (text) => context.progress.warn(text)));
   const git = (folder: string) => getGitInfo(resolve(context.cwd, folder));
@@ -101,13 +101,13 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
     plainSecret,
   };
   const fillIn = async (cluster: ClusterValues) => {
-    const filled: RenderedDefinitions[] = [];
+    const rendered: RenderedDefinitions[] = [];
     // One after the other, so that images are built only once and their output is readable.
     for (const file of files) {
       const source = shouldLabel?.(file.path) ? readSource : async () => undefined;
-      filled.push(await renderDefinitions(file, { ...sources, source, values: { cluster, env: context.env } }));
+      rendered.push(await renderDefinitions(file, { ...sources, source, values: { cluster, env: context.env } }));
     }
-    return filled;
+    return rendered;
   };
   const definitions = await fillIn(options.cluster);
   if (!lenient) assertGroupsNotSplit(definitions);
@@ -130,12 +130,17 @@ async function resolveImage(
       hint: `Put one beside it, or above it up to ${root}; or name an image that exists.`,
     });
   const name = imageName(await git(folder), repository);
-  const other = built.find((each) => each.name === name)?.folder;
-  if (other === folder) return name;
-  if (other !== undefined)
-    throw new DevclusterError('usage', 'SAME_IMAGE', `The images of ${other} and ${folder} would both be ${name}`, {
-      hint: 'Leave out --image, or deploy them one after the other with a name each.',
-    });
+  const sameNamedFolder = built.find((each) => each.name === name)?.folder;
+  if (sameNamedFolder === folder) return name;
+  if (sameNamedFolder !== undefined)
+    throw new DevclusterError(
+      'usage',
+      'SAME_IMAGE',
+      `The images of ${sameNamedFolder} and ${folder} would both be ${name}`,
+      {
+        hint: 'Leave out --image, or deploy them one after the other with a name each.',
+      },
+    );
   const isRebuilt = build !== 'never' && (await prepareImage(context, name, folder, build));
   const content = contentOfImage(name, context.signal);
   // Showing the changes must work without Docker, so an error is ignored if nothing is built.

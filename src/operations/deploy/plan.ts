@@ -48,7 +48,7 @@ export async function planDeployment(
   destination: Destination,
   { paths, image, plainSecretsOf, saved = [], force = false }: PlanOptions,
 ): Promise<PlannedDeployment> {
-  const plain = plainSecretsOf === undefined ? undefined : createPlainSecretReader(context, plainSecretsOf);
+  const plainSecrets = plainSecretsOf === undefined ? undefined : createPlainSecretReader(context, plainSecretsOf);
   const { definitions, images, unreadFolders } = await loadDefinitions(context, {
     paths,
     cluster: clusterValuesOf(destination),
@@ -56,35 +56,38 @@ export async function planDeployment(
     containers: destination.cluster?.plan.runtime !== 'process',
     image,
     shouldLabel: () => true,
-    plainSecret: plain?.read,
+    plainSecret: plainSecrets?.read,
   });
   const findings = await checkDefinitions(context, destination, definitions, { force });
-  const rebuilt = images.filter(({ isRebuilt }) => isRebuilt).map(({ name }) => name);
-  if (rebuilt.length > 0 && !destination.cluster)
+  const rebuiltImages = images.filter(({ isRebuilt }) => isRebuilt).map(({ name }) => name);
+  if (rebuiltImages.length > 0 && !destination.cluster)
     context.progress.warn(
-      `agents that already have ${rebuilt.join(', ')} keep the old one, unless the app sets forcePullImage`,
+      `agents that already have ${rebuiltImages.join(', ')} keep the old one, unless the app sets forcePullImage`,
     );
-  const written = definitions.map(({ source }) => resolve(context.cwd, source));
-  const sourceFiles = saved.filter((file) => !written.includes(file));
+  const definitionFiles = definitions.map(({ source }) => resolve(context.cwd, source));
+  const sourceFiles = saved.filter((file) => !definitionFiles.includes(file));
   const planned = await Promise.all(
     definitions.map((each) => {
       const { sources = '' } = each;
-      const isChanged = unreadFolders.has(sources) || sourceFiles.some((file) => file.startsWith(`${sources}${sep}`));
+      const hasChangedSources =
+        unreadFolders.has(sources) || sourceFiles.some((file) => file.startsWith(`${sources}${sep}`));
       return planChanges(
         destination.marathon,
         each,
-        (app) => imagesOf(app).some((image) => rebuilt.includes(image)) || (isChanged && mentionsFolder(sources, app)),
+        (app) =>
+          imagesOf(app).some((image) => rebuiltImages.includes(image)) ||
+          (hasChangedSources && mentionsFolder(sources, app)),
         new Map(images.map(({ name, content }) => [name, content])),
       );
     }),
   );
   for (const sentence of planned.flatMap(describeUntrackedSources)) context.progress.warn(sentence);
   const changes = planned.flatMap((each) => each.changes);
-  const removed = changes.filter(({ change }) => change === 'remove').map(({ id }) => id);
-  const losses = await findLosses(context, destination, removed);
+  const removedIds = changes.filter(({ change }) => change === 'remove').map(({ id }) => id);
+  const losses = await findLosses(context, destination, removedIds);
   return {
     definitions: planned.map((each) => each.definitions),
-    changes: hideValues(changes, plain?.values ?? []).map((change) => withData(change, losses)),
+    changes: hideValues(changes, plainSecrets?.values ?? []).map((change) => withData(change, losses)),
     losses,
     images,
     findings,
@@ -116,10 +119,10 @@ async function pushImages(context: OperationContext, images: readonly BuiltImage
 
 /** Hides these values wherever they occur in the changes. */
 function hideValues(changes: readonly AppChange[], values: readonly string[]): AppChange[] {
-  const secret = values.filter((value) => value !== '');
-  if (secret.length === 0) return [...changes];
+  const secrets = values.filter((value) => value !== '');
+  if (secrets.length === 0) return [...changes];
   const hide = (value: unknown): unknown => {
-    if (typeof value === 'string') return secret.reduce((text, each) => text.replaceAll(each, '(secret)'), value);
+    if (typeof value === 'string') return secrets.reduce((text, each) => text.replaceAll(each, '(secret)'), value);
     if (Array.isArray(value)) return value.map(hide);
     if (value !== null && typeof value === 'object')
       return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, hide(member)]));

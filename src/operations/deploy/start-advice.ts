@@ -48,8 +48,8 @@ export function jobAdvice(
   if (runtime === 'docker')
     return adaptCommands`Nodes in Docker have none of your files and few programs. Use an image that has them: \`devcluster job run --image IMAGE -- ${line}\`, or a task of an app: \`devcluster exec APP -- ${line}\`.`;
   if (command.some((word) => word.includes(folder))) return undefined;
-  const here = quoteShellWord(`cd ${formatShellLine([folder])} && exec ${line}`);
-  return adaptCommands`Jobs start in an empty folder. To run it in this one: \`devcluster job run -- sh -c ${here}\``;
+  const commandInFolder = quoteShellWord(`cd ${formatShellLine([folder])} && exec ${line}`);
+  return adaptCommands`Jobs start in an empty folder. To run it in this one: \`devcluster job run -- sh -c ${commandInFolder}\``;
 }
 
 function withHint(error: DevclusterError, lines: readonly (string | undefined)[]): DevclusterError {
@@ -80,6 +80,7 @@ export async function withStartAdvice(
     const app = await marathon.app(diagnosis.app).catch(() => undefined);
     const changesFolder = runtime === 'process' && /^\s*cd ['"]?\//.test(app?.cmd ?? '');
     const topic = isDenied && app?.user ? 'user' : lacksFile && runtime;
+    // The advice is only for a shell command without an image that doesn't already change to a folder of its own.
     if (!app?.cmd || app.container?.docker || changesFolder || !topic) continue;
     return withHint(error, [listAdvice()[topic], error.hint]);
   }
