@@ -17,11 +17,12 @@ export async function withIdSuggestion(
   if (!(error instanceof DevclusterError && error.kind === 'notFound')) return error;
   const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]).catch(() => [[], []]);
   const ids = [...apps, ...pods].map((each) => each.id);
-  const [below, ...others] = ids.filter((each) => each.endsWith(id));
-  const meant = below !== undefined && others.length === 0 ? below : findClosestWord(id, ids);
-  if (meant === undefined) return error;
+  // The user may have left out the group, as in /web for /shop/web.
+  const [suffixMatch, ...others] = ids.filter((each) => each.endsWith(id));
+  const suggestion = suffixMatch !== undefined && others.length === 0 ? suffixMatch : findClosestWord(id, ids);
+  if (suggestion === undefined) return error;
   const { kind, code, message, details } = error;
-  return new DevclusterError(kind, code, message, { hint: `Did you mean ${meant}?`, details, cause: error });
+  return new DevclusterError(kind, code, message, { hint: `Did you mean ${suggestion}?`, details, cause: error });
 }
 
 /** Finds an app for commands that don't work with pods. @throws DevclusterError notFound; usage for a pod */

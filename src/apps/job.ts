@@ -77,8 +77,8 @@ const finalUpdateTimeoutMs = 15_000;
  */
 export async function runJob(mesos: MesosClient, job: Job, options: JobOptions): Promise<JobEnd> {
   const deadline = performance.now() + options.placementTimeoutMs;
-  const late = () => createNoResponseError('Mesos', options.placementTimeoutMs);
-  const fetchState = () => withDeadline(mesos.state(), deadline + graceMs, late);
+  const createTimeoutError = () => createNoResponseError('Mesos', options.placementTimeoutMs);
+  const fetchState = () => withDeadline(mesos.state(), deadline + graceMs, createTimeoutError);
   const state = await fetchState();
   const nodes = listNodeCapacities(state.slaves);
   const tooLarge = explainResourceShortage(
@@ -86,31 +86,31 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
     nodes.map(({ total }) => total),
   );
   if (tooLarge) throw unschedulableError(tooLarge);
-  const running = startJob(mesos, job, userOf(state), options);
-  const scheduled = new AbortController();
-  const signal = AbortSignal.any([options.signal, scheduled.signal]);
-  let closeBy = deadline + 2 * graceMs;
+  const runningJob = startJob(mesos, job, userOf(state), options);
+  const placementWait = new AbortController();
+  const signal = AbortSignal.any([options.signal, placementWait.signal]);
+  let teardownDeadline = deadline + 2 * graceMs;
   try {
-    const waiting = reportWhyItWaits(fetchState, job, { ...options, signal, deadline });
-    const { taskId, host } = await Promise.race([running.started, waiting]);
-    scheduled.abort();
-    closeBy = Number.POSITIVE_INFINITY;
+    const placementTimeout = reportWhyItWaits(fetchState, job, { ...options, signal, deadline });
+    const { taskId, host } = await Promise.race([runningJob.started, placementTimeout]);
+    placementWait.abort();
+    teardownDeadline = Number.POSITIVE_INFINITY;
     options.onStart?.(taskId, host);
-    const output = deliverOutput(mesos, taskId, running.ended, options);
-    const end = await untilAborted(running.ended, options.signal).catch(async (reason: unknown) => {
-      if (await running.kill()) await output;
+    const output = deliverOutput(mesos, taskId, runningJob.ended, options);
+    const end = await untilAborted(runningJob.ended, options.signal).catch(async (reason: unknown) => {
+      if (await runningJob.kill()) await output;
       throw reason;
     });
-    const loss = await output;
+    const outputError = await output;
     if (end.message?.startsWith(lostOutputPrefix))
       throw outputLostError(taskId, end.message.slice(lostOutputPrefix.length));
     const exitCode = exitCodeOf(end);
-    if (loss && exitCode === 0) throw loss;
+    if (outputError && exitCode === 0) throw outputError;
     return { taskId, exitCode };
   } finally {
-    scheduled.abort();
+    placementWait.abort();
     // If the teardown times out, the master removes the framework after its failover timeout.
-    await withDeadline(running.close(), closeBy, late).catch(() => {});
+    await withDeadline(runningJob.close(), teardownDeadline, createTimeoutError).catch(() => {});
   }
 }
 
@@ -203,7 +203,7 @@ function startJob(
   // Either may be rejected while nobody awaits it.
   for (const { promise } of [started, ended]) promise.catch(() => {});
   let frameworkId: string | undefined;
-  let launched: { id: string; offer: Offer } | undefined;
+  let launchedTask: { id: string; offer: Offer } | undefined;
   /** Repeats the reconciliation after a reconnect, because a new master may not know the agent yet. */
   let reconcileTimer: NodeJS.Timeout | undefined;
   /** Ends the wait for an unreachable node. */
@@ -212,12 +212,13 @@ function startJob(
   let finalUpdateTimer: NodeJS.Timeout | undefined;
   const reconcile = () => {
     // A new master doesn't know the task, but it may know what became of its agent.
-    const tasks = launched ? [{ task_id: { value: launched.id }, agent_id: launched.offer.agent_id }] : [];
+    const tasks = launchedTask ? [{ task_id: { value: launchedTask.id }, agent_id: launchedTask.offer.agent_id }] : [];
     void link.send({ type: 'RECONCILE', reconcile: { tasks } });
   };
 
   const onOffers = (offers: readonly Offer[]) => {
-    const offer = launched
+    // A job has one task, so all offers after its launch are declined.
+    const offer = launchedTask
       ? undefined
       : offers.find(({ resources }) =>
           (['cpus', 'mem'] as const).every((name) => scalarOf(resources, name) >= job[name]),
@@ -226,22 +227,22 @@ function startJob(
     if (others.length > 0)
       void link.send({ type: 'DECLINE', decline: { offer_ids: others, filters: { refuse_seconds: 1 } } });
     if (!offer) return;
-    launched = { id: `job.${randomUUID()}`, offer };
-    const operations = [{ type: 'LAUNCH' as const, launch: { task_infos: [taskOf(job, launched.id, offer)] } }];
+    launchedTask = { id: `job.${randomUUID()}`, offer };
+    const operations = [{ type: 'LAUNCH' as const, launch: { task_infos: [taskOf(job, launchedTask.id, offer)] } }];
     void link.send({ type: 'ACCEPT', accept: { offer_ids: [offer.id], operations } }).then((outcome) => {
-      if (outcome === 'unsent') launched = undefined;
+      if (outcome === 'unsent') launchedTask = undefined;
     });
   };
   const onStatus = (status: TaskStatus) => {
     const { task_id, agent_id, uuid, state, reason } = status;
     if (uuid && agent_id) void link.send({ type: 'ACKNOWLEDGE', acknowledge: { agent_id, task_id, uuid } });
-    if (task_id.value !== launched?.id) return;
+    if (task_id.value !== launchedTask?.id) return;
     if (reason === 'REASON_INVALID_OFFERS') {
       // The offer was no longer valid; the next one will do.
-      launched = undefined;
+      launchedTask = undefined;
       return;
     }
-    const task = { taskId: launched.id, host: launched.offer.hostname };
+    const task = { taskId: launchedTask.id, host: launchedTask.offer.hostname };
     watchReachability(task, status);
     if (state === 'TASK_RUNNING' || isTerminal(state)) {
       started.resolve(task);
@@ -266,7 +267,7 @@ function startJob(
     if (event.type === 'SUBSCRIBED') {
       frameworkId = event.subscribed.framework_id.value;
       clearInterval(reconcileTimer);
-      if (launched) {
+      if (launchedTask) {
         reconcile();
         reconcileTimer = setInterval(reconcile, pollIntervalMs);
       }
@@ -285,8 +286,8 @@ function startJob(
     started: started.promise,
     ended: ended.promise,
     async kill() {
-      if (!launched) return false;
-      const kill = { task_id: { value: launched.id }, agent_id: launched.offer.agent_id };
+      if (!launchedTask) return false;
+      const kill = { task_id: { value: launchedTask.id }, agent_id: launchedTask.offer.agent_id };
       // Without a master, no update would report the task's end, so don't wait for one.
       if ((await link.send({ type: 'KILL', kill })) === 'unsent') return false;
       return Promise.race([ended.promise.then(() => true), sleep(killTimeoutMs).then(() => false)]);
@@ -365,8 +366,8 @@ function exitCodeOf({ state, message = '', reason }: TaskStatus): number {
   const code = status === undefined ? signal && 128 + (signals[signal] ?? 0) : Number(status);
   if (state === 'TASK_FAILED' && code && !/^Failed to/.test(message)) return code;
   if (/^TASK_(UNREACHABLE|GONE|GONE_BY_OPERATOR|LOST)$/.test(state)) {
-    const lost = state === 'TASK_UNREACHABLE' ? "can't be reached" : 'was lost while it ran';
-    throw new DevclusterError('deployment', 'JOB_NOT_RUN', `The job's node ${lost}, so its end is unknown`, {
+    const nodeState = state === 'TASK_UNREACHABLE' ? "can't be reached" : 'was lost while it ran';
+    throw new DevclusterError('deployment', 'JOB_NOT_RUN', `The job's node ${nodeState}, so its end is unknown`, {
       hint: adaptCommands('Run it again, if it may run twice; `devcluster status` shows the nodes.'),
     });
   }

@@ -33,13 +33,19 @@ function listKnownEvents({
   if (!versionInfo) return [];
   const { lastConfigChangeAt: version, lastScalingAt } = versionInfo;
   const commit = labels?.[sourceLabels.commit];
-  const known: [string, ActivityContent][] = [
+  const events: [string, ActivityContent][] = [
     [version, { type: 'deployment', app, version, ...(commit && { commit }) }],
   ];
-  if (lastScalingAt > version) known.push([lastScalingAt, { type: 'scaling', app, version, instances }]);
-  if (!lastTaskFailure) return known;
-  const { timestamp, message, state, taskId, host, slaveId, version: ran } = lastTaskFailure;
-  const task = { taskId, node: host, ...(slaveId && { agentId: slaveId }), version: ran >= version ? version : ran };
+  if (lastScalingAt > version) events.push([lastScalingAt, { type: 'scaling', app, version, instances }]);
+  if (!lastTaskFailure) return events;
+  const { timestamp, message, state, taskId, host, slaveId, version: taskVersion } = lastTaskFailure;
+  // Scaling creates a version without changing the configuration, so a later version counts as the configured one.
+  const task = {
+    taskId,
+    node: host,
+    ...(slaveId && { agentId: slaveId }),
+    version: taskVersion >= version ? version : taskVersion,
+  };
   const end = { message: message || state, ...parseExitCode(message), count: 1, firstAt: timestamp, upMs: 0 };
-  return [...known, [timestamp, { type: 'crash', app, ...task, ...end }]];
+  return [...events, [timestamp, { type: 'crash', app, ...task, ...end }]];
 }

@@ -11,11 +11,14 @@ export interface Restarts {
   last: { at: string; cause: string; line?: string; taskId: string };
 }
 
+/** Summarises the crashes of an app's or pod's current configuration. Returns undefined if there were none. */
 export function restartsOf(app: AppInfo | PodJson, { entries, partial }: Activity): Restarts | undefined {
-  const configured = 'versionInfo' in app ? app.versionInfo?.lastConfigChangeAt : undefined;
-  const all = entries.filter((entry) => entry.type === 'crash').filter((entry) => entry.app === app.id);
-  // A pod doesn't say when its configuration changed.
-  const crashes = all.filter(({ version, at }) => (configured ? version === configured : at >= app.version));
+  const configVersion = 'versionInfo' in app ? app.versionInfo?.lastConfigChangeAt : undefined;
+  const appCrashes = entries.filter((entry) => entry.type === 'crash').filter((entry) => entry.app === app.id);
+  // A pod doesn't say when its configuration changed, so count the crashes since its version, which is a timestamp.
+  const crashes = appCrashes.filter(({ version, at }) =>
+    configVersion ? version === configVersion : at >= app.version,
+  );
   const last = crashes.at(-1);
   if (!last) return undefined;
   const { at, message, line, taskId } = last;

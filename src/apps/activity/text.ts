@@ -17,14 +17,15 @@ interface ActivityNames {
 }
 
 export function describeActivity(entry: ActivityEntry, names: ActivityNames): ActivityText {
-  const often = 'count' in entry && entry.count > 1 ? ` (${entry.count} times since ${names.time(entry.firstAt)})` : '';
+  const repetitions =
+    'count' in entry && entry.count > 1 ? ` (${entry.count} times since ${names.time(entry.firstAt)})` : '';
   switch (entry.type) {
     case 'crash':
-      return { subject: entry.app, text: `${describeCrash(entry)}${often}`, tone: 'bad' };
+      return { subject: entry.app, text: `${describeCrash(entry)}${repetitions}`, tone: 'bad' };
     case 'unhealthy': {
-      const again = entry.recoveredAt ? `; healthy again at ${names.time(entry.recoveredAt)}` : '';
-      const text = `failed its health check${entry.message && `: ${entry.message}`}${often}${again}`;
-      return { subject: entry.app, text, tone: again ? 'plain' : 'bad' };
+      const recovery = entry.recoveredAt ? `; healthy again at ${names.time(entry.recoveredAt)}` : '';
+      const text = `failed its health check${entry.message && `: ${entry.message}`}${repetitions}${recovery}`;
+      return { subject: entry.app, text, tone: recovery ? 'plain' : 'bad' };
     }
     case 'node-lost':
       return { subject: entry.node, text: 'became unreachable', tone: 'bad' };

@@ -7,16 +7,16 @@ import { packageRoot } from '../../support/package/package-root.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
 import { type CatalogEntry, readEntry } from './entry.ts';
 
-const ownFolder = () => join(packageRoot(), 'templates', 'catalog');
+const builtInFolder = () => join(packageRoot(), 'templates', 'catalog');
 
 /** Names of the entries that come with devcluster. */
 export async function entryNames(): Promise<string[]> {
-  return (await readdir(ownFolder())).sort();
+  return (await readdir(builtInFolder())).sort();
 }
 
 /** Whether an entry comes with devcluster. */
 export function isBuiltIn({ name, folder }: Pick<CatalogEntry, 'name' | 'folder'>): boolean {
-  return folder === join(ownFolder(), name);
+  return folder === join(builtInFolder(), name);
 }
 
 /** Where to look for an entry. */
@@ -44,18 +44,18 @@ export async function withEntry<T>(
   if (isInRepository(text)) return withClone(text, search, use);
   if (isFolder(text)) return use(await readEntry(await assertFolder(resolve(search.cwd, text), text)));
   const names = await entryNames();
-  if (names.includes(text)) return use(await readEntry(join(ownFolder(), text)));
-  const meant = findClosestWord(text, names);
+  if (names.includes(text)) return use(await readEntry(join(builtInFolder(), text)));
+  const suggestion = findClosestWord(text, names);
   throw new DevclusterError('notFound', 'NO_CATALOG_ENTRY', `The catalog has no '${text}'`, {
-    hint: meant
-      ? `Did you mean ${meant}?`
+    hint: suggestion
+      ? `Did you mean ${suggestion}?`
       : `It has ${names.join(', ')}. An entry of your own is named by its folder: ./${text}`,
   });
 }
 
 async function assertFolder(path: string, displayName: string): Promise<string> {
-  const found = await stat(path).catch(() => undefined);
-  if (found?.isDirectory()) return path;
+  const stats = await stat(path).catch(() => undefined);
+  if (stats?.isDirectory()) return path;
   throw new DevclusterError('notFound', 'NO_CATALOG_ENTRY', `There is no folder ${displayName}`, {
     hint: 'An entry is a folder with Marathon definitions; docs/catalog.md shows one.',
   });
@@ -68,11 +68,11 @@ async function withClone<T>(
 ): Promise<T> {
   const [url = '', fragment = ''] = text.split('#');
   const [branch = '', folder = ''] = fragment.split(':');
-  const copy = await mkdtemp(join(scratch, 'devcluster-catalog-'));
+  const cloneParent = await mkdtemp(join(scratch, 'devcluster-catalog-'));
   try {
     const { execa } = await import('execa');
     const name = url.replace(/(\.git)?\/*$/, '').replace(/.*[/:]/, '') || 'entry';
-    const target = join(copy, name);
+    const target = join(cloneParent, name);
     const result = await execa(
       'git',
       ['clone', '--quiet', '--depth', '1', ...(branch ? ['--branch', branch] : []), '--', url, target],
@@ -90,6 +90,6 @@ async function withClone<T>(
       );
     return await use({ ...(await readEntry(await assertFolder(join(target, folder), text))), isCopy: true });
   } finally {
-    await rm(copy, { recursive: true, force: true });
+    await rm(cloneParent, { recursive: true, force: true });
   }
 }

@@ -92,17 +92,17 @@ export function findInstalledEntry(
   id: string,
   addressing?: TaskAddressing,
 ): InstalledEntry | undefined {
-  const own = apps.filter((app) => isWithin(app.id, id));
-  const [first] = own;
+  const entryApps = apps.filter((app) => isWithin(app.id, id));
+  const [first] = entryApps;
   if (!first) return undefined;
   const { [catalogLabels.entry]: entry, [catalogLabels.options]: options, [catalogLabels.url]: url } = first.labels;
   return {
     id,
     entry,
     options: parseOptionsLabel(options),
-    well: own.every(isFullyRunning),
-    keepsData: own.some(isResident),
-    urls: url !== undefined && addressing ? urlsOf(url, own, addressing) : undefined,
+    well: entryApps.every(isFullyRunning),
+    keepsData: entryApps.some(isResident),
+    urls: url !== undefined && addressing ? urlsOf(url, entryApps, addressing) : undefined,
     isGroup: first.id !== id,
   };
 }
@@ -124,15 +124,16 @@ function urlsOf(url: string, apps: readonly AppInfo[], { domain, taskHost }: Tas
     const [address, port] = new RegExp(`${host.replaceAll('.', '\\.')}:(\\d+)`).exec(url) ?? [];
     if (!task || address === undefined) continue;
     const { portMappings } = app.container ?? {};
-    const declared = portMappings
+    const declaredPorts = portMappings
       ? portMappings.map(({ name, containerPort }) => ({ name, port: containerPort }))
       : (app.portDefinitions ?? []);
-    const given = (fits: (each: { name?: string | undefined; port: number }) => boolean) =>
-      task.ports[declared.findIndex(fits)];
-    const onNode = given(({ name }) => name === 'outside') ?? given((each) => String(each.port) === port) ?? port;
+    const findHostPort = (matches: (each: { name?: string | undefined; port: number }) => boolean) =>
+      task.ports[declaredPorts.findIndex(matches)];
+    const hostPort =
+      findHostPort(({ name }) => name === 'outside') ?? findHostPort((each) => String(each.port) === port) ?? port;
     return {
-      here: url.replace(address, `${taskHost(task.host)}:${onNode}`),
-      inCluster: url.replace(address, `${host}:${usesHostNetwork(app) ? onNode : port}`),
+      here: url.replace(address, `${taskHost(task.host)}:${hostPort}`),
+      inCluster: url.replace(address, `${host}:${usesHostNetwork(app) ? hostPort : port}`),
     };
   }
   return undefined;

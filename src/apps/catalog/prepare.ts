@@ -1,3 +1,4 @@
+// Turns a catalog entry and the user's options into the Marathon definitions that `catalog add` deploys.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { keptDefaults } from '../../migrations/catalog-options.ts';
@@ -48,37 +49,40 @@ export async function prepareEntry(
   { name = entry.name, settings = [] }: EntryChoices = {},
 ): Promise<PreparedEntry> {
   const id = entryId(name);
-  const before = findInstalledEntry(destination.apps, id);
-  if (before && before.entry !== entry.name)
+  const installedEntry = findInstalledEntry(destination.apps, id);
+  if (installedEntry && installedEntry.entry !== entry.name)
     throw new DevclusterError(
       'conflict',
       'NAME_TAKEN',
-      `${id} is ${before.entry ?? 'an app that is not of the catalog'}`,
+      `${id} is ${installedEntry.entry ?? 'an app that is not of the catalog'}`,
       {
         hint: `Give it another name: --name ${name}-2`,
       },
     );
   const programs = destination.containers ? {} : requirePrograms(entry, destination);
   const notes: string[] = [];
-  const set = { ...before?.options, ...readOptions(entry, settings) };
-  if (!destination.containers && !before && set.port === undefined)
+  const userOptions = { ...installedEntry?.options, ...readOptions(entry, settings) };
+  if (!destination.containers && !installedEntry && userOptions.port === undefined)
     Object.assign(
-      set,
+      userOptions,
       await choosePortOption(entry, destination, (port) =>
         notes.push(`${id} has the port ${port}, since another program has the usual one.`),
       ),
     );
-  const installed = destination.apps.find((app) => app.id === id);
-  const options = isBuiltIn(entry) ? { ...entry.options, ...keptDefaults(entry.name, installed, set) } : entry.options;
-  const rendered = await render({ ...entry, options }, destination, { name, programs, set });
+  // Where a release has changed a built-in entry's image, an existing installation keeps the earlier one.
+  const installedApp = destination.apps.find((app) => app.id === id);
+  const options = isBuiltIn(entry)
+    ? { ...entry.options, ...keptDefaults(entry.name, installedApp, userOptions) }
+    : entry.options;
+  const rendered = await render({ ...entry, options }, destination, { name, programs, set: userOptions });
   const definitions = withInstalledId(rendered, id, entry);
-  return { id, definitions, isNew: before === undefined, mem: memoryOf(definitions), notes };
+  return { id, definitions, isNew: installedEntry === undefined, mem: memoryOf(definitions), notes };
 }
 
 function requirePrograms(entry: CatalogEntry, { env }: EntryDestination): Record<string, string> {
-  const found = findPrograms(entry, env);
-  const missing = entry.programs.filter((program) => !(program in found));
-  if (missing.length === 0) return found;
+  const programPaths = findPrograms(entry, env);
+  const missing = entry.programs.filter((program) => !(program in programPaths));
+  if (missing.length === 0) return programPaths;
   const install = pickInstallCommand(entry.install);
   throw new DevclusterError(
     'missing',
@@ -99,19 +103,19 @@ function pickInstallCommand(ways: string | undefined): string | undefined {
 
 /** Returns the option `port` with the next free port if the entry's default port is taken, and no options otherwise. */
 async function choosePortOption(
-  { options: { port: usual } }: CatalogEntry,
+  { options: { port: defaultPort } }: CatalogEntry,
   { addresses, apps }: EntryDestination,
   onOtherPort: (port: number) => void,
 ): Promise<EntryOptions> {
-  if (typeof usual !== 'number') return {};
+  if (typeof defaultPort !== 'number') return {};
   // A port in another entry's URL counts as taken, even while that entry isn't listening.
-  const isPromised = (port: number) => apps.some(({ labels }) => labels[catalogLabels.url]?.includes(`:${port}`));
+  const isInEntryUrl = (port: number) => apps.some(({ labels }) => labels[catalogLabels.url]?.includes(`:${port}`));
   const isFree = async (port: number) =>
-    !isPromised(port) &&
+    !isInEntryUrl(port) &&
     (await Promise.all(addresses.map((address) => findBindError(address, port, 'tcp')))).every((why) => !why);
-  for (let port = usual; port < usual + 100; port++)
+  for (let port = defaultPort; port < defaultPort + 100; port++)
     if (await isFree(port)) {
-      if (port === usual) return {};
+      if (port === defaultPort) return {};
       onOtherPort(port);
       return { port };
     }
@@ -121,16 +125,16 @@ async function choosePortOption(
 async function render(
   entry: CatalogEntry,
   { containers, cluster, env }: EntryDestination,
-  { name, programs, set }: { name: string; programs: Record<string, string>; set: EntryOptions },
+  { name, programs, set: userOptions }: { name: string; programs: Record<string, string>; set: EntryOptions },
 ): Promise<RenderedDefinitions> {
-  const options = { ...entry.options, ...set };
+  const options = { ...entry.options, ...userOptions };
   const values = { options, programs, name, host: hostOf(entryId(name), cluster.domain), cluster, env };
   const [file] = await readDefinitionFiles([await findDefinitionFile(entry, containers ? 'docker' : 'process')]);
   const sources = { values, lazy: {}, source: async () => undefined, now: new Date() };
   const definitions = await renderDefinitions(file!, sources);
   const labels = {
     [catalogLabels.entry]: entry.name,
-    ...(Object.keys(set).length > 0 ? { [catalogLabels.options]: JSON.stringify(set) } : {}),
+    ...(Object.keys(userOptions).length > 0 ? { [catalogLabels.options]: JSON.stringify(userOptions) } : {}),
     ...(entry.url === undefined ? {} : { [catalogLabels.url]: urlOf(entry.url, values, entry.folder) }),
   };
   return mapApps(definitions, (app) => ({ ...app, labels: { ...(app.labels as object | undefined), ...labels } }));
@@ -146,15 +150,20 @@ function urlOf(template: string, values: { options: EntryOptions }, folder: stri
 /** Finds the entry's definition file for a runtime, or else the one that serves both runtimes. */
 async function findDefinitionFile({ name, folder }: CatalogEntry, runtime: 'docker' | 'process'): Promise<string> {
   const names = await readdir(folder);
-  const fits = (stem: string) =>
+  const filesNamed = (stem: string) =>
     ['json', 'yml', 'yaml'].flatMap((ending) => names.filter((name) => name.toLowerCase() === `${stem}.${ending}`));
-  const [found] = [...fits(runtime), ...fits('marathon')];
-  if (found !== undefined) return join(folder, found);
-  const other = { docker: 'process', process: 'docker' }[runtime];
-  throw fits(other).length > 0
-    ? new DevclusterError('missing', 'OTHER_RUNTIME', `${name} runs only on clusters of the runtime '${other}'`, {
-        hint: adaptCommands`Make one: devcluster up --runtime ${other}`,
-      })
+  const [fileName] = [...filesNamed(runtime), ...filesNamed('marathon')];
+  if (fileName !== undefined) return join(folder, fileName);
+  const otherRuntime = { docker: 'process', process: 'docker' }[runtime];
+  throw filesNamed(otherRuntime).length > 0
+    ? new DevclusterError(
+        'missing',
+        'OTHER_RUNTIME',
+        `${name} runs only on clusters of the runtime '${otherRuntime}'`,
+        {
+          hint: adaptCommands`Make one: devcluster up --runtime ${otherRuntime}`,
+        },
+      )
     : new DevclusterError('usage', 'BAD_CATALOG_ENTRY', `${folder} holds no marathon.json (.yml, .yaml)`, {
         hint: 'An entry has one, or docker.yml and process.yml for the two runtimes; see docs/catalog.md.',
       });

@@ -75,9 +75,9 @@ export function findCrossDefinitionErrors(
     ),
   );
   for (const [id, { location }] of tree.specs)
-    for (const above of parentsOf(id)) {
-      const group = tree.groups.get(above) ?? { dependencies: dependenciesOf(before, above) };
-      tree.groups.set(above, { ...group, location: group.location ?? location });
+    for (const parentId of parentsOf(id)) {
+      const group = tree.groups.get(parentId) ?? { dependencies: dependenciesOf(before, parentId) };
+      tree.groups.set(parentId, { ...group, location: group.location ?? location });
     }
   for (const [id, spec] of tree.specs) {
     const group = tree.groups.get(id);
@@ -104,21 +104,21 @@ const clash = (location: DefinitionLocation, rule: string, id: string): CrossDef
 function addDefinition(
   tree: Tree,
   kind: 'apps' | 'pods' | 'groups',
-  given: GroupInput,
+  definition: GroupInput,
   { base, location }: { base: string; location: DefinitionLocation },
 ): CrossDefinitionError[] {
-  const id = toAbsoluteId(given.id, base);
+  const id = toAbsoluteId(definition.id, base);
   const dependenciesIn = (group: string) =>
-    (given.dependencies as string[] | undefined)?.map((each) => toAbsoluteId(each, group));
+    (definition.dependencies as string[] | undefined)?.map((each) => toAbsoluteId(each, group));
   if (kind !== 'groups') {
-    const before = tree.specs.get(id);
-    tree.specs.set(id, { dependencies: dependenciesIn(base) ?? [], location, isPod: isPod(given) });
-    const isOther = before !== undefined && before.isPod !== isPod(given);
-    return isOther ? [clash(location, 'Applications and Pods may not share the same id', id)] : [];
+    const previous = tree.specs.get(id);
+    tree.specs.set(id, { dependencies: dependenciesIn(base) ?? [], location, isPod: isPod(definition) });
+    const isOtherKind = previous !== undefined && previous.isPod !== isPod(definition);
+    return isOtherKind ? [clash(location, 'Applications and Pods may not share the same id', id)] : [];
   }
   tree.groups.set(id, { dependencies: dependenciesIn(id) ?? dependenciesOf(tree.before, id), location });
   return (['apps', 'pods', 'groups'] as const).flatMap((member) =>
-    ((given[member] ?? []) as GroupInput[]).flatMap((each, i) =>
+    ((definition[member] ?? []) as GroupInput[]).flatMap((each, i) =>
       addDefinition(tree, member, each, {
         base: id,
         location: { ...location, path: `${location.path}/${member}(${i})` },
@@ -141,14 +141,14 @@ export function assertGroupsNotSplit(definitions: readonly Definitions[]): void 
   for (const { source, groups } of definitions)
     for (const group of groups) {
       const id = toAbsoluteId(group.id);
-      const [lost] = listRemovedByGroup(group, groupOf(id, all));
-      if (lost === undefined) continue;
-      const other = definitions.find((each) => allApps(each).some((app) => app.id === lost))?.source;
+      const [removedId] = listRemovedByGroup(group, groupOf(id, all));
+      if (removedId === undefined) continue;
+      const other = definitions.find((each) => allApps(each).some((app) => app.id === removedId))?.source;
       const where = other === source ? 'the same file' : other;
       throw new DevclusterError(
         'usage',
         'DEFINED_APART',
-        `${source}: the group ${id} would remove ${lost}, which ${where} defines`,
+        `${source}: the group ${id} would remove ${removedId}, which ${where} defines`,
         {
           hint: `Marathon takes the lists of a group as complete. Define all of ${id} in one group, or its apps without the group, by full ids.`,
         },
@@ -202,21 +202,21 @@ function findCycle({ specs, groups }: Tree): string[] {
   const needsOf = (id: string): readonly string[] => {
     const own = specs.get(id);
     if (!own) return members.get(id) ?? [];
-    const ofGroups = parentsOf(id).flatMap((above) => groups.get(above)?.dependencies ?? []);
+    const ofGroups = parentsOf(id).flatMap((parentId) => groups.get(parentId)?.dependencies ?? []);
     return [...own.dependencies, ...ofGroups.filter((each) => groups.has(each))];
   };
-  const done = new Set<string>();
+  const acyclicIds = new Set<string>();
   const stack: string[] = [];
   const visit = (id: string): string[] => {
     if (stack.includes(id)) return [...stack.slice(stack.indexOf(id)), id];
-    if (done.has(id)) return [];
+    if (acyclicIds.has(id)) return [];
     stack.push(id);
     for (const next of needsOf(id)) {
       const cycle = visit(next);
       if (cycle.length > 0) return cycle;
     }
     stack.pop();
-    done.add(id);
+    acyclicIds.add(id);
     return [];
   };
   for (const id of specs.keys()) {

@@ -92,8 +92,8 @@ function explainNonDefinition(entry: Json): string {
 /** Rejects duplicate ids, because Marathon would silently keep only the last definition. */
 function assertUniqueIds(source: string, ids: readonly string[]): void {
   if (new Set(ids).size === ids.length) return;
-  const twin = ids.find((id, i) => ids.indexOf(id) < i);
-  throw new DevclusterError('usage', 'DEFINED_TWICE', `${source} defines ${twin} twice`, {
+  const duplicateId = ids.find((id, i) => ids.indexOf(id) < i);
+  throw new DevclusterError('usage', 'DEFINED_TWICE', `${source} defines ${duplicateId} twice`, {
     hint: 'Remove one of the two definitions, or change its id.',
   });
 }

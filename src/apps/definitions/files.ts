@@ -46,8 +46,8 @@ export async function readDefinitionFiles(paths: readonly string[]): Promise<Def
     const texts = await Promise.all((await listCandidateFiles(path)).map(readText));
     const worthParsing = texts.length > 1 ? texts.filter(({ isYaml, text }) => !isYaml || !isLargeData(text)) : texts;
     // A large data file is skipped if the folder has other files, and rejected if it is the only candidate.
-    const [only, another] = worthParsing.length > 0 ? worthParsing : texts.slice(0, 1);
-    if (only?.isYaml && !another) assertNotLargeData(only.text, only.path);
+    const [firstFile, secondFile] = worthParsing.length > 0 ? worthParsing : texts.slice(0, 1);
+    if (firstFile?.isYaml && !secondFile) assertNotLargeData(firstFile.text, firstFile.path);
     const files = await Promise.all(worthParsing.map(parseFile));
     const definitions = files.filter(({ document }) => isMeantAsDefinition(document));
     return definitions.length > 0 ? definitions : files;
@@ -85,19 +85,20 @@ function isMeantAsDefinition(document: Json): boolean {
 function createPositionFinder(text: string): Definitions['findPosition'] {
   type Entry = { kind: 'apps' | 'groups'; locate: (steps: readonly (string | number)[]) => TextPosition };
   let entries: Entry[] | undefined;
-  const read = () =>
+  const listEntries = () =>
     runToCompletion(readYamlDocuments(text)).values.flatMap(({ value, locate }): Entry[] => {
+      // A saved response of Marathon wraps its definitions in `app` or `apps`.
       const isResponse = value !== null && typeof value === 'object' && !('id' in value);
-      const outside = isResponse ? ['app', 'apps'].filter((name) => name in value).slice(0, 1) : [];
-      const content = valueAt(value, outside);
+      const wrapperPath = isResponse ? ['app', 'apps'].filter((name) => name in value).slice(0, 1) : [];
+      const content = valueAt(value, wrapperPath);
       const list: unknown[] = Array.isArray(content) ? content : [content];
       return list.map((entry, i) => ({
         kind: isGroup(entry as object) ? 'groups' : 'apps',
-        locate: (steps) => locate([...outside, ...(Array.isArray(content) ? [i] : []), ...steps], true),
+        locate: (steps) => locate([...wrapperPath, ...(Array.isArray(content) ? [i] : []), ...steps], true),
       }));
     });
   return (kind, index, steps, part) => {
-    entries ??= read();
+    entries ??= listEntries();
     const position = entries.filter((entry) => entry.kind === kind)[index]?.locate(steps);
     return position && part !== undefined ? (endOf(part, text, position) ?? position) : position;
   };
@@ -105,8 +106,8 @@ function createPositionFinder(text: string): Definitions['findPosition'] {
 
 /** Finds the last character of the first occurrence of `part` at or after a position. */
 function endOf(part: string, text: string, { line, column }: TextPosition): TextPosition | undefined {
-  const above = text.split('\n', line - 1).reduce((sum, { length }) => sum + length + 1, 0);
-  const at = text.indexOf(part, above + column - 1);
+  const lineOffset = text.split('\n', line - 1).reduce((sum, { length }) => sum + length + 1, 0);
+  const at = text.indexOf(part, lineOffset + column - 1);
   return at < 0 ? undefined : offsetToPosition(text, at + part.length - 1);
 }
 
@@ -122,13 +123,14 @@ async function listCandidateFiles(path: string): Promise<string[]> {
     if (!(await stat(path)).isDirectory()) return [path];
     const all = (await readdir(path)).filter((name) => !sidecarFile.test(name));
     const names = all.filter((name) => extensions.has(extensionOf(name))).sort();
-    const projects = names.filter((name) => projectNames.includes(name.toLowerCase()));
+    const projectFiles = names.filter((name) => projectNames.includes(name.toLowerCase()));
     if (names.length === 0)
       throw new DevclusterError('usage', 'NO_DEFINITIONS', `The folder ${path} holds no .json, .yml or .yaml file`, {
         hint: 'Name a file with a Marathon app definition.',
       });
-    const own = names.filter((name) => !jsonWithComments.test(name));
-    return [projects, own, names].find(({ length }) => length > 0)!.map((name) => join(path, name));
+    const withoutToolConfigs = names.filter((name) => !jsonWithComments.test(name));
+    // Use the first of these lists that isn't empty.
+    return [projectFiles, withoutToolConfigs, names].find(({ length }) => length > 0)!.map((name) => join(path, name));
   } catch (error) {
     if (error instanceof DevclusterError) throw error;
     const why = systemCode(error) === 'ENOENT' ? 'there is no such file or folder' : messageOf(error);
@@ -179,12 +181,12 @@ async function parseYaml(text: string, file: string): Promise<Json> {
   const [first] = errors;
   if (first) throw syntaxError(file, text, { language: 'YAML', position: first, what: first.message });
   const documents = values.map(({ value, written }) => {
-    const spelled = extractDefinitions(written as Json);
+    const asSpelled = extractDefinitions(written as Json);
     // An unquoted scalar may be meant as a string, such as a port in `env`, so restore its original spelling.
-    return replaceMistypedValues(extractDefinitions(value as Json), (misfit) =>
-      misfit.expectedType === 'string' && misfit.value !== null
-        ? (valueAt(spelled, misfit.path) as Json)
-        : misfit.value,
+    return replaceMistypedValues(extractDefinitions(value as Json), (mismatch) =>
+      mismatch.expectedType === 'string' && mismatch.value !== null
+        ? (valueAt(asSpelled, mismatch.path) as Json)
+        : mismatch.value,
     );
   });
   return documents.length > 1 ? documents.flat() : (documents[0] ?? null);

@@ -6,7 +6,7 @@ type Steps = readonly (string | number)[];
  * Matches an unusual space, a line separator or a format character, with the word before it. Joiners are part of emoji
  * and some scripts, so they only match after ASCII.
  */
-const invisible = /[\w-]{0,20}((?! )\p{Z}|(?!\p{Join_C}|\p{EComp})\p{Cf}|(?<!\P{ASCII})\p{Join_C})/u;
+const invisiblePattern = /[\w-]{0,20}((?! )\p{Z}|(?!\p{Join_C}|\p{EComp})\p{Cf}|(?<!\P{ASCII})\p{Join_C})/u;
 
 const names: Readonly<Record<string, string>> = {
   '\u00a0': 'a no-break space',
@@ -23,9 +23,9 @@ export function findInvisibleCharacters({ source, findPosition, ...definitions }
   return (['apps', 'groups'] as const).flatMap((kind) =>
     definitions[kind].flatMap((definition, index) =>
       commandsIn(definition, []).flatMap(({ steps, text }) => {
-        const [found, character] = invisible.exec(text) ?? [];
+        const [matchedText, character] = invisiblePattern.exec(text) ?? [];
         if (character === undefined) return [];
-        const position = findPosition?.(kind, index, steps, found);
+        const position = findPosition?.(kind, index, steps, matchedText);
         const where = position ? `${source}:${position.line}:${position.column}` : source;
         const code = character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0');
         const name = names[character] ?? 'an invisible character';
@@ -37,7 +37,16 @@ export function findInvisibleCharacters({ source, findPosition, ...definitions }
 }
 
 const commandFields = new Set(['cmd', 'args', 'command']);
-const aboveCommands = new Set(['apps', 'pods', 'groups', 'containers', 'exec', 'healthChecks', 'healthCheck', 'check']);
+const commandParentFields = new Set([
+  'apps',
+  'pods',
+  'groups',
+  'containers',
+  'exec',
+  'healthChecks',
+  'healthCheck',
+  'check',
+]);
 
 /** The commands of apps, pods and their checks. */
 function commandsIn(value: unknown, steps: Steps, isCommand = false): { steps: Steps; text: string }[] {
@@ -45,7 +54,7 @@ function commandsIn(value: unknown, steps: Steps, isCommand = false): { steps: S
   if (value === null || typeof value !== 'object') return [];
   if (Array.isArray(value)) return value.flatMap((item, i) => commandsIn(item, [...steps, i], isCommand));
   return Object.entries(value).flatMap(([key, member]) => {
-    const isPart = isCommand || commandFields.has(key);
-    return isPart || aboveCommands.has(key) ? commandsIn(member, [...steps, key], isPart) : [];
+    const isInCommand = isCommand || commandFields.has(key);
+    return isInCommand || commandParentFields.has(key) ? commandsIn(member, [...steps, key], isInCommand) : [];
   });
 }

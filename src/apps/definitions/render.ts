@@ -41,36 +41,44 @@ export interface RenderedDefinitions extends Definitions {
 export async function renderDefinitions(file: DefinitionFile, sources: RenderSources): Promise<RenderedDefinitions> {
   const { path } = file;
   const folder = resolve(dirname(path));
-  const written = quoteFolder(escapeGoTemplates(file.document), folder);
-  const { document, names } = sources.plainSecret
-    ? { document: bracketSecrets(written), names: new Map<string, string>() }
-    : referenceSecrets(written, path);
-  const words = listTemplateRoots(document);
+  const template = quoteFolder(escapeGoTemplates(file.document), folder);
+  const { document, names: secretLocations } = sources.plainSecret
+    ? { document: bracketSecrets(template), names: new Map<string, string>() }
+    : referenceSecrets(template, path);
+  const usedRoots = listTemplateRoots(document);
   const values: Record<string, unknown> = { folder, ...sources.values };
-  for (const [word, find] of Object.entries(sources.lazy)) if (words.has(word)) values[word] = await find(path);
+  for (const [root, computeValue] of Object.entries(sources.lazy))
+    if (usedRoots.has(root)) values[root] = await computeValue(path);
   if (sources.plainSecret) {
     const plain: Record<string, string> = {};
     for (const name of secretNames(document)) plain[name] = await sources.plainSecret(name);
     values.secret = plain;
   }
-  const lazy = Object.keys(sources.lazy).flatMap((word) => (word === 'git' ? ['git.commit', 'git.branch'] : [word]));
-  const known = ['folder', ...Object.keys(sources.values), ...lazy, 'secret'];
-  const rendered = toDefinitions(path, convertRenderedTypes(document, renderStrings(document, values, path, known)));
-  const { folder: from, git } = await sourceOf(rendered, folder, sources);
-  const labelled = git ? labelSource(rendered, from, git, sources.now) : rendered;
+  const lazyNames = Object.keys(sources.lazy).flatMap((root) =>
+    root === 'git' ? ['git.commit', 'git.branch'] : [root],
+  );
+  const suggestedNames = ['folder', ...Object.keys(sources.values), ...lazyNames, 'secret'];
+  const rendered = toDefinitions(
+    path,
+    convertRenderedTypes(document, renderStrings(document, values, path, suggestedNames)),
+  );
+  const { folder: sourceFolder, git } = await sourceOf(rendered, folder, sources);
+  const labelled = git ? labelSource(rendered, sourceFolder, git, sources.now) : rendered;
   return {
     ...labelled,
-    sources: from,
-    secrets: new Map([...names].map(([name, at]) => [String(renderStrings(name, values, path, known)), at])),
+    sources: sourceFolder,
+    secrets: new Map(
+      [...secretLocations].map(([name, at]) => [String(renderStrings(name, values, path, suggestedNames)), at]),
+    ),
     isUnversioned: !git,
     ...(file.findPosition ? { findPosition: file.findPosition } : {}),
   };
 }
 
 /** Converts rendered placeholders to the type that Marathon expects: `"mem": "{{env.MEM}}"` becomes a number. */
-function convertRenderedTypes(written: Json, rendered: Json): Json {
+function convertRenderedTypes(template: Json, rendered: Json): Json {
   return replaceMistypedValues(rendered, ({ value, expectedType, path }) => {
-    const text = valueAt(written, path);
+    const text = valueAt(template, path);
     // Leave literal values alone. `text` is undefined below a key that was itself a placeholder.
     if (text !== undefined && !String(text).includes('{{')) return value;
     if (expectedType === 'string') return String(value);

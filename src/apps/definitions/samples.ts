@@ -36,7 +36,7 @@ export async function sampleDefinitions(templatesDir: string, values: SampleValu
   );
   const group = { ...rendered, apps } as SampleGroup;
   if (values.image !== undefined) return inContainers(group, values.image) as GroupInput;
-  return ((values.leastMem ?? roomyMb) < roomyMb ? withLessMemory(group) : group) as GroupInput;
+  return ((values.leastMem ?? fullSizeNodeMb) < fullSizeNodeMb ? withLessMemory(group) : group) as GroupInput;
 }
 
 interface SampleApp {
@@ -53,7 +53,7 @@ interface SampleGroup {
 }
 
 /** Megabytes that a node needs for all samples as they are declared, with room to replace them. */
-const roomyMb = 512;
+const fullSizeNodeMb = 512;
 
 /**
  * Halves the memory of the Node.js samples, so that they fit on small nodes. The limit isn't enforced for processes.

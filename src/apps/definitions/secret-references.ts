@@ -30,28 +30,28 @@ export function bracketSecrets(document: Json): Json {
  */
 export function referenceSecrets(document: Json, source: string): ReferencedSecrets {
   const names = new Map<string, string>();
-  const note = (name: string, pointer: string) => {
+  const recordFirstUse = (name: string, pointer: string) => {
     if (!names.has(name)) names.set(name, pointer);
   };
 
-  const inApp = (app: JsonObject, pointer: string): JsonObject => {
-    const used = new Set<string>();
+  const convertApp = (app: JsonObject, pointer: string): JsonObject => {
+    const usedNames = new Set<string>();
     const claimSecret: ClaimSecret = (value, pointer) => {
       const name = typeof value === 'string' ? nameIn(value) : undefined;
       if (name === undefined) return undefined;
-      used.add(name);
+      usedNames.add(name);
       // The app's own `secrets` section may give this name another source.
-      const isOwn = isObject(app.secrets) && Object.hasOwn(app.secrets, name);
-      if (!isOwn && !isSuspended(app)) note(name, pointer);
+      const isDeclaredByApp = isObject(app.secrets) && Object.hasOwn(app.secrets, name);
+      if (!isDeclaredByApp && !isSuspended(app)) recordFirstUse(name, pointer);
       return name;
     };
     const changed: Record<string, Json> = { ...convertReferences(app, pointer, claimSecret) };
-    if (used.size > 0)
+    if (usedNames.size > 0)
       changed.secrets = {
-        ...Object.fromEntries([...used].map((name) => [name, { source: name }])),
+        ...Object.fromEntries([...usedNames].map((name) => [name, { source: name }])),
         ...(isObject(app.secrets) ? app.secrets : {}),
       };
-    for (const { key, source } of usedSecrets(changed)) note(source, `${pointer}/secrets/${key}`);
+    for (const { key, source } of usedSecrets(changed)) recordFirstUse(source, `${pointer}/secrets/${key}`);
     return changed;
   };
 
@@ -59,7 +59,7 @@ export function referenceSecrets(document: Json, source: string): ReferencedSecr
   const visit = (value: Json, pointer: string): Json => {
     if (Array.isArray(value)) return (value as readonly Json[]).map((entry, i) => visit(entry, `${pointer}/${i}`));
     if (!isObject(value)) return value;
-    if (!members.some((member) => member in value)) return inApp(value, pointer);
+    if (!members.some((member) => member in value)) return convertApp(value, pointer);
     return mapObject(value, (member, key) => (members.includes(key) ? visit(member, `${pointer}/${key}`) : member));
   };
 

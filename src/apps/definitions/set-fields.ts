@@ -27,20 +27,21 @@ export function changedFields(
   for (const setting of settings) {
     const { field, steps, text } = parseSetting(setting);
     changed[field] ??= structuredClone(current[field]);
-    const edited = editField(changed, steps, parseValue(field, steps, text));
+    const editedPaths = editField(changed, steps, parseValue(field, steps, text));
     // Removing a variable that is already gone isn't an error, so that scripts can repeat it.
-    if (edited.length === 0 && (text !== '' || steps.some((step) => typeof step !== 'string')))
+    const isRemovalByName = text === '' && steps.every((step) => typeof step === 'string');
+    if (editedPaths.length === 0 && !isRemovalByName)
       throw new DevclusterError('usage', 'USAGE', `'${setting}' matches nothing in the app's ${field}`, {
         hint: 'Name a field (cpus=0.5), or an item by position (args.0), by value (args[-v]) or by a member (fetch[uri=…]).',
       });
-    for (const keys of edited) texts.set(keys.join('.'), text);
+    for (const keys of editedPaths) texts.set(keys.join('.'), text);
   }
   // Values such as `user=1000` and `args.1=1.10` parse as numbers, so restore their text where Marathon expects a
   // string.
-  const fitted = replaceMistypedValues(changed as Json, ({ value, expectedType, path }) =>
+  const typedFields = replaceMistypedValues(changed as Json, ({ value, expectedType, path }) =>
     expectedType === 'string' ? (texts.get(path.join('.')) ?? value) : value,
   );
-  return closeHoles(fitted as Record<string, unknown>);
+  return closeHoles(typedFields as Record<string, unknown>);
 }
 
 function parseSetting(setting: string): { field: string; steps: PathStep[]; text: string } {
@@ -60,7 +61,9 @@ function parseSetting(setting: string): { field: string; steps: PathStep[]; text
 /** @returns undefined to remove what the path names */
 function parseValue(field: string, steps: readonly PathStep[], text: string): unknown {
   const isMember = steps.length > 1;
-  if (text !== '') return isMember && textMaps.has(field) && text !== '""' ? text : parse(text);
+  // The members of maps such as `env` are always text, even if they look like JSON.
+  const isPlainText = isMember && textMaps.has(field) && text !== '""';
+  if (text !== '') return isPlainText ? text : parse(text);
   if (isMember) return undefined;
   // Marathon keeps a field that a PATCH leaves out, so a whole field gets an empty value instead.
   if (isNamedMap(steps)) return {};

@@ -1,3 +1,4 @@
+// Renders the Handlebars expressions in definitions, and explains those that can't be rendered.
 import Handlebars from 'handlebars';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
@@ -12,18 +13,18 @@ export type { Json };
  * already parsed, values can't break its syntax. Nothing is HTML-escaped, and `"mem": "{{options.mem}}"` becomes a
  * number if the value is one.
  * @param source the file's name, for errors
- * @param known the names to suggest in errors, by default the keys of `values`
+ * @param suggestedNames the names to suggest in errors, by default the keys of `values`
  * @throws DevclusterError usage / TEMPLATE_ERROR with the location of an undefined value or an invalid expression
  */
 export function renderStrings(
   document: Json,
   values: Readonly<Record<string, unknown>>,
   source: string,
-  known: readonly string[] = Object.keys(values),
+  suggestedNames: readonly string[] = Object.keys(values),
 ): Json {
   return mapStrings(document, (text, location) =>
     text.includes('{{')
-      ? (numberOf(text, values) ?? renderString(text, values, `${source}, at ${location || '/'}`, known))
+      ? (numberOf(text, values) ?? renderString(text, values, `${source}, at ${location || '/'}`, suggestedNames))
       : text,
   );
 }
@@ -35,12 +36,14 @@ function numberOf(text: string, values: Readonly<Record<string, unknown>>): numb
   return typeof value === 'number' ? value : undefined;
 }
 
+/** Matches an unescaped expression in double braces, and captures its content. */
 const expression = /(?<![\\{])\{\{(?!\{)([^{}]*)\}\}/g;
 /**
  * Matches syntax that only Go's templates have: `.Name`, `$variable`, literals, comments, and calls with a string
  * argument other than Handlebars' own helpers.
  */
 const onlyInGo = /(?:^|[\s(|])(?:\.\w|\$)|^-?\s*(?:["`]|\/\*|(?!(?:lookup|log|else)\b)\w+\s[^"`]*["`])/;
+/** Matches the dot and the keywords of Go's templates. Some of them are also valid in Handlebars' blocks. */
 const goWords =
   /(?:^|[\s(|])\.(?=[\s)|]|$)|^-?\s*(?:if|range|with|end|else|break|continue|define|template|block|print(?:f|ln)?)\b/;
 const isGo = (inner: string, hasBlocks: boolean) =>
@@ -71,26 +74,29 @@ export function listTemplateRoots(document: Json): Set<string> {
   return words;
 }
 
-const anyObject = String({});
+/** `[object Object]`, which Handlebars inserts for a name such as `{{git}}` that stands for a map. */
+const stringifiedObject = String({});
 
 function renderString(
   text: string,
   values: Readonly<Record<string, unknown>>,
   location: string,
-  known: readonly string[],
+  suggestedNames: readonly string[],
 ): string {
   try {
     const rendered = Handlebars.compile(text, { noEscape: true, strict: true })(values);
-    if (!rendered.includes(anyObject) || text.includes(anyObject)) return rendered;
+    if (!rendered.includes(stringifiedObject) || text.includes(stringifiedObject)) return rendered;
     throw new Error('a name stands for several values');
   } catch (error) {
     const message = error instanceof TypeError ? describeTypeError(error) : messageOf(error);
     const name = /^(?:Missing helper: )?"(.+?)"/.exec(message)?.[1];
     const what = name ? `'${name}' is not defined` : message;
     // The file doesn't have the backslashes that `escapeGoTemplates` has added.
-    const written = text.replace(/\\(\{\{([^{}]*)\}\})/g, (whole, bare, inner) => (isGo(inner, false) ? bare : whole));
-    throw new DevclusterError('usage', 'TEMPLATE_ERROR', `${location}: ${what} in '${written}'`, {
-      hint: hintFor(text, name, values, known),
+    const originalText = text.replace(/\\(\{\{([^{}]*)\}\})/g, (whole, bare, inner) =>
+      isGo(inner, false) ? bare : whole,
+    );
+    throw new DevclusterError('usage', 'TEMPLATE_ERROR', `${location}: ${what} in '${originalText}'`, {
+      hint: hintFor(text, name, values, suggestedNames),
       cause: error,
     });
   }
@@ -102,27 +108,30 @@ function describeTypeError({ message }: TypeError): string {
   return message.startsWith('Cannot read properties of undefined') ? 'a part of the name is not defined' : message;
 }
 
+/** Suggests what to write instead: the members of the map that the expression names, or a similar name. */
 function hintFor(
   text: string,
-  missing: string | undefined,
+  missingName: string | undefined,
   values: Readonly<Record<string, unknown>>,
-  known: readonly string[],
+  suggestedNames: readonly string[],
 ): string {
   const expressions = [...text.matchAll(expression)].map(([whole]) => whole);
-  const faulty = expressions.find((each) =>
-    missing ? each.includes(missing) : isObject(values[each.slice(2, -2).trim()]),
+  const faultyExpression = expressions.find((each) =>
+    missingName ? each.includes(missingName) : isObject(values[each.slice(2, -2).trim()]),
   );
-  const word = [...listTemplateRoots(faulty ?? text)].find((each) => isObject(values[each]));
-  if (word === 'env' && !missing) return 'Name a variable, as in {{env.HOME}}.';
+  const mapName = [...listTemplateRoots(faultyExpression ?? text)].find((each) => isObject(values[each]));
+  if (mapName === 'env' && !missingName) return 'Name a variable, as in {{env.HOME}}.';
   const membersOf = (map: string) => Object.keys(values[map] as object).map((key) => `${map}.${key}`);
-  const names = word ? membersOf(word) : known.flatMap((each) => (isObject(values[each]) ? membersOf(each) : [each]));
-  if (word && word !== 'env') return `There is ${names.map((name) => `{{${name}}}`).join(', ')}.`;
+  const names = mapName
+    ? membersOf(mapName)
+    : suggestedNames.flatMap((each) => (isObject(values[each]) ? membersOf(each) : [each]));
+  if (mapName && mapName !== 'env') return `There is ${names.map((name) => `{{${name}}}`).join(', ')}.`;
   const lastParts = new Map(names.map((name) => [name.slice(name.indexOf('.') + 1), name]));
-  const near = missing === undefined ? undefined : findClosestWord(missing, [...lastParts.keys()]);
+  const closestName = missingName === undefined ? undefined : findClosestWord(missingName, [...lastParts.keys()]);
   // Variables are recognised by their capitals, even if they aren't set.
-  const variable = !word && missing && /^[A-Z][A-Z0-9_]*$/.test(missing) ? `env.${missing}` : undefined;
-  const meant = near === undefined ? variable : lastParts.get(near);
-  const guess = meant ? `Did you mean {{${meant}}}?` : `Known values: ${known.join(', ')}.`;
-  if (word) return `${meant ? `${guess} Otherwise set` : 'Set'} the variable in this shell.`;
+  const variable = !mapName && missingName && /^[A-Z][A-Z0-9_]*$/.test(missingName) ? `env.${missingName}` : undefined;
+  const suggestion = closestName === undefined ? variable : lastParts.get(closestName);
+  const guess = suggestion ? `Did you mean {{${suggestion}}}?` : `Known values: ${suggestedNames.join(', ')}.`;
+  if (mapName) return `${suggestion ? `${guess} Otherwise set` : 'Set'} the variable in this shell.`;
   return `${guess} If it is for another program, put a backslash before it, in JSON two.`;
 }

@@ -66,8 +66,8 @@ export async function validateDefinitions(
   const [, minor] = /^1\.(\d+)/.exec(info.version) ?? [];
   if (Number(minor) < 9) return;
   const context = { ...(await fetchValidationContext(marathon, info)), force };
-  const single = definitions.flatMap((each) => validateFile(each, context));
-  const errors = single.length > 0 ? dedupeByPosition(single) : validateAcrossFiles(definitions, context);
+  const perFileErrors = definitions.flatMap((each) => validateFile(each, context));
+  const errors = perFileErrors.length > 0 ? dedupeByPosition(perFileErrors) : validateAcrossFiles(definitions, context);
   if (errors.length === 0) return;
   const lines = errors.map(
     ({ file, line, path, errors }) => `  ${[file, line].filter(Boolean).join(':')}: ${path}: ${errors.join('; ')}`,
@@ -107,13 +107,13 @@ async function fetchValidationContext(
     marathon.group(rootPath).catch((): Partial<GroupInfo> => ({})),
   ]);
   const { groups = [] } = root;
-  const given = info.marathon_config;
-  const text = (name: string) => (typeof given[name] === 'string' ? given[name] : undefined);
+  const marathonConfig = info.marathon_config;
+  const text = (name: string) => (typeof marathonConfig[name] === 'string' ? marathonConfig[name] : undefined);
   const network = text('default_network_name');
   return {
     config: {
       ...defaultModelConfig,
-      features: new Set(Array.isArray(given.features) ? given.features.map(String) : []),
+      features: new Set(Array.isArray(marathonConfig.features) ? marathonConfig.features.map(String) : []),
       mesosRole: text('mesos_role') ?? defaultModelConfig.mesosRole,
       newGroupEnforceRole: text('new_group_enforce_role')?.toLowerCase() === 'top' ? 'top' : 'off',
       ...(network ? { defaultNetworkName: network } : {}),
@@ -154,17 +154,19 @@ function validateAcrossFiles(
   );
 }
 
-/** @param enforced the `enforceRole` that the file sets for the top-level group, if any */
+/** @param enforceRole the `enforceRole` that the file sets for the top-level group, if any */
 function validateApp(
   definition: Readonly<Record<string, unknown>>,
   base: string,
   context: ValidationContext,
-  enforced?: boolean,
+  enforceRole?: boolean,
 ): readonly FieldErrors[] {
   const { config, enforcing, groups, existing } = context;
   const id = toAbsoluteId(String(definition.id), base);
-  const top = topLevelOf(id);
-  const isEnforced = enforced ?? (groups.has(top) ? enforcing.has(top) : config.newGroupEnforceRole === 'top');
+  const topLevelGroup = topLevelOf(id);
+  // The file's setting wins. Otherwise an existing group keeps its own, and a new group gets Marathon's default.
+  const isEnforced =
+    enforceRole ?? (groups.has(topLevelGroup) ? enforcing.has(topLevelGroup) : config.newGroupEnforceRole === 'top');
   const completion = { base, roles: determineRoles(id, isEnforced, existing.get(id)?.role, config), now: '' };
   const result = completeDefinition(definition, id, config, completion);
   if (result.ok)
@@ -221,10 +223,12 @@ function validateIdLength(id: string, definition: Readonly<Record<string, unknow
   const containers = isPod(definition)
     ? (definition.containers as { name: string }[]).map(({ name }) => name)
     : ['_app'];
-  const most = longestTaskId - Math.max(...containers.map((name) => firstTaskId(name).length));
+  const maxLength = longestTaskId - Math.max(...containers.map((name) => firstTaskId(name).length));
   const { length } = toSafePath(id);
-  if (length <= most) return [];
-  return [{ path: '/id', errors: [`it has ${length} characters; with more than ${most}, Mesos refuses the tasks`] }];
+  if (length <= maxLength) return [];
+  return [
+    { path: '/id', errors: [`it has ${length} characters; with more than ${maxLength}, Mesos refuses the tasks`] },
+  ];
 }
 
 /** Returns a sample of the suffix that follows the app's path in the id of its first task. */
@@ -234,10 +238,10 @@ function validateGroup(
   group: Readonly<Record<string, unknown>>,
   context: ValidationContext,
   base = rootPath,
-  outside?: boolean,
+  inheritedEnforceRole?: boolean,
 ): FieldErrors[] {
   const id = toAbsoluteId(String(group.id), base);
-  const enforced = typeof group.enforceRole === 'boolean' ? group.enforceRole : outside;
+  const enforceRole = typeof group.enforceRole === 'boolean' ? group.enforceRole : inheritedEnforceRole;
   return (['apps', 'pods', 'groups'] as const).flatMap((kind) => {
     const members: unknown = group[kind] ?? [];
     if (!Array.isArray(members)) return [{ path: `/${kind}`, errors: ['error.expected.jsarray'] }];
@@ -245,10 +249,12 @@ function validateGroup(
       const path = `/${kind}(${i})`;
       if (!isObject(member)) return [{ path, errors: ['error.expected.jsobject'] }];
       const errors =
-        kind === 'groups' ? validateGroup(member, context, id, enforced) : validateApp(member, id, context, enforced);
-      const isElsewhere = typeof member.id === 'string' && !isChildOf(member.id, id);
+        kind === 'groups'
+          ? validateGroup(member, context, id, enforceRole)
+          : validateApp(member, id, context, enforceRole);
+      const isOutsideGroup = typeof member.id === 'string' && !isChildOf(member.id, id);
       return [
-        ...(isElsewhere ? [{ path: `${path}/id`, errors: [`Identifier is not child of '${id}'`] }] : []),
+        ...(isOutsideGroup ? [{ path: `${path}/id`, errors: [`Identifier is not child of '${id}'`] }] : []),
         ...errors.map((each) => ({ ...each, path: each.path === '/' ? path : `${path}${each.path}` })),
       ];
     });

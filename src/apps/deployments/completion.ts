@@ -28,24 +28,27 @@ export async function deployCompletely(
   change: MarathonChange,
   options: DeploymentWaitOptions & { proof: DeploymentVerification },
 ): Promise<DeploymentOutcome> {
-  const { proof, timeoutMs, deadline = performance.now() + timeoutMs, onProgress } = options;
-  const late = () => createNoResponseError('Marathon', timeoutMs);
-  const earlier = (await withDeadline(client.deployments(), deadline + graceMs, late)).map(appsOf);
+  const { proof: verification, timeoutMs, deadline = performance.now() + timeoutMs, onProgress } = options;
+  const createTimeoutError = () => createNoResponseError('Marathon', timeoutMs);
+  const earlierDeployments = (await withDeadline(client.deployments(), deadline + graceMs, createTimeoutError)).map(
+    appsOf,
+  );
   const complete = async (end: DeploymentEnd): Promise<DeploymentEnd> => {
     const { apps } = end;
-    const cancelled = earlier.filter((others) => others.some((id) => apps.includes(id)));
-    const roots = [...proof.apps, ...cancelled.flat()];
-    const all = new Set(apps);
+    // The change has cancelled each earlier deployment that shares an app with it.
+    const cancelledDeployments = earlierDeployments.filter((others) => others.some((id) => apps.includes(id)));
+    const roots = [...verification.apps, ...cancelledDeployments.flat()];
+    const affectedIds = new Set(apps);
     const isOurs = (id: string) => roots.some((root) => isWithin(id, root));
-    const waiting = { timeoutMs: deadline - performance.now(), retryable: isUnreachable };
-    for (const [id, restart] of await retry(() => findInterruptedUpgrades(client, isOurs), waiting)) {
+    const retryOptions = { timeoutMs: deadline - performance.now(), retryable: isUnreachable };
+    for (const [id, restart] of await retry(() => findInterruptedUpgrades(client, isOurs), retryOptions)) {
       onProgress(`${id}: its upgrade was cancelled, and begins again`);
-      const rest = { ...options, proof: { ...proof, apps: [id] }, deadline };
-      const { state, reason = '' } = await deployAndWait(client, () => submit(restart), rest);
-      all.add(id);
-      if (state === 'failed') return { state, apps: [...all], reason };
+      const restartOptions = { ...options, proof: { ...verification, apps: [id] }, deadline };
+      const { state, reason = '' } = await deployAndWait(client, () => submit(restart), restartOptions);
+      affectedIds.add(id);
+      if (state === 'failed') return { state, apps: [...affectedIds], reason };
     }
-    return { ...end, apps: [...all] };
+    return { ...end, apps: [...affectedIds] };
   };
   return deployAndWait(client, () => submit(change), { ...options, deadline, complete });
 }
@@ -58,20 +61,22 @@ async function findInterruptedUpgrades(
   isOurs: (id: string) => boolean,
 ): Promise<Map<string, MarathonChange>> {
   const [apps, pods, deployments] = await Promise.all([client.appsWithTasks(), client.pods(), client.deployments()]);
-  const changing = deployments.flatMap(appsOf);
-  const isLeft = ({ id }: { id: string }) => isOurs(id) && !changing.includes(id);
-  const found = new Map<string, MarathonChange>();
-  for (const app of apps.filter(isLeft))
-    if (hasOldTasks(app)) found.set(app.id, (force) => client.restartApp(app.id, force));
-  for (const pod of pods.filter(isLeft))
-    if (await hasOldInstances(client, pod)) found.set(pod.id, (force) => client.putPod({ ...pod.spec }, force));
-  return found;
+  const idsInDeployment = deployments.flatMap(appsOf);
+  const isOursAndIdle = ({ id }: { id: string }) => isOurs(id) && !idsInDeployment.includes(id);
+  const restarts = new Map<string, MarathonChange>();
+  for (const app of apps.filter(isOursAndIdle))
+    if (hasOldTasks(app)) restarts.set(app.id, (force) => client.restartApp(app.id, force));
+  for (const pod of pods.filter(isOursAndIdle))
+    if (await hasOldInstances(client, pod)) restarts.set(pod.id, (force) => client.putPod({ ...pod.spec }, force));
+  return restarts;
 }
 
 /** A pod doesn't report when its configuration last changed, so compare its running versions, ignoring the scaling. */
 async function hasOldInstances(client: MarathonClient, { id, spec, instances }: PodStatus): Promise<boolean> {
-  const running = instances.filter(({ status }) => status !== 'TERMINAL');
-  const versions = new Set(running.map(({ specReference }) => specReference.split('::versions/')[1] ?? spec.version));
+  const liveInstances = instances.filter(({ status }) => status !== 'TERMINAL');
+  const versions = new Set(
+    liveInstances.map(({ specReference }) => specReference.split('::versions/')[1] ?? spec.version),
+  );
   versions.delete(spec.version);
   if (versions.size === 0) return false;
   const { differencesOf } = await import('./differences.ts');

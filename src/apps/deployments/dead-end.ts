@@ -11,10 +11,10 @@ export function createExplainer(
   return async (diagnoses) => {
     // When apps compete for nodes, any of them may be the one that waits, so all placement findings count.
     const isWaiting = diagnoses.some(({ kind }) => kind === 'unplaced');
-    const ended = new Set(diagnoses.filter(({ kind }) => kind === 'ended').map(({ app }) => app));
-    if (!isWaiting && ended.size === 0) return [];
+    const crashedApps = new Set(diagnoses.filter(({ kind }) => kind === 'ended').map(({ app }) => app));
+    if (!isWaiting && crashedApps.size === 0) return [];
     findings ??= await findProblems().catch(() => undefined);
-    return (findings ?? []).filter(({ app, blocks }) => (blocks === 'placement' ? isWaiting : ended.has(app)));
+    return (findings ?? []).filter(({ app, blocks }) => (blocks === 'placement' ? isWaiting : crashedApps.has(app)));
   };
 }
 
@@ -29,6 +29,7 @@ export function findFatalErrorCode(
 ): 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT' | undefined {
   // An app that is still starting may be what the others need.
   if (diagnoses.some(({ kind }) => kind === 'starting')) return undefined;
+  // `mayEnd` means that the user allows apps to exit, so that crashes don't count.
   const isFatal = ({ hopeless, kind }: Diagnosis) => hopeless && !(kind === 'ended' && mayEnd);
   const cannotLaunch = !mayEnd && explanations.some(({ blocks }) => blocks === 'launch');
   if (diagnoses.some(isFatal) || cannotLaunch) return 'DEPLOYMENT_FAILED';

@@ -36,9 +36,9 @@ export function orderByDependencies(files: readonly Batch[]): Batch[] {
 /** All apps of a file change in one deployment; each pod and each group needs its own. */
 function divideFile({ apps, groups }: Batch): Entry[][] {
   const toEntry = (kind: keyof Batch) => (definition: AppInput) => ({ kind, definition, needs: new Set<Entry>() });
-  const single = [...apps.filter(isPod).map(toEntry('apps')), ...groups.map(toEntry('groups'))];
-  const together = apps.filter((app) => !isPod(app)).map(toEntry('apps'));
-  return [...(together.length > 0 ? [together] : []), ...single.map((entry) => [entry])];
+  const podsAndGroups = [...apps.filter(isPod).map(toEntry('apps')), ...groups.map(toEntry('groups'))];
+  const plainApps = apps.filter((app) => !isPod(app)).map(toEntry('apps'));
+  return [...(plainApps.length > 0 ? [plainApps] : []), ...podsAndGroups.map((entry) => [entry])];
 }
 
 /** Fills in `needs`. Depending on a group means depending on everything in it. */
@@ -46,16 +46,17 @@ function linkEntries(entries: readonly Entry[]): void {
   const members = entries.flatMap((entry) =>
     listMembers(entry.kind, entry.definition, rootPath).map((member) => ({ ...member, entry })),
   );
-  const within = new Map<string, Set<Entry>>();
+  const entriesById = new Map<string, Set<Entry>>();
   const lastDefined = new Map<string, Entry>();
   for (const { id, entry } of members) {
     // Of two definitions with one id, the second must still win.
     entry.needs.add(lastDefined.get(id) ?? entry);
     lastDefined.set(id, entry);
-    for (const each of [id, ...parentsOf(id)]) within.set(each, (within.get(each) ?? new Set<Entry>()).add(entry));
+    for (const each of [id, ...parentsOf(id)])
+      entriesById.set(each, (entriesById.get(each) ?? new Set<Entry>()).add(entry));
   }
   for (const { dependencies, entry } of members)
-    for (const needed of dependencies.flatMap((id) => [...(within.get(id) ?? [])])) entry.needs.add(needed);
+    for (const needed of dependencies.flatMap((id) => [...(entriesById.get(id) ?? [])])) entry.needs.add(needed);
 }
 
 /** Lists a definition and everything in it, with absolute ids. Objects of the library haven't been validated. */
@@ -69,12 +70,13 @@ function listMembers(kind: string, definition: GroupInput, base: string): { id: 
   return [{ id, dependencies }, ...inside];
 }
 
+/** Chooses the next deployment: a whole batch whose dependencies are deployed, or else the ready part of a batch. */
 function selectNext(pending: readonly Entry[][], done: ReadonlySet<Entry>): Entry[] {
   const isReady = ({ needs }: Entry, companions: readonly Entry[]) =>
     [...needs].every((needed) => done.has(needed) || companions.includes(needed));
-  const whole = pending.find((entries) => entries.every((entry) => isReady(entry, entries)));
-  if (whole) return whole;
-  const parts = pending.map((entries) => entries.filter((entry) => isReady(entry, [entry])));
+  const readyBatch = pending.find((entries) => entries.every((entry) => isReady(entry, entries)));
+  if (readyBatch) return readyBatch;
+  const readyParts = pending.map((entries) => entries.filter((entry) => isReady(entry, [entry])));
   // Groups that need each other's apps have no right order, since a group can't be divided.
-  return parts.find(({ length }) => length > 0) ?? pending[0] ?? [];
+  return readyParts.find(({ length }) => length > 0) ?? pending[0] ?? [];
 }

@@ -110,36 +110,50 @@ export async function deployAndWait(
   change: () => Promise<DeploymentResult>,
   options: DeploymentWaitOptions,
 ): Promise<DeploymentOutcome> {
-  const started = performance.now();
-  const ended = new AbortController();
-  const signal = options.signal ? AbortSignal.any([ended.signal, options.signal]) : ended.signal;
+  const startedAt = performance.now();
+  const watchController = new AbortController();
+  const signal = options.signal ? AbortSignal.any([watchController.signal, options.signal]) : watchController.signal;
   const watch = watchEvents(client, signal);
-  const { timeoutMs, deadline = started + timeoutMs } = options;
-  const inTime = <T>(promise: Promise<T>, late = () => createNoResponseError('Marathon', timeoutMs)) =>
-    withDeadline(untilAborted(promise, signal), deadline + graceMs, late);
+  const { timeoutMs, deadline = startedAt + timeoutMs } = options;
+  const beforeDeadline = <T>(
+    promise: Promise<T>,
+    createTimeoutError = () => createNoResponseError('Marathon', timeoutMs),
+  ) => withDeadline(untilAborted(promise, signal), deadline + graceMs, createTimeoutError);
   try {
-    await inTime(watch.attached);
-    const result = await inTime(change(), () => createUnconfirmedChangeError(timeoutMs));
-    const waiting = { timeoutMs: deadline - performance.now(), signal, retryable: isUnreachable };
+    await beforeDeadline(watch.attached);
+    const result = await beforeDeadline(change(), () => createUnconfirmedChangeError(timeoutMs));
+    const retryOptions = { timeoutMs: deadline - performance.now(), signal, retryable: isUnreachable };
     // Retry, because the leader may have failed right after it accepted the change.
-    const deployments = await inTime(retry(client.deployments, waiting));
+    const deployments = await beforeDeadline(retry(client.deployments, retryOptions));
     const plan = deployments.find(({ id }) => id === result.deploymentId);
     const affected = [...(plan?.affectedApps ?? []), ...(plan?.affectedPods ?? [])];
     const roots = options.proof?.apps ?? [];
     const isOurs = (app: string) => affected.includes(app) || roots.some((root) => isWithin(app, root));
-    const course = followDeployment(watch, result, {
+    const progress = followDeployment(watch, result, {
       isOurs,
       onInstance: options.onInstance ?? (() => {}),
       nodeAt: options.proof?.evidence.nodeAt,
     });
     const last = { troubles: [], explanations: [], hasResponded: true };
-    const wait = { client, result, affected, removed: listStoppedApps(plan), isOurs, course, deadline, options, last };
-    const end = await inTime(waitUntilVerified(wait, signal), () => createDeploymentError('DEPLOYMENT_TIMEOUT', wait));
-    const seconds = Math.round((performance.now() - started) / 10) / 100;
-    const { failedTask } = course;
+    const wait = {
+      client,
+      result,
+      affected,
+      removed: listStoppedApps(plan),
+      isOurs,
+      course: progress,
+      deadline,
+      options,
+      last,
+    };
+    const end = await beforeDeadline(waitUntilVerified(wait, signal), () =>
+      createDeploymentError('DEPLOYMENT_TIMEOUT', wait),
+    );
+    const seconds = Math.round((performance.now() - startedAt) / 10) / 100;
+    const { failedTask } = progress;
     return { id: result.deploymentId, version: result.version, seconds, ...end, ...(failedTask ? { failedTask } : {}) };
   } finally {
-    ended.abort();
+    watchController.abort();
   }
 }
 
@@ -160,25 +174,27 @@ interface DeploymentWait {
 
 /** Waits for Marathon to end the deployment, and then until the apps are healthy or have stayed up long enough. */
 async function waitUntilVerified(wait: DeploymentWait, signal: AbortSignal): Promise<DeploymentEnd> {
-  const { course, deadline, options } = wait;
+  const { course: progress, deadline, options } = wait;
   const checkApps = createAppChecker(wait);
-  const waitForUpdate = (ms: number) => course.waitForUpdate(Math.max(0, Math.min(ms, deadline - performance.now())));
-  let end = course.end;
+  const waitForUpdate = (ms: number) => progress.waitForUpdate(Math.max(0, Math.min(ms, deadline - performance.now())));
+  let end = progress.end;
   while (!end) {
     await waitForUpdate(checkIntervalMs);
     signal.throwIfAborted();
-    end = course.end ?? (await checkApps()).end;
+    end = progress.end ?? (await checkApps()).end;
   }
   if (end.state === 'success' && options.complete) end = await options.complete(end);
   while (end.state === 'success' && options.proof && !options.proof.mayEnd) {
     const { allRunning, allHaveHealthChecks } = await checkApps();
     const { stayUpMs } = options.proof;
-    const isProven = () => course.upMs() >= stayUpMs;
-    if (allRunning && (allHaveHealthChecks || isProven())) break;
+    const hasStayedUp = () => progress.upMs() >= stayUpMs;
+    // Passed health checks are enough. Instances without one have to stay up for a while instead.
+    if (allRunning && (allHaveHealthChecks || hasStayedUp())) break;
+    // While all apps run, skip further checks until an event arrives, they have stayed up, or the deadline passes.
     while (
       !(await waitForUpdate(allRunning ? tickMs : checkIntervalMs)) &&
       allRunning &&
-      !isProven() &&
+      !hasStayedUp() &&
       performance.now() < deadline
     )
       signal.throwIfAborted();
@@ -199,9 +215,9 @@ interface AppCheckResult {
 
 /** Returns a function that checks the apps, reports new diagnoses, and throws if waiting longer won't help. */
 function createAppChecker(wait: DeploymentWait): () => Promise<AppCheckResult> {
-  const { client, isOurs, course, deadline, options, last } = wait;
+  const { client, isOurs, course: progress, deadline, options, last } = wait;
   // Crashes before the change don't tell whether the apps run now.
-  const evidence = { ...(options.proof?.evidence ?? noEvidence), ends: async () => course.endOf };
+  const evidence = { ...(options.proof?.evidence ?? noEvidence), ends: async () => progress.endOf };
   const report = createDiagnosisReporter(wait);
   const explain = createExplainer(options.proof?.findProblems);
   return async () => {
@@ -225,17 +241,22 @@ function createAppChecker(wait: DeploymentWait): () => Promise<AppCheckResult> {
       allHaveHealthChecks:
         pods.every(({ spec }) => spec.containers.every(({ healthCheck }) => healthCheck !== undefined)) &&
         apps.every(({ instances, healthChecks = [] }) => instances === 0 || healthChecks.length > 0),
-      end: responses && course.broken ? inferEndFromState(responses, wait) : undefined,
+      // If the event stream broke, the final event may be lost.
+      end: responses && progress.broken ? inferEndFromState(responses, wait) : undefined,
     };
   };
 }
 
 /** Returns a function that passes each diagnosis to `onProgress` once, unless it is part of a normal deployment. */
-function createDiagnosisReporter({ result, course, options }: DeploymentWait): (diagnosis: Diagnosis) => void {
+function createDiagnosisReporter({
+  result,
+  course: progress,
+  options,
+}: DeploymentWait): (diagnosis: Diagnosis) => void {
   const reported = new Set<string>();
   // It is normal that apps take a moment to start, and that they wait for their dependencies.
   const isExpected = (diagnosis: Diagnosis) => {
-    if (diagnosis.kind === 'starting') return performance.now() - course.lastStartMs < usualStartMs;
+    if (diagnosis.kind === 'starting') return performance.now() - progress.lastStartMs < usualStartMs;
     return diagnosis.kind === 'held' && diagnosis.deployment === result.deploymentId;
   };
   return (diagnosis) => {
@@ -257,8 +278,8 @@ function inferEndFromState(
 ): DeploymentEnd | undefined {
   if (deployments.some(({ id }) => id === deploymentId)) return undefined;
   const isDone = affected.every((id) => {
-    const now = apps.find((each) => each.id === id) ?? pods.find((each) => each.id === id)?.spec;
-    return now ? now.version >= version : removed.includes(id);
+    const current = apps.find((each) => each.id === id) ?? pods.find((each) => each.id === id)?.spec;
+    return current ? current.version >= version : removed.includes(id);
   });
   if (!isDone) return { apps: [...affected], state: 'failed', reason: 'it was cancelled' };
   return { apps: [...affected], state: 'success', ...(removed.length > 0 && { removed: [...removed] }) };
@@ -286,8 +307,8 @@ function createDeploymentError(
   };
   const names = (apps.length > 0 ? apps : (proof?.apps ?? [])).join(', ');
   const isImpossible = explanations.some(({ blocks }) => blocks === 'placement');
-  const unfinished = isImpossible ? "can't succeed" : `is not done after ${Math.round(timeoutMs / 100) / 10} s`;
-  const what = code === 'DEPLOYMENT_TIMEOUT' ? unfinished : 'fails';
+  const timeoutText = isImpossible ? "can't succeed" : `is not done after ${Math.round(timeoutMs / 100) / 10} s`;
+  const what = code === 'DEPLOYMENT_TIMEOUT' ? timeoutText : 'fails';
   const lines = diagnoses.flatMap((diagnosis) => [
     `${diagnosis.app}: ${diagnosis.sentence}`,
     // A single line is already part of the sentence.
@@ -312,6 +333,7 @@ function hintOnTimeout(hasResponded: boolean, { timeoutSetting = '--timeout' }: 
 
 function hintOnFailure(diagnoses: readonly Diagnosis[], names: string): string {
   const hopeless = diagnoses.find((diagnosis) => diagnosis.hopeless);
+  // `away` is the unreachable node that the app is bound to.
   return hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
     ? 'Its data stays there, and Marathon starts it when the node is back.'
     : adaptCommands`Marathon goes on trying. Correct the program or its definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`;
@@ -319,9 +341,9 @@ function hintOnFailure(diagnoses: readonly Diagnosis[], names: string): string {
 
 /** Builds the deprecated `details.log` from the output of the first crashed task. */
 function logOf(diagnoses: readonly Diagnosis[]): Pick<FailedDeployment, 'log'> {
-  const ended = diagnoses.find((diagnosis) => diagnosis.kind === 'ended');
-  if (!ended || ended.lines.length === 0) return {};
+  const crash = diagnoses.find((diagnosis) => diagnosis.kind === 'ended');
+  if (!crash || crash.lines.length === 0) return {};
   return {
-    log: [`The last lines of the task of ${ended.app} that failed:`, ...ended.lines.map((line) => `  ${line}`)],
+    log: [`The last lines of the task of ${crash.app} that failed:`, ...crash.lines.map((line) => `  ${line}`)],
   };
 }

@@ -38,8 +38,8 @@ const reconnectDelayMs = 500;
 
 /** Subscribes to Marathon's events, and buffers them until `follow` is called. */
 export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: AbortSignal): EventWatch {
-  const seen: (MarathonEvent | 'end')[] = [];
-  let listener: (event: MarathonEvent | 'end') => void = (event) => seen.push(event);
+  const bufferedEvents: (MarathonEvent | 'end')[] = [];
+  let listener: (event: MarathonEvent | 'end') => void = (event) => bufferedEvents.push(event);
   const attached = withResolvers();
   attached.promise.catch(() => {});
   const read = async () => {
@@ -51,6 +51,7 @@ export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: Abor
     } catch (error) {
       attached.reject(error);
     }
+    // This has no effect if Marathon has already confirmed the subscription.
     attached.reject(
       new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'Marathon closed its event stream', {
         hint: 'Its leader may be changing; try again.',
@@ -66,7 +67,7 @@ export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: Abor
     attached: attached.promise,
     follow(next) {
       listener = next;
-      for (const event of seen.splice(0)) next(event);
+      for (const event of bufferedEvents.splice(0)) next(event);
     },
   };
 }
@@ -114,7 +115,7 @@ export function followDeployment(
   { isOurs, onInstance, nodeAt, elapsedMs = createLoadAdjustedStopwatch(getLoadFactor) }: FollowOptions,
 ): DeploymentProgress {
   const instances = createInstanceProgress(isOurs, nodeAt);
-  const course = {
+  const progress = {
     end: undefined as DeploymentEnd | undefined,
     broken: false,
     lastStartMs: performance.now(),
@@ -129,31 +130,34 @@ export function followDeployment(
   };
   watch.follow((event) => {
     if (event === 'end') {
-      course.broken = true;
+      progress.broken = true;
       return updates.set();
     }
     ends.observe(event);
     const end = endIn(event, deploymentId);
     if (end) {
-      course.end = end;
+      progress.end = end;
       updates.set();
     }
     if (event.eventType === 'deployment_step_success' && event.plan.id === deploymentId) {
-      const done = event.currentStep.actions.map((action) => `${action.action} ${action.app ?? action.pod}`).join(', ');
-      onInstance(`done: ${done}`, instances.summary());
+      const actionsText = event.currentStep.actions
+        .map((action) => `${action.action} ${action.app ?? action.pod}`)
+        .join(', ');
+      onInstance(`done: ${actionsText}`, instances.summary());
     }
-    const turn = instances.observe(event);
-    if (!turn) return;
-    course.failedTask = failedTaskIn(event) ?? course.failedTask;
-    if (turn.state === 'running') {
-      course.lastStartMs = performance.now();
+    const transition = instances.observe(event);
+    if (!transition) return;
+    progress.failedTask = failedTaskIn(event) ?? progress.failedTask;
+    if (transition.state === 'running') {
+      progress.lastStartMs = performance.now();
+      // Restart the stopwatch: the call discards the time since the previous one.
       elapsedMs();
       runningMs = 0;
     }
-    if (turn.state === 'ended' || turn.state === 'killed') updates.set();
-    onInstance(turn.text, instances.summary());
+    if (transition.state === 'ended' || transition.state === 'killed') updates.set();
+    onInstance(transition.text, instances.summary());
   });
-  return Object.assign(course, { upMs, endOf: ends.endOf, waitForUpdate: updates.wait });
+  return Object.assign(progress, { upMs, endOf: ends.endOf, waitForUpdate: updates.wait });
 }
 
 /** Recorded running times are capped at this value, because a task that ran so long didn't fail to start. */
@@ -180,8 +184,8 @@ function createEndRecorder(isOurs: (app: string) => boolean) {
 function endIn(event: MarathonEvent, id: string): DeploymentEnd | undefined {
   if (event.eventType !== 'deployment_success' && event.eventType !== 'deployment_failed') return undefined;
   if (event.id !== id) return undefined;
-  const touched = event.plan.steps.flatMap((step) => step.actions.map((action) => action.app ?? action.pod ?? ''));
-  const apps = [...new Set(touched)];
+  const affectedIds = event.plan.steps.flatMap((step) => step.actions.map((action) => action.app ?? action.pod ?? ''));
+  const apps = [...new Set(affectedIds)];
   const removed = listStoppedApps(event.plan);
   if (event.eventType === 'deployment_success')
     return { state: 'success', apps, ...(removed.length > 0 && { removed }) };

@@ -35,7 +35,7 @@ export async function appHistory(marathon: MarathonClient, id: string, limit: nu
     pod ? marathon.podVersion(id, version) : marathon.version(id, version);
   // Read one extra version, to compare the oldest listed one with.
   const definitions = await Promise.all(versions.slice(0, limit + 1).map(read));
-  const { failureOf } = await readRecord(marathon, id);
+  const { failureOf } = await fetchVersionOutcomes(marathon, id);
   return definitions.slice(0, limit).map((app, i) => {
     const failure = failureOf(app);
     const before = definitions[i + 1];
@@ -79,9 +79,9 @@ export async function findVersion(marathon: MarathonClient, id: string, to: stri
 
 async function previousVersion(marathon: MarathonClient, current: AppInfo, versions: string[]): Promise<FoundVersion> {
   const { id } = current;
-  const { failureOf, interim } = await readRecord(marathon, id);
+  const { failureOf, interim: interimVersions } = await fetchVersionOutcomes(marathon, id);
   const skipped: FoundVersion['skipped'] = [];
-  for (const version of versions.filter((each) => each < current.version && !interim.has(each))) {
+  for (const version of versions.filter((each) => each < current.version && !interimVersions.has(each))) {
     const app = await marathon.version(id, version);
     const changes = [compareApp(current, { ...app }), compareApp(app as AppInfo, { ...current })];
     if (changes.every(({ change }) => change === 'none')) continue;
@@ -102,15 +102,16 @@ async function previousVersion(marathon: MarathonClient, current: AppInfo, versi
  * Finds the newest version of a commit. It prefers versions without uncommitted changes, and then those that didn't
  * fail.
  */
-async function versionOfCommit(marathon: MarathonClient, id: string, versions: string[], start: string) {
-  if (start.length < 4) return undefined;
-  const { failureOf, interim } = await readRecord(marathon, id);
+async function versionOfCommit(marathon: MarathonClient, id: string, versions: string[], commitPrefix: string) {
+  if (commitPrefix.length < 4) return undefined;
+  const { failureOf, interim: interimVersions } = await fetchVersionOutcomes(marathon, id);
   let best: { version: string; flaws: number } | undefined;
-  for (const version of versions.filter((each) => !interim.has(each))) {
+  for (const version of versions.filter((each) => !interimVersions.has(each))) {
     const app = await marathon.version(id, version);
     const { commit = '' } = sourceOf(app);
-    if (!commit.startsWith(start) && !shortCommit(commit).startsWith(start)) continue;
-    const flaws = (commit.includes('-dirty') && !start.includes('-dirty') ? 2 : 0) + (failureOf(app) ? 1 : 0);
+    if (!commit.startsWith(commitPrefix) && !shortCommit(commit).startsWith(commitPrefix)) continue;
+    // Uncommitted changes that the user didn't ask for weigh more than a failure.
+    const flaws = (commit.includes('-dirty') && !commitPrefix.includes('-dirty') ? 2 : 0) + (failureOf(app) ? 1 : 0);
     if (flaws === 0) return version;
     if (!best || flaws < best.flaws) best = { version, flaws };
   }
@@ -121,16 +122,17 @@ async function versionOfCommit(marathon: MarathonClient, id: string, versions: s
  * Reads from the activity log why versions failed, and which were only intermediate steps of a restore. Only the
  * embedded Marathon records either.
  */
-async function readRecord(marathon: MarathonClient, id: string) {
+async function fetchVersionOutcomes(marathon: MarathonClient, id: string) {
   const { entries = [] } = (await marathon.activity({ app: id })) ?? {};
+  // Entries with a `count` are crashes and failed health checks. The app's other entries are its changes.
   const changes = entries.flatMap((entry) => ('app' in entry && entry.app === id && !('count' in entry) ? entry : []));
   const failureOf = (app: AppJson | PodJson): string | undefined => {
     // Scaling creates a version with the same configuration, so find the version that set it. For a pod, only the log
     // shows that.
-    const configured =
+    const configVersion =
       ('versionInfo' in app ? app.versionInfo?.lastConfigChangeAt : undefined) ??
       changes.findLast(({ version }) => version <= app.version)?.version;
-    const failure = changes.find((change) => change.version === configured && change.failure)?.failure;
+    const failure = changes.find((change) => change.version === configVersion && change.failure)?.failure;
     return failure && describeEnd(failure);
   };
   return { failureOf, interim: new Set(changes.map(({ interimVersion }) => interimVersion)) };

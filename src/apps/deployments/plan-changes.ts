@@ -33,46 +33,47 @@ export async function planChanges<D extends Definitions>(
 ): Promise<PlannedChanges<D>> {
   const definitions = mapApps(unlabelled, (app) => labelImage(app, built));
   const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
-  const current: Running = new Map([...apps, ...pods.map(({ spec }) => spec)].map((app) => [app.id, app]));
+  const current: DeployedApps = new Map([...apps, ...pods.map(({ spec }) => spec)].map((app) => [app.id, app]));
   const appChanges: AppChange[] = [
     ...definitions.apps.map((app) => compareApp(current.get(app.id), app)),
     ...(await Promise.all(definitions.groups.map((group) => groupChanges(marathon, group, current)))).flat(),
   ];
   const changes = new Map(appChanges.map((each) => [each.id, each]));
   const rolledBack = await findRolledBack(marathon, definitions, current);
-  const kept = mapApps(definitions, (app, id) => {
-    const [change, running] = [changes.get(id), current.get(id)];
-    const renamed = change && running ? renamedImages(change, running, built) : [];
-    const same = renamed.reduce((each, { before, after }) => replaceImage(each, after, before), app);
-    if (running && (isStale(same) || rolledBack.has(id))) {
+  const plannedDefinitions = mapApps(definitions, (app, id) => {
+    const [change, deployed] = [changes.get(id), current.get(id)];
+    const renamed = change && deployed ? renamedImages(change, deployed, built) : [];
+    const withOldImageName = renamed.reduce((each, { before, after }) => replaceImage(each, after, before), app);
+    if (deployed && (isStale(withOldImageName) || rolledBack.has(id))) {
+      // A new value of the time label makes Marathon replace the tasks.
       const after = new Date().toISOString();
-      const renewed: Difference = { path: `labels.${sourceLabels.time}`, kind: 'added', after };
-      changes.set(id, { id, change: 'update', differences: [...(change?.differences ?? []), renewed] });
+      const timeDifference: Difference = { path: `labels.${sourceLabels.time}`, kind: 'added', after };
+      changes.set(id, { id, change: 'update', differences: [...(change?.differences ?? []), timeDifference] });
       return { ...app, labels: { ...(app.labels as object | undefined), [sourceLabels.time]: after } };
     }
-    if (!change || !running || !isUnchanged(change, renamed, app, definitions.sources)) return app;
+    if (!change || !deployed || !isUnchanged(change, renamed, app, definitions.sources)) return app;
     changes.set(id, { id, change: 'none', differences: [] });
-    return withSourceOf(same, running);
+    return withSourceOf(withOldImageName, deployed);
   });
-  return { definitions: kept, changes: [...changes.values()] };
+  return { definitions: plannedDefinitions, changes: [...changes.values()] };
 }
 
 /**
  * Finds apps whose labels match their folder's current commit, although their tasks may run other files since a
  * rollback.
  */
-async function findRolledBack(marathon: MarathonClient, definitions: Definitions, current: Running) {
+async function findRolledBack(marathon: MarathonClient, definitions: Definitions, current: DeployedApps) {
   const { sources } = definitions;
-  const found = new Set<string>();
+  const rolledBackIds = new Set<string>();
   const check = async ({ id, definition }: ReturnType<typeof allApps>[number]) => {
-    const running = current.get(id);
-    if (!running || !sources || !mentionsFolder(sources, definition)) return;
-    const commit = commitOf(running);
+    const deployed = current.get(id);
+    if (!deployed || !sources || !mentionsFolder(sources, definition)) return;
+    const commit = commitOf(deployed);
     const isSameCommit = commit !== undefined && commit === commitOf(definition as unknown as AppInfo);
-    if (isSameCommit && (await ifFound(mayRunUndoneCommit(marathon, running)))) found.add(id);
+    if (isSameCommit && (await ifFound(mayRunUndoneCommit(marathon, deployed)))) rolledBackIds.add(id);
   };
   await Promise.all(allApps(definitions).map(check));
-  return found;
+  return rolledBackIds;
 }
 
 /**
@@ -85,9 +86,9 @@ export function describeUntrackedSources({
 }: PlannedChanges<Definitions & { isUnversioned?: boolean }>): string[] {
   const { sources, isUnversioned } = definitions;
   if (!isUnversioned || !sources) return [];
-  const kept = new Set(changes.filter(({ change }) => change === 'none').map(({ id }) => id));
+  const unchangedIds = new Set(changes.filter(({ change }) => change === 'none').map(({ id }) => id));
   return allApps(definitions)
-    .filter(({ id, definition }) => kept.has(id) && mentionsFolder(sources, definition))
+    .filter(({ id, definition }) => unchangedIds.has(id) && mentionsFolder(sources, definition))
     .map(
       ({ id }) =>
         adaptCommands`If you changed files in ${sources}, run \`devcluster restart-app ${id}\`: without a git commit there, they aren't compared.`,
@@ -95,7 +96,7 @@ export function describeUntrackedSources({
 }
 
 /** The deployed apps and pods, by id. */
-type Running = ReadonlyMap<string, AppInfo | PodJson>;
+type DeployedApps = ReadonlyMap<string, AppInfo | PodJson>;
 
 interface RenamedImage extends Difference {
   before: string;
@@ -118,6 +119,7 @@ function renamedImages(
   return differences.filter(isRenamed);
 }
 
+/** Whether the app's tasks can stay. Another commit only matters to an app that runs files from the source folder. */
 function isUnchanged(
   { differences }: AppChange,
   renamed: readonly Difference[],
@@ -129,7 +131,7 @@ function isUnchanged(
   return others.length === 0 || (others.every(isSource) && !(sources && mentionsFolder(sources, app)));
 }
 
-async function groupChanges(marathon: MarathonClient, group: GroupInput, current: Running): Promise<AppChange[]> {
+async function groupChanges(marathon: MarathonClient, group: GroupInput, current: DeployedApps): Promise<AppChange[]> {
   const desired = appsOfGroup(group);
   const before = await ifFound(marathon.group(group.id));
   return [
@@ -145,18 +147,18 @@ async function groupChanges(marathon: MarathonClient, group: GroupInput, current
  * (`apps`, `pods`, `groups`), and keeps each list that it omits.
  */
 export function listRemovedByGroup(group: GroupInput, before: Partial<GroupInfo>): string[] {
-  const given = (kind: 'apps' | 'pods' | 'groups') => {
+  const membersById = (kind: 'apps' | 'pods' | 'groups') => {
     const members = group[kind] as GroupInput[] | null | undefined;
     return members && new Map(members.map((each) => [toAbsoluteId(each.id, before.id), each]));
   };
-  const [apps, pods, groups] = [given('apps'), given('pods'), given('groups')];
+  const [apps, pods, groups] = [membersById('apps'), membersById('pods'), membersById('groups')];
   return [
     ...(before.apps ?? []).flatMap(({ id }) => (apps && !apps.has(id) ? [id] : [])),
     ...(before.pods ?? []).flatMap(({ id }) => (pods && !pods.has(id) ? [id] : [])),
     ...(before.groups ?? []).flatMap((child) => {
       if (!groups) return [];
-      const stays = groups.get(child.id);
-      return stays ? listRemovedByGroup(stays, child) : idsOf(child);
+      const childDefinition = groups.get(child.id);
+      return childDefinition ? listRemovedByGroup(childDefinition, child) : idsOf(child);
     }),
   ];
 }

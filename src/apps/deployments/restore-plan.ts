@@ -50,11 +50,11 @@ export function planRestore(
   const keepsTasks = current !== undefined && sameJson(withoutScale(current), withoutScale(desired));
   if (!folder || keepsTasks || hasFilesOf(folder, desired)) return { kind: 'stored' };
   const isSourceOnly = current !== undefined && differInSourceOnly(current, desired);
-  const isKnown = isSourceOnly || commitOf(desired) !== undefined;
+  const canDescribeMismatch = isSourceOnly || commitOf(desired) !== undefined;
   return {
     kind: 'relabelled',
     definition: { ...definitionOf(desired), labels: labelsFor(desired, folder, now) },
-    mismatch: isKnown ? describeMismatch(desired, folder) : undefined,
+    mismatch: canDescribeMismatch ? describeMismatch(desired, folder) : undefined,
     isSourceOnly,
   };
 }
@@ -69,6 +69,7 @@ export function commitOf({ labels }: Pick<StoredVersion, 'labels'>): string | un
   return labels?.[sourceLabels.commit];
 }
 
+/** Whether the folder now has the files that this version of the app was deployed from. */
 export function hasFilesOf({ git }: SourceFolder, app: Pick<StoredVersion, 'labels'>): boolean {
   const commit = commitOf(app);
   return git !== undefined && (git.version === commit || (git.commit === commit && !git.dirty));
@@ -102,18 +103,19 @@ function describeMismatch(desired: StoredVersion, folder: SourceFolder): SourceM
 
 /** Returns a hint on how to check out and deploy the files of a version. */
 export function checkoutHint(desired: StoredVersion, { path, git }: Partial<SourceFolder> = {}): string {
-  const [commit, changes] = commitOf(desired)?.split('-dirty.') ?? [];
+  const [commit, dirtyHash] = commitOf(desired)?.split('-dirty.') ?? [];
   if (!commit) return adaptCommands('Check out the files that you want, then run `devcluster deploy`.');
   if (git && (git.commit === commit || git.version.startsWith(commit)))
-    return changes === undefined
+    return dirtyHash === undefined
       ? adaptCommands('Stash your changes, including untracked files, then run `devcluster deploy`.')
       : adaptCommands(
           "That version ran uncommitted changes, which a checkout can't restore. Make them again, then run `devcluster deploy`.",
         );
   const folderOption = path === undefined ? '' : ` -C ${/^[\w/.-]+$/.test(path) ? path : quoteShellWord(path)}`;
   const first = git?.dirty ? 'Commit or stash your changes, run' : 'Run';
-  const lost = changes === undefined ? '' : " That version also had uncommitted changes, which git can't restore.";
-  return adaptCommands`${first} \`git${folderOption} checkout ${commit.slice(0, 12)}\`, then \`devcluster deploy\`.${lost}`;
+  const uncommittedNote =
+    dirtyHash === undefined ? '' : " That version also had uncommitted changes, which git can't restore.";
+  return adaptCommands`${first} \`git${folderOption} checkout ${commit.slice(0, 12)}\`, then \`devcluster deploy\`.${uncommittedNote}`;
 }
 
 /** Shortens a commit label to `1a2b3c4`, or to `1a2b3c4-dirty.5d6e` if it has uncommitted changes. */

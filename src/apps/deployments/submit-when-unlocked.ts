@@ -22,7 +22,7 @@ export async function submitWhenUnlocked(
   isAbandoned: (deployment: string) => boolean,
   force = false,
 ): Promise<DeploymentResult> {
-  const make = async () => {
+  const submit = async () => {
     try {
       return await change(force ? { force } : {});
     } catch (error) {
@@ -31,9 +31,9 @@ export async function submitWhenUnlocked(
       return change({ force: true });
     }
   };
-  return make().catch((error: unknown) => {
+  return submit().catch((error: unknown) => {
     if (!mayHaveBeenProcessed(error)) throw error;
-    return retry(make, { timeoutMs: takeoverMs, retryable: isUnreachable });
+    return retry(submit, { timeoutMs: takeoverMs, retryable: isUnreachable });
   });
 }
 

@@ -50,21 +50,21 @@ const halve = ({ cpus = 0, mem = 0, disk = 0 }: Amounts): Amounts => ({ cpus: cp
 
 /**
  * Explains why no node has these resources, as the end of a sentence: `needs 9 cpus, no node has more than 4`.
- * @param free a suffix for the sentence, such as ` free`
+ * @param suffix a suffix for the sentence, such as ` free`
  * @returns undefined if a node has them, or if no nodes are known
  */
-export function explainResourceShortage(demand: Amounts, nodes: readonly Amounts[], free = ''): string | undefined {
+export function explainResourceShortage(demand: Amounts, nodes: readonly Amounts[], suffix = ''): string | undefined {
   const fits = (node: Amounts, name: keyof Amounts) => (demand[name] ?? 0) <= (node[name] ?? 0);
   if (nodes.length === 0 || nodes.some((node) => names.every((name) => fits(node, name)))) return undefined;
   const amount = (name: keyof Amounts) => `${demand[name]} ${units[name]}`;
-  const scarce = names.find((name) => !nodes.some((node) => fits(node, name)));
-  if (scarce === undefined)
+  const scarceResource = names.find((name) => !nodes.some((node) => fits(node, name)));
+  if (scarceResource === undefined)
     return `needs ${names
       .filter((name) => (demand[name] ?? 0) > 0)
       .map(amount)
-      .join(' and ')} on one node, no node has all of it${free}`;
-  const most = Math.max(...nodes.map((node) => node[scarce] ?? 0));
-  return `needs ${amount(scarce)}, no node has more than ${Math.round(most * 100) / 100}${free}`;
+      .join(' and ')} on one node, no node has all of it${suffix}`;
+  const most = Math.max(...nodes.map((node) => node[scarceResource] ?? 0));
+  return `needs ${amount(scarceResource)}, no node has more than ${Math.round(most * 100) / 100}${suffix}`;
 }
 
 /** Lists the fixed host ports that each instance of an app needs. */
@@ -78,15 +78,15 @@ export function fixedPorts({ container, portDefinitions = [], requirePorts }: Po
  * Explains why no node offers the fixed ports. Returns undefined if they are offered, or if the ranges aren't known.
  */
 export function explainPortShortage(ports: readonly number[], nodes: readonly NodeCapacity[]): string | undefined {
-  const offered = [...new Set(nodes.flatMap((node) => node.ports ?? []))];
+  const offeredRanges = [...new Set(nodes.flatMap((node) => node.ports ?? []))];
   const isOffered = (port: number) =>
-    offered.some((ranges) =>
+    offeredRanges.some((ranges) =>
       ranges.split(',').some((range) => {
         const [begin = 0, end = begin] = range.split('-').map(Number);
         return begin <= port && port <= end;
       }),
     );
   const missing = ports.find((port) => !isOffered(port));
-  if (missing === undefined || offered.length === 0) return undefined;
-  return `needs port ${missing}, nodes have only ${offered.join(' and ')} for tasks`;
+  if (missing === undefined || offeredRanges.length === 0) return undefined;
+  return `needs port ${missing}, nodes have only ${offeredRanges.join(' and ')} for tasks`;
 }

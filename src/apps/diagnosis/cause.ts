@@ -102,6 +102,7 @@ export function unhealthyTasks(app: AppInfo): Task[] {
   );
 }
 
+/** Whether at least the requested number of instances run, and are healthy if the app has health checks. */
 function isServed(app: AppInfo): boolean {
   const { tasksRunning = 0, tasksHealthy = 0, instances } = app;
   return tasksRunning >= instances && (!isChecked(app) || tasksHealthy >= instances);
@@ -143,22 +144,24 @@ export function findAppCause(
     findUnhealthyCause(app);
   // While instances are replaced, the old ones may still serve.
   if (cause || isServed(app)) return cause ?? findUnready(app, deployments);
-  const on = app.tasks?.find(({ state }) => state === 'TASK_STAGING' || state === 'TASK_STARTING');
+  const startingTask = app.tasks?.find(({ state }) => state === 'TASK_STAGING' || state === 'TASK_STARTING');
   return (
     findBlockingDeployment(app, deployments) ?? {
       kind: 'starting',
-      ...(on
-        ? { awaits: 'its start', on }
+      ...(startingTask
+        ? { awaits: 'its start', on: startingTask }
         : { awaits: describeAwaited(app, queued), first: findFirstCheck(app), checked: findUncheckedTask(app) }),
     }
   );
 }
 
+/** Finds a running task that hasn't passed its COMMAND health check yet. */
 function findUncheckedTask({ healthChecks = [], tasks = [] }: AppInfo): string | undefined {
   if (!healthChecks[0]?.command) return undefined;
   return tasks.find((task) => task.state === 'TASK_RUNNING' && !task.healthCheckResults.some(({ alive }) => alive))?.id;
 }
 
+/** Returns the request of the app's first HTTP health check, if the host machine can repeat it. */
 function findFirstCheck(app: AppInfo): FirstCheck | undefined {
   const { healthChecks: [check] = [], tasks = [], container } = app;
   const task = tasks.find(({ state }) => state === 'TASK_RUNNING');
@@ -179,8 +182,12 @@ export function findDeclinedOffers(queued: Pick<QueueItem, 'processedOffersSumma
   const { rejectSummaryLastOffers: steps = [], unusedOffersCount = 0 } = queued?.processedOffersSummary ?? {};
   const reasons = steps.filter(({ declined }) => declined > 0);
   const last = steps.at(-1);
-  const fits = last !== undefined && last.processed > last.declined;
-  return reasons.length === 0 || unusedOffersCount === 0 || fits ? undefined : { kind: 'unplaced', reasons };
+  // The steps are successive filters, so an offer that passes the last one suits the app.
+  const hasSuitableOffer = last !== undefined && last.processed > last.declined;
+  // The kind `unplaced` means that no node offers what the app needs.
+  return reasons.length === 0 || unusedOffersCount === 0 || hasSuitableOffer
+    ? undefined
+    : { kind: 'unplaced', reasons };
 }
 
 /** Where an instance runs, or last ran. */
@@ -193,11 +200,11 @@ export function findUnreachableNode(
   queued: Pick<QueueItem, 'processedOffersSummary'> | undefined,
 ): Cause | undefined {
   const { reasons = [] } = { ...findDeclinedOffers(queued) } as { reasons?: readonly DeclinedOfferStep[] };
-  const isUnoffered = reasons.some(({ reason }) => reason === 'NoCorrespondingReservationFound');
+  const isReservationMissing = reasons.some(({ reason }) => reason === 'NoCorrespondingReservationFound');
   const isReplaced = isServed || queued !== undefined;
   for (const { host, ports, state, localVolumes = [] } of locations) {
     const isUnreachable = state === 'TASK_UNREACHABLE';
-    if (localVolumes.length > 0 && (isUnreachable || (isUnoffered && state !== 'TASK_RUNNING')))
+    if (localVolumes.length > 0 && (isUnreachable || (isReservationMissing && state !== 'TASK_RUNNING')))
       return { kind: 'unplaced', reasons, away: { host, ports, holds: 'data' } };
     if (isUnreachable && !isReplaced) return { kind: 'unplaced', reasons, away: { host, ports, holds: 'task' } };
   }
@@ -239,9 +246,13 @@ function findCrash(app: AppInfo, queued: QueueItem | undefined, history: TaskHis
   // Marathon doesn't count exit code 0 as a failure, but restarts the task all the same.
   for (const task of tasks) {
     if (task.state === 'TASK_FINISHED') return crash(task.id, 'exited with 0');
-    const before = taskBefore(task.id);
-    if (before && history.endOf(before)?.state === 'TASK_FINISHED' && !hasRecovered(app, task, before, history))
-      return crash(before, 'exited with 0');
+    const previousTaskId = taskBefore(task.id);
+    if (
+      previousTaskId &&
+      history.endOf(previousTaskId)?.state === 'TASK_FINISHED' &&
+      !hasRecovered(app, task, previousTaskId, history)
+    )
+      return crash(previousTaskId, 'exited with 0');
   }
   return undefined;
 }
@@ -265,13 +276,13 @@ function findUnrecoveredFailure(app: AppInfo, history: TaskHistory): AppInfo['la
 const addMargin = (ms: number) => 1.1 * ms + 1000;
 
 /** Whether a task does better than the one of its instance that crashed. */
-function hasRecovered(app: AppInfo, task: Task, crashed: string, { endOf, at }: TaskHistory): boolean {
+function hasRecovered(app: AppInfo, task: Task, crashedTaskId: string, { endOf, at }: TaskHistory): boolean {
   if (task.state !== 'TASK_RUNNING') return false;
   const results = task.healthCheckResults;
   if (isChecked(app) && results.length > 0)
     return results.every(({ alive, lastSuccess }) => alive || lastSuccess !== undefined);
   // A new leader of Marathon has no results for a moment.
-  const end = endOf(crashed);
+  const end = endOf(crashedTaskId);
   if (!end) return !isChecked(app);
   return at - Date.parse(task.startedAt ?? '') > addMargin(end.ranMs);
 }
@@ -294,13 +305,13 @@ function failingCheck(app: AppInfo, task: Task): { check: string; answer: string
 function describeFailedCheck(app: AppInfo, i: number, response: string): { check: string; answer: string } {
   const check = app.healthChecks?.[i];
   const port = portOf(app, check);
-  const inside = containerPortOf(app, check);
+  const containerPort = containerPortOf(app, check);
   // For a mapped port, the agent accepts the connection and resets it if nothing listens in the container.
-  const isDeaf = port !== undefined && (inside ? /refused|reset/i : /refused/i).test(response);
-  const where = inside ? `container port ${inside}; $PORT${check?.portIndex ?? 0} is the host's` : port;
+  const isNotListening = port !== undefined && (containerPort ? /refused|reset/i : /refused/i).test(response);
+  const where = containerPort ? `container port ${containerPort}; $PORT${check?.portIndex ?? 0} is the host's` : port;
   return {
     check: check ? describeCheck(check) : 'its health check',
-    answer: isDeaf ? `nothing listens on ${where}` : response,
+    answer: isNotListening ? `nothing listens on ${where}` : response,
   };
 }
 
@@ -324,9 +335,9 @@ function containerPortOf({ container }: AppInfo, check: AppHealthCheck | undefin
 
 function findBlockingDeployment(app: AppInfo, deployments: readonly DeploymentInfo[]): Cause | undefined {
   const deployment = deployments.find(({ affectedApps }) => affectedApps.includes(app.id));
-  const by = (deployment?.currentActions ?? []).map((action) => action.app ?? action.pod ?? '');
-  return deployment && by.length > 0 && !by.includes(app.id)
-    ? { kind: 'held', deployment: deployment.id, by }
+  const changingIds = (deployment?.currentActions ?? []).map((action) => action.app ?? action.pod ?? '');
+  return deployment && changingIds.length > 0 && !changingIds.includes(app.id)
+    ? { kind: 'held', deployment: deployment.id, by: changingIds }
     : undefined;
 }
 
@@ -345,6 +356,7 @@ function instanceOf(taskId: string): string {
   return taskId.replace(/\._app(\.\d+)?$/, '');
 }
 
+/** Whether the task id has the form of newer Marathon versions, which shows the task's instance. */
 function isNumbered(taskId: string): boolean {
   return instanceOf(taskId) !== taskId;
 }

@@ -16,10 +16,7 @@ export interface Evidence {
   nodes(): Promise<readonly NodeCapacity[]>;
   /** Tells how earlier tasks ended. Without this, a crash no longer counts once the next task runs. */
   ends?(): Promise<FindPastEnd>;
-  /**
-   * Probes which nodes respond, and returns a function that finds a task's node.
-   * @returns where tasks are
-   */
+  /** Probes which nodes respond, and returns a function that finds a task's node. */
   createNodeFinder?(): Promise<FindTaskNode | undefined>;
   /** Lists the nodes and agents that are down. `isAll` means that no agent is left. */
   absent?(): Promise<{ names: readonly string[]; partitioned?: readonly string[] | undefined; isAll: boolean }>;
@@ -48,8 +45,8 @@ const hopelessCrashes = 5;
 /** Returns one diagnosis for each app or pod that doesn't run as it should. */
 export async function diagnoseApps(responses: MarathonResponses, evidence: Evidence): Promise<Diagnosis[]> {
   const queued = new Map(responses.queue.flatMap((item) => ('pod' in item ? [[item.pod.id, item] as const] : [])));
-  const isFirst = ({ tasks = [] }: AppInfo) => tasks.every(({ id }) => startsOf(id) === 1);
-  const mayHaveCrashed = !responses.apps.every(isFirst) || responses.pods.length > 0;
+  const hasOnlyFirstStarts = ({ tasks = [] }: AppInfo) => tasks.every(({ id }) => startsOf(id) === 1);
+  const mayHaveCrashed = !responses.apps.every(hasOnlyFirstStarts) || responses.pods.length > 0;
   const endOf = mayHaveCrashed ? await evidence.ends?.().catch(() => undefined) : undefined;
   const causes = [
     ...responses.apps.map((app) => ({ demand: app, cause: findAppCause(app, responses, endOf) })),
@@ -57,12 +54,12 @@ export async function diagnoseApps(responses: MarathonResponses, evidence: Evide
   ];
   const diagnoses = await Promise.all(
     causes.map(
-      async ({ demand, cause }) => cause && toDiagnosis(demand, await withEvidence(cause, demand, evidence), endOf),
+      async ({ demand: item, cause }) => cause && toDiagnosis(item, await withEvidence(cause, item, evidence), endOf),
     ),
   );
   const findNode = await evidence.createNodeFinder?.();
   return [...responses.apps, ...responses.pods].flatMap(
-    (demand, i) => (findNode && diagnoseLostNode(demand, diagnoses[i], findNode)) ?? diagnoses[i] ?? [],
+    (item, i) => (findNode && diagnoseLostNode(item, diagnoses[i], findNode)) ?? diagnoses[i] ?? [],
   );
 }
 
@@ -73,10 +70,11 @@ async function withEvidence(cause: Cause, demand: Demand, evidence: Evidence): P
     case 'starting':
       return explainStart(cause, evidence);
     case 'unhealthy': {
-      const { checked, ...rest } = cause;
-      return { ...rest, answer: (checked && (await evidence.checkFailure?.(checked))) || cause.answer };
+      const { checked: checkedTaskId, ...rest } = cause;
+      return { ...rest, answer: (checkedTaskId && (await evidence.checkFailure?.(checkedTaskId))) || cause.answer };
     }
     case 'unplaced':
+      // `away` is set if the app is bound to an unreachable node.
       return cause.away
         ? explainUnreachableNode(cause, cause.away, evidence)
         : explainShortage(cause, demand, evidence);
@@ -94,18 +92,18 @@ async function explainShortage(cause: UnschedulableCause, demand: Demand, eviden
   const tooLarge = explainResourceShortage(demand, totals) ?? explainPortShortage(fixedPorts(demand), nodes);
   const absent = await evidence.absent?.();
   const blamesRole = cause.reasons.some(({ reason }) => reason === 'UnfulfilledRole');
-  const unused = nodes.map(({ free }) => free);
-  const full = blamesRole ? explainResourceShortage(demand, unused, ' free') : undefined;
+  const freeResources = nodes.map(({ free }) => free);
+  const full = blamesRole ? explainResourceShortage(demand, freeResources, ' free') : undefined;
   return { ...cause, tooLarge, ...(full && { full }), ...(absent && absentIn(absent)) };
 }
 
 /** Adds the name and state of the node that the app is bound to. */
 async function explainUnreachableNode(
   cause: UnschedulableCause,
-  bound: UnreachableNode,
+  boundNode: UnreachableNode,
   evidence: Evidence,
 ): Promise<Cause> {
-  const { host, ports } = bound;
+  const { host, ports } = boundNode;
   const nodes = await evidence.nodes().catch(() => []);
   const node = evidence.nodeAt?.(host, ports);
   // The node's agent is back, and will soon make an offer or report what became of the task.
@@ -113,23 +111,27 @@ async function explainUnreachableNode(
     return { kind: 'starting', awaits: node ?? host };
   const isPartitioned = node !== undefined && (await evidence.absent?.())?.partitioned?.includes(node);
   const hasLeft = evidence.hasLeft?.(host, ports);
-  return { ...cause, away: { ...bound, node, hasLeft, ...(isPartitioned && { isPartitioned }) } };
+  return { ...cause, away: { ...boundNode, node, hasLeft, ...(isPartitioned && { isPartitioned }) } };
 }
 
+/** Adds what a starting app waits for: an agent, its node, or a check that it doesn't pass yet. */
 async function explainStart(cause: Extract<Cause, { kind: 'starting' }>, evidence: Evidence): Promise<Cause> {
-  const { awaits, on, first, checked, readiness } = cause;
+  const { awaits, on: startingTask, first: firstCheck, checked: checkedTaskId, readiness } = cause;
   const waitFor = (what: string): Cause => ({ kind: 'starting', awaits: what });
   if (awaits === anOffer) {
     const absent = await evidence.absent?.();
     return absent?.isAll ? { kind: 'unplaced', reasons: [], ...absentIn(absent) } : cause;
   }
-  if (on) return waitFor(`${awaits} on ${evidence.nodeAt?.(on.host, on.ports) ?? on.host}`);
-  const failure = checked ? await evidence.checkFailure?.(checked) : readiness && (await evidence.faultOf?.(readiness));
+  if (startingTask)
+    return waitFor(`${awaits} on ${evidence.nodeAt?.(startingTask.host, startingTask.ports) ?? startingTask.host}`);
+  const failure = checkedTaskId
+    ? await evidence.checkFailure?.(checkedTaskId)
+    : readiness && (await evidence.faultOf?.(readiness));
   if (failure) return waitFor(`${awaits} ${failure}`);
-  const fault = first && (await evidence.faultOf?.(first));
+  const fault = firstCheck && (await evidence.faultOf?.(firstCheck));
   if (!fault) return waitFor(awaits);
-  const untold = `Marathon ignores that for ${first.graceSeconds} s (gracePeriodSeconds)`;
-  return waitFor(`a good answer to its health check: GET ${first.path} ${fault}; ${untold}`);
+  const graceNote = `Marathon ignores that for ${firstCheck.graceSeconds} s (gracePeriodSeconds)`;
+  return waitFor(`a good answer to its health check: GET ${firstCheck.path} ${fault}; ${graceNote}`);
 }
 
 function absentIn({ names, partitioned = [] }: Awaited<ReturnType<Required<Evidence>['absent']>>) {

@@ -57,14 +57,14 @@ export function createEvidence(
   lost?: LostNodes | FindLost,
 ): Evidence {
   const findLost = typeof lost === 'function' ? lost : lost && (async () => lost);
-  let connecting: Promise<MesosClient | undefined> | undefined;
+  let clientPromise: Promise<MesosClient | undefined> | undefined;
   const queryMesos = async <T>(query: (client: MesosClient) => Promise<readonly T[]>): Promise<readonly T[]> => {
-    connecting ??= mesos();
-    const client = await connecting;
+    clientPromise ??= mesos();
+    const client = await clientPromise;
     if (!client) return [];
-    const late = AbortSignal.timeout(readTimeoutMs * readCpuContention());
-    const nothing = new Promise<T[]>((resolve) => late.addEventListener('abort', () => resolve([])));
-    return Promise.race([query(client), nothing]);
+    const timeout = AbortSignal.timeout(readTimeoutMs * readCpuContention());
+    const emptyAfterTimeout = new Promise<T[]>((resolve) => timeout.addEventListener('abort', () => resolve([])));
+    return Promise.race([query(client), emptyAfterTimeout]);
   };
   return {
     lines: (taskId) => queryMesos((client) => lastTaskLines(client, taskId, outputLineCount)),
@@ -74,9 +74,13 @@ export function createEvidence(
     hasLeft: (host, ports) => plan !== undefined && hasLeft(plan, host, ports),
     createNodeFinder: async () => plan && findLost && createTaskNodeFinder(plan, await findLost(false)),
     async absent() {
-      const found = await findLost?.(true);
-      const names = [...(found ?? [])];
-      return { names, partitioned: found?.partitioned, isAll: names.length > 0 && names.length === plan?.nodes.length };
+      const lostNodes = await findLost?.(true);
+      const names = [...(lostNodes ?? [])];
+      return {
+        names,
+        partitioned: lostNodes?.partitioned,
+        isAll: names.length > 0 && names.length === plan?.nodes.length,
+      };
     },
     faultOf: (check) => probeHttpCheck(check, plan),
     async checkFailure(taskId) {
@@ -112,18 +116,19 @@ async function probeHttpCheck(
   { host, port, path, statuses }: HttpCheck,
   plan: Nodes | undefined,
 ): Promise<string | undefined> {
-  const at = plan ? taskHost(plan, host) : host;
-  if (!plan && !at.startsWith('127.')) return undefined;
+  const address = plan ? taskHost(plan, host) : host;
+  // Without a plan this is a remote target, whose tasks are only probed if they run on this machine.
+  if (!plan && !address.startsWith('127.')) return undefined;
   try {
-    const { status } = await httpCall(`http://${at}:${port}${path}`, {
+    const { status } = await httpCall(`http://${address}:${port}${path}`, {
       timeoutMs: readTimeoutMs * readCpuContention(),
     });
     const passes = statuses?.includes(status) ?? (status >= 200 && status < 400);
     return passes ? undefined : `answers ${status}`;
   } catch (error) {
     // A port forwarder resets the connection if nothing listens inside the container.
-    const isDeaf = ['ECONNREFUSED', 'ECONNRESET'].includes(systemCode(error) ?? '');
-    return isDeaf ? `finds nothing that listens on port ${port}` : undefined;
+    const isNotListening = ['ECONNREFUSED', 'ECONNRESET'].includes(systemCode(error) ?? '');
+    return isNotListening ? `finds nothing that listens on port ${port}` : undefined;
   }
 }
 

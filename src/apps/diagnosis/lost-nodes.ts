@@ -29,7 +29,7 @@ export function usesResources({ state }: { state: string }): boolean {
   return state !== 'TASK_UNREACHABLE' && !terminalStatePattern.test(state);
 }
 
-interface Located {
+interface TaskLocation {
   host: string | undefined;
   agentId?: string;
   ports?: readonly number[];
@@ -46,22 +46,22 @@ export function diagnoseLostNode(
   findNode: FindTaskNode,
 ): (Cause & { app: string; sentence: string; hopeless: boolean }) | undefined {
   if (diagnosis && diagnosis.kind !== 'starting' && diagnosis.kind !== 'unhealthy') return undefined;
-  const [tasks, desired]: [Located[], number] =
+  const [tasks, desired]: [TaskLocation[], number] =
     'spec' in item
       ? [item.instances.map((instance) => ({ ...instance, host: instance.agentHostname })), item.spec.scaling.instances]
       : [
           (item.tasks ?? []).filter(usesResources).map((task) => ({ ...task, agentId: task.slaveId ?? '' })),
           item.instances,
         ];
-  const nodeOf = ({ host, agentId, ports }: Located) => findNode(host, agentId, ports);
-  const onLost = tasks.filter((task) => nodeOf(task)?.down);
+  const nodeOf = ({ host, agentId, ports }: TaskLocation) => findNode(host, agentId, ports);
+  const lostTasks = tasks.filter((task) => nodeOf(task)?.down);
   // Enough instances are on other nodes: the lost ones were replaced, or the app was scaled down.
-  if (tasks.length - onLost.length >= desired) return undefined;
+  if (tasks.length - lostTasks.length >= desired) return undefined;
   const unhealthy = diagnosis?.kind === 'unhealthy' ? diagnosis : undefined;
-  const lost = unhealthy ? onLost.find(({ host }) => host === unhealthy.host) : onLost[0];
-  const node = lost && nodeOf(lost);
+  const lostTask = unhealthy ? lostTasks.find(({ host }) => host === unhealthy.host) : lostTasks[0];
+  const node = lostTask && nodeOf(lostTask);
   if (!node) return undefined;
-  const { host = '', ports = [], localVolumes = [] } = lost;
+  const { host = '', ports = [], localVolumes = [] } = lostTask;
   const keepsData = localVolumes.length > 0;
   if (node.hasLeft && keepsData) {
     const unreachable = { host, ports, hasLeft: true, holds: 'data' } as const;

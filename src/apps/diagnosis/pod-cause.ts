@@ -30,7 +30,7 @@ export function demandOfPod({ id, spec }: PodStatus): Demand & Pick<AppInfo, 'id
 
 /** Why a pod isn't running as it should, without the output of its containers. */
 export function findPodCause(pod: PodStatus, queued: QueuePodItem | undefined): Cause | undefined {
-  if (isPodWell(pod)) return undefined;
+  if (isPodRunning(pod)) return undefined;
   return (
     findUnreachableNode(pod.instances.map(locateInstance), false, queued) ??
     findDeclinedOffers(queued) ??
@@ -42,8 +42,8 @@ function locateInstance({ agentHostname: host = '', containers, localVolumes }: 
   const ports = containers.flatMap(({ endpoints = [] }) =>
     endpoints.map(({ allocatedHostPort = 0 }) => allocatedHostPort),
   );
-  const lost = containers.find(({ status }) => status === 'TASK_UNREACHABLE');
-  return { host, ports, state: (lost ?? containers[0])?.status, localVolumes };
+  const unreachableContainer = containers.find(({ status }) => status === 'TASK_UNREACHABLE');
+  return { host, ports, state: (unreachableContainer ?? containers[0])?.status, localVolumes };
 }
 
 /**
@@ -56,26 +56,26 @@ function listUnfinishedContainers({ containers }: PodInstanceStatus): PodInstanc
 }
 
 /** Whether as many instances run as requested, each with all of its unfinished containers. */
-function isPodWell({ instances, spec }: PodStatus): boolean {
-  const whole = instances.filter((each) =>
+function isPodRunning({ instances, spec }: PodStatus): boolean {
+  const runningInstances = instances.filter((each) =>
     listUnfinishedContainers(each).every(({ status }) => status === 'TASK_RUNNING'),
   );
-  return whole.length >= spec.scaling.instances;
+  return runningInstances.length >= spec.scaling.instances;
 }
 
 /**
  * Reports the container that failed: the others were stopped because of it, and the next ones may already be starting.
  */
 function findPodCrash(pod: PodStatus, queued: QueuePodItem | undefined): Cause | undefined {
-  const now = pod.instances.flatMap((instance) =>
+  const currentEnds = pod.instances.flatMap((instance) =>
     listUnfinishedContainers(instance).flatMap(({ containerId, status, termination }) =>
       termination && containerId !== undefined ? [{ containerId, state: status, message: termination.message }] : [],
     ),
   );
-  const before = pod.terminationHistory.flatMap(({ containers, message }) =>
+  const earlierEnds = pod.terminationHistory.flatMap(({ containers, message }) =>
     containers.map(({ containerId, lastKnownState: state }) => ({ containerId, state, message })),
   );
-  const all = [...now, ...before].filter(({ state }) => !lostStates.has(state));
+  const all = [...currentEnds, ...earlierEnds].filter(({ state }) => !lostStates.has(state));
   const end = all.find(({ state }) => state === 'TASK_FAILED') ?? all.find(({ state }) => state !== 'TASK_KILLED');
   if (!end) return undefined;
   const { containerId: taskId, message = '' } = end;

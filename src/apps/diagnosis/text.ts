@@ -19,7 +19,7 @@ export function describeCause(app: Demand, cause: Cause): string {
       return `unhealthy: ${cause.check}${status ? ` answers ${status}` : `: ${cause.answer || 'it fails'}`}`;
     }
     case 'unplaced':
-      return cause.away ? describeUnreachableNode(cause.away) : describeLack(app, cause);
+      return cause.away ? describeUnreachableNode(cause.away) : describeUnplaced(app, cause);
     case 'held':
       return `held by the deployment of ${cause.by.join(', ')}`;
     case 'starting':
@@ -32,17 +32,17 @@ function shareOf({ declined, processed }: DeclinedOfferStep, all: readonly Decli
   return all.length === 1 && declined === processed ? '' : ` (${declined} of ${processed} nodes)`;
 }
 
-function describeLack(app: Demand, cause: Extract<Cause, { kind: 'unplaced' }>): string {
+function describeUnplaced(app: Demand, cause: Extract<Cause, { kind: 'unplaced' }>): string {
   const { reasons, tooLarge, full, absent = [], partitioned } = cause;
   const down = absent.length > 0 ? [describeAbsent(absent, partitioned)] : [];
   if (tooLarge === undefined && reasons.length === 0) return `no Mesos agent runs, since ${down}`;
-  const lacks = reasons.map((step) => describeDeclineReason(app, step) + shareOf(step, reasons));
-  return [tooLarge ?? `waits: ${full ?? lacks.join('; ')}`, ...down].join('; ');
+  const declineReasons = reasons.map((step) => describeDeclineReason(app, step) + shareOf(step, reasons));
+  return [tooLarge ?? `waits: ${full ?? declineReasons.join('; ')}`, ...down].join('; ');
 }
 
 /**
  * Describes the nodes and agents that are down or partitioned. The result is empty if there are none.
- * @param names of nodes and agents that don't answer; '' for none
+ * @param names the nodes and agents that don't respond, including the partitioned ones
  */
 export function describeAbsent(names: readonly string[], partitioned: readonly string[] = []): string {
   const down = names.filter((name) => !partitioned.includes(name));
@@ -78,9 +78,9 @@ function describeEnding({ end, starts, nextTrySeconds, lines }: Extract<Cause, {
 
 function quoteOutput(lines: readonly string[]): string {
   const last = lines.at(-1);
-  const informative = findErrorLine(lines);
-  if (informative === undefined) return '';
-  return informative === last ? `, last line: \`${last}\`` : `, it wrote: \`${informative}\``;
+  const errorLine = findErrorLine(lines);
+  if (errorLine === undefined) return '';
+  return errorLine === last ? `, last line: \`${last}\`` : `, it wrote: \`${errorLine}\``;
 }
 
 function describeDeclineReason(app: Demand, { reason }: DeclinedOfferStep): string {

@@ -21,10 +21,10 @@ export interface AddressTranslator {
 }
 
 /** Names of Mesos-DNS and of DC/OS' load balancer, with the port if there is one. */
-const oldName = /(?<![\w.-])((?:_?[a-z0-9][-a-z0-9]*\.)+(?:mesos|thisdcos\.directory))(?::(\d+))?(?![\w.-])/g;
+const oldNamePattern = /(?<![\w.-])((?:_?[a-z0-9][-a-z0-9]*\.)+(?:mesos|thisdcos\.directory))(?::(\d+))?(?![\w.-])/g;
 /** Whether the address is the whole value, apart from a scheme and a user before it and a path after it. */
-const aloneIn = (value: string, found: string) => {
-  const [before = '', after = ''] = value.split(found);
+const isWholeValue = (value: string, oldAddress: string) => {
+  const [before = '', after = ''] = value.split(oldAddress);
   return /^(?:[a-z][a-z0-9+.-]*:\/\/)?(?:[^\s/@,]*@)?$/i.test(before) && /^(?:[/?#][^\s,]*)?$/.test(after);
 };
 
@@ -43,19 +43,20 @@ export function createAddressTranslators(
       vips.filter(isAddress).map((vip) => ({ vip, pattern: patternOf(vip), now: `${name}:${service}` })),
     ),
   );
-  const sentence = (host: string) => {
+  const describeNewName = (host: string) => {
     // `_http._web.shop._tcp.marathon.mesos` is the SRV record of a port of /shop/web.
-    const known = byName.get(host.replace(/^(_[^._]+\.)?_/, '').replace(/\._(tcp|udp)\./, '.'));
-    const [port] = known?.ports ?? [];
-    if (!known) return `${host} is unknown in Kubernetes. Name the Service that takes its place.`;
-    const all = known.headless && ` ${known.headless} resolves to all its instances, ready or not.`;
-    if (!port && all) return `${host} has a new name:${all}`;
+    const targetApp = byName.get(host.replace(/^(_[^._]+\.)?_/, '').replace(/\._(tcp|udp)\./, '.'));
+    const [port] = targetApp?.ports ?? [];
+    if (!targetApp) return `${host} is unknown in Kubernetes. Name the Service that takes its place.`;
+    const headlessNote = targetApp.headless && ` ${targetApp.headless} resolves to all its instances, ready or not.`;
+    if (!port && headlessNote) return `${host} has a new name:${headlessNote}`;
     if (!port) return `${host} has no port, and so no name any more.`;
-    const record = host.startsWith('_') ? `, and _${port.name}._tcp.${known.name} its SRV record` : '';
-    return `${host} is ${known.name}:${port.service} now${record}.${all ?? ''}`;
+    const record = host.startsWith('_') ? `, and _${port.name}._tcp.${targetApp.name} its SRV record` : '';
+    return `${host} is ${targetApp.name}:${port.service} now${record}.${headlessNote ?? ''}`;
   };
   const warnAboutOldNames = (field: string, text: string, warn: ReportWarning) => {
-    for (const host of new Set([...text.matchAll(oldName)].map(([, name = '']) => name))) warn(field, sentence(host));
+    for (const host of new Set([...text.matchAll(oldNamePattern)].map(([, name = '']) => name)))
+      warn(field, describeNewName(host));
   };
   return (id) => ({
     inText(field, text, warn) {
@@ -65,24 +66,24 @@ export function createAddressTranslators(
     },
     inVariable(variable, given, warn) {
       const value = byAddress.reduce((text, { pattern, now }) => text.replace(pattern, now), given);
-      const [match, ...others] = value.matchAll(oldName);
+      const [match, ...others] = value.matchAll(oldNamePattern);
       if (!match) return value;
-      const [found, host = '', port] = match;
-      const known = byName.get(host);
-      const target = port === undefined ? undefined : portFor(known, host, port);
+      const [oldAddress, host = '', port] = match;
+      const targetApp = byName.get(host);
+      const targetPort = port === undefined ? undefined : portFor(targetApp, host, port);
       if (
         others.length > 0 ||
-        !known?.ports.length ||
-        !aloneIn(value, found) ||
-        (port !== undefined && target === undefined)
+        !targetApp?.ports.length ||
+        !isWholeValue(value, oldAddress) ||
+        (port !== undefined && targetPort === undefined)
       ) {
         warnAboutOldNames(`env.${variable}`, value, warn);
         return value;
       }
       // Instances that form a quorum must find each other before they are ready.
-      const peers = known.id === id && !host.includes('.l4lb.') ? known.headless : undefined;
-      const at = target && `:${peers ? target.number : target.service}`;
-      return value.replace(found, () => `${peers ?? known.name}${at ?? ''}`);
+      const headlessHost = targetApp.id === id && !host.includes('.l4lb.') ? targetApp.headless : undefined;
+      const portSuffix = targetPort && `:${headlessHost ? targetPort.number : targetPort.service}`;
+      return value.replace(oldAddress, () => `${headlessHost ?? targetApp.name}${portSuffix ?? ''}`);
     },
   });
 }
@@ -90,11 +91,9 @@ export function createAddressTranslators(
 /** Finds the port that clients knew by the number `old`. */
 function portFor(exposed: ExposedApp | undefined, host: string, old: string): ConvertedPort | undefined {
   const ports = exposed?.ports ?? [];
-  const balanced = ports.find(({ vips }) =>
-    vips.some((vip) => parseVip(vip)?.host === host && vip.endsWith(`:${old}`)),
-  );
+  const vipPort = ports.find(({ vips }) => vips.some((vip) => parseVip(vip)?.host === host && vip.endsWith(`:${old}`)));
   const port = Number(old);
-  return balanced ?? ports.find(({ service, number }) => service === port || number === port);
+  return vipPort ?? ports.find(({ service, number }) => service === port || number === port);
 }
 
 /** Whether a VIP is an IP address with a port. Any other VIP is a name, with or without a leading slash. */

@@ -38,20 +38,20 @@ export function commandOf(
     };
   }
   const words = command.argv.map(escapeExpansion);
-  const replaces = !hasImage || overridesEntrypoint;
+  const replacesEntrypoint = !hasImage || overridesEntrypoint;
   // Arguments aren't wrapped in the init script, because the image may have no shell. Warn about the differences
   // instead.
   if (kind !== 'docker') {
     warn('args', 'The program is now process 1: it must handle SIGTERM itself, and pass it on to its children.');
     if (hasImage) warn('args', `If the image has no WORKDIR, it started in its sandbox: set workingDir to ${sandbox}.`);
-    if (!replaces && words.length > 0)
+    if (!replacesEntrypoint && words.length > 0)
       warn(
         'args',
         'If the image has no ENTRYPOINT, Mesos ran the first word of its CMD with these: set command to that.',
       );
   }
   if (words.length === 0) return {};
-  return replaces ? { command: words } : { args: words };
+  return replacesEntrypoint ? { command: words } : { args: words };
 }
 
 /**

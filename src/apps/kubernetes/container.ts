@@ -52,9 +52,9 @@ interface Parts {
 
 function containerOf(parts: Parts): Container {
   const { name, image, command, env, ports, resources, probes, mounts, security } = parts;
-  const listed = ports.flatMap((port) =>
-    byProtocol(port, (own, protocol) => ({
-      name: own,
+  const containerPorts = ports.flatMap((port) =>
+    byProtocol(port, (portName, protocol) => ({
+      name: portName,
       containerPort: port.number,
       ...(protocol === 'TCP' ? {} : { protocol }),
     })),
@@ -69,7 +69,7 @@ function containerOf(parts: Parts): Container {
     ...(!parts.launcher.hasImage &&
       mounts.some(({ mountPath }) => mountPath.startsWith(`${sandbox}/`)) && { workingDir: sandbox }),
     ...(env.length > 0 && { env }),
-    ...(listed.length > 0 && { ports: listed }),
+    ...(containerPorts.length > 0 && { ports: containerPorts }),
     resources,
     ...probes,
     ...(mounts.length > 0 && { volumeMounts: mounts }),
@@ -95,24 +95,21 @@ function resourcesOf(
 ): Record<string, unknown> {
   const cpu = (count: number) => (Number.isInteger(count) ? String(count) : `${Math.ceil(count * 1000)}m`);
   const mebibytes = (size: number) => `${Math.ceil(size)}Mi`;
-  const most = limits.mem ?? mem;
+  const memoryLimit = limits.mem ?? mem;
   const requests = {
     ...(cpus > 0 && { cpu: cpu(cpus) }),
     ...(mem > 0 && { memory: mebibytes(mem) }),
     ...(disk > 0 && { 'ephemeral-storage': mebibytes(disk) }),
   };
-  const limited = {
+  const containerLimits = {
     ...(typeof limits.cpus === 'number' && { cpu: cpu(limits.cpus) }),
-    ...(typeof most === 'number' && most > 0 && { memory: mebibytes(most) }),
+    ...(typeof memoryLimit === 'number' && memoryLimit > 0 && { memory: mebibytes(memoryLimit) }),
     ...(gpus > 0 && { 'nvidia.com/gpu': gpus }),
   };
-  return { requests, ...(Object.keys(limited).length > 0 && { limits: limited }) };
+  return { requests, ...(Object.keys(containerLimits).length > 0 && { limits: containerLimits }) };
 }
 
-/**
- * Converts an app. If it has no image, a placeholder image is named after it.
- * @param context its name also stands for an image that is still to be built
- */
+/** Converts an app. If it has no image, a placeholder image is named after it. */
 export function containerOfApp(app: AppDefinition, mounts: readonly Mount[], context: ConversionContext): Container {
   const {
     name,
@@ -169,7 +166,7 @@ export function containerOfPod(pod: PodDefinition, index: number, context: Conve
   const { ports, addresses, warn } = context;
   const container = pod.containers[index] as PodContainer;
   const { name, image, exec, environment, artifacts = [] } = container;
-  const own = ports[index] ?? [];
+  const ownPorts = ports[index] ?? [];
   const imageName = image ? imageInRegistry(image.id) : unbuiltImage(`${pod.id}-${name}`);
   warnIfUnbuilt(imageName, index, warn);
   warnAboutFetchedFiles('containers.artifacts', artifacts, image !== undefined, warn);
@@ -194,9 +191,9 @@ export function containerOfPod(pod: PodDefinition, index: number, context: Conve
     pullAlways: image?.forcePull ?? false,
     command: commandOf(command, launcher, warn),
     env: variables,
-    ports: own,
+    ports: ownPorts,
     resources: resourcesOf(container.resources, container.resourceLimits),
-    probes: probesOfContainer(container.healthCheck, own, launcher, warn),
+    probes: probesOfContainer(container.healthCheck, ownPorts, launcher, warn),
     mounts: mountsOf(pod, index),
     security: userOf(container.user ?? pod.user, launcher, warn),
     tty: container.tty ?? false,

@@ -79,7 +79,7 @@ function convert(
 ): ConvertedApp {
   const { id, instances, constraints, labels, upgradeStrategy } = definition;
   const name = toKubernetesName(id);
-  const own = { app: name };
+  const podLabels = { app: name };
   const ports = sharedContext.ports.flat();
   const warnings: PositionedWarning[] = [];
   const warn: ReportWarning = (field, words, ...at) => {
@@ -89,7 +89,9 @@ function convert(
   };
   const { storage, containers, graceSeconds } = partsOf(definition, { ...sharedContext, name, warn });
   const claims = storage.filter((each) => each.kind === 'claim');
-  if (claims.length > 0 && (upgradeStrategy.minimumHealthCapacity !== 0.5 || upgradeStrategy.maximumOverCapacity !== 0))
+  // These values are Marathon's default for apps with persistent volumes.
+  const isDefaultStrategy = upgradeStrategy.minimumHealthCapacity === 0.5 && upgradeStrategy.maximumOverCapacity === 0;
+  if (claims.length > 0 && !isDefaultStrategy)
     warn(
       'upgradeStrategy',
       `Instances that keep data get a rolling update, one at a time. It was ${JSON.stringify(upgradeStrategy)}.`,
@@ -107,20 +109,20 @@ function convert(
     );
   warnAboutPorts(definition, ports, sharedContext.text, warn);
   warnAboutUnsupportedFields(definition, warn);
-  const ending = convertShutdown(graceSeconds, ports.length > 0);
+  const shutdown = convertShutdown(graceSeconds, ports.length > 0);
   const pod = {
-    ...placementOf(constraints, own, claims.length > 0, warn),
-    ...ending.pod,
+    ...placementOf(constraints, podLabels, claims.length > 0, warn),
+    ...shutdown.pod,
     ...(claims.length > 0 && volumeOwnerOf(usersOf(definition), warn)),
     ...pullSecretsOf(definition, warn),
     // Variables such as REDIS_PORT, which Kubernetes sets for each Service, mean something else to many programs.
     enableServiceLinks: false,
-    containers: containers.map((container) => ({ ...container, ...ending.container })),
+    containers: containers.map((container) => ({ ...container, ...shutdown.container })),
     ...volumesIn(storage),
   };
-  const metadata = { name, labels: own, ...annotationsOf(labels, warn) };
-  const spec = { replicas: instances, selector: { matchLabels: own } };
-  const template = { metadata: { labels: own }, spec: pod };
+  const metadata = { name, labels: podLabels, ...annotationsOf(labels, warn) };
+  const spec = { replicas: instances, selector: { matchLabels: podLabels } };
+  const template = { metadata: { labels: podLabels }, spec: pod };
   const workload: Manifest =
     claims.length > 0
       ? {
@@ -143,9 +145,9 @@ function convert(
         };
   const manifests = [
     workload,
-    ...serviceOf(name, own, ports),
-    ...(headless ? [headlessServiceOf(headless, own)] : []),
-    ...ingressOf({ name, labels: own }, labels, ports, warn),
+    ...serviceOf(name, podLabels, ports),
+    ...(headless ? [headlessServiceOf(headless, podLabels)] : []),
+    ...ingressOf({ name, labels: podLabels }, labels, ports, warn),
   ];
   return { id, images: containers.map(({ image }) => image), manifests, remarks: warnings };
 }
@@ -190,21 +192,22 @@ function claimTemplate({ name, size }: Extract<Storage, { kind: 'claim' }>): obj
  * Returns the `imagePullSecrets`, and tells the user how to create all secrets, because their values aren't known here.
  */
 function pullSecretsOf(definition: Definition, warn: ReportWarning): { imagePullSecrets?: { name: string }[] } {
-  const create = (name: string) =>
+  const describeLoginCommand = (name: string) =>
     `Create the login for the registry: kubectl create secret docker-registry ${name} --docker-server=… --docker-username=… --docker-password=…`;
-  const named = isPod(definition)
+  const pullSecrets = isPod(definition)
     ? definition.containers.flatMap(({ image }) => image?.pullConfig?.secret ?? [])
     : [definition.container?.docker?.pullConfig?.secret ?? []].flat();
-  const names = named.map((secret) => secretKey(definition.secrets[secret]?.source ?? secret).name);
+  const names = pullSecrets.map((secret) => secretKey(definition.secrets[secret]?.source ?? secret).name);
   const logins = isPod(definition)
     ? definition.containers.flatMap(({ artifacts = [], image }) => loginsOf(artifacts, image !== undefined))
     : loginsOf(definition.fetch, definition.container?.docker !== undefined);
   if (logins.length > 0) names.push('registry');
   const distinct = [...new Set(names)];
-  for (const name of distinct) warn('imagePullSecrets', create(name), ...manifestPaths.pod, 'imagePullSecrets');
+  for (const name of distinct)
+    warn('imagePullSecrets', describeLoginCommand(name), ...manifestPaths.pod, 'imagePullSecrets');
   for (const [secret, { source }] of Object.entries(definition.secrets)) {
     const { name, key } = secretKey(source);
-    if (!named.includes(secret))
+    if (!pullSecrets.includes(secret))
       warn('secrets', `Create '${source}': kubectl create secret generic ${name} --from-literal=${key}=…`);
   }
   return distinct.length > 0 ? { imagePullSecrets: distinct.map((name) => ({ name })) } : {};

@@ -25,7 +25,7 @@ export interface ConvertedPort {
   readonly preferred: number;
 }
 
-interface Declared {
+interface DeclaredPort {
   readonly name?: string | undefined;
   readonly labels?: Labels | undefined;
   readonly protocol: NetworkProtocol;
@@ -55,16 +55,16 @@ export function portsOfApp(app: AppDefinition, text: string): ConvertedPort[] {
       })),
     );
   // On the host network, a program was reachable on undeclared ports too. Health checks reveal some of them.
-  const checked = new Set(healthChecks.flatMap(({ port }) => port || []));
-  const usesChosen = usesChosenPort(app, text);
+  const healthCheckPorts = new Set(healthChecks.flatMap(({ port }) => port || []));
+  const listensOnChosenPort = usesChosenPort(app, text);
   const declared = portDefinitions.map(({ port, ...rest }) => {
-    const isFixed = requirePorts || (checked.has(port) && !usesChosen);
+    const isFixed = requirePorts || (healthCheckPorts.has(port) && !listensOnChosenPort);
     return { ...rest, listens: isFixed ? port : 0, service: port, hadHostPort: true };
   });
-  const others = [...checked]
+  const undeclaredPorts = [...healthCheckPorts]
     .filter((port) => !declared.some(({ listens }) => listens === port))
     .map(
-      (port): Declared => ({
+      (port): DeclaredPort => ({
         name: `tcp-${port}`,
         protocol: 'tcp',
         listens: port,
@@ -73,9 +73,9 @@ export function portsOfApp(app: AppDefinition, text: string): ConvertedPort[] {
         isOfCheck: true,
       }),
     );
-  const ports = toPorts([...declared, ...others]);
+  const ports = toPorts([...declared, ...undeclaredPorts]);
   // Warnings give the first port as the app's address, so put the one first that the program most likely listens on.
-  return usesChosen ? ports : [...ports.slice(declared.length), ...declaredPorts(ports)];
+  return listensOnChosenPort ? ports : [...ports.slice(declared.length), ...declaredPorts(ports)];
 }
 
 /** The ports that the definition lists, in its order. */
@@ -135,7 +135,7 @@ export function portsOfPod(containers: readonly PodContainer[]): ConvertedPort[]
   return containers.map(({ endpoints: own = [] }) => ports.slice(taken, (taken += own.length)));
 }
 
-function toPorts(declared: readonly Declared[]): ConvertedPort[] {
+function toPorts(declared: readonly DeclaredPort[]): ConvertedPort[] {
   const taken = new Set(declared.map(({ listens }) => listens));
   const names = new Set<string>();
   const services = { TCP: new Set<number>(), UDP: new Set<number>() };
@@ -144,15 +144,15 @@ function toPorts(declared: readonly Declared[]): ConvertedPort[] {
     const vips = listVipLabels(labels);
     const number = listens || findFreePort(taken, firstPort);
     const preferred = Number(/:(\d+)$/.exec(vips[0] ?? '')?.[1]) || listens || service || number;
-    const used = new Set(protocols.flatMap((each) => [...services[each]]));
-    const at = used.has(preferred) ? findFreePort(used, number) : preferred;
+    const usedServicePorts = new Set(protocols.flatMap((each) => [...services[each]]));
+    const servicePort = usedServicePorts.has(preferred) ? findFreePort(usedServicePorts, number) : preferred;
     taken.add(number);
-    for (const each of protocols) services[each].add(at);
+    for (const each of protocols) services[each].add(servicePort);
     const short = portName(name, index);
     const unique = names.has(short) ? `port-${index}` : short;
     names.add(unique);
     const origin = { oldName: name, wasChosen: listens === 0, hadHostPort, index: isOfCheck ? undefined : index };
-    return { name: unique, number, protocols, service: at, preferred, vips, ...origin };
+    return { name: unique, number, protocols, service: servicePort, preferred, vips, ...origin };
   });
 }
 

@@ -32,14 +32,14 @@ function probesOf(check: Check): Probes {
   const readinessProbe = { ...common, failureThreshold: 1 };
   // Marathon never killed such instances, so there is no liveness probe.
   if (failures === 0) return { readinessProbe };
-  const pace = Math.min(periodSeconds, startingSeconds);
+  const startupPeriodSeconds = Math.min(periodSeconds, startingSeconds);
   return {
     // Failures don't count until the first success or the end of the grace period; an initial delay would cost time.
     startupProbe: {
       ...common,
       ...(delaySeconds === defaultDelaySeconds ? {} : { initialDelaySeconds: Math.round(delaySeconds) }),
-      periodSeconds: pace,
-      failureThreshold: Math.ceil((gracePeriodSeconds + failures * periodSeconds) / pace),
+      periodSeconds: startupPeriodSeconds,
+      failureThreshold: Math.ceil((gracePeriodSeconds + failures * periodSeconds) / startupPeriodSeconds),
     },
     readinessProbe,
     livenessProbe: { ...common, failureThreshold: failures },
@@ -80,14 +80,14 @@ const isByMarathon = (protocol: string) => ['HTTP', 'HTTPS', 'TCP'].includes(pro
  * that Mesos runs. Sources: HealthCheckActor.scala of Marathon, src/checks/health_checker.cpp of Apache Mesos.
  */
 function failuresOf(check: { protocol?: string; maxConsecutiveFailures: number }, warn: ReportWarning): number {
-  const { protocol = '', maxConsecutiveFailures: most } = check;
-  if (isByMarathon(protocol)) return most === 0 ? 0 : most + 1;
-  if (most === 0)
+  const { protocol = '', maxConsecutiveFailures: maxFailures } = check;
+  if (isByMarathon(protocol)) return maxFailures === 0 ? 0 : maxFailures + 1;
+  if (maxFailures === 0)
     warn(
       'healthChecks',
       'With maxConsecutiveFailures 0 there is no livenessProbe. Add one if failures should restart it.',
     );
-  return most;
+  return maxFailures;
 }
 
 function warnAboutLoopback(warn: ReportWarning): void {
@@ -108,14 +108,16 @@ function actionOf(
   if (ipProtocol === 'IPv6') warn('healthChecks', "It used IPv6; probes use the pod's first address.");
   if (protocol === 'COMMAND') return { exec: { command: checkCommand({ shell: command?.value ?? 'true' }, launcher) } };
   if (!isByMarathon(protocol)) warnAboutLoopback(warn);
-  const named = (portNumber: number | undefined) =>
-    ports.find(({ index }) => index !== undefined && index === portNumber)?.name;
+  const nameOfPortAt = (wantedIndex: number | undefined) =>
+    ports.find(({ index }) => index !== undefined && index === wantedIndex)?.name;
   // Marathon reaches a bridged container from outside, by the host port.
   const isBridged = isByMarathon(protocol) && app.networks.some(({ mode }) => mode === 'container/bridge');
-  const mapped = isBridged ? app.container?.portMappings?.findIndex(({ hostPort }) => hostPort === port) : undefined;
-  const at = port ? (named(mapped) ?? port) : (named(portIndex) ?? ports[0]?.name);
-  if (protocol.endsWith('TCP')) return { tcpSocket: { port: at } };
-  return http(at, path, protocol.endsWith('HTTPS') ? 'HTTPS' : 'HTTP');
+  const mappingIndex = isBridged
+    ? app.container?.portMappings?.findIndex(({ hostPort }) => hostPort === port)
+    : undefined;
+  const probePort = port ? (nameOfPortAt(mappingIndex) ?? port) : (nameOfPortAt(portIndex) ?? ports[0]?.name);
+  if (protocol.endsWith('TCP')) return { tcpSocket: { port: probePort } };
+  return http(probePort, path, protocol.endsWith('HTTPS') ? 'HTTPS' : 'HTTP');
 }
 
 /** Like a readiness check, a startup probe ends with its first success. */

@@ -9,10 +9,10 @@ import { valueWithoutSecrets, withoutSecrets } from './secrets.ts';
 
 type AppOrPod = Partial<AppDefinition> & Partial<Omit<PodDefinition, keyof AppDefinition>>;
 
-const restarts = 'Kubernetes waits 10 s before it restarts a program, later up to 5 minutes.';
-const linux = 'See seccompProfile under securityContext, and an emptyDir with `medium: Memory` at /dev/shm.';
+const restartAdvice = 'Kubernetes waits 10 s before it restarts a program, later up to 5 minutes.';
+const linuxAdvice = 'See seccompProfile under securityContext, and an emptyDir with `medium: Memory` at /dev/shm.';
 
-const onNodes = 'If others need the port at the address of the nodes, set hostPort beside containerPort.';
+const hostPortAdvice = 'If others need the port at the address of the nodes, set hostPort beside containerPort.';
 
 /** Each field without a counterpart, with a function that reads it and advice on what to do instead. */
 const unsupportedFields: readonly (readonly [
@@ -21,9 +21,9 @@ const unsupportedFields: readonly (readonly [
   advice: string,
 ])[] = [
   ['acceptedResourceRoles', (each) => each.acceptedResourceRoles, 'Nodes have no roles, but labels and taints.'],
-  ['backoffFactor', (each) => each.backoffFactor, restarts],
-  ['backoffSeconds', (each) => each.backoffSeconds, restarts],
-  ['maxLaunchDelaySeconds', (each) => each.maxLaunchDelaySeconds, restarts],
+  ['backoffFactor', (each) => each.backoffFactor, restartAdvice],
+  ['backoffSeconds', (each) => each.backoffSeconds, restartAdvice],
+  ['maxLaunchDelaySeconds', (each) => each.maxLaunchDelaySeconds, restartAdvice],
   [
     'check',
     (each) => each.check,
@@ -45,8 +45,8 @@ const unsupportedFields: readonly (readonly [
     (each) => each.networks?.filter(({ name, labels }) => name || labels),
     'Pods have one network. See NetworkPolicy for what it kept apart.',
   ],
-  ['linuxInfo', (each) => each.linuxInfo ?? each.container?.linuxInfo, linux],
-  ['containers.linuxInfo', (each) => each.containers?.flatMap(({ linuxInfo = [] }) => linuxInfo), linux],
+  ['linuxInfo', (each) => each.linuxInfo ?? each.container?.linuxInfo, linuxAdvice],
+  ['containers.linuxInfo', (each) => each.containers?.flatMap(({ linuxInfo = [] }) => linuxInfo), linuxAdvice],
   [
     'containers.labels',
     (each) => each.containers?.flatMap(({ labels }) => (labels ? [labels] : [])),
@@ -57,18 +57,22 @@ const unsupportedFields: readonly (readonly [
     (each) => each.container?.docker?.credential,
     'Logins for registries are secrets: see imagePullSecrets.',
   ],
-  ['container.portMappings', (each) => each.container?.portMappings?.filter(hasHostPort), onNodes],
+  ['container.portMappings', (each) => each.container?.portMappings?.filter(hasHostPort), hostPortAdvice],
   [
     'containers.endpoints',
     (each) => each.containers?.flatMap(({ endpoints = [] }) => endpoints.filter(hasHostPort)),
-    onNodes,
+    hostPortAdvice,
   ],
-  ['requirePorts', (each) => (each.requirePorts ? each.portDefinitions?.filter(({ port }) => port > 0) : []), onNodes],
+  [
+    'requirePorts',
+    (each) => (each.requirePorts ? each.portDefinitions?.filter(({ port }) => port > 0) : []),
+    hostPortAdvice,
+  ],
   ['ports.labels', labelsOfPorts, 'Ports have no labels.'],
 ];
 
 /** Maps options of `docker run` to their equivalents in a pod's specification. */
-const options: Readonly<Record<string, string>> = {
+const dockerOptions: Readonly<Record<string, string>> = {
   'add-host': 'hostAliases',
   'cap-add': 'securityContext.capabilities.add',
   'cap-drop': 'securityContext.capabilities.drop',
@@ -97,7 +101,7 @@ function labelsOfPorts({ container, portDefinitions = [] }: AppOrPod): unknown[]
 export function warnAboutUnsupportedFields(definition: AppDefinition | PodDefinition, warn: ReportWarning): void {
   const isPod = 'containers' in definition;
   const keepsData = isPod ? definition.volumes.some((volume) => 'persistent' in volume) : isResident(definition);
-  const usual: Readonly<Record<string, AppField>> = {
+  const fieldDefaults: Readonly<Record<string, AppField>> = {
     ...appFields,
     ...(isPod && { executorResources: { default: executorResources.of({}) } }),
     ...(keepsData && { unreachableStrategy: { default: 'disabled' } }),
@@ -105,12 +109,12 @@ export function warnAboutUnsupportedFields(definition: AppDefinition | PodDefini
   for (const { key, value } of (isPod ? undefined : definition.container?.docker?.parameters) ?? [])
     warn(
       'container.docker.parameters',
-      `\`docker run --${key}=${valueWithoutSecrets(key, value)}\` is ${options[key] ?? 'a matter of the nodes'} in Kubernetes.`,
+      `\`docker run --${key}=${valueWithoutSecrets(key, value)}\` is ${dockerOptions[key] ?? 'a matter of the nodes'} in Kubernetes.`,
     );
   for (const [field, find, advice] of unsupportedFields) {
-    const found = find(definition) ?? [];
-    const value = JSON.stringify(found);
-    if (value !== '[]' && value !== JSON.stringify(usual[field]?.default))
-      warn(field, `${advice} It was ${JSON.stringify(withoutSecrets(found))}.`);
+    const fieldValue = find(definition) ?? [];
+    const value = JSON.stringify(fieldValue);
+    if (value !== '[]' && value !== JSON.stringify(fieldDefaults[field]?.default))
+      warn(field, `${advice} It was ${JSON.stringify(withoutSecrets(fieldValue))}.`);
   }
 }

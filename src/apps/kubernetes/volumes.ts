@@ -8,7 +8,7 @@ import { type Mount, type ReportWarning, type Storage, sandbox } from './manifes
 import { secretKey, toKubernetesName } from './names.ts';
 import { withoutSecrets } from './secrets.ts';
 
-interface Stored {
+interface ConvertedVolumes {
   readonly storage: Storage[];
   readonly mounts: Mount[];
 }
@@ -25,26 +25,26 @@ const sandboxOf = (index: number): Mount => ({ name: `sandbox--${index}`, mountP
 export const isSandboxFolder = ({ name, mountPath }: Mount) => name === sandboxOf(0).name && mountPath !== sandbox;
 
 /** Converts an app's volumes to mounts and the storage behind them. */
-export function volumesOfApp(app: AppDefinition, warn: ReportWarning): Stored {
+export function volumesOfApp(app: AppDefinition, warn: ReportWarning): ConvertedVolumes {
   const volumes = app.container?.volumes ?? [];
   const names = namesOf(volumes);
-  const own = sandboxOf(0);
-  const result: Stored = { storage: [emptyFolder(own.name)], mounts: [own] };
+  const sandboxMount = sandboxOf(0);
+  const result: ConvertedVolumes = { storage: [emptyFolder(sandboxMount.name)], mounts: [sandboxMount] };
   for (const volume of volumes) {
     const mountPath = inSandbox(volume.containerPath);
-    const earlier = result.mounts.findIndex((other) => other.mountPath === mountPath);
-    if (earlier >= 0 && !('persistent' in volume)) {
+    const earlierIndex = result.mounts.findIndex((other) => other.mountPath === mountPath);
+    if (earlierIndex >= 0 && !('persistent' in volume)) {
       warn('container.volumes', `A second volume at ${mountPath} is left out.`);
       continue;
     }
     const name = names.get(volume) ?? '';
-    const found =
+    const converted =
       'hostPath' in volume && !volume.hostPath.startsWith('/')
         ? fromSandbox(app, volume, names, warn)
         : storageOf(name, volume, app.secrets, warn);
-    if (found?.storage) result.storage.push(found.storage);
-    if (earlier >= 0) result.mounts.splice(earlier, 1);
-    if (found) result.mounts.push({ name, mountPath, ...found.mount });
+    if (converted?.storage) result.storage.push(converted.storage);
+    if (earlierIndex >= 0) result.mounts.splice(earlierIndex, 1);
+    if (converted) result.mounts.push({ name, mountPath, ...converted.mount });
   }
   return result;
 }
@@ -150,16 +150,16 @@ function hostFolder(path: string, warn: ReportWarning): Record<string, unknown> 
 
 function claim(name: string, persistent: PersistentVolume['persistent'], warn: ReportWarning): Storage {
   const { size, type = 'root', maxSize, profileName, constraints = [] } = persistent;
-  const wishes = {
+  const diskRequirements = {
     ...(type === 'root' ? {} : { type }),
     maxSize,
     profileName,
     ...(constraints.length > 0 && { constraints }),
   };
-  if (Object.values(wishes).some((wish) => wish !== undefined))
+  if (Object.values(diskRequirements).some((requirement) => requirement !== undefined))
     warn(
       'container.volumes',
-      `Which disk to use (${JSON.stringify(wishes)}) is now said by the claim's storageClassName.`,
+      `Which disk to use (${JSON.stringify(diskRequirements)}) is now said by the claim's storageClassName.`,
     );
   warn('container.volumes', 'The volume begins empty: copy the data before you switch over.');
   return { kind: 'claim', name, size };
@@ -182,7 +182,7 @@ export function volumesOfPod({ containers, volumes, secrets }: PodDefinition, wa
 }
 
 export function mountsOf({ containers, volumes, secrets }: PodDefinition, index: number): Mount[] {
-  const mounts = (containers[index]?.volumeMounts ?? []).map(({ name, mountPath, readOnly: only }) => {
+  const mounts = (containers[index]?.volumeMounts ?? []).map(({ name, mountPath, readOnly: isReadOnly }) => {
     const volume = volumes.find((each) => each.name === name);
     const secret =
       volume && 'secret' in volume ? secretKey(secrets[volume.secret]?.source ?? volume.secret) : undefined;
@@ -190,7 +190,7 @@ export function mountsOf({ containers, volumes, secrets }: PodDefinition, index:
       name: toKubernetesName(name),
       mountPath: inSandbox(mountPath),
       ...(secret && { subPath: secret.key }),
-      ...(only || secret ? { readOnly: true as const } : {}),
+      ...(isReadOnly || secret ? { readOnly: true as const } : {}),
     };
   });
   return mounts.some(({ mountPath }) => mountPath === sandbox) ? mounts : [sandboxOf(index), ...mounts];

@@ -88,11 +88,13 @@ const dcosTaskName = /^([^.]+)\.marathon\.(?:autoip|agentip|containerip)\.dcos\.
 
 const balancerName = /^marathon-lb(-internal)?$/;
 
+/** Where an address occurs. */
 interface Use {
   workload: Workload;
   field: string;
 }
 
+/** Returns what is wrong with an address, or undefined if it leads to something in the cluster or on this machine. */
 function judgeAddress(address: Address, use: Use, directory: Directory): Verdict | undefined {
   const { host } = address;
   const { config, tasks } = directory;
@@ -104,17 +106,18 @@ function judgeAddress(address: Address, use: Use, directory: Directory): Verdict
   const taskName = dcosTaskName.exec(host)?.[1] ?? '';
   const isBalancer = balancerName.test(taskName) && !tasks.has(taskName);
   if (isBalancer && !config.loadBalancer) return { problem: `nothing serves ${host}`, fix: balancerSetting };
-  if (directory.vipHosts.has(host) || tasks.has(taskName) || isBalancer || /^zk-\d\.zk$/.test(host))
+  const isDcosName = directory.vipHosts.has(host) || tasks.has(taskName) || isBalancer || /^zk-\d\.zk$/.test(host);
+  if (isDcosName)
     return config.platform === 'dcos' ? undefined : { problem: `nothing serves ${host}`, fix: dcosPlatform };
   return judgeForeignName(address, use, directory);
 }
 
 /** Judges a host that only an alias can bring into the cluster. */
 function judgeForeignName({ host, port, isCertain }: Address, use: Use, directory: Directory): Verdict | undefined {
-  const leadsOut = `${host} leads out of the cluster, perhaps to production`;
-  if (directory.virtualHosts.has(host)) return { problem: leadsOut, fix: alias(host, balancerId) };
+  const leavesClusterProblem = `${host} leads out of the cluster, perhaps to production`;
+  if (directory.virtualHosts.has(host)) return { problem: leavesClusterProblem, fix: alias(host, balancerId) };
   const serviceName = serviceNameIn(host);
-  if (serviceName === undefined) return redirectByHand(host, leadsOut, use);
+  if (serviceName === undefined) return redirectByHand(host, leavesClusterProblem, use);
   const problem = `nothing serves ${host}`;
   const target = directory.findService(serviceName);
   if (target) return { problem, fix: alias(host, findPortOwner(target, port, directory) ?? target.id) };
@@ -136,10 +139,11 @@ function judgeAlias(host: string, target: string, { config, tasks }: Directory):
 
 /** Finds an address with the standard port of a cluster service that was moved, because an app needs that port. */
 function judgeClusterPort({ host, port }: Address, { ports, network }: LocalCluster['config']): Verdict | undefined {
-  const [name, moved] = Object.entries(ports).find(([key]) => standardPorts[key as PortName] === port) ?? [];
-  if (!moved || moved === port || !host.endsWith(`.${network.domain}`) || host.startsWith('slave.')) return undefined;
+  const [name, actualPort] = Object.entries(ports).find(([key]) => standardPorts[key as PortName] === port) ?? [];
+  if (!actualPort || actualPort === port || !host.endsWith(`.${network.domain}`) || host.startsWith('slave.'))
+    return undefined;
   if (!network.fixedPorts?.includes(port ?? 0)) return undefined;
-  return { problem: `the cluster's ${name} has moved from port ${port} to ${moved}` };
+  return { problem: `the cluster's ${name} has moved from port ${port} to ${actualPort}` };
 }
 
 /** The samples and the catalog's entries are deployed after the check. */

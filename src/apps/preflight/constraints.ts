@@ -30,13 +30,14 @@ export function checkConstraints(
   const { instances } = workload.spec;
   const [tightest] = satisfiable
     .map((constraint) => ({ constraint, most: countInstancesAllowed(constraint, eligible, instances) }))
-    .filter(({ most }) => most < instances)
+    .filter(({ most: maxInstances }) => maxInstances < instances)
     .sort((a, b) => a.most - b.most);
   if (tightest) {
-    const { constraint, most } = tightest;
+    const { constraint, most: maxInstances } = tightest;
     const field = pathOf(workload, constraint);
-    const problem = `\`${constraint.join(' ')}\` allows only ${most} of its ${instances} instances on these nodes`;
-    const edits = constraint[1] === 'GROUP_BY' || most < 1 ? { remove: [field] } : limitInstances(workload, most);
+    const problem = `\`${constraint.join(' ')}\` allows only ${maxInstances} of its ${instances} instances on these nodes`;
+    const edits =
+      constraint[1] === 'GROUP_BY' || maxInstances < 1 ? { remove: [field] } : limitInstances(workload, maxInstances);
     findings.push(
       createFinding(workload, { kind: 'constraint', field, problem, fix: patch(edits), blocks: 'placement' }),
     );
@@ -78,9 +79,9 @@ export function checkConfinedPorts(
 export function checkPatterns(workload: Workload): Finding[] {
   return workload.spec.constraints.flatMap((constraint) => {
     const [, operator, pattern = ''] = constraint;
-    const found = operator.endsWith('LIKE') ? findPatternProblem(pattern) : undefined;
-    if (!found) return [];
-    const problem = `its pattern ${found.reason}`;
+    const patternProblem = operator.endsWith('LIKE') ? findPatternProblem(pattern) : undefined;
+    if (!patternProblem) return [];
+    const problem = `its pattern ${patternProblem.reason}`;
     return [createFinding(workload, { kind: 'constraint', field: pathOf(workload, constraint), problem })];
   });
 }
@@ -88,8 +89,8 @@ export function checkPatterns(workload: Workload): Finding[] {
 function pathOf(workload: Workload, constraint: Constraint): string {
   if (!appOf(workload)) return itemPath('scheduling.placement.constraints', `fieldName=${constraint[0]}`);
   const [field, operator] = constraint;
-  const alike = workload.spec.constraints.filter((other) => other[0] === field && other[1] === operator);
-  return itemPath('constraints', constraint.slice(0, alike.length > 1 ? 3 : 2).join(':'));
+  const similarConstraints = workload.spec.constraints.filter((other) => other[0] === field && other[1] === operator);
+  return itemPath('constraints', constraint.slice(0, similarConstraints.length > 1 ? 3 : 2).join(':'));
 }
 
 function countInstancesAllowed([field, operator, value]: Constraint, nodes: readonly AgentNode[], instances: number) {

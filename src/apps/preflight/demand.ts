@@ -36,21 +36,21 @@ export function resourcesOf({ spec }: Workload): Resources {
 }
 
 export function listFixedPorts(workload: Workload): FixedPort[] {
-  const { written } = workload;
+  const { written: rawDefinition } = workload;
   const app = appOf(workload);
-  const mapped = (list: string, { hostPort: port = 0 }: { hostPort?: number }): FixedPort => {
+  const toFixedPort = (list: string, { hostPort: port = 0 }: { hostPort?: number }): FixedPort => {
     const field = `${list}[hostPort=${port}].hostPort`;
     return { port, field, release: { set: { [field]: 0 } } };
   };
-  const isLegacy = valueAt(written, ['container', 'docker', 'portMappings', 0]) !== undefined;
+  const isLegacy = valueAt(rawDefinition, ['container', 'docker', 'portMappings', 0]) !== undefined;
   const mappings = isLegacy ? 'container.docker.portMappings' : 'container.portMappings';
-  const field = written.portDefinitions ? 'portDefinitions' : 'ports';
-  const required = app?.requirePorts ? (app.portDefinitions ?? []) : [];
+  const field = rawDefinition.portDefinitions ? 'portDefinitions' : 'ports';
+  const requiredPorts = app?.requirePorts ? (app.portDefinitions ?? []) : [];
   const ports = [
-    ...(app?.container?.portMappings ?? []).map((mapping) => mapped(mappings, mapping)),
-    ...required.map(({ port }) => ({ port, field, release: { set: { requirePorts: false } } })),
+    ...(app?.container?.portMappings ?? []).map((mapping) => toFixedPort(mappings, mapping)),
+    ...requiredPorts.map(({ port }) => ({ port, field, release: { set: { requirePorts: false } } })),
     ...podContainersOf(workload).flatMap(({ path, endpoints = [] }) =>
-      endpoints.map((endpoint) => mapped(`${path}endpoints`, endpoint)),
+      endpoints.map((endpoint) => toFixedPort(`${path}endpoints`, endpoint)),
     ),
   ];
   // An app may name one port for TCP and for UDP.

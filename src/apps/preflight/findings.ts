@@ -11,8 +11,10 @@ export function createFinding({ id, file }: Pick<Workload, 'id' | 'file'>, detai
   return { file, app: id, ...details, remedy: details.remedy ?? describeFix(details.fix, id) };
 }
 
+/** Creates the fix that sets a key of devcluster.yml. */
 export const setting = (path: readonly string[], value: unknown): Fix => ({ type: 'setting', path, value });
 
+/** Creates the fix that adds a patch for the finding's app to devcluster.yml. */
 export const patch = (edits: PatchEdits): Fix => ({ type: 'patch', edits });
 
 /** The path of a list's item, with quotes where the selector needs them. */

@@ -18,26 +18,31 @@ export function checkHostPorts(
   nodes: readonly AgentNode[],
 ): Finding[] {
   const claims = listClaims(workloads);
-  const configured = new Set(cluster.config.network.fixedPorts);
+  const configuredPorts = new Set(cluster.config.network.fixedPorts);
   const isOffered = (port: number) =>
-    configured.has(port) ||
+    configuredPorts.has(port) ||
     nodes.some(({ taskPorts }) => taskPorts && taskPorts.begin <= port && port <= taskPorts.end);
-  const missing = claims.filter(({ port }) => !isOffered(port));
-  const allPorts = [...new Set([...configured, ...missing.map(({ port }) => port)])].sort((a, b) => a - b);
+  const unofferedClaims = claims.filter(({ port }) => !isOffered(port));
+  const allPorts = [...new Set([...configuredPorts, ...unofferedClaims.map(({ port }) => port)])].sort((a, b) => a - b);
   const remedy = describeFix(setting(['network', 'fixedPorts'], allPorts), '');
-  const unoffered = missing.map(({ workload, port, field }) => {
+  const unofferedFindings = unofferedClaims.map(({ workload, port, field }) => {
     const fix = setting(['network', 'fixedPorts'], [port]);
     const problem = `no node offers the host port ${port}`;
     return createFinding(workload, { kind: 'port', field, problem, fix, remedy, blocks: 'placement' });
   });
   const undeclared = workloads.flatMap(listUndeclaredPorts);
-  const contested = cluster.config.loadBalancer ? undeclared.flatMap(checkBalancerYields) : [];
-  const taken = [...claims, ...undeclared].flatMap(({ workload, ...claim }) =>
+  const balancerFindings = cluster.config.loadBalancer ? undeclared.flatMap(checkBalancerYields) : [];
+  const takenFindings = [...claims, ...undeclared].flatMap(({ workload, ...claim }) =>
     checkPortIsFree(workload, claim, cluster),
   );
   const nodeCount = nodes.filter((node) => node.hasFixedPorts).length;
-  const routed = cluster.config.loadBalancer ? workloads.flatMap(listBalancerPorts) : [];
-  return [...unoffered, ...taken, ...contested, ...shareNodes(claims, nodeCount, new Set(routed))];
+  const routedPorts = cluster.config.loadBalancer ? workloads.flatMap(listBalancerPorts) : [];
+  return [
+    ...unofferedFindings,
+    ...takenFindings,
+    ...balancerFindings,
+    ...shareNodes(claims, nodeCount, new Set(routedPorts)),
+  ];
 }
 
 type Claim = FixedPort & { workload: Workload };
@@ -48,10 +53,10 @@ function listClaims(workloads: readonly Workload[]): Claim[] {
 
 /** Finds apps that fit, but whose next version would wait forever because no node has their port left. */
 export function checkUpgrades(workloads: readonly Workload[], nodeCount: number): Finding[] {
-  const full = [...groupBy(listClaims(workloads), ({ port }) => port).values()].filter(
+  const claimsOnEveryNode = [...groupBy(listClaims(workloads), ({ port }) => port).values()].filter(
     (rivals) => countInstances(rivals) === nodeCount,
   );
-  return full.flat().flatMap(({ workload, port, field }) => {
+  return claimsOnEveryNode.flat().flatMap(({ workload, port, field }) => {
     const { instances, ...strategy } = limitInstances(workload, workload.spec.instances).set ?? {};
     if (instances === 0 || Object.keys(strategy).length === 0) return [];
     const problem = `no node has port ${port} left for a new version, so an upgrade has to stop an instance first`;
@@ -81,17 +86,19 @@ function listUndeclaredPorts(workload: Workload): Omit<Claim, 'release'>[] {
     .join(' ')
     .match(/(?<![\w.-]|[a-z]:)\d+\b/gi)
     ?.map(Number);
-  const repeated = app.requirePorts ? [] : (app.portDefinitions ?? []).filter(({ port }) => numbers?.includes(port));
+  const portsInCommand = app.requirePorts
+    ? []
+    : (app.portDefinitions ?? []).filter(({ port }) => numbers?.includes(port));
   return [
     ...app.healthChecks.map(({ port = 0 }, i) => ({ workload, port, field: `healthChecks[${i}].port` })),
-    ...repeated.map(({ port }) => ({ workload, port, field: app.cmd ? 'cmd' : 'args' })),
+    ...portsInCommand.map(({ port }) => ({ workload, port, field: app.cmd ? 'cmd' : 'args' })),
   ].filter(({ port }) => port > 0);
 }
 
 /** The load balancer leaves its own ports only to tasks that have asked Mesos for them. */
 function checkBalancerYields({ workload, port, field }: Omit<Claim, 'release'>): Finding[] {
-  const isBalancers = Object.values<number>(balancerPorts).includes(port);
-  if (!isBalancers || listFixedPorts(workload).some((fixed) => fixed.port === port)) return [];
+  const isBalancerPort = Object.values<number>(balancerPorts).includes(port);
+  if (!isBalancerPort || listFixedPorts(workload).some((fixed) => fixed.port === port)) return [];
   const isDeclared = appOf(workload)?.portDefinitions?.some((each) => each.port === port);
   const problem = `the load balancer listens on port ${port} unless an app requires it in portDefinitions`;
   const fix = isDeclared ? patch({ set: { requirePorts: true } }) : undefined;
@@ -122,17 +129,17 @@ export function checkPortIsFree(
  * Finds fixed ports that more instances need than there are nodes, and proposes how to divide the nodes. Every app with
  * the port gets one node, and so does the load balancer if it needs the port. The remaining nodes go to the first apps.
  */
-function shareNodes(claims: readonly Claim[], nodeCount: number, routed: ReadonlySet<number>): Finding[] {
+function shareNodes(claims: readonly Claim[], nodeCount: number, routedPorts: ReadonlySet<number>): Finding[] {
   const reported = new Set<Workload>();
   return [...groupBy(claims, ({ port }) => port)].flatMap(([port, rivals]) => {
     const total = countInstances(rivals);
-    const others = routed.has(port) ? ' and the load balancer' : '';
+    const others = routedPorts.has(port) ? ' and the load balancer' : '';
     const blocks = total > nodeCount && ({ blocks: 'placement' } as const);
     const problem = `${total} instances${others} need the host port ${port}, but the cluster has it only ${nodeCount} times`;
-    let spare = Math.max(0, nodeCount - rivals.length - Number(routed.has(port)));
+    let spareNodes = Math.max(0, nodeCount - rivals.length - Number(routedPorts.has(port)));
     return rivals.flatMap(({ workload, field, release }, i) => {
-      const share = i < nodeCount ? Math.min(workload.spec.instances, 1 + spare) : 0;
-      spare -= Math.max(0, share - 1);
+      const share = i < nodeCount ? Math.min(workload.spec.instances, 1 + spareNodes) : 0;
+      spareNodes -= Math.max(0, share - 1);
       if (share === workload.spec.instances || (share > 0 && reported.has(workload))) return [];
       reported.add(workload);
       const fix = patch(share === 0 ? release : limitInstances(workload, share));

@@ -13,7 +13,7 @@ export interface Repair {
   edits: PatchEdits;
 }
 
-type Written = Workload['written'];
+type RawDefinition = Workload['written'];
 
 /** Pairs of fields that exclude each other; the first one is removed. */
 const conflicts = [
@@ -26,32 +26,32 @@ const conflicts = [
 ] as const;
 
 /** Lists the patches that make a definition valid without changing its image, command or health checks. */
-export function findRepairs(app: Written): Repair[] {
+export function findRepairs(app: RawDefinition): Repair[] {
   return [...findConflicts(app), ...findUnsupportedFields(app), ...repairConstraints(app), ...repairTypes(app)];
 }
 
-const read = (app: Written, path: string) => valueAt(app, path.split('.'));
+const read = (app: RawDefinition, path: string) => valueAt(app, path.split('.'));
 
-const readList = (app: Written, path: string): readonly unknown[] => [read(app, path) ?? []].flat();
+const readList = (app: RawDefinition, path: string): readonly unknown[] => [read(app, path) ?? []].flat();
 
 const removal = (field: string, problem: string): Repair => ({ field, problem, edits: { remove: [field] } });
 
-function findConflicts(app: Written): Repair[] {
+function findConflicts(app: RawDefinition): Repair[] {
   const has = (path: string) => readList(app, path).length > 0;
-  const found = conflicts.filter(([first, second]) => has(first) && has(second));
+  const presentConflicts = conflicts.filter(([first, second]) => has(first) && has(second));
   const declared = readList(app, 'portDefinitions').map((port) => valueAt(port, ['port']));
   const portsDiffer = app.ports && app.portDefinitions && String(app.ports) !== String(declared);
   return [
-    ...found.map(([first, second]) => removal(first, `Marathon 1.11 rejects it beside ${second}`)),
+    ...presentConflicts.map(([first, second]) => removal(first, `Marathon 1.11 rejects it beside ${second}`)),
     ...(portsDiffer ? [removal('ports', 'Marathon 1.11 rejects ports that differ from portDefinitions')] : []),
   ];
 }
 
-function findUnsupportedFields(app: Written): Repair[] {
+function findUnsupportedFields(app: RawDefinition): Repair[] {
   const volumes = readList(app, 'container.volumes').filter(isObject);
   const isResident = volumes.some((volume) => 'persistent' in volume);
   const isMesos = read(app, 'container.type') === 'MESOS';
-  const rejected = {
+  const isRejectedByPath = {
     'container.docker.credential': true,
     'container.docker.pullConfig': !isMesos,
     'container.docker.parameters': isMesos && readList(app, 'container.docker.parameters').length > 0,
@@ -66,7 +66,7 @@ function findUnsupportedFields(app: Written): Repair[] {
   };
   const external = volumes.filter((volume) => 'external' in volume);
   return [
-    ...Object.entries(rejected)
+    ...Object.entries(isRejectedByPath)
       .filter(([path, isRejected]) => isRejected && (read(app, path) ?? undefined) !== undefined)
       .map(([path]) => removal(path, 'Marathon 1.11 rejects this value for such an app')),
     ...external.map(({ containerPath }) =>
@@ -79,7 +79,7 @@ function findUnsupportedFields(app: Written): Repair[] {
 }
 
 /** Older versions accepted an operator in lower case, and a value for UNIQUE. */
-function repairConstraints(app: Written): Repair[] {
+function repairConstraints(app: RawDefinition): Repair[] {
   return readList(app, 'constraints').flatMap((constraint, i) => {
     if (!Array.isArray(constraint) || typeof constraint[1] !== 'string') return [];
     const operator = constraint[1].toUpperCase();
@@ -93,7 +93,7 @@ function repairConstraints(app: Written): Repair[] {
 }
 
 /** Older versions converted numbers to text, and the reverse. */
-function repairTypes(app: Written): Repair[] {
+function repairTypes(app: RawDefinition): Repair[] {
   const repairs: Repair[] = [];
   replaceMistypedValues(app as Json, ({ value, expectedType, path }) => {
     const field = path.join('.');

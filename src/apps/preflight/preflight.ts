@@ -29,7 +29,7 @@ export interface PreflightInput {
 /** Finds everything that keeps definitions from working on the local cluster as they do in production. */
 export function runPreflight({ workloads, cluster, missing, peers = [] }: PreflightInput): Finding[] {
   const all = [...peers, ...workloads];
-  const active = workloads.filter(({ spec }) => spec.instances > 0);
+  const activeWorkloads = workloads.filter(({ spec }) => spec.instances > 0);
   const vips = listVips(all);
   const hasOwnBalancer = all.some(({ id }) => id === balancerId);
   const hasEmbeddedAgents = usesEmbedded(cluster, 'mesos-agent');
@@ -38,22 +38,25 @@ export function runPreflight({ workloads, cluster, missing, peers = [] }: Prefli
     ...workloads.flatMap(checkPlaceholders),
     ...workloads.flatMap((workload) => checkRoles(workload, cluster)),
     ...workloads.flatMap(checkPatterns),
-    ...checkPlacement(active, cluster),
-    ...active.flatMap((workload) => checkPrerequisites(workload, missing)),
-    ...(hasEmbeddedAgents ? [...active.flatMap(checkDockerParameters), ...active.flatMap(checkUriSchemes)] : []),
-    ...active.flatMap(checkLogDriver),
-    ...active.flatMap((workload) => checkResolverParameters(workload, nodeAddresses)),
+    ...checkPlacement(activeWorkloads, cluster),
+    ...activeWorkloads.flatMap((workload) => checkPrerequisites(workload, missing)),
+    ...(hasEmbeddedAgents
+      ? [...activeWorkloads.flatMap(checkDockerParameters), ...activeWorkloads.flatMap(checkUriSchemes)]
+      : []),
+    ...activeWorkloads.flatMap(checkLogDriver),
+    ...activeWorkloads.flatMap((workload) => checkResolverParameters(workload, nodeAddresses)),
     ...workloads.flatMap((workload) => checkBalancerLabels(workload, cluster, hasOwnBalancer)),
     ...checkVips(workloads, vips, cluster),
     ...(usesEmbedded(cluster, 'mesos-dns') ? [] : workloads.flatMap(checkForeignDns)),
-    ...checkAddresses(active, all, vips, cluster),
+    ...checkAddresses(activeWorkloads, all, vips, cluster),
   ];
 }
 
+/** Whether the component is devcluster's own server. The engine `mesos` stands for the upstream program. */
 function usesEmbedded({ config, plan }: LocalCluster, component: 'mesos-agent' | 'mesos-dns'): boolean {
   const services = (plan?.nodes ?? []).flatMap(({ units }) => units.flatMap((unit) => unit.services));
-  const planned = services.find((each) => each.component === component)?.engine;
-  return (planned ?? config.components[component].engine ?? config.engine) !== 'mesos';
+  const plannedEngine = services.find((each) => each.component === component)?.engine;
+  return (plannedEngine ?? config.components[component].engine ?? config.engine) !== 'mesos';
 }
 
 /** Finds the apps for whose instances Marathon will never find nodes. */
@@ -63,7 +66,7 @@ function checkPlacement(workloads: readonly Workload[], cluster: LocalCluster): 
   const knowsResources = !isOverridden(cluster.config, 'mesos-agent', 'resources');
   const findings: Finding[] = [];
   const eligible = new Map<Workload, readonly AgentNode[]>();
-  const fitting = workloads.filter((workload) => {
+  const fittingWorkloads = workloads.filter((workload) => {
     const constraints = knowsFields ? checkConstraints(workload, nodes) : { findings: [], eligible: nodes };
     const shortages = knowsResources ? [...checkNodeSize(workload, constraints.eligible), ...checkDisks(workload)] : [];
     if (constraints.findings.length === 0) eligible.set(workload, constraints.eligible);
@@ -72,5 +75,5 @@ function checkPlacement(workloads: readonly Workload[], cluster: LocalCluster): 
   });
   findings.push(...checkConfinedPorts(eligible, nodes.length));
   if (!knowsResources) return findings;
-  return [...findings, ...checkClusterSize(fitting, nodes), ...checkHostPorts(workloads, cluster, nodes)];
+  return [...findings, ...checkClusterSize(fittingWorkloads, nodes), ...checkHostPorts(workloads, cluster, nodes)];
 }

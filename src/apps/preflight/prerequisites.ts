@@ -14,7 +14,9 @@ export function listPrerequisites(workloads: readonly Workload[]): Prerequisites
   return {
     dockerNetworks: new Set(workloads.flatMap(listNetworks).map(({ name }) => name)),
     files: new Set(workloads.flatMap(listUris).flatMap(({ uri }) => localPathOf(uri) ?? [])),
-    secrets: new Set(workloads.flatMap(({ written }) => usedSecrets(written).map(({ source }) => source))),
+    secrets: new Set(
+      workloads.flatMap(({ written: rawDefinition }) => usedSecrets(rawDefinition).map(({ source }) => source)),
+    ),
   };
 }
 
@@ -85,7 +87,9 @@ function checkUri(workload: Workload, { uri, list }: Uri, missing: Prerequisites
   const path = localPathOf(uri);
   const isLogin = registryLogin.test(uri) && imagesOf(workload.written).length > 0;
   // A URI with credentials is left alone, since a patch would repeat them.
-  if (path === undefined ? !isLogin || /[@?]/.test(uri) : !missing.files.has(path)) return [];
+  const isRemoteLogin = path === undefined && isLogin && !/[@?]/.test(uri);
+  const isMissingFile = path !== undefined && missing.files.has(path);
+  if (!isRemoteLogin && !isMissingFile) return [];
   const field = itemPath(list, list === 'uris' ? uri : `uri=${uri}`);
   const problem = isLogin ? 'it fetches a registry login from production' : `nodes have no file ${path}`;
   return [createFinding(workload, { kind: 'uri', field, problem, fix: patch({ remove: [field] }) })];
@@ -145,12 +149,18 @@ export function checkPlaceholders(workload: Workload): Finding[] {
     ...podContainersOf(workload).map(({ path, image }) => ({ field: `${path}image.id`, value: image?.id })),
   ];
   return fields.flatMap(({ field, value = '' }) => {
-    const [found] = placeholder.exec(value) ?? [];
-    if (found === undefined) return [];
+    const [placeholderText] = placeholder.exec(value) ?? [];
+    if (placeholderText === undefined) return [];
     const template = value.replace(new RegExp(placeholder, 'g'), (text) => `{{env.${/[A-Z]\w*/i.exec(text)?.[0]}}}`);
     const fix = patch({ set: { [field]: template } });
     return [
-      createFinding(workload, { kind: 'variable', field, problem: `nothing replaces ${found}`, fix, isExample: true }),
+      createFinding(workload, {
+        kind: 'variable',
+        field,
+        problem: `nothing replaces ${placeholderText}`,
+        fix,
+        isExample: true,
+      }),
     ];
   });
 }

@@ -31,28 +31,39 @@ const maxRounds = 8;
  * Checks the definitions, applies the fixes, and repeats that until nothing is left to fix.
  * @param missing what the machine lacks before the configuration provides anything
  */
-export function proposeConfig(written: readonly Definitions[], start: LocalCluster, missing: Prerequisites): Proposal {
-  let [definitions, { config }] = [written, start];
+export function proposeConfig(
+  originalDefinitions: readonly Definitions[],
+  initialCluster: LocalCluster,
+  missing: Prerequisites,
+): Proposal {
+  let [definitions, { config }] = [originalDefinitions, initialCluster];
   const solved = new Map<string, Finding>();
   const check = () => {
     const { workloads, repairs, invalid } = readWorkloads(definitions);
-    const found = runPreflight({ workloads, cluster: { ...start, config }, missing: stillMissing(missing, config) });
-    return { workloads, findings: [...repairs, ...invalid, ...found] };
+    const preflightFindings = runPreflight({
+      workloads,
+      cluster: { ...initialCluster, config },
+      missing: stillMissing(missing, config),
+    });
+    return { workloads, findings: [...repairs, ...invalid, ...preflightFindings] };
   };
   for (let round = 0; round < maxRounds; round++) {
     const { workloads, findings } = check();
-    const isOpen = (finding: Finding) =>
+    // Node sizes are chosen after the loop, and an example fix has a placeholder that only the user can fill in.
+    const hasUnappliedFix = (finding: Finding) =>
       finding.fix && finding.fix.type !== 'size' && !finding.isExample && !solved.has(keyOf(finding));
-    const open = [...findings, ...workloads.flatMap((workload) => proposeProductionNames(workload, config))].filter(
-      isOpen,
-    );
+    const openFindings = [
+      ...findings,
+      ...workloads.flatMap((workload) => proposeProductionNames(workload, config)),
+    ].filter(hasUnappliedFix);
     // Room for upgrades depends on the final numbers of instances.
-    const fixable = open.length > 0 ? open : checkUpgrades(workloads, config.nodes.length).filter(isOpen);
+    const fixable =
+      openFindings.length > 0 ? openFindings : checkUpgrades(workloads, config.nodes.length).filter(hasUnappliedFix);
     if (fixable.length === 0) break;
-    const chosen = keepFewestInstances(fixable);
-    for (const finding of chosen) solved.set(keyOf(finding), finding);
-    config = { ...chosen.reduce(applySetting, config), nodes: addAttributes(config.nodes, chosen) };
-    definitions = applyPatches(definitions, chosen);
+    const appliedFindings = keepFewestInstances(fixable);
+    for (const finding of appliedFindings) solved.set(keyOf(finding), finding);
+    config = { ...appliedFindings.reduce(applySetting, config), nodes: addAttributes(config.nodes, appliedFindings) };
+    definitions = applyPatches(definitions, appliedFindings);
   }
   const { workloads } = check();
   const active = workloads.filter(({ spec }) => spec.instances > 0);

@@ -32,22 +32,27 @@ function reportShortage(workload: Workload, field: string, problem: string): Fin
 /** Finds an app whose instances don't fit on the nodes, even without any other app there. */
 export function checkNodeSize(workload: Workload, nodes: readonly AgentNode[]): Finding[] {
   const demand = resourcesOf(workload);
-  const { roles } = acceptedRolesOf(workload);
+  const { roles: acceptedRoles } = acceptedRolesOf(workload);
   // With `platform: dcos`, nodes offer their resources once to each role.
-  const factor = roles.includes('*') && roles.includes(publicRole) ? 2 : 1;
+  const factor = acceptedRoles.includes('*') && acceptedRoles.includes(publicRole) ? 2 : 1;
   const sizes = nodes.map(({ resources }) => multiplyResources(resources, factor));
-  const scarce = resourceNames.find((name) => sizes.every((size) => size[name] < demand[name]));
-  const lack = explainResourceShortage(demand, sizes);
+  const scarceResource = resourceNames.find((name) => sizes.every((size) => size[name] < demand[name]));
+  const shortage = explainResourceShortage(demand, sizes);
   // Marathon keeps other apps off nodes with GPUs, so `init` removes the app's need instead.
-  if (lack && scarce === 'gpus')
-    return [{ ...reportShortage(workload, scarce, `it ${lack}`), fix: appOf(workload) && patch({ remove: ['gpus'] }) }];
-  if (lack) return [reportShortage(workload, scarce ?? 'mem', `it ${lack}`)];
-  const fitting = (size: Resources) =>
+  if (shortage && scarceResource === 'gpus')
+    return [
+      {
+        ...reportShortage(workload, scarceResource, `it ${shortage}`),
+        fix: appOf(workload) && patch({ remove: ['gpus'] }),
+      },
+    ];
+  if (shortage) return [reportShortage(workload, scarceResource ?? 'mem', `it ${shortage}`)];
+  const countFitting = (size: Resources) =>
     Math.min(...resourceNames.map((name) => (demand[name] > 0 ? Math.floor(size[name] / demand[name] + 1e-9) : 1e9)));
-  const most = sizes.reduce((sum, size) => sum + fitting(size), 0);
+  const maxInstances = sizes.reduce((sum, size) => sum + countFitting(size), 0);
   const { instances } = workload.spec;
-  if (most >= instances) return [];
-  return [reportShortage(workload, 'instances', `only ${most} of its ${instances} instances fit on the nodes`)];
+  if (maxInstances >= instances) return [];
+  return [reportShortage(workload, 'instances', `only ${maxInstances} of its ${instances} instances fit on the nodes`)];
 }
 
 /** Finds volumes that need a separate disk, which no node has. */
@@ -70,11 +75,11 @@ export function checkClusterSize(workloads: readonly Workload[], nodes: readonly
   return ['*', publicRole].flatMap((role) => {
     const pool = workloads.filter((workload) => poolOf(workload) === role);
     const total = sumResources(pool.map(totalOf));
-    const scarce = resourceNames.find((name) => total[name] > capacity[name]);
-    const last = scarce && pool.findLast((workload) => resourcesOf(workload)[scarce] > 0);
+    const scarceResource = resourceNames.find((name) => total[name] > capacity[name]);
+    const last = scarceResource && pool.findLast((workload) => resourcesOf(workload)[scarceResource] > 0);
     if (!last) return [];
-    const problem = `${pool.length} apps together need ${total[scarce]}, but the cluster has ${capacity[scarce]}`;
-    return [reportShortage(last, scarce, problem)];
+    const problem = `${pool.length} apps together need ${total[scarceResource]}, but the cluster has ${capacity[scarceResource]}`;
+    return [reportShortage(last, scarceResource, problem)];
   });
 }
 
@@ -92,20 +97,23 @@ export function chooseNodeSize(
     listFixedPorts(workload).length > 0 || workload.spec.constraints.some(([, operator]) => operator === 'UNIQUE');
   const totals = workloads.map(totalOf);
   const load = sumResources(workloads.map((each) => (isOnePerNode(each) ? resourcesOf(each) : totalOf(each))));
-  const tight = resourceNames.filter((name) => name !== 'gpus' && load[name] > size[name]);
+  const tightResources = resourceNames.filter((name) => name !== 'gpus' && load[name] > size[name]);
   const findsNode = (workload: Workload) => {
     const demand = resourcesOf(workload);
     // A node is too full for this app once the others take more than what the app leaves of any one resource.
     const nodesFilledBy = (total: Resources) =>
-      Math.max(0, ...tight.map((name) => total[name] / Math.max(1e-9, size[name] - demand[name])));
-    const choices = isOnePerNode(workload) || workload.spec.constraints.length > 0 ? 1 : nodeCount;
-    return totals.reduce((sum, total) => sum + nodesFilledBy(total), 0) <= choices;
+      Math.max(0, ...tightResources.map((name) => total[name] / Math.max(1e-9, size[name] - demand[name])));
+    const candidateNodeCount = isOnePerNode(workload) || workload.spec.constraints.length > 0 ? 1 : nodeCount;
+    return totals.reduce((sum, total) => sum + nodesFilledBy(total), 0) <= candidateNodeCount;
   };
   const apps = workloads.filter((workload) => !findsNode(workload)).map(({ id }) => id);
   const steps = { cpus: 1, mem: 1024, disk: 1000, gpus: 1 };
   const enlarge = (name: keyof Resources) => {
-    const largest = workloads.reduce((most, workload) => Math.max(most, resourcesOf(workload)[name]), 0);
+    const largest = workloads.reduce(
+      (maxInstances, workload) => Math.max(maxInstances, resourcesOf(workload)[name]),
+      0,
+    );
     return Math.ceil((load[name] + largest) / steps[name]) * steps[name];
   };
-  return { apps, size: Object.fromEntries(apps.length > 0 ? tight.map((name) => [name, enlarge(name)]) : []) };
+  return { apps, size: Object.fromEntries(apps.length > 0 ? tightResources.map((name) => [name, enlarge(name)]) : []) };
 }

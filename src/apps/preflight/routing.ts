@@ -13,6 +13,7 @@ import { appOf } from './workloads.ts';
 
 export const balancerId = '/marathon-lb';
 
+/** The fix that adds `loadBalancer: true` to devcluster.yml. */
 export const balancerSetting = setting(['loadBalancer'], true);
 
 export function servicesOf(workload: Workload): BalancerService[] {
@@ -42,9 +43,14 @@ export function checkBalancerLabels(workload: Workload, cluster: LocalCluster, h
   const services = servicesOf(workload);
   if (services.length === 0 || hasOwnBalancer) return [];
   const problem = 'nothing serves its HAPROXY_ labels';
-  const off = createFinding(workload, { kind: 'balancer', field: 'labels', problem, fix: balancerSetting });
+  const balancerOffFinding = createFinding(workload, {
+    kind: 'balancer',
+    field: 'labels',
+    problem,
+    fix: balancerSetting,
+  });
   return [
-    ...(cluster.config.loadBalancer ? checkServedHere(workload, services, cluster) : [off]),
+    ...(cluster.config.loadBalancer ? checkServedHere(workload, services, cluster) : [balancerOffFinding]),
     ...services.flatMap(({ port, opensPort }) =>
       opensPort ? checkBalancerPort(workload, { port, field: 'servicePort' }, cluster) : [],
     ),
@@ -123,9 +129,9 @@ export function checkVips(workloads: readonly Workload[], vips: readonly Vip[], 
         ...(config.platform === 'dcos' ? [] : [dcosPlatform]),
         ...(needsBalancer ? [balancerSetting] : []),
       ];
-      const taken =
+      const portFindings =
         route.via === 'balancer' ? checkBalancerPort(workload, { port, field: details.field }, cluster) : [];
-      return [...fixes.map((fix) => createFinding(workload, { ...details, fix })), ...taken];
+      return [...fixes.map((fix) => createFinding(workload, { ...details, fix })), ...portFindings];
     }),
   );
 }

@@ -38,10 +38,10 @@ export function readWorkloads(definitions: readonly Definitions[]): {
     let written: Workload['written'] = definition;
     let result = completeLeniently(written, id);
     if (!result.ok) {
-      const found = findRepairs(written);
-      for (const { edits, ...details } of found)
+      const neededRepairs = findRepairs(written);
+      for (const { edits, ...details } of neededRepairs)
         repairs.push(createFinding({ id, file }, { kind: 'syntax', ...details, fix: patch(edits) }));
-      const patches = found.map(({ edits }) => ({ app: '*', ...edits }));
+      const patches = neededRepairs.map(({ edits }) => ({ app: '*', ...edits }));
       written = patchApp(written, id, patches);
       result = completeLeniently(written, id);
     }
@@ -54,6 +54,7 @@ export function readWorkloads(definitions: readonly Definitions[]): {
 /** Ignores roles and placeholders in the id, which other checks report. */
 function completeLeniently({ role: _role, acceptedResourceRoles, ...app }: Workload['written'], writtenId: string) {
   const id = writtenId.replace(new RegExp(placeholder, 'g'), 'x');
+  // An empty list of accepted roles is a syntax error, so it is kept for the validation.
   const roles = String(acceptedResourceRoles) === '' ? { acceptedResourceRoles } : {};
   const { placement } = (app.scheduling ?? {}) as { placement?: object };
   const scheduling = placement && { ...app.scheduling!, placement: { ...placement, acceptedResourceRoles: undefined } };

@@ -22,19 +22,19 @@ export interface SecretStore {
   remove(name: string): Promise<boolean>;
 }
 
-const stepPattern = /^(?!.*\.tmp$)[A-Za-z0-9_-][A-Za-z0-9_.-]{0,127}$/;
+const segmentPattern = /^(?!.*\.tmp$)[A-Za-z0-9_-][A-Za-z0-9_.-]{0,127}$/;
 
 /** `/db/password` and `db/password` are the same secret: the file `password` in the subfolder `db`. */
 export function secretPath(name: string): string {
   return name.split('/').filter(Boolean).join('/');
 }
 
-const isSecretPath = (path: string) => path.split('/').every((step) => stepPattern.test(step));
+const isSecretPath = (path: string) => path.split('/').every((segment) => segmentPattern.test(segment));
 
 /** @param folder the store's folder, which is created when the first secret is set */
 export function createSecretStore(folder: string): SecretStore {
   const fileOf = (name: string) => join(folder, checkSecretName(name));
-  const has = async (name: string) => (await changed(fileOf(name))) !== undefined;
+  const has = async (name: string) => (await readModifiedTime(fileOf(name))) !== undefined;
   const list = async (): Promise<SecretInfo[]> => {
     const names = await readdir(folder, { recursive: true }).catch((error: unknown) => {
       if (systemCode(error) === 'ENOENT') return [];
@@ -44,7 +44,7 @@ export function createSecretStore(folder: string): SecretStore {
       names
         .filter(isSecretPath)
         .sort()
-        .map(async (name) => ({ name, time: await changed(join(folder, name)) })),
+        .map(async (name) => ({ name, time: await readModifiedTime(join(folder, name)) })),
     );
     return infos.flatMap(({ name, time }) => (time ? [{ name, changedAt: time.toISOString() }] : []));
   };
@@ -76,10 +76,10 @@ export function createSecretStore(folder: string): SecretStore {
       }
     },
     async remove(name) {
-      const there = await has(name);
-      if (there) await rm(fileOf(name), { force: true });
+      const existed = await has(name);
+      if (existed) await rm(fileOf(name), { force: true });
       await removeEmptyParents(fileOf(name), folder);
-      return there;
+      return existed;
     },
   };
 }
@@ -95,9 +95,9 @@ async function removeEmptyParents(file: string, root: string): Promise<void> {
 
 /** On most Macs, names that differ only in their case are one file. */
 function assertNoCaseConflict(path: string, others: readonly SecretInfo[]): void {
-  const twin = others.find(({ name }) => name !== path && name.toLowerCase() === path.toLowerCase());
-  if (twin)
-    throw new DevclusterError('conflict', 'SECRET_IN_THE_WAY', `There is already a secret '${twin.name}'`, {
+  const conflicting = others.find(({ name }) => name !== path && name.toLowerCase() === path.toLowerCase());
+  if (conflicting)
+    throw new DevclusterError('conflict', 'SECRET_IN_THE_WAY', `There is already a secret '${conflicting.name}'`, {
       hint: `On a Mac, '${path}' would be the same file. Choose a name that differs in more than its case.`,
     });
 }
@@ -117,7 +117,7 @@ export function checkSecretName(name: string): string {
   });
 }
 
-async function changed(file: string): Promise<Date | undefined> {
+async function readModifiedTime(file: string): Promise<Date | undefined> {
   try {
     const stats = await stat(file);
     return stats.isFile() ? stats.mtime : undefined;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { valueOr } from '../../support/errors.ts';
 
-/** With more files than this, each has a hash of its own, so that `deploy --watch` only reads those that changed. */
+/** Above this number of files, each file's hash is cached, so that `deploy --watch` only reads the changed ones. */
 export const manyFiles = 5000;
 
 /** File systems round times, so a file that changed this recently may change again without getting another time. */
@@ -47,10 +47,10 @@ export async function addFiles(
 }
 
 async function addDigests(hash: Hash, folder: string, names: readonly string[], buffer: Buffer): Promise<void> {
-  const known = digests.get(folder) ?? new Map<string, Digest>();
+  const folderDigests = digests.get(folder) ?? new Map<string, Digest>();
   // Clear the cache when it has many entries for deleted files, so that it doesn't grow forever.
-  if (known.size > 2 * names.length) known.clear();
-  digests.set(folder, known);
+  if (folderDigests.size > 2 * names.length) folderDigests.clear();
+  digests.set(folder, folderDigests);
   const settledBefore = Date.now() - timePrecisionMs;
   for (let start = 0; start < names.length; start += batchSize) {
     let batch = '';
@@ -59,10 +59,10 @@ async function addDigests(hash: Hash, folder: string, names: readonly string[], 
       const stats = statsOf(path);
       if (!stats) continue;
       const { ctimeMs, ino } = stats;
-      let digest = known.get(name);
+      let digest = folderDigests.get(name);
       if (digest?.ctimeMs !== ctimeMs || digest.ino !== ino) {
         digest = { ctimeMs, ino, hash: (await addContent(createHash('sha256'), path, stats, buffer)).digest('base64') };
-        if (ctimeMs < settledBefore) known.set(name, digest);
+        if (ctimeMs < settledBefore) folderDigests.set(name, digest);
       }
       batch += `\0${name}\0${digest.hash}`;
     }
@@ -79,11 +79,11 @@ async function addContent(hash: Hash, path: string, stats: Stats | undefined, bu
     if (stats?.isSymbolicLink()) return hash.update(readlinkSync(path));
     if (!stats?.isFile()) return hash;
     file = openSync(path, 'r');
-    for (let left = stats.size; left > 0; ) {
+    for (let bytesLeft = stats.size; bytesLeft > 0; ) {
       const length = readSync(file, buffer);
       hash.update(buffer.subarray(0, length));
-      left = length === 0 ? 0 : left - length;
-      if (left > 0) await setImmediate();
+      bytesLeft = length === 0 ? 0 : bytesLeft - length;
+      if (bytesLeft > 0) await setImmediate();
     }
   } catch {
     // The file was deleted meanwhile or isn't readable, so it can't be part of a build either.

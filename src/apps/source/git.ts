@@ -20,7 +20,7 @@ export async function readGitInfo(folder: string, warn = (_text: string) => {}):
   );
   const [root = folder, prefix = '', commit = ''] = head.toString('utf8').trim().split('\n');
   const files = await listFiles(git, join(root, prefix), root);
-  const [branch, changes, last] = await Promise.all([
+  const [branch, changesHash, logOutput] = await Promise.all([
     git(['symbolic-ref', '--short', '-q', 'HEAD']).then(
       (name) => name.toString('utf8').trim(),
       () => 'HEAD',
@@ -28,9 +28,9 @@ export async function readGitInfo(folder: string, warn = (_text: string) => {}):
     hashOfChanges(git, files, warn),
     git(['log', '-1', '--format=%H', '--', ...files.pathspecs]),
   ]);
-  const dirty = changes !== undefined;
-  const clean = last.toString('utf8').trim() || commit;
-  const version = dirty ? `${clean}-dirty.${changes}` : clean;
+  const dirty = changesHash !== undefined;
+  const lastCommit = logOutput.toString('utf8').trim() || commit;
+  const version = dirty ? `${lastCommit}-dirty.${changesHash}` : lastCommit;
   return {
     commit,
     short: commit.slice(0, 12),
@@ -44,7 +44,7 @@ export async function readGitInfo(folder: string, warn = (_text: string) => {}):
 }
 
 /**
- * Whether an error of {@link gitFacts} only means that the folder has no repository or no commit. A checkout stays
+ * Whether an error of {@link readGitInfo} only means that the folder has no repository or no commit. A checkout stays
  * versioned if git isn't installed, or if it is a worktree whose repository wasn't mounted with it.
  */
 export function isUnversioned(error: unknown, folder: string): boolean {

@@ -36,20 +36,17 @@ export async function withoutIgnored(files: readonly string[]): Promise<string[]
   return files.filter((_, i) => !entries[i]?.some(({ path }) => ignored.has(path)));
 }
 
-/**
- * Resolves the symbolic links in a folder's path, and caches the result. The folder need not exist any more.
- * @param folder need not exist any more
- */
-function resolveFolder(folder: string, known: Map<string, ResolvedFolder>): ResolvedFolder {
+/** Resolves the symbolic links in a folder's path, and caches the result. The folder need not exist any more. */
+function resolveFolder(folder: string, cache: Map<string, ResolvedFolder>): ResolvedFolder {
   const find = (): ResolvedFolder => {
     if (folder === '/') return { path: folder, root: undefined, links: [] };
-    const { path: above, root, links } = resolveFolder(dirname(folder), known);
-    const path = join(above, basename(folder));
+    const { path: parentPath, root, links } = resolveFolder(dirname(folder), cache);
+    const path = join(parentPath, basename(folder));
     const target = valueOr(() => realpathSync.native(path), path);
-    if (target !== path) return { ...resolveFolder(target, known), links: [...links, { path, root }] };
+    if (target !== path) return { ...resolveFolder(target, cache), links: [...links, { path, root }] };
     return { path, root: existsSync(join(path, '.git')) ? path : root, links };
   };
-  const resolved = known.get(folder) ?? find();
-  known.set(folder, resolved);
+  const resolved = cache.get(folder) ?? find();
+  cache.set(folder, resolved);
   return resolved;
 }

@@ -26,10 +26,7 @@ type Warn = (text: string) => void;
 /** Entries of `ls-files --stage -v` other than ordinary files: status tag, mode, object name and path. */
 const unusualEntries = /(?<=^|\0)(?!H 100)(\S) (\d+) (\w+) \d\t([^\0]+)/g;
 
-/**
- * Lists a folder's files. Neither `folder` nor `root`, the top of its working tree, may contain symbolic links.
- * @param folder without symbolic links, like `root`, the top folder of its working tree
- */
+/** Lists a folder's files. Neither `folder` nor `root`, the top of its working tree, may contain symbolic links. */
 export async function listFiles(git: Git, folder: string, root: string, paths = ['.']): Promise<SourceFiles> {
   const pathspecs = paths.map((path) => (path === '.' ? path : `:(literal)${path}`));
   const [index, others] = await Promise.all([
@@ -42,6 +39,8 @@ export async function listFiles(git: Git, folder: string, root: string, paths = 
     statsOf(folder, name)?.isSymbolicLink(),
   );
   for (const [, tag = '', mode, object = '', name = ''] of index.toString().matchAll(unusualEntries)) {
+    // In git's index, mode 160000 is a submodule and 120000 a symbolic link. A lowercase tag means assume-unchanged,
+    // and `S` skip-worktree.
     if (mode === '160000') files.submodules.push(name);
     else if (mode === '120000') links.push(name);
     else if (/[a-zS]/.test(tag)) files.skipped.set(name, object);
@@ -66,22 +65,22 @@ function outermostRepository(root: string, path: string): string | undefined {
 export async function hashOfChanges(git: Git, files: SourceFiles, warn: Warn): Promise<string | undefined> {
   const { folder, pathspecs, untracked } = files;
   // git only tells that a submodule has changes, not which.
-  const own = ['--ignore-submodules=dirty', '--', ...pathspecs];
-  const [status, edited] = await Promise.all([
-    git(['status', '--porcelain', '-z', '--untracked-files=no', ...own]),
+  const scopeArgs = ['--ignore-submodules=dirty', '--', ...pathspecs];
+  const [status, editedFiles] = await Promise.all([
+    git(['status', '--porcelain', '-z', '--untracked-files=no', ...scopeArgs]),
     editedAmongSkipped(git, files),
   ]);
-  const nested: string[] = [];
+  const nestedStates: string[] = [];
   for (const name of [...files.submodules, ...untracked.filter((each) => each.endsWith('/'))]) {
     const state = await stateOfRepository(resolve(folder, name), name.endsWith('/'), warn);
-    if (state !== undefined) nested.push(`\0${name}\0${state}`);
+    if (state !== undefined) nestedStates.push(`\0${name}\0${state}`);
   }
-  if (status.length + edited.length + nested.length + untracked.length === 0) return undefined;
+  if (status.length + editedFiles.length + nestedStates.length + untracked.length === 0) return undefined;
   const hash = createHash('sha256');
   if (status.length > 0)
-    hash.update(await git(['diff', 'HEAD', '--binary', '--no-color', '--no-ext-diff', '--no-textconv', ...own]));
-  await addFiles(hash, folder, [...untracked, ...edited], warn);
-  return hash.update(nested.join('')).digest('hex').slice(0, 12);
+    hash.update(await git(['diff', 'HEAD', '--binary', '--no-color', '--no-ext-diff', '--no-textconv', ...scopeArgs]));
+  await addFiles(hash, folder, [...untracked, ...editedFiles], warn);
+  return hash.update(nestedStates.join('')).digest('hex').slice(0, 12);
 }
 
 async function editedAmongSkipped(git: Git, { folder, skipped }: SourceFiles): Promise<string[]> {

@@ -42,20 +42,20 @@ export function createTaskFinder(
   selection: TaskSelection,
 ): () => Promise<{ id: string }[]> {
   /** Tasks that had already ended at the first call. */
-  let old: ReadonlySet<string> | undefined;
+  let initiallyEndedIds: ReadonlySet<string> | undefined;
   return async () => {
     const [live, state] = await Promise.all([liveTasks(marathon), mesos.state()]);
-    const running = live.filter(({ appId }) => isWithin(appId, id)).map((task) => ({ id: task.id }));
-    const ended = [...state.frameworks, ...state.completed_frameworks]
+    const runningTasks = live.filter(({ appId }) => isWithin(appId, id)).map((task) => ({ id: task.id }));
+    const endedTasks = [...state.frameworks, ...state.completed_frameworks]
       .flatMap((framework) => framework.completed_tasks)
-      .filter((task) => isTaskOf(task.id, id) && !running.some((each) => each.id === task.id))
-      .sort((a, b) => endOf(a) - endOf(b));
-    const known = old;
-    if (known) return [...running, ...ended.filter((task) => !known.has(task.id))];
-    old = new Set(ended.map((task) => task.id));
-    if (running.length === 0 && ended.length === 0) await assertAppExists(marathon, id);
-    if (selection.finished) return [...ended, ...running];
-    return running.length > 0 ? running : ended.slice(-1);
+      .filter((task) => isTaskOf(task.id, id) && !runningTasks.some((each) => each.id === task.id))
+      .sort((a, b) => endTimeOf(a) - endTimeOf(b));
+    const idsToSkip = initiallyEndedIds;
+    if (idsToSkip) return [...runningTasks, ...endedTasks.filter((task) => !idsToSkip.has(task.id))];
+    initiallyEndedIds = new Set(endedTasks.map((task) => task.id));
+    if (runningTasks.length === 0 && endedTasks.length === 0) await assertAppExists(marathon, id);
+    if (selection.finished) return [...endedTasks, ...runningTasks];
+    return runningTasks.length > 0 ? runningTasks : endedTasks.slice(-1);
   };
 }
 
@@ -65,7 +65,7 @@ export function isTaskOf(taskId: string, id: string): boolean {
   return prefix === '' || taskId.startsWith(`${prefix}.`) || taskId.startsWith(`${prefix}_`);
 }
 
-function endOf(task: TaskState): number {
+function endTimeOf(task: TaskState): number {
   return task.statuses.at(-1)?.timestamp ?? 0;
 }
 

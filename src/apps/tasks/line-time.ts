@@ -14,7 +14,7 @@ const formats: readonly RegExp[] = [
  * Matches a JSON line up to its time field, which may come last. It captures a numeric time; a textual one follows the
  * match.
  */
-const inJson = /^\s*\{.*?"(?:time|@?timestamp|ts)":\s*(?:(\d{13}|\d{10}(?:\.\d+)?)\b)?/;
+const jsonTimePattern = /^\s*\{.*?"(?:time|@?timestamp|ts)":\s*(?:(\d{13}|\d{10}(?:\.\d+)?)\b)?/;
 
 const dayMs = 864e5;
 
@@ -23,16 +23,17 @@ const dayMs = 864e5;
  * this machine's time; without a year, as the last such day.
  */
 export function timeOfLine(text: string, now = Date.now()): number | undefined {
-  const [{ length: begin } = '', epoch] = inJson.exec(text) ?? [];
+  const [{ length: searchStart } = '', epoch] = jsonTimePattern.exec(text) ?? [];
+  // A number with ten digits is in seconds, and one with thirteen in milliseconds.
   if (epoch !== undefined) return Number(epoch) * (Number(epoch) < 1e11 ? 1000 : 1);
-  const beginning = text.slice(begin, begin + 120);
-  const found = formats.map((format) => format.exec(beginning)).filter((match) => match !== null);
-  const first = found.sort((a, b) => a.index - b.index)[0]?.groups;
+  const beginning = text.slice(searchStart, searchStart + 120);
+  const matches = formats.map((format) => format.exec(beginning)).filter((match) => match !== null);
+  const first = matches.sort((a, b) => a.index - b.index)[0]?.groups;
   if (!first) return undefined;
   const { year, month, day, time, fraction = '0', zone = '' } = first;
   const inYear = (each: number) => Date.parse(`${month} ${day} ${each} ${time}.${fraction} ${zone}`);
   const thisYear = new Date(now).getFullYear();
-  const lastYear = inYear(thisYear) > now + dayMs ? thisYear - 1 : thisYear;
-  const milliseconds = inYear(Number(year ?? lastYear));
+  const impliedYear = inYear(thisYear) > now + dayMs ? thisYear - 1 : thisYear;
+  const milliseconds = inYear(Number(year ?? impliedYear));
   return Number.isNaN(milliseconds) ? undefined : milliseconds;
 }

@@ -49,9 +49,9 @@ const pollMs = 400;
 export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, onLines: OnLines): Promise<void> {
   const tasks = new Map<string, StreamReader[]>();
   const readers = () => [...tasks.values()].flat();
-  let first: ReadonlySet<string> | undefined;
+  let initialTaskIds: ReadonlySet<string> | undefined;
   const unreachable = new Set<string>();
-  const leaveOut = (id: string) => (error: unknown) => {
+  const skipIfUnreachable = (id: string) => (error: unknown) => {
     if (!isUnreachable(error) || !options.onUnreachable) throw error;
     if (!unreachable.has(id)) options.onUnreachable(error);
     unreachable.add(id);
@@ -59,53 +59,60 @@ export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, 
   };
   const tailOf = (id: string) => {
     if (typeof options.tail === 'function') return options.tail(id);
-    return first?.has(id) ? options.tail : undefined;
+    return initialTaskIds?.has(id) ? options.tail : undefined;
   };
   const addTask = async (id: string, state: MasterState) => {
     const { startedAt, hasEnded } = findTaskLifecycle(state, id);
     const tail = tailOf(id);
+    // A task that started after `since` has no older lines, so it needs no filter.
     const since = startedAt < (options.since ?? 0) ? options.since : undefined;
-    const sandbox = await ifFound(mesos.sandbox(id, state)).catch(leaveOut(id));
+    const sandbox = await ifFound(mesos.sandbox(id, state)).catch(skipIfUnreachable(id));
     // A task without a sandbox will have one in a later round.
     if (!sandbox) return;
-    const reading = { tail, since, showsUnfinished: options.showsUnfinished };
-    const created = options.streams.map((stream) => createStreamReader({ mesos, sandbox, stream }, reading, onLines));
-    for (const reader of created) reader.isComplete = hasEnded;
-    tasks.set(id, created);
+    const streamOptions = { tail, since, showsUnfinished: options.showsUnfinished };
+    const taskReaders = options.streams.map((stream) =>
+      createStreamReader({ mesos, sandbox, stream }, streamOptions, onLines),
+    );
+    for (const reader of taskReaders) reader.isComplete = hasEnded;
+    tasks.set(id, taskReaders);
   };
-  const addNew = async () => {
-    const fresh = (await options.tasks()).map(({ id }) => id).filter((id) => !tasks.has(id));
-    first ??= new Set(fresh);
+  const refreshTasks = async () => {
+    const newIds = (await options.tasks()).map(({ id }) => id).filter((id) => !tasks.has(id));
+    initialTaskIds ??= new Set(newIds);
     const unfinished = readers().filter(({ pending, isComplete }) => pending !== '' && !isComplete);
-    if (fresh.length === 0 && unfinished.length === 0) return;
+    if (newIds.length === 0 && unfinished.length === 0) return;
     const state = await mesos.state();
     for (const reader of unfinished) reader.isComplete = findTaskLifecycle(state, reader.sandbox.taskId).hasEnded;
-    for (const id of fresh) await addTask(id, state);
+    for (const id of newIds) await addTask(id, state);
   };
-  await addNew();
+  await refreshTasks();
   // Read the files one by one, so that ended tasks appear in order. A running task may never stop writing, so it only
   // gets one read here.
   for (const reader of readers())
     if (!options.follow) await readToEnd(reader);
     else if (!reader.isComplete) await readSome(reader, maxReadBytes);
     else while ((await readSome(reader)) && !options.signal.aborted);
-  if (options.follow) await follow(readers, addNew, options.signal);
+  if (options.follow) await follow(readers, refreshTasks, options.signal);
 }
 
 /** Each file is read at its own pace, so that neither a fast writer nor an agent that hangs delays the others. */
-async function follow(readers: () => StreamReader[], addNew: () => Promise<void>, signal: AbortSignal): Promise<void> {
-  const busy = new Map<StreamReader, Promise<unknown>>();
+async function follow(
+  readers: () => StreamReader[],
+  refreshTasks: () => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  const activeReads = new Map<StreamReader, Promise<unknown>>();
   const catchUp = async (reader: StreamReader) => {
     while ((await readSome(reader).catch(() => false)) && !signal.aborted);
-    busy.delete(reader);
+    activeReads.delete(reader);
   };
   while (!signal.aborted) {
-    for (const reader of readers()) if (!busy.has(reader)) busy.set(reader, catchUp(reader));
+    for (const reader of readers()) if (!activeReads.has(reader)) activeReads.set(reader, catchUp(reader));
     await sleep(pollMs, signal)
-      .then(addNew)
+      .then(refreshTasks)
       .catch(() => {});
   }
-  await Promise.all(busy.values());
+  await Promise.all(activeReads.values());
 }
 
 /** The last lines of one stream in a sandbox. */
@@ -115,9 +122,9 @@ export async function lastLinesOfStream(
   stream: TaskLines['stream'],
   tail: number,
 ): Promise<string[]> {
-  const found: string[][] = [];
-  await readToEnd(createStreamReader({ mesos, sandbox, stream }, { tail }, ({ lines }) => found.push(lines)));
-  return found.flat();
+  const batches: string[][] = [];
+  await readToEnd(createStreamReader({ mesos, sandbox, stream }, { tail }, ({ lines }) => batches.push(lines)));
+  return batches.flat();
 }
 
 /** Returns when a task started, in milliseconds since 1970 or 0 if unknown, and whether it has ended. */

@@ -42,10 +42,10 @@ export async function copyTaskOutput(
   const dropped = { stdout: 0, stderr: 0 };
   const copy = async (cursor: Cursor) => {
     for (;;) {
-      const isLast = hasEnded;
-      const chunk = await readChunk(cursor, isLast).catch((error: unknown) => {
+      const isFinalRead = hasEnded;
+      const chunk = await readChunk(cursor, isFinalRead).catch((error: unknown) => {
         // The task may outlive a restart of its agent.
-        if (isLast) throw error;
+        if (isFinalRead) throw error;
       });
       if (chunk && chunk.next > cursor.offset) {
         dropped[cursor.stream] += chunk.dropped;
@@ -53,7 +53,7 @@ export async function copyTaskOutput(
           await onOutput(Buffer.from(`devcluster: ${describeGap(chunk.dropped, cursor.stream)}\n`), 'stderr');
         cursor.offset = chunk.next;
         await onOutput(chunk.data, cursor.stream);
-      } else if (!isLast) await Promise.race([end, sleep(readAgainMs)]);
+      } else if (!isFinalRead) await Promise.race([end, sleep(readAgainMs)]);
       else if (await wasTruncated(cursor)) cursor.offset = 0;
       else return;
     }
@@ -61,18 +61,18 @@ export async function copyTaskOutput(
   const streams = ['stdout', 'stderr'] as const;
   const results = await Promise.allSettled(streams.map((stream) => copy({ mesos, sandbox, stream, offset: 0 })));
   for (const result of results) if (result.status === 'rejected') throw result.reason;
-  const cut = streams.find((stream) => dropped[stream] > 0);
-  if (cut) throw new Error(describeGap(dropped[cut], cut));
+  const incompleteStream = streams.find((stream) => dropped[stream] > 0);
+  if (incompleteStream) throw new Error(describeGap(dropped[incompleteStream], incompleteStream));
 }
 
 const describeGap = (bytes: number, stream: Stream) =>
   `the agent dropped ${formatByteSize(bytes)} of ${stream} before it was read`;
 
 /** Upstream agents only serve text, and write their own log to a task's stderr. */
-async function readChunk({ mesos, sandbox, stream, offset }: Cursor, isLast: boolean) {
+async function readChunk({ mesos, sandbox, stream, offset }: Cursor, isFinalRead: boolean) {
   const raw = await mesos.readRaw(sandbox, stream, offset, maxRawReadBytes);
   if (raw) {
-    const data = raw.data.subarray(0, lengthOfCompleteUtf8(raw.data) || (isLast ? raw.data.length : 0));
+    const data = raw.data.subarray(0, lengthOfCompleteUtf8(raw.data) || (isFinalRead ? raw.data.length : 0));
     return { data, next: raw.offset + data.length, dropped: raw.offset - offset };
   }
   const { text, ...position } = await readTextChunk(readerOf(mesos, sandbox), stream, offset);

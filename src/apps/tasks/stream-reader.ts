@@ -108,6 +108,8 @@ export async function readSome(reader: StreamReader, length = maxRawReadBytes): 
   reader.isIdle = bytes === 0;
   if (isComplete && bytes === 0) await flush(reader);
   else if (wasUnfinished && !chunk.text.includes('\n')) await emitUnfinished(reader);
+  // After a short read of a running task's file, the reader has caught up. An ended task's file is read until it is
+  // empty.
   return bytes > (isComplete ? 0 : maxReadBytes / 2);
 }
 
@@ -207,16 +209,21 @@ async function flush(reader: StreamReader): Promise<void> {
   if (pending !== '' && skip === 0 && left > 0) await emitLines(reader, [pending]);
 }
 
-async function emitLines(reader: StreamReader, all: string[]): Promise<void> {
+async function emitLines(reader: StreamReader, lines: string[]): Promise<void> {
   const { sandbox, stream, since = 0 } = reader;
-  const first = reader.isOld ? all.findIndex((line) => (timeOfLine(line) ?? 0) >= since) : 0;
-  if (all.length === 0) return;
+  // While `isOld` is set, lines are skipped up to the first one whose timestamp isn't before `since`.
+  const firstRecentIndex = reader.isOld ? lines.findIndex((line) => (timeOfLine(line) ?? 0) >= since) : 0;
+  if (lines.length === 0) return;
   reader.emitted = '';
-  if (first !== 0) reader.dropped = 0;
-  if (first < 0) return;
+  if (firstRecentIndex !== 0) reader.dropped = 0;
+  if (firstRecentIndex < 0) return;
   reader.isOld = false;
   if (reader.dropped > 0) await emitDroppedNotice(reader);
-  await reader.onLines({ taskId: sandbox.taskId, stream, lines: first === 0 ? all : all.slice(first) });
+  await reader.onLines({
+    taskId: sandbox.taskId,
+    stream,
+    lines: firstRecentIndex === 0 ? lines : lines.slice(firstRecentIndex),
+  });
 }
 
 async function emitDroppedNotice(reader: StreamReader): Promise<void> {

@@ -22,20 +22,22 @@ export async function findTail(
   { size, count, countsUnfinished }: Tail,
 ): Promise<{ offset: number; skip: number }> {
   // A progress bar may fill a file without any newline.
-  const earliest = Math.max(0, size - Math.max(maxReadBytes, count * longestLine));
-  let [begin, oldest, lines] = [size, 0, 0];
-  while (begin > Math.max(earliest, oldest)) {
-    const from = Math.max(earliest, oldest, begin - maxReadBytes);
-    const { data, offset } = await read(file, from, begin - from);
+  const searchLimit = Math.max(0, size - Math.max(maxReadBytes, count * longestLine));
+  let [scannedFrom, firstKeptOffset, lineCount] = [size, 0, 0];
+  while (scannedFrom > Math.max(searchLimit, firstKeptOffset)) {
+    const from = Math.max(searchLimit, firstKeptOffset, scannedFrom - maxReadBytes);
+    const { data, offset } = await read(file, from, scannedFrom - from);
     if (offset > from) {
-      oldest = offset;
+      // The agent has dropped everything before this offset.
+      firstKeptOffset = offset;
       continue;
     }
-    if (begin === size && countsUnfinished && !data.endsWith('\n')) lines++;
-    lines += data.split('\n').length - 1;
+    if (scannedFrom === size && countsUnfinished && !data.endsWith('\n')) lineCount++;
+    lineCount += data.split('\n').length - 1;
     // At least the first line will be skipped, so it is safe to start after a character that the offset has split.
-    if (lines > count) return { offset: from + (/^\ufffd{1,3}/.exec(data)?.[0].length ?? 0), skip: lines - count };
-    begin = from;
+    if (lineCount > count)
+      return { offset: from + (/^\ufffd{1,3}/.exec(data)?.[0].length ?? 0), skip: lineCount - count };
+    scannedFrom = from;
   }
-  return { offset: begin === oldest && lines < count ? 0 : begin, skip: 0 };
+  return { offset: scannedFrom === firstKeptOffset && lineCount < count ? 0 : scannedFrom, skip: 0 };
 }

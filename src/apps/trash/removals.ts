@@ -23,9 +23,10 @@ export interface Removal {
 }
 
 /**
- * Without Marathon's note, each agent records its own time for a removal, so entries this close together count as one.
+ * Entries that are this close in time count as one removal. That only applies to entries without Marathon's count of
+ * `volumes`, for which each agent records its own time.
  */
-const togetherMs = 5000;
+const sameRemovalMs = 5000;
 
 const appOf = ({ volume }: TrashEntry) => parseVolume(volume)?.app ?? volume;
 
@@ -41,7 +42,7 @@ export function removalsOf(entries: readonly LocatedTrashEntry[]): Removal[] {
 }
 
 function belongTogether(first: TrashEntry, entry: TrashEntry): boolean {
-  const apartMs = first.volumes === undefined && entry.volumes === undefined ? togetherMs : 0;
+  const apartMs = first.volumes === undefined && entry.volumes === undefined ? sameRemovalMs : 0;
   return appOf(first) === appOf(entry) && first.reason === entry.reason && entry.removedAt - first.removedAt <= apartMs;
 }
 
@@ -72,10 +73,11 @@ export function hasData({ bytes, missing, isUnfinished }: Removal): boolean {
  * After a completed restore it chooses none, so that repeating the command doesn't replace the data again.
  */
 export function defaultRemoval(removals: readonly Removal[], app: string): Removal | undefined {
-  const own = removals.filter((each) => each.app === app);
-  const restoredAt = own.findIndex(({ reason }) => reason === 'replaced');
-  const sinceRestore = restoredAt < 0 ? own : own.slice(0, restoredAt);
-  return own.find(({ isUnfinished }) => isUnfinished) ?? sinceRestore.find(hasData) ?? sinceRestore[0];
+  const appRemovals = removals.filter((each) => each.app === app);
+  // A restore moves the data that it replaces to the trash, with the reason `replaced`.
+  const lastRestoreIndex = appRemovals.findIndex(({ reason }) => reason === 'replaced');
+  const sinceRestore = lastRestoreIndex < 0 ? appRemovals : appRemovals.slice(0, lastRestoreIndex);
+  return appRemovals.find(({ isUnfinished }) => isUnfinished) ?? sinceRestore.find(hasData) ?? sinceRestore[0];
 }
 
 /**
@@ -105,25 +107,25 @@ export function assignVolumes(
   holders: readonly VolumeHolder[],
 ): Map<string, { node: string; volume: string }> | undefined {
   const instances = [...new Set(entries.map(({ instance }) => instance))];
-  const chosen = new Map<string, VolumeHolder | undefined>();
+  const holderByInstance = new Map<string, VolumeHolder | undefined>();
   for (const { instance, restore } of entries) {
-    const into = restore?.into;
-    if (into !== undefined)
-      chosen.set(
+    const targetVolume = restore?.into;
+    if (targetVolume !== undefined)
+      holderByInstance.set(
         instance,
-        holders.find(({ volumes }) => volumes.includes(into)),
+        holders.find(({ volumes }) => volumes.includes(targetVolume)),
       );
   }
-  const isFree = (holder: VolumeHolder) => ![...chosen.values()].includes(holder);
-  const candidates = holders.filter(isFree).slice(chosen.size - instances.length);
+  const isFree = (holder: VolumeHolder) => ![...holderByInstance.values()].includes(holder);
+  const candidates = holders.filter(isFree).slice(holderByInstance.size - instances.length);
   for (const mustBeLocal of [true, false])
     for (const { instance, node } of entries) {
       const holder = candidates.find((each) => isFree(each) && (!mustBeLocal || each.node === node));
-      if (holder && !chosen.has(instance)) chosen.set(instance, holder);
+      if (holder && !holderByInstance.has(instance)) holderByInstance.set(instance, holder);
     }
   const assigned = new Map<string, { node: string; volume: string }>();
   for (const { id, instance, volume: old } of entries) {
-    const holder = chosen.get(instance);
+    const holder = holderByInstance.get(instance);
     const volume = holder?.volumes.find((each) => parseVolume(each)?.name === parseVolume(old)?.name);
     if (!holder || volume === undefined) return undefined;
     assigned.set(id, { node: holder.node, volume });
