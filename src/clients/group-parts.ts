@@ -27,12 +27,12 @@ export function splitGroupDefinition(definition: Definition, current: GroupInfo)
   const removed: string[] = [];
   const withoutApps = (group: Definition, base: string, current: GroupInfo | undefined): Definition => {
     const id = toAbsoluteId(group.id, base);
-    const { apps: own, groups, ...rest } = group;
-    const listed = listOf<Definition>(own)?.map((app) => withAbsoluteIds(app, id));
-    if (listed) {
-      apps.push(...listed);
-      const gone = (current?.apps ?? []).filter((app) => !listed.some((each) => each.id === app.id));
-      removed.push(...gone.map((app) => app.id));
+    const { apps: declaredApps, groups, ...rest } = group;
+    const groupApps = listOf<Definition>(declaredApps)?.map((app) => withAbsoluteIds(app, id));
+    if (groupApps) {
+      apps.push(...groupApps);
+      const removedApps = (current?.apps ?? []).filter((app) => !groupApps.some((each) => each.id === app.id));
+      removed.push(...removedApps.map((app) => app.id));
     }
     const children = listOf<Definition>(groups)?.map((child) => {
       const childId = toAbsoluteId(child.id, id);

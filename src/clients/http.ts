@@ -86,11 +86,11 @@ export async function requestAnyInstance(
   // known to respond, all of them are first tried with a short timeout.
   const isFirstRead = urls.length > 1 && !lastResponsiveUrl.has(urls) && isGet(call);
   if (isFirstRead && timeoutMs > firstRoundTimeoutMs) {
-    const quick = await tryEachInstance({ ...endpoint, timeoutMs: firstRoundTimeoutMs }, path, call);
-    if ('reply' in quick) return quick.reply;
+    const firstRound = await tryEachInstance({ ...endpoint, timeoutMs: firstRoundTimeoutMs }, path, call);
+    if ('reply' in firstRound) return firstRound.reply;
     call.signal?.throwIfAborted();
-    if (!quick.failures.some(({ timedOut }) => timedOut))
-      throw createUnreachableError(service, endpoint, quick.failures);
+    if (!firstRound.failures.some(({ timedOut }) => timedOut))
+      throw createUnreachableError(service, endpoint, firstRound.failures);
   }
   const result = await tryEachInstance({ ...endpoint, timeoutMs }, path, call);
   if ('reply' in result) return result.reply;

@@ -140,11 +140,11 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
     const { headers, json } = await request(method, path, pod);
     return { deploymentId: String(headers['marathon-deployment-id']), version: json?.version ?? '' };
   };
-  const query = (options: Force | undefined, more = '') => {
+  const buildQuery = (options: Force | undefined, extraParameter = '') => {
     const force = options?.force === undefined ? '' : `force=${options.force}`;
     const rollback = options?.isDefinitionRollback ? `${definitionRollbackParameter}=true` : '';
     const purpose = options?.purpose && `${purposeParameter}=${options.purpose}`;
-    const parameters = [more, force, rollback, purpose].filter(Boolean).join('&');
+    const parameters = [extraParameter, force, rollback, purpose].filter(Boolean).join('&');
     return parameters ? `?${parameters}` : '';
   };
   const client: MarathonClient = {
@@ -157,13 +157,15 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
     pods: async () => (await ifFound(call<PodStatus[]>('GET', '/v2/pods/::status'))) ?? [],
     group: (id) => call('GET', `/v2/groups${encodePath(id)}`),
     tasks: async () => (await call<{ tasks: Task[] }>('GET', '/v2/tasks')).tasks,
-    putApp: (app, options) => call('PUT', `/v2/apps${encodePath(app.id)}${query(options, 'partialUpdate=false')}`, app),
-    putApps: (apps, options) => call('PUT', `/v2/apps${query(options, 'partialUpdate=false')}`, apps),
-    patchApp: (id, fields, options) => call('PATCH', `/v2/apps${encodePath(id)}${query(options)}`, fields),
-    restoreVersion: (id, version, options) => call('PUT', `/v2/apps${encodePath(id)}${query(options)}`, { version }),
+    putApp: (app, options) =>
+      call('PUT', `/v2/apps${encodePath(app.id)}${buildQuery(options, 'partialUpdate=false')}`, app),
+    putApps: (apps, options) => call('PUT', `/v2/apps${buildQuery(options, 'partialUpdate=false')}`, apps),
+    patchApp: (id, fields, options) => call('PATCH', `/v2/apps${encodePath(id)}${buildQuery(options)}`, fields),
+    restoreVersion: (id, version, options) =>
+      call('PUT', `/v2/apps${encodePath(id)}${buildQuery(options)}`, { version }),
     async putGroup(group, options) {
       const put = (definition: GroupInput): Promise<DeploymentResult> =>
-        call('PUT', `/v2/groups${encodePath(group.id)}${query(options)}`, definition);
+        call('PUT', `/v2/groups${encodePath(group.id)}${buildQuery(options)}`, definition);
       try {
         return await put(group);
       } catch (error) {
@@ -175,21 +177,22 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
         return apps.length > 0 ? await client.putApps(apps, options) : result;
       }
     },
-    removeApp: (id, options) => call('DELETE', `/v2/apps${encodePath(id)}${query({ force: false, ...options })}`),
-    removeGroup: (id, options) => call('DELETE', `/v2/groups${encodePath(id)}${query(options)}`),
-    putPod: (pod, options) => changePod('PUT', `/v2/pods${encodePath(pod.id)}${query(options)}`, pod),
+    removeApp: (id, options) => call('DELETE', `/v2/apps${encodePath(id)}${buildQuery({ force: false, ...options })}`),
+    removeGroup: (id, options) => call('DELETE', `/v2/groups${encodePath(id)}${buildQuery(options)}`),
+    putPod: (pod, options) => changePod('PUT', `/v2/pods${encodePath(pod.id)}${buildQuery(options)}`, pod),
     podVersions: async (id) => (await call<string[]>('GET', `/v2/pods${encodePath(id)}::versions`)).sort().reverse(),
     podVersion: (id, version) => call('GET', `/v2/pods${encodePath(id)}::versions/${encodeURIComponent(version)}`),
-    removePod: (id, options) => changePod('DELETE', `/v2/pods${encodePath(id)}${query(options)}`),
-    restartApp: (id, options) => call('POST', `/v2/apps${encodePath(id)}/restart${query(options)}`),
+    removePod: (id, options) => changePod('DELETE', `/v2/pods${encodePath(id)}${buildQuery(options)}`),
+    restartApp: (id, options) => call('POST', `/v2/apps${encodePath(id)}/restart${buildQuery(options)}`),
     versions: async (id) => (await call<{ versions: string[] }>('GET', `/v2/apps${encodePath(id)}/versions`)).versions,
     version: (id, version) => call('GET', `/v2/apps${encodePath(id)}/versions/${encodeURIComponent(version)}`),
     deployments: () => call('GET', '/v2/deployments'),
-    cancelDeployment: (id, options) => call('DELETE', `/v2/deployments/${encodeURIComponent(id)}${query(options)}`),
+    cancelDeployment: (id, options) =>
+      call('DELETE', `/v2/deployments/${encodeURIComponent(id)}${buildQuery(options)}`),
     queue: async () => (await call<{ queue: (QueueItem | QueuePodItem)[] }>('GET', '/v2/queue')).queue.map(addAppAlias),
     resetDelay: (id) => call('DELETE', `/v2/queue${encodePath(id)}/delay`),
     events: (signal, types) => readEvents(endpoint, signal, types ?? []),
-    activity: (query) => requestActivity(endpoint, 'GET', query),
+    activity: (buildQuery) => requestActivity(endpoint, 'GET', buildQuery),
     clearActivity: (app) => requestActivity(endpoint, 'DELETE', { app }),
   };
   return client;
