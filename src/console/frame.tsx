@@ -67,7 +67,7 @@ const themeMarks: Readonly<Record<Theme, string>> = {
 function TopBar() {
   const { page } = route.value;
   const needingAttention = workloads.value.filter(needsAttention).length;
-  const current = (...pages: Route['page'][]) => (pages.includes(page) ? 'page' : undefined);
+  const ariaCurrentFor = (...pages: Route['page'][]) => (pages.includes(page) ? 'page' : undefined);
   const { name, target } = cluster.value ?? {};
   return (
     <header class="bar">
@@ -79,21 +79,21 @@ function TopBar() {
         {target ?? name ?? 'devcluster'}
       </a>
       <nav aria-label="Pages">
-        <a href="#/apps" aria-current={current('apps', 'app', 'new')}>
+        <a href="#/apps" aria-current={ariaCurrentFor('apps', 'app', 'new')}>
           Apps
           <Count number={needingAttention} tone="bad" meaning="need attention" />
         </a>
-        <a href="#/activity" aria-current={current('activity', 'output')}>
+        <a href="#/activity" aria-current={ariaCurrentFor('activity', 'output')}>
           Activity
         </a>
-        <a href="#/deployments" aria-current={current('deployments')}>
+        <a href="#/deployments" aria-current={ariaCurrentFor('deployments')}>
           Deployments
           <Count number={deployments.value.length} tone="busy" meaning="under way" />
         </a>
-        <a href="#/nodes" aria-current={current('nodes')}>
+        <a href="#/nodes" aria-current={ariaCurrentFor('nodes')}>
           Cluster
         </a>
-        <a href="#/frameworks" aria-current={current('internals')}>
+        <a href="#/frameworks" aria-current={ariaCurrentFor('internals')}>
           Internals
         </a>
       </nav>
@@ -147,21 +147,30 @@ function ConnectionBar() {
   );
 }
 
-function describeLostConnection({ console: server, marathon, mesos, apps, others, cutOff }: Connection): string {
-  const self = cluster.value && nodeServing(cluster.value, location.origin)?.name;
-  const node = self ? `${self}, which serves this page,` : 'The node that serves this page';
-  if (server === 'lost') return others ? `${node} doesn’t answer` : 'The cluster doesn’t answer';
+function describeLostConnection({
+  console: server,
+  marathon,
+  mesos,
+  apps: appsError,
+  others: otherConsoleResponds,
+  cutOff,
+}: Connection): string {
+  const servingNode = cluster.value && nodeServing(cluster.value, location.origin)?.name;
+  const node = servingNode ? `${servingNode}, which serves this page,` : 'The node that serves this page';
+  if (server === 'lost') return otherConsoleResponds ? `${node} doesn’t answer` : 'The cluster doesn’t answer';
   if (cutOff) return `${node} is cut off from the others`;
   if (marathon === 'lost') return 'No Marathon leads at the moment';
   if (mesos === 'lost') return 'No Mesos master leads at the moment';
-  return `The apps can’t be read: ${apps}`;
+  return `The apps can’t be read: ${appsError}`;
 }
 
-function describeRecovery({ console: server, others, cutOff }: Connection): string {
+function describeRecovery({ console: server, others: otherConsoleResponds, cutOff }: Connection): string {
   const isLost = server === 'lost';
   if ((isLost || cutOff) && drafts.size > 0)
     return `The page stays here until it ${isLost ? 'answers' : 'reaches them'}, because of your draft.`;
-  return (isLost && others) || cutOff ? 'The page moves to another node.' : 'The page tries again by itself.';
+  return (isLost && otherConsoleResponds) || cutOff
+    ? 'The page moves to another node.'
+    : 'The page tries again by itself.';
 }
 
 function chooseIconColor(failingApps: number): string {
@@ -199,9 +208,11 @@ function titleOf(to: Route): string {
 
 // The title and icon of the tab also show whether something needs attention, for when it is in the background.
 effect(() => {
-  const failing = workloads.value.filter(({ condition }) => condition === 'failing').length;
+  const failingCount = workloads.value.filter(({ condition }) => condition === 'failing').length;
   const name = cluster.value?.target ?? cluster.value?.name ?? 'devcluster';
-  document.title = [...(failing > 0 ? [`(${failing} failing)`] : []), titleOf(route.value), '·', name].join(' ');
-  const color = chooseIconColor(failing);
+  document.title = [...(failingCount > 0 ? [`(${failingCount} failing)`] : []), titleOf(route.value), '·', name].join(
+    ' ',
+  );
+  const color = chooseIconColor(failingCount);
   document.querySelector<HTMLLinkElement>('link[rel=icon]')?.setAttribute('href', buildIconUrl(color));
 });

@@ -12,7 +12,7 @@ import { Frame } from './frame.tsx';
 /** Reloads the style sheet once a second until it has arrived. */
 function retryStyleSheet(): void {
   const link = document.querySelector<HTMLLinkElement>('link[rel=stylesheet]');
-  // Browsers also have an empty sheet for one that couldn't be loaded.
+  // A sheet that failed to load still exists, but is empty. So test for a variable that the style sheet defines.
   if (!link || getComputedStyle(link).getPropertyValue('--page') !== '') return;
   const next = link.cloneNode() as HTMLLinkElement;
   next.onerror = () => setTimeout(retryStyleSheet, 1000);

@@ -1,9 +1,8 @@
+// What users can do to apps, pods and nodes. Each function resolves when the server has accepted the request.
 import { purposeParameter } from '../../protocols/marathon/activity.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { readDeployments } from './marathon.ts';
 import { RequestError, sendJson } from './requests.ts';
-
-/** What users can do to apps, pods and nodes. Each function resolves when the server has accepted the request. */
 
 const appPath = (id: string) => `marathon/v2/apps${encodeURI(id)}`;
 const podPath = (id: string) => `marathon/v2/pods${encodeURI(id)}`;
@@ -17,11 +16,11 @@ async function sendChange<T>(id: string, force: boolean, send: (force: boolean) 
     return await send(force);
   } catch (error) {
     if (force || !(error instanceof RequestError) || error.lockedBy.length === 0) throw error;
-    const locking = (await readDeployments()).filter((each) => error.lockedBy.includes(each.id));
-    if (
-      locking.some(({ affectedApps, affectedPods }) => [...affectedApps, ...affectedPods].some((each) => each !== id))
-    )
-      throw error;
+    const lockingDeployments = (await readDeployments()).filter((each) => error.lockedBy.includes(each.id));
+    const affectsOthers = lockingDeployments.some(({ affectedApps, affectedPods }) =>
+      [...affectedApps, ...affectedPods].some((each) => each !== id),
+    );
+    if (affectsOthers) throw error;
     return send(true);
   }
 }

@@ -10,15 +10,17 @@ const limits = { lines: 10_000, entries: 2000, positions: 10_000 };
 const renderMs = 200;
 const retryMs = 1000;
 
-const recorded = signal<Activity | undefined>(undefined);
+/** Marathon's activity log. It is `partial` if this Marathon keeps none, and is then reconstructed from the apps. */
+const activityLog = signal<Activity | undefined>(undefined);
 const lines = signal<readonly ActivityRow[]>([]);
+/** How far each output file was received, by task and stream. The least recently written file comes first. */
 const positions = new Map<string, Position>();
 /** The sources that can't be read at the moment: `marathon`, `mesos`, or the id of an agent. */
 export const unreadableSources = signal<readonly string[]>([]);
 
 /** What happened to apps and the cluster; undefined until that is known. */
 export const activity = computed(() =>
-  recorded.value?.partial ? partialActivity([...apps.value.values()], {}) : recorded.value,
+  activityLog.value?.partial ? partialActivity([...apps.value.values()], {}) : activityLog.value,
 );
 
 const entryRows = computed(() => {
@@ -33,33 +35,34 @@ export const activityRows = computed(() => sortByTime([...lines.value, ...entryR
 /** Follows the history and the output until the returned function is called. */
 export function followActivity(): () => void {
   let events: EventSource;
-  let retry: ReturnType<typeof setTimeout> | undefined;
-  const added: ActivityRow[] = [];
+  let retryTimer: ReturnType<typeof setTimeout> | undefined;
+  const pendingRows: ActivityRow[] = [];
   const render = () => {
-    if (added.length > 0) lines.value = trimFairly(sortByTime([...lines.peek(), ...added.splice(0)]), limits.lines);
+    if (pendingRows.length > 0)
+      lines.value = trimFairly(sortByTime([...lines.peek(), ...pendingRows.splice(0)]), limits.lines);
   };
-  const open = () => {
+  const connect = () => {
     unreadableSources.value = [];
     events = new EventSource('api/activity');
-    events.onmessage = ({ data }) => added.push(...applyMessage(JSON.parse(data)));
+    events.onmessage = ({ data }) => pendingRows.push(...applyMessage(JSON.parse(data)));
     events.onerror = () => {
       events.close();
-      retry = setTimeout(open, retryMs);
+      retryTimer = setTimeout(connect, retryMs);
     };
   };
-  open();
-  const rendering = setInterval(render, renderMs);
+  connect();
+  const renderTimer = setInterval(render, renderMs);
   return () => {
     events.close();
-    clearTimeout(retry);
-    clearInterval(rendering);
+    clearTimeout(retryTimer);
+    clearInterval(renderTimer);
     render();
   };
 }
 
 /**
- * Applies a message of the stream to the state. @returns the new lines of output
- * @returns new lines of output
+ * Applies a message of the stream to the state.
+ * @returns the new lines of output
  */
 function applyMessage(message: ActivityMessage): ActivityRow[] {
   if (message.type === 'output') {
@@ -74,8 +77,8 @@ function applyMessage(message: ActivityMessage): ActivityRow[] {
   if (message.type === 'history') {
     const { entries, isAll, partial } = message;
     const ids = new Set(entries.map(({ id }) => id));
-    const kept = isAll ? [] : (recorded.peek()?.entries ?? []).filter(({ id }) => !ids.has(id));
-    recorded.value = { entries: [...kept, ...entries].slice(-limits.entries), partial };
+    const kept = isAll ? [] : (activityLog.peek()?.entries ?? []).filter(({ id }) => !ids.has(id));
+    activityLog.value = { entries: [...kept, ...entries].slice(-limits.entries), partial };
   } else {
     const others = unreadableSources.peek().filter((source) => source !== message.source);
     unreadableSources.value = message.isReadable ? others : [...others, message.source];

@@ -1,3 +1,4 @@
+// The agents that are registered with the Mesos master. Importing this file starts to keep them up to date.
 import { signal } from '@preact/signals';
 import { getJson } from './requests.ts';
 
@@ -32,9 +33,10 @@ export const agentNames = signal<ReadonlyMap<string, string>>(new Map());
 
 const burstMs = 300;
 const retryMs = 1000;
+/** Whether a timer for `refreshAgents` is pending. */
 let isScheduled = false;
 
-// From the first subscription on, agents are requested again whenever Mesos reports a change.
+// A signal calls a new subscriber at once, so this fetches the agents now, and again whenever Mesos reports a change.
 mesosChanges.subscribe(() => {
   if (isScheduled) return;
   isScheduled = true;
@@ -53,10 +55,10 @@ async function refreshAgents(): Promise<void> {
 
 export async function readAgents(): Promise<readonly Agent[]> {
   const { slaves } = await getJson<{ slaves: Agent[] }>('mesos/slaves');
-  const known = agentNames.peek();
-  if (slaves.some(({ id }) => !known.has(id)))
+  const knownNames = agentNames.peek();
+  if (slaves.some(({ id }) => !knownNames.has(id)))
     agentNames.value = new Map([
-      ...known,
+      ...knownNames,
       ...slaves.map(({ id, attributes, hostname }) => [id, String(attributes.node ?? hostname)] as const),
     ]);
   // A new master lists no agents until they reregister, so keep the old list meanwhile.

@@ -9,6 +9,7 @@ const key = 'drafts';
  */
 export const drafts = new Map<string, { base: string; written: string }>(takeStored());
 
+/** Whether the drafts are stored for the next page, so that unloading this one loses nothing. */
 let isHandingOver = false;
 
 // Definitions hold passwords, so drafts are only stored during a reload for another build. Otherwise the browser asks

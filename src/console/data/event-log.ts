@@ -1,3 +1,4 @@
+// Keeps the latest events of Marathon and Mesos, for the Events view and the list of ended deployments.
 import { signal } from '@preact/signals';
 
 export interface LoggedEvent {
@@ -12,9 +13,12 @@ const maxEvents = 2000;
 
 /** The newest events, oldest first. */
 export const events = signal<readonly LoggedEvent[]>([]);
-let count = 0;
+let lastEventNumber = 0;
 
 export function logEvent(source: LoggedEvent['source'], type: string, event: unknown): void {
-  count += 1;
-  events.value = [...events.peek().slice(1 - maxEvents), { number: count, at: Date.now(), source, type, event }];
+  lastEventNumber += 1;
+  events.value = [
+    ...events.peek().slice(1 - maxEvents),
+    { number: lastEventNumber, at: Date.now(), source, type, event },
+  ];
 }

@@ -45,10 +45,13 @@ const burstMs = 40;
 const retryMs = 1000;
 const pollMs = 2000;
 
+/** What the next refresh has to fetch. */
 let stale = nothingStale;
-let timer: ReturnType<typeof setTimeout> | undefined;
-let dueAt = 0;
+/** The timer of the next refresh, which fires at `refreshDueAt` on the clock of `performance.now()`. */
+let refreshTimer: ReturnType<typeof setTimeout> | undefined;
+let refreshDueAt = 0;
 let isRefreshing = false;
+/** The apps to fetch if nothing has become stale by the next refresh. */
 let polledIds: ReadonlySet<string> | undefined;
 
 export function markStale(more: Stale): void {
@@ -59,14 +62,14 @@ export function markStale(more: Stale): void {
 /** Schedules a refresh in `ms`, unless one is running or is due earlier. */
 function scheduleRefresh(ms: number): void {
   const at = performance.now() + ms;
-  if (isRefreshing || (timer !== undefined && dueAt <= at)) return;
-  clearTimeout(timer);
-  dueAt = at;
-  timer = setTimeout(refreshStale, ms);
+  if (isRefreshing || (refreshTimer !== undefined && refreshDueAt <= at)) return;
+  clearTimeout(refreshTimer);
+  refreshDueAt = at;
+  refreshTimer = setTimeout(refreshStale, ms);
 }
 
 async function refreshStale(): Promise<void> {
-  timer = undefined;
+  refreshTimer = undefined;
   isRefreshing = true;
   const requested = stale;
   stale = nothingStale;
@@ -94,59 +97,61 @@ async function refreshStale(): Promise<void> {
 
 /** The server sends something every 5 s, at least a heartbeat. */
 const heartbeatTimeoutMs = 12_000;
+/** When the server last sent a heartbeat or an event of Marathon, in ms since 1970. */
 let lastSeenAt = 0;
-let failures = 0;
+/** How often the event stream has failed since it was last open. */
+let streamFailures = 0;
 
 /**
  * Browsers open at most six connections to a server, and each stream takes one. So a tab announces on this channel that
  * it opens its stream, and hidden tabs then close theirs.
  */
-const tabs = new BroadcastChannel('streams');
+const tabChannel = new BroadcastChannel('streams');
 /** How often a hidden tab without a stream refreshes, to keep its title up to date. */
-const hiddenMs = 10_000;
+const hiddenPollMs = 10_000;
 
 /**
  * Subscribes to the cluster's events, and reconnects after failures. A hidden tab gives up its stream for another tab.
  */
 export function subscribeToEvents(): void {
-  tabs.postMessage('opened');
+  tabChannel.postMessage('opened');
   const events = new EventSource('api/events');
   lastSeenAt = Date.now();
-  const watch = setInterval(() => {
+  const heartbeatTimer = setInterval(() => {
     if (Date.now() - lastSeenAt <= heartbeatTimeoutMs) return;
     // A silent server isn't merely restarting, so this counts as two failures, which lets the page move at once.
-    failures += 1;
-    fail();
+    streamFailures += 1;
+    handleFailure();
   }, retryMs);
-  const end = () => {
-    clearInterval(watch);
+  const closeStream = () => {
+    clearInterval(heartbeatTimer);
     events.close();
-    tabs.onmessage = null;
+    tabChannel.onmessage = null;
   };
-  tabs.onmessage = () => {
+  tabChannel.onmessage = () => {
     if (document.visibilityState === 'visible') return;
-    end();
-    const polling = setInterval(markStale, hiddenMs, everything);
+    closeStream();
+    const pollTimer = setInterval(markStale, hiddenPollMs, everything);
     const resume = () => {
-      clearInterval(polling);
+      clearInterval(pollTimer);
       subscribeToEvents();
     };
     document.addEventListener('visibilitychange', resume, { once: true });
   };
-  const fail = () => {
-    end();
-    failures += 1;
+  const handleFailure = () => {
+    closeStream();
+    streamFailures += 1;
     markLost('console');
     setTimeout(subscribeToEvents, retryMs);
     void failOverToOtherConsole();
   };
   events.onopen = () => {
     if (connection.peek().console !== 'connecting') void reloadIfOutdated();
-    failures = 0;
+    streamFailures = 0;
     updateConnection({ console: 'connected' });
     markStale(everything);
   };
-  events.onerror = fail;
+  events.onerror = handleFailure;
   events.addEventListener('beat', recordHeartbeat);
   events.addEventListener('cluster', ({ data }) => onClusterUpdate(JSON.parse(data) as ConsoleCluster));
   events.addEventListener('connection', ({ data }) => {
@@ -177,15 +182,15 @@ function recordHeartbeat(): void {
 }
 
 function markLost(what: 'console' | 'marathon' | 'mesos' | 'apps' | 'cutOff', how: string | true = 'lost'): void {
-  const now = connection.peek();
-  connection.value = { ...now, [what]: how, lostAt: now.lostAt ?? Date.now() };
+  const current = connection.peek();
+  connection.value = { ...current, [what]: how, lostAt: current.lostAt ?? Date.now() };
 }
 
 /** Clears the error about the apps, after they were read successfully. */
 function markAppsReadable(): void {
-  const { apps, ...now } = connection.peek();
+  const { apps, ...current } = connection.peek();
   if (apps === undefined) return;
-  connection.value = now;
+  connection.value = current;
   clearLostAtIfRecovered();
 }
 
@@ -195,9 +200,15 @@ function updateConnection(changes: Partial<Connection>): void {
 }
 
 function clearLostAtIfRecovered(): void {
-  const { lostAt: _, ...now } = connection.peek();
-  if (now.console === 'connected' && now.marathon !== 'lost' && now.mesos !== 'lost' && !now.apps && !now.cutOff)
-    connection.value = now;
+  const { lostAt: _, ...current } = connection.peek();
+  if (
+    current.console === 'connected' &&
+    current.marathon !== 'lost' &&
+    current.mesos !== 'lost' &&
+    !current.apps &&
+    !current.cutOff
+  )
+    connection.value = current;
 }
 
 /** The page waits for this many attempts before it moves, so that the user can read why. */
@@ -205,12 +216,12 @@ const attemptsBeforeMove = 3;
 /** The cluster as this page's console reports it while it reaches no other node; otherwise undefined. */
 let isolatedView: ConsoleCluster | undefined;
 
-function onClusterUpdate(now: ConsoleCluster): void {
-  const wasAlone = isolatedView !== undefined;
-  isolatedView = isIsolated(now, location.origin) ? now : undefined;
-  // Until it is known who is cut off, the last known state is better.
-  if (!isolatedView || !cluster.peek()) showCluster(now);
-  if (isolatedView && !wasAlone) void watchIsolation();
+function onClusterUpdate(current: ConsoleCluster): void {
+  const wasIsolated = isolatedView !== undefined;
+  isolatedView = isIsolated(current, location.origin) ? current : undefined;
+  // An isolated console reports all other nodes as down. Keep the last known state until it is clear who is cut off.
+  if (!isolatedView || !cluster.peek()) showCluster(current);
+  if (isolatedView && !wasIsolated) void watchIsolation();
 }
 
 /** Finds out whether the other nodes are down or this page's is cut off, and then moves to one of them. */
@@ -218,6 +229,7 @@ async function watchIsolation(): Promise<void> {
   for (let attempt = 1; isolatedView; attempt++) {
     const responses = await probeOtherConsoles();
     if (!isolatedView || connection.peek().console === 'lost') break;
+    // If the browser reaches other consoles, their nodes run, and so this page's node is the one that is cut off.
     const cutOff = responses.length > 0;
     if (cutOff) markLost('cutOff', true);
     else {
@@ -232,10 +244,10 @@ async function watchIsolation(): Promise<void> {
   updateConnection({ cutOff: false });
 }
 
-function showCluster(now: ConsoleCluster): void {
+function showCluster(current: ConsoleCluster): void {
   const before = cluster.peek();
-  cluster.value = now;
-  if (before) for (const each of listClusterChanges(before, now, componentTitle)) recordClusterChange(each);
+  cluster.value = current;
+  if (before) for (const each of listClusterChanges(before, current, componentTitle)) recordClusterChange(each);
 }
 
 export function componentTitle(component: string): string {
@@ -262,9 +274,9 @@ async function failOverToOtherConsole(): Promise<void> {
   if (connection.peek().console !== 'lost') return;
   connection.value = { ...connection.peek(), others: responses.length > 0 };
   // Keep showing the last known state until another console has apps to show.
-  const next = responses.find(({ ok }) => ok) ?? (failures > maxFailuresBeforeMove ? responses[0] : undefined);
+  const next = responses.find(({ ok }) => ok) ?? (streamFailures > maxFailuresBeforeMove ? responses[0] : undefined);
   // One failure isn't enough, since a console that is only restarting responds to the next attempt.
-  if (next && failures >= 2) moveTo(next.origin);
+  if (next && streamFailures >= 2) moveTo(next.origin);
 }
 
 /**
@@ -273,8 +285,8 @@ async function failOverToOtherConsole(): Promise<void> {
  */
 function moveTo(origin: string): void {
   if (drafts.size > 0) return;
-  const seen = JSON.stringify([cluster.peek(), clusterChanges.peek()]);
-  location.replace(`${origin}/${location.hash || '#'}#${encodeURIComponent(seen)}`);
+  const stateJson = JSON.stringify([cluster.peek(), clusterChanges.peek()]);
+  location.replace(`${origin}/${location.hash || '#'}#${encodeURIComponent(stateJson)}`);
 }
 
 /**

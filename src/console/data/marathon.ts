@@ -2,11 +2,11 @@ import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, MarathonInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { getJson, RequestError } from './requests.ts';
 
-const embedded = 'embed=apps.tasks&embed=apps.lastTaskFailure&embed=apps.counts&embed=apps.deployments';
+const embedQuery = 'embed=apps.tasks&embed=apps.lastTaskFailure&embed=apps.counts&embed=apps.deployments';
 
 /** All apps, by their ids. */
 export async function readApps(): Promise<ReadonlyMap<string, AppInfo>> {
-  const { apps } = await getJson<{ apps: AppInfo[] }>(`marathon/v2/apps?${embedded}`);
+  const { apps } = await getJson<{ apps: AppInfo[] }>(`marathon/v2/apps?${embedQuery}`);
   return new Map(apps.map((app) => [app.id, app]));
 }
 

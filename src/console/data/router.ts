@@ -2,8 +2,10 @@
 import { signal } from '@preact/signals';
 import { formatQuery, formatRoute, parseQuery, parseRoute, type Query, type Route } from '../model/routes.ts';
 
-const [, here = '', encodedState] = location.hash.split('#');
-if (encodedState !== undefined) history.replaceState(null, '', `#${here}`);
+// After a move from another node's console, the URL is `#route#state`. Remove the state from the address bar.
+const [, routeFragment = '', encodedState] = location.hash.split('#');
+if (encodedState !== undefined) history.replaceState(null, '', `#${routeFragment}`);
+// Mark this entry of the history as visited; see the listener for `hashchange`.
 history.replaceState('seen', '');
 /** The state that the page has brought from another node's console, after a second `#` in the URL. */
 export const movedState = encodedState === undefined ? undefined : decodeURIComponent(encodedState);
@@ -14,13 +16,13 @@ export const query = signal<Query>(parseQuery(location.hash));
 
 /** Changes of the URL are debounced, since browsers limit their rate. */
 const debounceMs = 300;
-let writing: ReturnType<typeof setTimeout> | undefined;
+let urlUpdateTimer: ReturnType<typeof setTimeout> | undefined;
 
 /** How far the pages were scrolled when they were left, by their addresses. */
-const scrolled = new Map<string, number>();
+const scrollPositions = new Map<string, number>();
 
 addEventListener('hashchange', ({ oldURL }) => {
-  clearTimeout(writing);
+  clearTimeout(urlUpdateTimer);
   const next = parseRoute(location.hash);
   const isSamePage = next.page === route.peek().page;
   route.value = next;
@@ -31,10 +33,10 @@ addEventListener('hashchange', ({ oldURL }) => {
   const main = document.querySelector('main');
   if (isSamePage || !main) return;
   // As after following a link: keyboards and screen readers start at the top of the new page.
-  scrolled.set(oldURL, main.scrollTop);
+  scrollPositions.set(oldURL, main.scrollTop);
   main.scrollTo(0, 0);
   main.focus();
-  const top = scrolled.get(location.href);
+  const top = scrollPositions.get(location.href);
   // The new page is rendered by the next frame.
   if (isBack && top) requestAnimationFrame(() => main.scrollTo(0, top));
 });
@@ -43,22 +45,19 @@ export function navigate(to: Route): void {
   location.hash = formatRoute(to);
 }
 
-/**
- * Returns a function that opens a page, unless the user has navigated elsewhere in the meantime.
- * @returns a function that opens a page, unless the reader has meanwhile gone to another one
- */
+/** Returns a function that opens a page, unless the user has navigated elsewhere in the meantime. */
 export function createGuardedNavigate(): typeof navigate {
-  const here = route.peek();
+  const startRoute = route.peek();
   return (to) => {
-    if (route.peek() === here) navigate(to);
+    if (route.peek() === startRoute) navigate(to);
   };
 }
 
 /** Changes the query without leaving the page; '' removes an entry. */
 export function setQuery(changes: Query): void {
   query.value = { ...query.peek(), ...changes };
-  clearTimeout(writing);
-  writing = setTimeout(() => {
+  clearTimeout(urlUpdateTimer);
+  urlUpdateTimer = setTimeout(() => {
     history.replaceState(history.state, '', location.hash.replace(/\?.*$/, '') + formatQuery(query.peek()));
   }, debounceMs);
 }

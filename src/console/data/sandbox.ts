@@ -56,6 +56,7 @@ const lastLineCount = 10;
 /** How long to wait for an agent that hangs. A later response is used at the next update. */
 const readTimeoutMs = 1000;
 const maxCachedReads = 500;
+/** The pending and finished reads of ended tasks' last lines, by task id. */
 const reads = new Map<string, Promise<readonly string[]>>();
 /** For each app, the last lines of its most recent task whose output could be read. */
 const lastLinesByApp = new Map<string, readonly string[]>();
@@ -73,9 +74,11 @@ export function readLastLinesOfEndedTask(taskId: string, sandbox: Sandbox): Prom
     (lines) => lastLinesByApp.set(app, lines),
     () => reads.delete(taskId),
   );
-  const before = () => lastLinesByApp.get(app) ?? [];
-  const late = new Promise<readonly string[]>((resolve) => setTimeout(() => resolve(before()), readTimeoutMs));
-  return Promise.race([read.catch(before), late]);
+  const previousLines = () => lastLinesByApp.get(app) ?? [];
+  const fallbackAfterTimeout = new Promise<readonly string[]>((resolve) =>
+    setTimeout(() => resolve(previousLines()), readTimeoutMs),
+  );
+  return Promise.race([read.catch(previousLines), fallbackAfterTimeout]);
 }
 
 /** The beginning of a file as text, for a preview. */
@@ -93,11 +96,11 @@ export async function readFileStart(
   );
   const reader = response.body?.getReader();
   const decoder = new TextDecoder();
-  let [text, read] = ['', 0];
-  while (reader && read < bytes) {
+  let [text, bytesRead] = ['', 0];
+  while (reader && bytesRead < bytes) {
     const { done, value } = await reader.read();
     if (done) return text + decoder.decode();
-    read += value.length;
+    bytesRead += value.length;
     text += decoder.decode(value, { stream: true });
   }
   await reader?.cancel();

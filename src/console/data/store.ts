@@ -1,5 +1,10 @@
 // The page's state as signals: the cluster, Marathon's apps, pods and deployments, and the diagnoses of apps that don't
-// run. live.ts decides when to refresh it.
+// run. live.ts decides when to refresh it. In order, this file has:
+// 1. the signals, and the values that are computed from them;
+// 2. `refreshStore`, which fetches a snapshot from Marathon;
+// 3. the queue that diagnoses snapshots in the background, one at a time;
+// 4. `pickAppsToPoll`, which chooses the apps to fetch while no events arrive;
+// 5. the cache of Mesos' tasks, and `diagnoseSnapshot`, which uses it as evidence.
 import { batch, computed, signal } from '@preact/signals';
 import { listNodeCapacities } from '../../apps/diagnosis/capacity.ts';
 import { type Diagnosis, diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
@@ -12,7 +17,7 @@ import type { AppInfo, DeploymentInfo, QueueItem } from '../../protocols/maratho
 import { keepEqual, withChanges } from '../model/changes.ts';
 import { absentAgents, type ClusterChange } from '../model/cluster.ts';
 import { createNodeFinder, markLostContainers, markLostTasks, toNodeState } from '../model/down-nodes.ts';
-import { joinStale, type Stale } from '../model/staleness.ts';
+import type { Stale } from '../model/staleness.ts';
 import { locateSandbox, type MesosTask } from '../model/tasks.ts';
 import { type Workload, workloadOfApp, workloadOfPod } from '../model/workloads.ts';
 import { agentNames, agents, readAgents } from './agents.ts';
@@ -64,7 +69,7 @@ function adjustForDownNodes<T>(
 }
 
 /** The last row of each app, so that unchanged ones aren't rendered again. */
-const rows = new WeakMap<object, { diagnosis: Diagnosis | undefined; find: FindTaskNode; workload: Workload }>();
+const rowCache = new WeakMap<object, { diagnosis: Diagnosis | undefined; find: FindTaskNode; workload: Workload }>();
 
 export const workloads = computed<readonly Workload[]>(() => {
   const find = findNode.value;
@@ -73,10 +78,10 @@ export const workloads = computed<readonly Workload[]>(() => {
     make: (item: T, diagnosis: Diagnosis | undefined, find: FindTaskNode) => Workload,
   ) => {
     const diagnosis = diagnoses.value.get(item.id);
-    const last = rows.get(item);
+    const last = rowCache.get(item);
     if (last && last.diagnosis === diagnosis && last.find === find) return last.workload;
     const workload = make(item, diagnosis, find);
-    rows.set(item, { diagnosis, find, workload });
+    rowCache.set(item, { diagnosis, find, workload });
     return workload;
   };
   return [
@@ -99,34 +104,34 @@ const maxSingleFetches = 6;
  */
 export async function refreshStore({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
   const at = Date.now();
-  const all = ids === 'all' || ids.size > maxSingleFetches;
+  const fetchesAll = ids === 'all' || ids.size > maxSingleFetches;
   // An unknown id may be a pod's; pods are always requested together.
-  const maybePods = all || [...ids].some((id) => !marathonApps.peek().has(id));
+  const fetchesPods = fetchesAll || [...ids].some((id) => !marathonApps.peek().has(id));
   let isComplete = true;
-  const orKnown = <T>(request: Promise<T>, known: T) =>
+  const withFallback = <T>(request: Promise<T>, fallback: T) =>
     request.catch(() => {
       isComplete = false;
-      return known;
+      return fallback;
     });
   const [nextApps, nextPods, nextQueue, nextDeployments, info] = await Promise.all([
-    all ? readApps() : readSomeApps(ids).then((changed) => withChanges(marathonApps.peek(), changed)),
-    maybePods ? orKnown(readPods(), marathonPods.peek()) : marathonPods.peek(),
-    orKnown(readQueue(), queue.peek()),
-    orKnown(readDeployments(), deployments.peek()),
-    all || !frameworkId.peek() ? orKnown(readInfo(), undefined) : undefined,
+    fetchesAll ? readApps() : readSomeApps(ids).then((changed) => withChanges(marathonApps.peek(), changed)),
+    fetchesPods ? withFallback(readPods(), marathonPods.peek()) : marathonPods.peek(),
+    withFallback(readQueue(), queue.peek()),
+    withFallback(readDeployments(), deployments.peek()),
+    fetchesAll || !frameworkId.peek() ? withFallback(readInfo(), undefined) : undefined,
   ]);
   if (info) frameworkId.value = info.frameworkId;
-  const diagnosing = queueDiagnosis({
+  const diagnosisDone = queueDiagnosis({
     apps: nextApps,
     pods: nextPods,
     queue: nextQueue,
     deployments: nextDeployments,
     at,
-    requestedIds: all ? 'all' : ids,
+    requestedIds: fetchesAll ? 'all' : ids,
   });
   // A page that has just opened shows the apps with their reasons, if these come soon.
   if (!loaded.peek())
-    await Promise.race([diagnosing, new Promise((resolve) => setTimeout(resolve, firstDiagnosisTimeoutMs))]);
+    await Promise.race([diagnosisDone, new Promise((resolve) => setTimeout(resolve, firstDiagnosisTimeoutMs))]);
   batch(() => {
     marathonApps.value = keepEqual(marathonApps.peek(), nextApps);
     marathonPods.value = keepEqual(marathonPods.peek(), nextPods);
@@ -140,16 +145,15 @@ export async function refreshStore({ ids }: Pick<Stale, 'ids'>): Promise<boolean
 const firstDiagnosisTimeoutMs = 1000;
 /** The newest snapshot that hasn't been diagnosed yet. */
 let queuedSnapshot: MarathonSnapshot | undefined;
+/** The run of `diagnoseQueued` that is in progress, if any. */
 let runningDiagnosis: Promise<void> | undefined;
 /** The apps as they were when the current diagnoses were made. */
 let diagnosedApps: MarathonSnapshot['apps'] = new Map();
 
 /** Queues a snapshot for diagnosis, which may take seconds. The old diagnoses stay until then. */
 function queueDiagnosis(snapshot: MarathonSnapshot): Promise<void> {
-  const { ids: requestedIds } = joinStale(
-    { ids: snapshot.requestedIds, deployments: false },
-    { ids: queuedSnapshot?.requestedIds ?? new Set(), deployments: false },
-  );
+  // The new snapshot replaces a queued one, so it also covers the apps that were fetched for that one.
+  const requestedIds = joinIds(snapshot.requestedIds, queuedSnapshot?.requestedIds ?? new Set());
   queuedSnapshot = { ...snapshot, requestedIds };
   runningDiagnosis ??= diagnoseQueued().finally(() => {
     runningDiagnosis = undefined;
@@ -157,14 +161,18 @@ function queueDiagnosis(snapshot: MarathonSnapshot): Promise<void> {
   return runningDiagnosis;
 }
 
+function joinIds(a: Stale['ids'], b: Stale['ids']): Stale['ids'] {
+  return a === 'all' || b === 'all' ? 'all' : new Set([...a, ...b]);
+}
+
 async function diagnoseQueued(): Promise<void> {
   while (queuedSnapshot) {
     const snapshot = queuedSnapshot;
     queuedSnapshot = undefined;
-    const found = await diagnoseSnapshot(snapshot);
+    const nextDiagnoses = await diagnoseSnapshot(snapshot);
     const { apps, queue, requestedIds } = snapshot;
-    // A new leader of Marathon hasn't declined any offers yet, so it can't say why an app waits. Keep the old reason.
-    const isUnoffered = (id: string) =>
+    // Whether the app is queued with an unchanged version, and Marathon hasn't processed any offer for it.
+    const awaitsFirstOffer = (id: string) =>
       queue.some(
         (item) =>
           'app' in item &&
@@ -172,16 +180,20 @@ async function diagnoseQueued(): Promise<void> {
           item.app.version === diagnosedApps.get(id)?.version &&
           item.processedOffersSummary.processedOffersCount === 0,
       );
-    for (const [id, old] of marathonDiagnoses.peek()) {
-      // A crashing app that wasn't fetched this time keeps its diagnosis.
-      const isUnread = !found.has(id) && apps.has(id) && requestedIds !== 'all' && !requestedIds.has(id);
-      if (old.kind === 'ended' ? isUnread : old.kind === 'unplaced' && isUnoffered(id)) found.set(id, old);
+    for (const [id, previous] of marathonDiagnoses.peek()) {
+      const wasFetched = requestedIds === 'all' || requestedIds.has(id);
+      // Only fresh data can show that a crashing app has recovered.
+      const mayStillCrash = previous.kind === 'ended' && !nextDiagnoses.has(id) && apps.has(id) && !wasFetched;
+      // A new leader of Marathon hasn't declined any offers yet, so it can't say why an app waits for a node.
+      const mayStillWait = previous.kind === 'unplaced' && awaitsFirstOffer(id);
+      if (mayStillCrash || mayStillWait) nextDiagnoses.set(id, previous);
     }
-    marathonDiagnoses.value = found;
+    marathonDiagnoses.value = nextDiagnoses;
     diagnosedApps = apps;
   }
 }
 
+/** The position of the rotation in `pickAppsToPoll`. */
 let lastPolledId = '';
 
 /**
@@ -201,27 +213,29 @@ export function pickAppsToPoll(): ReadonlySet<string> | undefined {
  * The tasks that Mesos has listed, newest first. They are cached, since a new master learns of earlier tasks only after
  * a while.
  */
-let remembered: readonly MesosTask[] = [];
-const maxRememberedTasks = 1000;
-/** The ids of the tasks that existed when that list was fetched. While they stay the same, no task can have ended. */
-let fetchedForTaskIds = '';
+let cachedTasks: readonly MesosTask[] = [];
+const maxCachedTasks = 1000;
+/** The joined ids of the apps' tasks when `cachedTasks` was fetched. While they stay the same, no task has ended. */
+let cachedTasksKey = '';
 
-async function readEnds(present: string): Promise<FindPastEnd> {
-  if (fetchedForTaskIds !== present) {
-    const { tasks } = await getJson<{ tasks: MesosTask[] }>(`mesos/tasks?limit=${maxRememberedTasks}&order=desc`);
+/** Returns the lookup of how tasks ended. It fetches Mesos' tasks again only if the apps' tasks have changed. */
+async function readEnds(appList: readonly AppInfo[]): Promise<FindPastEnd> {
+  const cacheKey = appList.flatMap(({ tasks = [] }) => tasks.map(({ id }) => id)).join();
+  if (cachedTasksKey !== cacheKey) {
+    const { tasks } = await getJson<{ tasks: MesosTask[] }>(`mesos/tasks?limit=${maxCachedTasks}&order=desc`);
     const ids = new Set(tasks.map(({ id }) => id));
-    remembered = [...tasks, ...remembered.filter(({ id }) => !ids.has(id))].slice(0, maxRememberedTasks);
-    fetchedForTaskIds = present;
+    cachedTasks = [...tasks, ...cachedTasks.filter(({ id }) => !ids.has(id))].slice(0, maxCachedTasks);
+    cachedTasksKey = cacheKey;
   }
-  return knownEnds();
+  return indexCachedEnds();
 }
 
 /**
- * Looks up how tasks ended. If a new master doesn't know a task, its predecessor is used, since a crashing app mostly
- * ends the same way.
+ * Looks up in the cache how tasks ended. If a new master doesn't know a task, the previous task of the same instance is
+ * used, since a crashing app mostly ends the same way.
  */
-function knownEnds(): FindPastEnd {
-  const endOf = indexPastEnds(remembered);
+function indexCachedEnds(): FindPastEnd {
+  const endOf = indexPastEnds(cachedTasks);
   return (taskId) => endOf(taskId) ?? endOf(taskBefore(taskId) ?? '');
 }
 
@@ -255,7 +269,7 @@ async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string,
       return sandbox && lastCheckFailure(fileReader(sandbox, AbortSignal.timeout(1000))).catch(() => undefined);
     },
     nodes: async () => listNodeCapacities(agents.peek() ?? (await readAgents())),
-    ends: () => readEnds(appList.flatMap(({ tasks = [] }) => tasks.map(({ id }) => id)).join()).catch(knownEnds),
+    ends: () => readEnds(appList).catch(indexCachedEnds),
     absent: async () => absentAgents(cluster.peek()),
     nodeAt: (host: string) => findNode.peek()(host)?.name,
   };
@@ -263,8 +277,11 @@ async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string,
   const before = marathonDiagnoses.peek();
   return new Map(
     current.map((diagnosis) => {
-      const old = before.get(diagnosis.app);
-      return [diagnosis.app, old && old.sentence === diagnosis.sentence ? old : { ...diagnosis, foundAt }];
+      const previous = before.get(diagnosis.app);
+      return [
+        diagnosis.app,
+        previous && previous.sentence === diagnosis.sentence ? previous : { ...diagnosis, foundAt },
+      ];
     }),
   );
 }

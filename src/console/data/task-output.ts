@@ -23,8 +23,8 @@ export function useFollowedFile({ agentId, path }: Sandbox, file: string, live: 
   const isLive = useRef(live);
   isLive.current = live;
   useEffect(() => {
-    const ended = new AbortController();
-    const { signal } = ended;
+    const controller = new AbortController();
+    const { signal } = controller;
     const fail = (error: unknown) => {
       if (!signal.aborted) setOutput((old) => ({ ...old, error: messageOf(error) }));
     };
@@ -33,6 +33,7 @@ export function useFollowedFile({ agentId, path }: Sandbox, file: string, live: 
       signal,
       live: () => isLive.current,
       onSkipped: (skipped) => setOutput((old) => ({ ...old, skipped })),
+      // An empty text means that the initial content has been read, which `known` records.
       onText: (text) =>
         setOutput((old) =>
           text === '' && old.known
@@ -41,7 +42,7 @@ export function useFollowedFile({ agentId, path }: Sandbox, file: string, live: 
         ),
       onFailure: fail,
     }).catch(fail);
-    return () => ended.abort();
+    return () => controller.abort();
   }, [agentId, path, file]);
   return output;
 }
@@ -58,38 +59,40 @@ export interface OutputSource {
 /** The output of several tasks in the order in which it arrives, each line after its task's name. */
 export function useAllOutput(sources: readonly OutputSource[]): Pick<FileOutput, 'log' | 'known'> {
   const [output, setOutput] = useState<Pick<FileOutput, 'log' | 'known'>>(noOutput);
-  const current = useRef(sources);
-  current.current = sources;
-  const [followed] = useState(() => new Map<string, AbortController>());
+  const latestSources = useRef(sources);
+  latestSources.current = sources;
+  const [controllersByTask] = useState(() => new Map<string, AbortController>());
   useEffect(() => {
     for (const { id, name, sandbox } of sources) {
-      if (followed.has(id)) continue;
-      const ended = new AbortController();
-      const { signal } = ended;
-      followed.set(id, ended);
+      if (controllersByTask.has(id)) continue;
+      const controller = new AbortController();
+      const { signal } = controller;
+      controllersByTask.set(id, controller);
       for (const file of ['stdout', 'stderr']) {
-        let open = '';
+        let partialLine = '';
         const add = (text: string) => {
-          const lines = (open + text).split('\n');
-          open = lines.pop() ?? '';
-          const whole = lines.map((line) => `${name}  ${line}\n`).join('');
-          setOutput((old) => (whole === '' && old.known ? old : { log: appendText(old.log, whole), known: true }));
+          const lines = (partialLine + text).split('\n');
+          partialLine = lines.pop() ?? '';
+          const prefixedLines = lines.map((line) => `${name}  ${line}\n`).join('');
+          setOutput((old) =>
+            prefixedLines === '' && old.known ? old : { log: appendText(old.log, prefixedLines), known: true },
+          );
         };
         followFile(fileReader(sandbox, signal), file, {
           signal,
-          live: () => current.current.some((each) => each.id === id && each.live),
+          live: () => latestSources.current.some((each) => each.id === id && each.live),
           onSkipped: () => {},
           onText: add,
           onFailure: () => {},
         })
-          .then(() => open !== '' && add('\n'))
+          .then(() => partialLine !== '' && add('\n'))
           .catch(() => {});
       }
     }
   }, [sources.map(({ id }) => id).join()]);
   useEffect(
     () => () => {
-      for (const each of followed.values()) each.abort();
+      for (const each of controllersByTask.values()) each.abort();
     },
     [],
   );

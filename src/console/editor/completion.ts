@@ -47,7 +47,7 @@ function completeValue(context: CompletionContext, from: number, property: Synta
 function completeName(context: CompletionContext, from: number, object: SyntaxNode): CompletionResult | null {
   const members = fieldAt(pathAround(context.state, object))?.members;
   if (!members) return null;
-  const present = new Set(
+  const existingNames = new Set(
     object.getChildren('Property').flatMap((property) => {
       const name = property.getChild('PropertyName');
       return name && !(name.from <= context.pos && context.pos <= name.to) ? textOf(context.state, name) : [];
@@ -58,7 +58,7 @@ function completeName(context: CompletionContext, from: number, object: SyntaxNo
   return {
     from,
     options: Object.entries(members)
-      .filter(([name]) => !present.has(name))
+      .filter(([name]) => !existingNames.has(name))
       .map(([name, field], i) => ({
         label: `"${name}"`,
         detail: field.means,

@@ -1,3 +1,4 @@
+// Describes the fields of an app definition, for the editor's completion.
 import { appFields } from '../../protocols/marathon/app-fields.ts';
 import { choices } from '../../protocols/marathon/choices.ts';
 import type {
@@ -25,7 +26,7 @@ export interface Field {
 type Fields = Readonly<Record<string, Field>>;
 type FieldsOf<T> = Readonly<Record<keyof T, Field>>;
 
-const flags = [true, false];
+const booleans = [true, false];
 
 const healthCheck: FieldsOf<AppHealthCheck> = {
   protocol: {
@@ -44,7 +45,7 @@ const healthCheck: FieldsOf<AppHealthCheck> = {
   timeoutSeconds: { means: 'Seconds to wait for an answer', template: '5' },
   maxConsecutiveFailures: { means: 'Failures in a row after which the task is replaced; 0: never', template: '3' },
   delaySeconds: { means: 'Seconds between the start and the first check' },
-  ignoreHttp1xx: { means: 'Ignores answers with a status from 100 to 199', values: flags },
+  ignoreHttp1xx: { means: 'Ignores answers with a status from 100 to 199', values: booleans },
   ipProtocol: { means: 'Which of the task’s addresses is checked', values: choices.ipProtocol },
 };
 
@@ -69,8 +70,8 @@ const portMapping: FieldsOf<PortMapping> = {
 
 const docker: Partial<FieldsOf<DockerContainer>> = {
   image: { means: 'The image to run' },
-  forcePullImage: { means: 'Pulls the image before each start', values: flags },
-  privileged: { means: 'Gives the container all rights on the node', values: flags },
+  forcePullImage: { means: 'Pulls the image before each start', values: booleans },
+  privileged: { means: 'Gives the container all rights on the node', values: booleans },
   parameters: { means: 'More options of `docker run`', template: '[]' },
 };
 
@@ -93,9 +94,9 @@ const container: Partial<FieldsOf<AppContainer>> = {
 
 const artifact: FieldsOf<Artifact> = {
   uri: { means: 'The file to fetch into the sandbox before the start' },
-  extract: { means: 'Unpacks archives', values: flags },
-  executable: { means: 'Makes the file executable', values: flags },
-  cache: { means: 'Keeps the file on the node for the next start', values: flags },
+  extract: { means: 'Unpacks archives', values: booleans },
+  executable: { means: 'Makes the file executable', values: booleans },
+  cache: { means: 'Keeps the file on the node for the next start', values: booleans },
   destPath: { means: 'Its name in the sandbox' },
 };
 
@@ -113,10 +114,10 @@ const upgradeStrategy: FieldsOf<UpgradeStrategy> = {
   maximumOverCapacity: { means: 'The share of extra instances during a deployment, 0 to 1' },
 };
 
-type Written = Exclude<keyof AppDefinition, 'version' | 'versionInfo'>;
+type EditableField = Exclude<keyof AppDefinition, 'version' | 'versionInfo'>;
 
 /** The members of an app's definition. */
-const appMembers: Readonly<Record<Written, Field>> = {
+const appMembers: Readonly<Record<EditableField, Field>> = {
   id: { means: 'The app’s path, such as /shop/web', template: '"/my-app"' },
   cmd: { means: 'The command line, run by a shell', template: '""' },
   args: { means: 'A program and its arguments, instead of cmd', template: '[]' },
@@ -163,7 +164,7 @@ const appMembers: Readonly<Record<Written, Field>> = {
   taskKillGracePeriodSeconds: { means: 'Seconds between SIGTERM and SIGKILL', template: '3' },
   killSelection: { means: 'Which instances end first when it is scaled down', values: choices.killSelection },
   unreachableStrategy: { means: 'When tasks on lost nodes are replaced and forgotten' },
-  requirePorts: { means: 'Uses the service ports as ports on the node', values: flags },
+  requirePorts: { means: 'Uses the service ports as ports on the node', values: booleans },
   acceptedResourceRoles: { means: 'Roles whose resources it may use' },
   resourceLimits: {
     means: 'Limits above cpus and mem, for when the node has more free',
@@ -173,7 +174,7 @@ const appMembers: Readonly<Record<Written, Field>> = {
   executorResources: { means: 'Resources for that program itself', template: '{"cpus": 0.1, "mem": 32, "disk": 0}' },
   residency: { means: 'What happens to tasks with data on lost nodes', template: '{}' },
   role: { means: 'The Mesos role that its resources are offered to' },
-  tty: { means: 'Runs the task in a terminal', values: flags },
+  tty: { means: 'Runs the task in a terminal', values: booleans },
   user: { means: 'The user that the task runs as' },
 };
 
@@ -181,8 +182,8 @@ const appMembers: Readonly<Record<Written, Field>> = {
 export function templateOf(name: string, field: Field): string {
   if (field.template !== undefined) return field.template;
   if (field.values) return JSON.stringify(field.values[0]);
-  const known = (appFields as Readonly<Record<string, { default?: unknown }>>)[name];
-  return known?.default === undefined ? '""' : JSON.stringify(known.default);
+  const appField = (appFields as Readonly<Record<string, { default?: unknown }>>)[name];
+  return appField?.default === undefined ? '""' : JSON.stringify(appField.default);
 }
 
 /** The field at a path of names, ignoring lists on the way; undefined where users choose the names. */

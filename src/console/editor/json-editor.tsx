@@ -79,16 +79,16 @@ export function JsonEditor({ text, label, errors, app, onChange, onSave }: JsonE
   useEffect(() => {
     const view = editor.current;
     if (!view) return;
-    const found = errors.map(
+    const diagnostics = errors.map(
       ({ path, errors: messages }): Diagnostic => ({
         ...findFieldRange(view.state, path),
         severity: 'error',
         message: messages.join('\n'),
       }),
     );
-    serverErrors.current = found;
-    view.dispatch(setDiagnostics(view.state, [...lintDefinition(view.state), ...found]));
-    const first = found[0];
+    serverErrors.current = diagnostics;
+    view.dispatch(setDiagnostics(view.state, [...lintDefinition(view.state), ...diagnostics]));
+    const first = diagnostics[0];
     if (first) view.dispatch({ selection: { anchor: first.from }, scrollIntoView: true });
   }, [errors]);
   return <div class="editor" ref={box} />;

@@ -10,10 +10,10 @@ const maxRows = 500;
 
 /** The live events of Marathon and Mesos. */
 export function EventsView() {
-  const { search: searched = '' } = query.value;
-  const [held, setHeld] = useState<readonly LoggedEvent[]>();
-  const all = held ?? events.value;
-  const needle = searched.trim().toLowerCase();
+  const { search: searchText = '' } = query.value;
+  const [pausedEvents, setPausedEvents] = useState<readonly LoggedEvent[]>();
+  const all = pausedEvents ?? events.value;
+  const needle = searchText.trim().toLowerCase();
   const matching = all
     .filter((each) => needle === '' || `${each.type} ${JSON.stringify(each.event)}`.toLowerCase().includes(needle))
     .slice(-maxRows)
@@ -21,14 +21,14 @@ export function EventsView() {
   return (
     <>
       <search class="line">
-        <SearchField label="Search events" value={searched} onSearch={(search) => setQuery({ search })} />
+        <SearchField label="Search events" value={searchText} onSearch={(search) => setQuery({ search })} />
         <button
           type="button"
           class="button"
-          aria-pressed={held !== undefined}
-          onClick={() => setHeld(held ? undefined : all)}
+          aria-pressed={pausedEvents !== undefined}
+          onClick={() => setPausedEvents(pausedEvents ? undefined : all)}
         >
-          {held ? 'Go on' : 'Pause'}
+          {pausedEvents ? 'Go on' : 'Pause'}
         </button>
       </search>
       <section class="panel events" aria-label="Events, the newest first">

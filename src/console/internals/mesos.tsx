@@ -41,7 +41,7 @@ function formatResources({ cpus, mem, disk }: AgentResources): string {
   return [`${formatCpus(cpus)} cpus`, formatMemory(mem), ...(disk ? [`${formatMemory(disk)} disk`] : [])].join(', ');
 }
 
-const registered: Column<{ registered_time: number }> = {
+const registeredColumn: Column<{ registered_time: number }> = {
   title: 'Registered',
   cell: ({ registered_time: at }) => (
     <>
@@ -49,7 +49,7 @@ const registered: Column<{ registered_time: number }> = {
     </>
   ),
 };
-const ownId: Column<{ id: string }> = { title: 'Id', cell: ({ id }) => <span class="mono soft">{id}</span> };
+const idColumn: Column<{ id: string }> = { title: 'Id', cell: ({ id }) => <span class="mono soft">{id}</span> };
 
 function describeFrameworkState({ active, connected }: Framework): string {
   if (active) return 'active';
@@ -68,8 +68,8 @@ const frameworkColumns: Column<Framework>[] = [
   { title: 'Tasks', number: true, cell: ({ tasks }) => tasks.length },
   { title: 'Ended', number: true, cell: ({ completed_tasks: ended }) => ended.length },
   { title: 'Uses', cell: ({ used_resources: used }) => formatResources(used) },
-  registered,
-  ownId,
+  registeredColumn,
+  idColumn,
 ];
 
 export function FrameworksView() {
@@ -101,9 +101,9 @@ const agentColumns: Column<Agent>[] = [
         .map(([name, value]) => `${name}:${value}`)
         .join(', '),
   },
-  registered,
+  registeredColumn,
   { title: 'Version', cell: ({ version }) => version },
-  ownId,
+  idColumn,
 ];
 
 export function AgentsView() {
@@ -152,7 +152,7 @@ const offerColumns: Column<Offer & { to: string }>[] = [
   { title: 'To', cell: ({ to }) => <strong>{to}</strong> },
   { title: 'Of', cell: ({ slave_id: agent }) => agentNames.value.get(agent) ?? agent },
   { title: 'Offers', cell: ({ resources }) => formatResources(resources) },
-  ownId,
+  idColumn,
 ];
 
 export function OffersView() {

@@ -35,32 +35,32 @@ function listRecords({ Records }: ZoneTransfer): NameRecord[] {
 
 /** The names that Mesos-DNS resolves. */
 export function NamesView() {
-  const { search: searched = '' } = query.value;
-  const isKnown = cluster.value !== undefined;
+  const { search: searchText = '' } = query.value;
+  const isClusterLoaded = cluster.value !== undefined;
   const nodes = cluster.value?.nodes ?? [];
   const node = nodes.find(({ services }) =>
     services.some(({ component, state }) => component === 'mesos-dns' && state !== 'down'),
   )?.name;
   const { value, error } = useResource(
     async (signal) => {
-      if (!isKnown || node === undefined) return isKnown ? [] : undefined;
+      if (!isClusterLoaded || node === undefined) return isClusterLoaded ? [] : undefined;
       const transfer = await getJson<ZoneTransfer>(`dns/${node}/v1/axfr`, signal);
       return listRecords(transfer).sort((a, b) => keyOf(a).localeCompare(keyOf(b)));
     },
-    [isKnown, node, mesosChanges.value],
+    [isClusterLoaded, node, mesosChanges.value],
   );
-  const matching = value?.filter((record) => keyOf(record).includes(searched.trim().toLowerCase()));
+  const matching = value?.filter((record) => keyOf(record).includes(searchText.trim().toLowerCase()));
   return (
     <>
       <search>
-        <SearchField label="Search names and answers" value={searched} onSearch={(search) => setQuery({ search })} />
+        <SearchField label="Search names and answers" value={searchText} onSearch={(search) => setQuery({ search })} />
       </search>
       <Listing
         label="Names"
         items={{ value: matching?.slice(0, maxRows), error }}
         columns={columns}
         keyOf={keyOf}
-        empty={searched ? 'No name matches.' : 'Mesos-DNS has no names.'}
+        empty={searchText ? 'No name matches.' : 'Mesos-DNS has no names.'}
       />
       {matching && matching.length > maxRows && <p class="soft">{matching.length - maxRows} more; search for them.</p>}
     </>

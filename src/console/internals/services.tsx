@@ -28,15 +28,15 @@ const views = [
 /** A service's log and settings. @param item `node-1/marathon` */
 export function ServicesView({ item }: { item: string | undefined }) {
   const [view, setView] = useState<'log' | 'settings'>('log');
-  const known = cluster.value;
-  const service = known && findService(known, item);
-  if (!known) return <Loading what="the services" />;
+  const currentCluster = cluster.value;
+  const service = currentCluster && findService(currentCluster, item);
+  if (!currentCluster) return <Loading what="the services" />;
   if (!service) return <p class="panel empty">No services of devcluster’s are here.</p>;
   const name = `${service.node}/${service.component}`;
   return (
     <div class="service">
       <nav class="panel" aria-label="Services">
-        {known.nodes.map(({ name: node, services }) => (
+        {currentCluster.nodes.map(({ name: node, services }) => (
           <section key={node}>
             <h2>{node}</h2>
             <ul>
@@ -80,28 +80,30 @@ function ServiceLog({ node, component }: ServiceRef) {
   useEffect(() => {
     // Browsers open six connections to a server, and other tabs need them.
     if (!visible.value) return;
-    const ended = new AbortController();
-    const { signal } = ended;
+    const controller = new AbortController();
+    const { signal } = controller;
     const fail = (reason: unknown) => {
       if (!signal.aborted) setError(messageOf(reason));
     };
-    let known = log;
+    let shownLog = log;
     const follow = async () => {
       const response = await sendRequest('GET', `logs/${node}/${component}?bytes=${tailBytes}`, undefined, signal);
       const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
       // Each connection starts with the tail of the log, which may overlap the lines that are already shown.
-      const before = known;
-      let again = noLines;
+      const logAtConnect = shownLog;
+      let resentLog = noLines;
       for (;;) {
         const { done, value } = (await reader?.read()) ?? { done: true, value: undefined };
         if (done) return;
-        if (known === before) again = appendText(again, value);
-        known = known === before ? mergeOverlappingLog(before, again) : appendText(known, value);
-        setLog(known);
+        // Until the connection adds something new, collect its lines and look for the overlap. After that, just append.
+        if (shownLog === logAtConnect) resentLog = appendText(resentLog, value);
+        shownLog =
+          shownLog === logAtConnect ? mergeOverlappingLog(logAtConnect, resentLog) : appendText(shownLog, value);
+        setLog(shownLog);
       }
     };
     retryRequest(follow, signal, fail).catch(fail);
-    return () => ended.abort();
+    return () => controller.abort();
   }, [node, component, visible.value]);
   return <LogView lines={allLines(log)} label="Log" empty={error} />;
 }
@@ -132,10 +134,10 @@ function Settings(service: ServiceRef) {
   );
   if (path === undefined) return <p class="empty">{componentTitle(service.component)} doesn’t publish its settings.</p>;
   if (!value) return error ? <p class="empty">{error}</p> : <Loading />;
-  const leader = service.component === 'marathon' || service.component === 'mesos-master';
+  const hasLeader = service.component === 'marathon' || service.component === 'mesos-master';
   return (
     <div class="content-scroll padded">
-      {leader && <p class="soft">Of the one that leads; the others have the same, but for their addresses.</p>}
+      {hasLeader && <p class="soft">Of the one that leads; the others have the same, but for their addresses.</p>}
       <DescriptionList kind="mono" entries={flattenSettings(value)} />
     </div>
   );

@@ -34,29 +34,31 @@ const maxLineLength = 2000;
 const recentMs = 3000;
 
 /** The lines of a chunk that weren't received before. */
-export function rowsOfChunk(chunk: OutputChunk, before: Position | undefined): ActivityRow[] {
+export function rowsOfChunk(chunk: OutputChunk, previousPosition: Position | undefined): ActivityRow[] {
   const { agent, task, stream, offset, since, at: readAt } = chunk;
-  const known = before?.next ?? 0;
-  const repeated = since === undefined ? 0 : Math.max(0, known - offset);
-  if (repeated > 0 && known >= chunk.next) return [];
-  const text = repeated ? new TextDecoder().decode(new TextEncoder().encode(chunk.text).slice(repeated)) : chunk.text;
-  const earliest = since === undefined ? readAt : Math.max(since, before?.at ?? 0);
+  const receivedBytes = previousPosition?.next ?? 0;
+  const repeatedBytes = since === undefined ? 0 : Math.max(0, receivedBytes - offset);
+  if (repeatedBytes > 0 && receivedBytes >= chunk.next) return [];
+  const text = repeatedBytes
+    ? new TextDecoder().decode(new TextEncoder().encode(chunk.text).slice(repeatedBytes))
+    : chunk.text;
+  const earliest = since === undefined ? readAt : Math.max(since, previousPosition?.at ?? 0);
   const isOld = readAt - earliest > recentMs;
   const source = { app: parseTaskId(task)?.app ?? task, task, agent };
   const key = `${task} ${stream} ${offset} ${readAt}`;
   let at = isOld ? earliest : readAt;
   const lines = (stream === 'stderr' ? withoutAgentLines(text) : text).match(/[^\n]*\n|[^\n]+/g) ?? [];
   const rows = lines.map((line, i): ActivityRow => {
-    const stated = (isOld && timeOfLine(line)) || 0;
+    const statedTime = (isOld && timeOfLine(line)) || 0;
     // A time in the line that is outside this range is about something else, or in another time zone.
-    const isDated = stated > at - 1000 && stated <= readAt;
-    if (isDated) at = Math.max(at, stated);
+    const isDated = statedTime > at - 1000 && statedTime <= readAt;
+    if (isDated) at = Math.max(at, statedTime);
     const formatted =
       sanitizeForTerminal(line.slice(0, maxLineLength), false).trimEnd() + (line.length > maxLineLength ? ' …' : '');
     return { ...source, key: `${key} ${i}`, kind: stream, at, isUndated: isOld && !isDated, text: formatted };
   });
-  if (offset <= known) return rows;
-  const notice = `${formatBytes(offset - known)} of ${stream} skipped`;
+  if (offset <= receivedBytes) return rows;
+  const notice = `${formatBytes(offset - receivedBytes)} of ${stream} skipped`;
   return [{ ...source, key, kind: 'skipped', at: rows[0]?.at ?? at, isUndated: isOld, text: notice }, ...rows];
 }
 
@@ -92,13 +94,14 @@ export function trimFairly(rows: readonly ActivityRow[], limit: number): readonl
   if (rows.length <= limit) return rows;
   const streamOf = ({ task, kind }: ActivityRow) => `${task} ${kind}`;
   const counts = new Map<string, number>();
-  const newer = rows.toReversed().map((row) => {
+  const newerRowCounts = rows.toReversed().map((row) => {
     const count = counts.get(streamOf(row)) ?? 0;
     counts.set(streamOf(row), count + 1);
     return count;
   });
-  const perStreamLimit = Math.max(1, Uint32Array.from(newer).sort()[limit] ?? 0);
-  return rows.filter((_, i) => (newer[rows.length - 1 - i] ?? 0) < perStreamLimit).slice(-limit);
+  // Each row has the number of newer rows in its stream. The `limit` rows with the lowest numbers stay.
+  const perStreamLimit = Math.max(1, Uint32Array.from(newerRowCounts).sort()[limit] ?? 0);
+  return rows.filter((_, i) => (newerRowCounts[rows.length - 1 - i] ?? 0) < perStreamLimit).slice(-limit);
 }
 
 /**

@@ -62,12 +62,16 @@ interface Group {
 }
 
 /** The visible rows of the tree of groups, each group followed by its contents. */
-export function listVisibleRows(workloads: readonly Workload[], closed: ReadonlySet<string>, base = '/'): AppListRow[] {
+export function listVisibleRows(
+  workloads: readonly Workload[],
+  collapsedGroups: ReadonlySet<string>,
+  base = '/',
+): AppListRow[] {
   const root = buildGroupTree(workloads, base);
   const rows: AppListRow[] = [];
   const add = (group: Group, depth: number) => {
     for (const inner of [...group.groups.values()].sort(byId)) {
-      const open = !closed.has(inner.id);
+      const open = !collapsedGroups.has(inner.id);
       const { id, count: apps, needingAttention } = inner;
       rows.push({ kind: 'group', id, depth, open, apps, needingAttention });
       if (open) add(inner, depth + 1);
@@ -81,11 +85,11 @@ export function listVisibleRows(workloads: readonly Workload[], closed: Readonly
 function buildGroupTree(workloads: readonly Workload[], base: string): Group {
   const make = (id: string): Group => ({ id, groups: new Map(), apps: [], needingAttention: 0, count: 0 });
   const root = make(base);
-  const skipped = base === '/' ? 0 : base.split('/').length - 1;
+  const baseDepth = base === '/' ? 0 : base.split('/').length - 1;
   for (const workload of workloads) {
     const needingAttention = needsAttention(workload) ? 1 : 0;
     let group = root;
-    for (const name of workload.id.split('/').slice(1 + skipped, -1)) {
+    for (const name of workload.id.split('/').slice(1 + baseDepth, -1)) {
       const next = group.groups.get(name) ?? make(`${group.id === '/' ? '' : group.id}/${name}`);
       group.groups.set(name, next);
       group = next;

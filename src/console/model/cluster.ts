@@ -14,9 +14,10 @@ export function listClusterChanges(
   after: ConsoleCluster,
   titleOf: (component: string) => string,
 ): ClusterChange[] {
-  const nodes = after.nodes.flatMap((node): ClusterChange[] => {
+  const nodeChanges = after.nodes.flatMap((node): ClusterChange[] => {
     const old = before.nodes.find(({ name }) => name === node.name);
     if (!old) return [{ tone: 'good', text: `${node.name} is new` }];
+    // The console doesn't know the state of a node that is a container, only whether its services respond.
     if (node.state === undefined) {
       const { down } = toNodeState(node);
       if (toNodeState(old).down === down) return [];
@@ -30,14 +31,17 @@ export function listClusterChanges(
     if (node.state === 'running') return [{ tone: 'good', text: `${node.name} runs again` }];
     return [{ tone: 'bad', text: `${node.name} ${stateTexts[node.state] ?? `is ${node.state}`}` }];
   });
-  const leaders = [...new Set(after.nodes.flatMap(({ services }) => services.map(({ component }) => component)))];
+  const components = [...new Set(after.nodes.flatMap(({ services }) => services.map(({ component }) => component)))];
   return [
-    ...nodes,
-    ...leaders.flatMap((component): ClusterChange[] => {
-      const [was, is] = [leaderOf(before, component), leaderOf(after, component)];
-      if (was === is) return [];
-      if (is === undefined) return [{ tone: 'bad', text: `${titleOf(component)}: ${was} doesn’t lead any more` }];
-      return [{ tone: 'good', text: `${titleOf(component)}: ${is} leads${was ? `, after ${was}` : ''}` }];
+    ...nodeChanges,
+    ...components.flatMap((component): ClusterChange[] => {
+      const [oldLeader, newLeader] = [leaderOf(before, component), leaderOf(after, component)];
+      if (oldLeader === newLeader) return [];
+      if (newLeader === undefined)
+        return [{ tone: 'bad', text: `${titleOf(component)}: ${oldLeader} doesn’t lead any more` }];
+      return [
+        { tone: 'good', text: `${titleOf(component)}: ${newLeader} leads${oldLeader ? `, after ${oldLeader}` : ''}` },
+      ];
     }),
   ];
 }

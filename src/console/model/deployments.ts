@@ -36,13 +36,13 @@ function classifyStep(step: number, currentStep: number): Step['state'] {
  */
 export function countInstancesByVersion(app: AppInfo | undefined): { now: number; old: number } | undefined {
   if (!app) return undefined;
-  const up = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
-  const current = up.filter(({ version }) => isCurrent(app, version));
+  const runningTasks = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
+  const currentTasks = runningTasks.filter(({ version }) => isCurrent(app, version));
   const isChecked = (app.healthChecks ?? []).length > 0;
-  const well = current.filter(
+  const healthyTasks = currentTasks.filter(
     ({ healthCheckResults: results }) => !isChecked || (results.length > 0 && results.every(({ alive }) => alive)),
   );
-  return { now: well.length, old: up.length - current.length };
+  return { now: healthyTasks.length, old: runningTasks.length - currentTasks.length };
 }
 
 /** A deployment that ended while the page was open. */
@@ -59,13 +59,10 @@ export function toEndedDeployment(event: MarathonEvent): EndedDeployment | undef
   return { id: event.id, at: event.timestamp, good: event.eventType === 'deployment_success', ids: [...new Set(ids)] };
 }
 
-/**
- * Explains that the deployments with these ids block a change.
- * @param ids of the deployments that lock something
- */
+/** Explains that the deployments with these ids block a change. */
 export function describeLock(ids: readonly string[], deployments: readonly DeploymentInfo[]): string {
   const locking = deployments.filter(({ id }) => ids.includes(id));
-  const changed = locking.flatMap(({ affectedApps, affectedPods }) => [...affectedApps, ...affectedPods]);
-  const whose = changed.length > 0 ? `The deployment of ${[...new Set(changed)].join(', ')}` : 'A deployment';
-  return `${whose} isn’t finished, and would have to be stopped for this.`;
+  const affectedIds = locking.flatMap(({ affectedApps, affectedPods }) => [...affectedApps, ...affectedPods]);
+  const subject = affectedIds.length > 0 ? `The deployment of ${[...new Set(affectedIds)].join(', ')}` : 'A deployment';
+  return `${subject} isn’t finished, and would have to be stopped for this.`;
 }

@@ -26,33 +26,35 @@ export const noLines: LogLines = { lines: [], open: { text: '', cut: 0 }, next: 
 export function appendText(log: LogLines, text: string): LogLines {
   if (text === '') return log;
   const parts = text.split('\n');
-  let open = extend(log.open, parts[0] ?? '');
+  let partialLine = extend(log.open, parts[0] ?? '');
   const added: LogLine[] = [];
   for (const part of parts.slice(1)) {
-    added.push({ number: log.next + added.length, text: toDisplayText(open.text), cut: open.cut });
-    open = extend({ text: '', cut: 0 }, part);
+    added.push({ number: log.next + added.length, text: toDisplayText(partialLine.text), cut: partialLine.cut });
+    partialLine = extend({ text: '', cut: 0 }, part);
   }
-  return { lines: [...log.lines, ...added].slice(-maxLines), open, next: log.next + added.length };
+  return { lines: [...log.lines, ...added].slice(-maxLines), open: partialLine, next: log.next + added.length };
 }
 
 /**
  * Merges a log with the lines that were read after reconnecting, which usually overlap its end.
  * @returns the log unchanged while the new lines only repeat it; only the new lines if there is a gap between the two
  */
-export function mergeOverlappingLog(log: LogLines, again: LogLines): LogLines {
-  const from = log.lines.findIndex((_, i) =>
-    again.lines.every(({ text }, k) => i + k >= log.lines.length || log.lines[i + k]?.text === text),
+export function mergeOverlappingLog(log: LogLines, resent: LogLines): LogLines {
+  const overlapStart = log.lines.findIndex((_, i) =>
+    resent.lines.every(({ text }, k) => i + k >= log.lines.length || log.lines[i + k]?.text === text),
   );
-  if (from < 0) return again;
-  const repeated = log.lines.length - from;
-  if (again.lines.length < repeated) return log;
-  const added = again.lines.slice(repeated).map((line, i) => ({ ...line, number: log.next + i }));
-  return { lines: [...log.lines, ...added].slice(-maxLines), open: again.open, next: log.next + added.length };
+  if (overlapStart < 0) return resent;
+  const overlapLength = log.lines.length - overlapStart;
+  if (resent.lines.length < overlapLength) return log;
+  const added = resent.lines.slice(overlapLength).map((line, i) => ({ ...line, number: log.next + i }));
+  return { lines: [...log.lines, ...added].slice(-maxLines), open: resent.open, next: log.next + added.length };
 }
 
 /** All lines, including the incomplete last one. */
-export function allLines({ lines, open, next }: LogLines): readonly LogLine[] {
-  return open.text === '' ? lines : [...lines, { number: next, text: toDisplayText(open.text), cut: open.cut }];
+export function allLines({ lines, open: partialLine, next }: LogLines): readonly LogLine[] {
+  return partialLine.text === ''
+    ? lines
+    : [...lines, { number: next, text: toDisplayText(partialLine.text), cut: partialLine.cut }];
 }
 
 function extend(line: { text: string; cut: number }, more: string): { text: string; cut: number } {
@@ -65,16 +67,16 @@ function toDisplayText(text: string): string {
 }
 
 /** Indexes of the lines that contain the text, ignoring case. */
-export function findLines(lines: readonly LogLine[], searched: string): number[] {
-  const needle = searched.toLowerCase();
+export function findLines(lines: readonly LogLine[], searchText: string): number[] {
+  const needle = searchText.toLowerCase();
   if (needle === '') return [];
   return lines.flatMap(({ text }, i) => (text.toLowerCase().includes(needle) ? [i] : []));
 }
 
 /** Splits a text so that the parts at odd indexes are the matches. */
-export function splitMatches(text: string, searched: string): string[] {
-  if (searched === '') return [text];
-  const [inText, needle] = [text.toLowerCase(), searched.toLowerCase()];
+export function splitMatches(text: string, searchText: string): string[] {
+  if (searchText === '') return [text];
+  const [inText, needle] = [text.toLowerCase(), searchText.toLowerCase()];
   // Some letters change their length with their case, and then offsets don't match.
   if (inText.length !== text.length) return [text];
   const parts: string[] = [];

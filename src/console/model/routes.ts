@@ -1,3 +1,5 @@
+// Converts between the fragment of the page's URL and the route, which says what the page shows.
+
 /** The views of a task. */
 export const taskViews = ['output', 'files', 'environment', 'resources', 'details', 'shell'] as const;
 export type TaskView = (typeof taskViews)[number];

@@ -50,29 +50,29 @@ export interface MesosTask {
 export function listTaskRows(
   app: AppInfo | undefined,
   pod: PodStatus | undefined,
-  remembered: readonly MesosTask[] = [],
+  mesosTasks: readonly MesosTask[] = [],
 ): TaskRow[] {
-  if (app) return tasksOfApp(app, remembered);
+  if (app) return tasksOfApp(app, mesosTasks);
   return pod ? tasksOfPod(pod) : [];
 }
 
 /** The tasks of an app: the present ones, then those that have ended, newest first. */
-export function tasksOfApp(app: AppInfo, remembered: readonly MesosTask[]): TaskRow[] {
+export function tasksOfApp(app: AppInfo, mesosTasks: readonly MesosTask[]): TaskRow[] {
   const prefix = `${toSafePath(app.id)}.`;
-  const byId = new Map(remembered.filter(({ id }) => id.startsWith(prefix)).map((task) => [task.id, task]));
+  const byId = new Map(mesosTasks.filter(({ id }) => id.startsWith(prefix)).map((task) => [task.id, task]));
   const failure = app.lastTaskFailure;
-  const now = (app.tasks ?? []).map((task) => {
-    const message = failure?.taskId === task.id ? failure.message : lastOf(byId.get(task.id))?.message;
+  const currentRows = (app.tasks ?? []).map((task) => {
+    const message = failure?.taskId === task.id ? failure.message : lastStatusOf(byId.get(task.id))?.message;
     return { ...fromMarathon(task, byId.get(task.id), message), mem: app.mem, old: !isCurrent(app, task.version) };
   });
-  const present = new Set(now.map(({ id }) => id));
-  const ended = [...byId.values()]
-    .filter(({ id, state }) => !present.has(id) && terminalStatePattern.test(state))
+  const currentIds = new Set(currentRows.map(({ id }) => id));
+  const endedRows = [...byId.values()]
+    .filter(({ id, state }) => !currentIds.has(id) && terminalStatePattern.test(state))
     .map(fromMesos);
   return [
     // Sorting by instance keeps the row of a crashing instance in the same position.
-    ...now.sort((a, b) => (a.instance < b.instance ? -1 : 1)),
-    ...ended.sort((a, b) => (b.endedAt ?? 0) - (a.endedAt ?? 0)),
+    ...currentRows.sort((a, b) => (a.instance < b.instance ? -1 : 1)),
+    ...endedRows.sort((a, b) => (b.endedAt ?? 0) - (a.endedAt ?? 0)),
   ];
 }
 
@@ -113,7 +113,7 @@ function endText(state: string, message = ''): string | undefined {
   return state === 'TASK_KILLED' ? undefined : describeEnd(message) || undefined;
 }
 
-function fromMarathon(task: Task, known: MesosTask | undefined, message: string | undefined): TaskRow {
+function fromMarathon(task: Task, mesosTask: MesosTask | undefined, message: string | undefined): TaskRow {
   const wasChecked = task.healthCheckResults.some(({ alive, lastFailure }) => alive || lastFailure !== undefined);
   const live = !terminalStatePattern.test(task.state);
   return {
@@ -126,10 +126,10 @@ function fromMarathon(task: Task, known: MesosTask | undefined, message: string 
     host: task.host,
     ports: task.ports,
     healthy: wasChecked && live ? task.healthCheckResults.every(({ alive }) => alive) : undefined,
-    startedAt: time(task.startedAt ?? task.stagedAt) ?? startTimeOf(known),
-    endedAt: live ? undefined : endOf(known),
+    startedAt: parseTime(task.startedAt ?? task.stagedAt) ?? startTimeOf(mesosTask),
+    endedAt: live ? undefined : endTimeOf(mesosTask),
     live,
-    executorId: known?.executor_id || task.id,
+    executorId: mesosTask?.executor_id || task.id,
     folder: '',
   };
 }
@@ -140,13 +140,13 @@ function fromMesos(task: MesosTask): TaskRow {
     instance: instanceOf(task.id),
     name: nameOf(task.id),
     state: task.state,
-    end: endText(task.state, lastOf(task)?.message),
+    end: endText(task.state, lastStatusOf(task)?.message),
     agentId: task.slave_id,
     host: undefined,
     ports: [],
     healthy: undefined,
     startedAt: startTimeOf(task),
-    endedAt: endOf(task),
+    endedAt: endTimeOf(task),
     live: false,
     executorId: task.executor_id || task.id,
     folder: '',
@@ -172,9 +172,10 @@ function tasksOfPod(pod: PodStatus): TaskRow[] {
           host: instance.agentHostname,
           ports: container.endpoints.flatMap(({ allocatedHostPort }) => allocatedHostPort ?? []),
           healthy: healthy && healthy.reason !== 'health-unreported-by-mesos' ? healthy.value === 'true' : undefined,
-          startedAt: time(container.statusSince),
-          endedAt: live ? undefined : time(container.lastChanged),
+          startedAt: parseTime(container.statusSince),
+          endedAt: live ? undefined : parseTime(container.lastChanged),
           live,
+          // The instance `<pod>.instance-<uuid>` has the executor `instance-<pod>.<uuid>`.
           executorId: instance.id.replace(/^(.+)\.(instance-|marathon-)([^.]+)$/, '$2$1.$3'),
           folder: `/tasks/${id}`,
         },
@@ -190,8 +191,8 @@ export function locateSandbox(
   pods: readonly PodStatus[],
 ): { agentId: string; executorId: string; folder: string } | undefined {
   for (const { lastTaskFailure, tasks = [] } of apps) {
-    const known = lastTaskFailure?.taskId === taskId ? lastTaskFailure : tasks.find(({ id }) => id === taskId);
-    if (known?.slaveId !== undefined) return { agentId: known.slaveId, executorId: taskId, folder: '' };
+    const task = lastTaskFailure?.taskId === taskId ? lastTaskFailure : tasks.find(({ id }) => id === taskId);
+    if (task?.slaveId !== undefined) return { agentId: task.slaveId, executorId: taskId, folder: '' };
   }
   const { agentId, executorId, folder } = pods.flatMap(tasksOfPod).find(({ id }) => id === taskId) ?? {};
   return agentId === undefined || executorId === undefined ? undefined : { agentId, executorId, folder: folder ?? '' };
@@ -208,16 +209,16 @@ function startTimeOf(task: MesosTask | undefined): number | undefined {
   return first === undefined ? undefined : first * 1000;
 }
 
-function lastOf(task: MesosTask | undefined) {
+function lastStatusOf(task: MesosTask | undefined) {
   return task?.statuses.at(-1);
 }
 
-function endOf(task: MesosTask | undefined): number | undefined {
-  const last = lastOf(task)?.timestamp;
+function endTimeOf(task: MesosTask | undefined): number | undefined {
+  const last = lastStatusOf(task)?.timestamp;
   return last === undefined ? undefined : last * 1000;
 }
 
-function time(text: string | undefined): number | undefined {
+function parseTime(text: string | undefined): number | undefined {
   return text === undefined ? undefined : Date.parse(text);
 }
 
@@ -228,19 +229,19 @@ function time(text: string | undefined): number | undefined {
 export function lastVersionThatRan(
   { id, tasks = [], versionInfo: { lastConfigChangeAt } }: AppInfo,
   versions: readonly string[],
-  remembered: readonly MesosTask[],
+  mesosTasks: readonly MesosTask[],
 ): string | undefined {
   const earlier = versions.filter((version) => version < lastConfigChangeAt);
   const prefix = `${toSafePath(id)}.`;
-  const began = [
+  const startTimes = [
     ...tasks.filter(({ state }) => state === 'TASK_RUNNING').map(({ version }) => Date.parse(version ?? '')),
     // Only first starts count, since an instance that was started again has crashed.
-    ...remembered
+    ...mesosTasks
       .filter((task) => task.id.startsWith(prefix) && task.state === 'TASK_KILLED' && startsOf(task.id) === 1)
       .map((task) => startTimeOf(task) ?? Number.NaN),
   ];
   return earlier.find((version, i) => {
     const until = Date.parse(earlier[i - 1] ?? lastConfigChangeAt);
-    return began.some((time) => time >= Date.parse(version) && time < until);
+    return startTimes.some((time) => time >= Date.parse(version) && time < until);
   });
 }

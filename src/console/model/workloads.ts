@@ -29,7 +29,7 @@ export interface Workload {
 }
 
 export function workloadOfApp(app: AppInfo, diagnosis: Diagnosis | undefined, findNode: FindTaskNode): Workload {
-  const there = (app.tasks ?? []).filter(usesResources);
+  const activeTasks = (app.tasks ?? []).filter(usesResources);
   return {
     id: app.id,
     pod: false,
@@ -40,7 +40,7 @@ export function workloadOfApp(app: AppInfo, diagnosis: Diagnosis | undefined, fi
     unhealthy: unhealthyTasks(app).length,
     cpus: app.cpus,
     mem: app.mem,
-    nodes: namesOf(there.map(({ host, slaveId }) => findNode(host, slaveId)?.name ?? host)),
+    nodes: namesOf(activeTasks.map(({ host, slaveId }) => findNode(host, slaveId)?.name ?? host)),
     labels: app.labels,
     deploying: (app.deployments ?? []).length > 0,
   };
@@ -51,7 +51,7 @@ export function needsAttention({ condition }: Pick<Workload, 'condition'>): bool
   return condition === 'failing' || condition === 'waiting';
 }
 
-function conditionOf(diagnosis: Diagnosis | undefined, settled: boolean, instances: number): Condition {
+function conditionOf(diagnosis: Diagnosis | undefined, isSettled: boolean, instances: number): Condition {
   switch (diagnosis?.kind) {
     case 'ended':
     case 'unhealthy':
@@ -62,7 +62,7 @@ function conditionOf(diagnosis: Diagnosis | undefined, settled: boolean, instanc
     case 'starting':
       return 'starting';
     default:
-      if (!settled) return 'starting';
+      if (!isSettled) return 'starting';
       return instances === 0 ? 'suspended' : 'running';
   }
 }
@@ -71,19 +71,23 @@ export function workloadOfPod(pod: PodStatus, diagnosis: Diagnosis | undefined, 
   const { id, spec, status, instances } = pod;
   const { cpus, mem } = demandOfPod(pod);
   const desired = spec.scaling.instances;
-  const whole = instances.filter(({ containers }) => containers.every(({ status: each }) => each === 'TASK_RUNNING'));
+  const runningInstances = instances.filter(({ containers }) =>
+    containers.every(({ status: each }) => each === 'TASK_RUNNING'),
+  );
   return {
     id,
     pod: true,
-    condition: conditionOf(diagnosis, status === 'STABLE' && whole.length === desired, desired),
+    condition: conditionOf(diagnosis, status === 'STABLE' && runningInstances.length === desired, desired),
     instances: desired,
-    running: whole.length,
+    running: runningInstances.length,
     healthy: undefined,
     unhealthy: 0,
     cpus,
     mem,
     nodes: namesOf(
-      whole.map(({ agentHostname = '', agentId }) => findNode(agentHostname, agentId)?.name ?? agentHostname),
+      runningInstances.map(
+        ({ agentHostname = '', agentId }) => findNode(agentHostname, agentId)?.name ?? agentHostname,
+      ),
     ),
     labels: spec.labels ?? {},
     deploying: false,

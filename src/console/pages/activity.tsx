@@ -19,27 +19,29 @@ const kinds = Object.entries({ '': 'Everything', events: 'What happened', output
 export function ActivityPage() {
   // A hidden tab must not take one of the browser's six connections.
   useEffect(() => (visible.value ? followActivity() : undefined), [visible.value]);
-  const chosen = (query.value.app ?? '').split(',').filter(Boolean);
+  const selectedApps = (query.value.app ?? '').split(',').filter(Boolean);
   return (
     <div class="page activity">
       <header>
         <h1>Activity</h1>
-        <span class="soft">of {chosen.join(', ') || 'all apps'}</span>
-        {chosen.length > 0 && (
+        <span class="soft">of {selectedApps.join(', ') || 'all apps'}</span>
+        {selectedApps.length > 0 && (
           <button type="button" class="button small" onClick={() => setQuery({ app: '' })}>
             Show all
           </button>
         )}
       </header>
-      <AppChoices chosen={chosen} />
+      <AppChoices chosen={selectedApps} />
       <Timeline />
     </div>
   );
 }
 
-function AppChoices({ chosen }: { chosen: readonly string[] }) {
+function AppChoices({ chosen: selectedApps }: { chosen: readonly string[] }) {
   const toggle = (id: string) =>
-    setQuery({ app: (chosen.includes(id) ? chosen.filter((each) => each !== id) : [...chosen, id]).join() });
+    setQuery({
+      app: (selectedApps.includes(id) ? selectedApps.filter((each) => each !== id) : [...selectedApps, id]).join(),
+    });
   return (
     <fieldset class="panel activity-apps" aria-label="Filter by app">
       {loaded.value && workloads.value.length === 0 && <p class="empty">There are no apps.</p>}
@@ -50,7 +52,7 @@ function AppChoices({ chosen }: { chosen: readonly string[] }) {
           const definition = apps.value.get(id) ?? pods.value.get(id)?.spec;
           const crashes = definition && activity.value && restartsOf(definition, activity.value);
           return (
-            <button key={id} type="button" aria-pressed={chosen.includes(id)} onClick={() => toggle(id)}>
+            <button key={id} type="button" aria-pressed={selectedApps.includes(id)} onClick={() => toggle(id)}>
               <strong class="app-color" style={hueOf(id)} title={id}>
                 {id}
               </strong>
@@ -70,8 +72,8 @@ function AppChoices({ chosen }: { chosen: readonly string[] }) {
 
 function Timeline() {
   const { app, show = '', text = '' } = query.value;
-  const [held, setHeld] = useState<readonly ActivityRow[]>();
-  const all = held ?? activityRows.value;
+  const [pausedRows, setPausedRows] = useState<readonly ActivityRow[]>();
+  const all = pausedRows ?? activityRows.value;
   const rows = useMemo(() => all.filter(buildRowFilter(query.value)), [all, app, show, text]);
   const empty = all.length > 0 ? 'Nothing matches the filters.' : describeEmptyHistory();
   return (
@@ -82,23 +84,23 @@ function Timeline() {
         <span class="grow" />
         <button
           type="button"
-          class={`button small ${held ? 'main' : ''}`}
-          onClick={() => setHeld(held ? undefined : all)}
+          class={`button small ${pausedRows ? 'main' : ''}`}
+          onClick={() => setPausedRows(pausedRows ? undefined : all)}
         >
-          {held ? 'Go on' : 'Pause'}
+          {pausedRows ? 'Go on' : 'Pause'}
         </button>
       </div>
       <ActivityStream
         rows={rows}
         marked={text.split(/\s+/).find((word) => /^[^-]/.test(word)) ?? ''}
         empty={empty}
-        isPaused={held !== undefined}
-        onPause={() => setHeld(all)}
-        onResume={() => setHeld(undefined)}
+        isPaused={pausedRows !== undefined}
+        onPause={() => setPausedRows(all)}
+        onResume={() => setPausedRows(undefined)}
       />
       <p class="activity-status small soft" role="status">
         {[
-          held && 'Paused: new lines are shown when you go on.',
+          pausedRows && 'Paused: new lines are shown when you go on.',
           activity.value?.partial && partialNotice,
           ...unreadableSources.value.map(describeUnreadable),
         ]

@@ -8,24 +8,25 @@ import { apps, cluster, pods } from '../data/store.ts';
 /** What removing an app or a pod does to its data; nothing if it has no persistent volumes. */
 export function DataLossNote({ id }: { id: string }) {
   const [app, pod] = [apps.value.get(id), pods.value.get(id)];
-  const declared = declaredVolumes(pod?.spec ?? app ?? {});
+  const volumes = declaredVolumes(pod?.spec ?? app ?? {});
   const agents = pod?.instances.map(({ agentId }) => agentId) ?? app?.tasks?.map(({ slaveId }) => slaveId) ?? [];
-  const known = findKnownOutcome(declared.every(({ isOnRootDisk }) => isOnRootDisk));
+  const knownOutcome = findKnownOutcome(volumes.every(({ isOnRootDisk }) => isOnRootDisk));
   const [probedOutcome, setProbedOutcome] = useState<DataLoss['fate']>('trash');
   useEffect(() => {
-    if (declared.length === 0 || known) return;
-    const leaving = new AbortController();
+    if (volumes.length === 0 || knownOutcome) return;
+    const controller = new AbortController();
     for (const agent of new Set(agents))
-      getJson(`agents/${agent}${trashPath}`, leaving.signal).catch((error: unknown) => {
+      getJson(`agents/${agent}${trashPath}`, controller.signal).catch((error: unknown) => {
         // Agents of older releases have no trash, and so no such route.
         const isOlder = isNotFoundOnAgent(error);
-        if (!leaving.signal.aborted)
+        if (!controller.signal.aborted)
+          // `older` means that the data is deleted, and `later` that it moves to the trash when the agent is back.
           setProbedOutcome((outcome) => (isOlder || outcome === 'older' ? 'older' : 'later'));
       });
-    return () => leaving.abort();
+    return () => controller.abort();
   }, [id]);
-  if (declared.length === 0) return null;
-  const parts = describeLoss({ app: id, fate: known ?? probedOutcome }).split('`');
+  if (volumes.length === 0) return null;
+  const parts = describeLoss({ app: id, fate: knownOutcome ?? probedOutcome }).split('`');
   return <p>{parts.map((part, i) => (i % 2 === 1 ? <code key={part}>{part}</code> : part))}</p>;
 }
 

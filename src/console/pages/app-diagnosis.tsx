@@ -25,13 +25,13 @@ interface DiagnosisProps {
 }
 
 /** Why an app doesn't run, with the last output of its latest task, and what can be done about it. */
-export function DiagnosisPanel({ id, remembered }: DiagnosisProps) {
+export function DiagnosisPanel({ id, remembered: mesosTasks }: DiagnosisProps) {
   const diagnosis = diagnoses.value.get(id);
   if (!diagnosis || toneOf(diagnosis) === 'starting') return null;
-  return <Panel id={id} remembered={remembered} diagnosis={diagnosis} />;
+  return <Panel id={id} remembered={mesosTasks} diagnosis={diagnosis} />;
 }
 
-function Panel({ id, remembered, diagnosis }: DiagnosisProps & { diagnosis: TimedDiagnosis }) {
+function Panel({ id, remembered: mesosTasks, diagnosis }: DiagnosisProps & { diagnosis: TimedDiagnosis }) {
   const box = useRef<HTMLElement>(null);
   useKeptHeight(box);
   const app = apps.value.get(id);
@@ -57,7 +57,7 @@ function Panel({ id, remembered, diagnosis }: DiagnosisProps & { diagnosis: Time
             Try now
           </button>
         )}
-        {app && <RollbackButton app={app} remembered={remembered} />}
+        {app && <RollbackButton app={app} remembered={mesosTasks} />}
         {diagnosis.kind === 'ended' && (
           <span class="soft count">
             <NextTry diagnosis={diagnosis} />
@@ -88,13 +88,13 @@ function CrashCount({
 
 /** Keeps an element from shrinking, so that the content below doesn't jump when its text is briefly shorter. */
 function useKeptHeight(box: { readonly current: HTMLElement | null }): void {
-  const kept = useRef({ width: 0, height: 0 });
+  const lastSize = useRef({ width: 0, height: 0 });
   useLayoutEffect(() => {
     const element = box.current as HTMLElement;
     const { offsetWidth: width } = element;
-    if (kept.current.width !== width) element.style.minHeight = '';
-    kept.current = { width, height: element.offsetHeight };
-    element.style.minHeight = `${kept.current.height}px`;
+    if (lastSize.current.width !== width) element.style.minHeight = '';
+    lastSize.current = { width, height: element.offsetHeight };
+    element.style.minHeight = `${lastSize.current.height}px`;
   });
 }
 
@@ -122,13 +122,18 @@ function DeclinedOffers({ app }: { app: AppInfo }) {
   );
 }
 
-function RollbackButton({ app, remembered }: { app: AppInfo; remembered: readonly MesosTask[] }) {
+function RollbackButton({ app, remembered: mesosTasks }: { app: AppInfo; remembered: readonly MesosTask[] }) {
   const { id, version } = app;
   const { value: versions = [] } = useResource((signal) => readVersions(id, false, signal), [id, version]);
-  const good = lastVersionThatRan(app, versions, remembered);
-  if (good === undefined) return null;
+  const lastGoodVersion = lastVersionThatRan(app, versions, mesosTasks);
+  if (lastGoodVersion === undefined) return null;
   return (
-    <button type="button" class="button small" title={`That of ${formatDate(good)}`} onClick={() => restore(app, good)}>
+    <button
+      type="button"
+      class="button small"
+      title={`That of ${formatDate(lastGoodVersion)}`}
+      onClick={() => restore(app, lastGoodVersion)}
+    >
       Go back to the last version that ran
     </button>
   );

@@ -22,14 +22,14 @@ export function OutputTab({ id }: { id: string }) {
           },
         ],
   );
-  const { log, known } = useAllOutput(sources);
-  const silence = sources.length === 0 ? 'No instance runs.' : 'They have written nothing yet.';
+  const { log, known: isLoaded } = useAllOutput(sources);
+  const emptyText = sources.length === 0 ? 'No instance runs.' : 'They have written nothing yet.';
   return (
     <section class="panel filling" aria-label="Output of all instances">
       <LogView
         lines={allLines(log)}
         label="Output of all instances"
-        empty={known || sources.length === 0 ? silence : undefined}
+        empty={isLoaded || sources.length === 0 ? emptyText : undefined}
       />
     </section>
   );

@@ -23,19 +23,19 @@ interface TasksTabProps {
 }
 
 /** The instances of an app or pod, each with its latest task, and details of the selected task. */
-export function TasksTab({ id, remembered, chosen, view }: TasksTabProps) {
+export function TasksTab({ id, remembered: mesosTasks, chosen: chosenTaskId, view }: TasksTabProps) {
   const app = apps.value.get(id);
   const pod = pods.value.get(id);
-  const rows = listTaskRows(app, pod, remembered);
-  const present = new Set(app ? (app.tasks ?? []).map((task) => task.id) : rows.map((row) => row.id));
+  const rows = listTaskRows(app, pod, mesosTasks);
+  const currentIds = new Set(app ? (app.tasks ?? []).map((task) => task.id) : rows.map((row) => row.id));
   const instances = rows.filter((row, i) => rows.findIndex(({ instance }) => instance === row.instance) === i);
-  const here = instances.filter((row) => present.has(row.id));
-  const gone = instances.filter((row) => !present.has(row.id));
-  const selected = useSelected(id, rows, here, chosen);
-  const visibleRows = [...here, ...gone.slice(0, maxGoneRows)];
+  const currentInstances = instances.filter((row) => currentIds.has(row.id));
+  const formerInstances = instances.filter((row) => !currentIds.has(row.id));
+  const selected = useSelected(id, rows, currentInstances, chosenTaskId);
+  const visibleRows = [...currentInstances, ...formerInstances.slice(0, maxGoneRows)];
   if (selected && !visibleRows.some(({ instance }) => instance === selected.instance)) visibleRows.push(selected);
-  useSamples(here.flatMap(({ agentId, live }) => (live && agentId ? [agentId] : [])));
-  if (rows.length === 0 && !remembered && !pod) return <Loading what="the tasks" />;
+  useSamples(currentInstances.flatMap(({ agentId, live }) => (live && agentId ? [agentId] : [])));
+  if (rows.length === 0 && !mesosTasks && !pod) return <Loading what="the tasks" />;
   return (
     <>
       <section class="panel scrolls" aria-label="Tasks">
@@ -47,8 +47,8 @@ export function TasksTab({ id, remembered, chosen, view }: TasksTabProps) {
           <TaskTable id={id} rows={visibleRows} selected={selected?.instance} />
         )}
       </section>
-      {chosen !== undefined && !selected && remembered && (
-        <p class="panel empty">Neither Marathon nor Mesos remembers the task {chosen}.</p>
+      {chosenTaskId !== undefined && !selected && mesosTasks && (
+        <p class="panel empty">Neither Marathon nor Mesos remembers the task {chosenTaskId}.</p>
       )}
       {selected && (
         <TaskPanel
@@ -68,15 +68,22 @@ export function TasksTab({ id, remembered, chosen, view }: TasksTabProps) {
  * Selects the task that the user has chosen, or else the one that best explains a problem. An automatic selection stays
  * while its instance exists, so that the output doesn't vanish when a task ends.
  */
-function useSelected(id: string, rows: readonly TaskRow[], here: readonly TaskRow[], chosen: string | undefined) {
+function useSelected(
+  id: string,
+  rows: readonly TaskRow[],
+  currentInstances: readonly TaskRow[],
+  chosenTaskId: string | undefined,
+) {
   const last = useRef<TaskRow>(undefined);
   const { current } = last;
   // For a moment, neither Marathon nor the page's own list may have a task that has just ended.
   const find = (taskId: string | undefined) =>
     rows.find((row) => row.id === taskId) ?? (current && current.id === taskId ? current : undefined);
-  const isKept = current && (here.length === 0 || here.some(({ instance }) => instance === current.instance));
+  const isKept =
+    current &&
+    (currentInstances.length === 0 || currentInstances.some(({ instance }) => instance === current.instance));
   const kept = isKept ? find(current.id) : undefined;
-  last.current = chosen === undefined ? (kept ?? pickMostRelevantTask(id, rows)) : find(chosen);
+  last.current = chosenTaskId === undefined ? (kept ?? pickMostRelevantTask(id, rows)) : find(chosenTaskId);
   return last.current;
 }
 

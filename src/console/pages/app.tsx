@@ -31,20 +31,20 @@ const tabTitles = { tasks: 'Tasks', output: 'All output', definition: 'Definitio
 export function AppPage({ route }: { route: AppRoute }) {
   const { id, tab } = route;
   const workload = workloads.value.find((each) => each.id === id);
-  // Ended tasks are requested again whenever a task has come or gone.
-  const present = apps.value
+  // This key changes whenever a task appears or changes its state, and Mesos' tasks are then fetched again.
+  const taskStatesKey = apps.value
     .get(id)
     ?.tasks?.map((task) => task.id + task.state)
     .join();
-  const { value: remembered, error } = useResource(
+  const { value: mesosTasks, error } = useResource(
     async (signal) =>
       rememberedTasks(await sendJson<MesosTasks>('POST', 'mesos/api/v1', { type: 'GET_TASKS' }, signal)),
-    [present],
+    [taskStatesKey],
   );
   if (!loaded.value) return <LoadingFromMarathon what={id} />;
   if (!workload) return <Missing id={id} />;
   // If Mesos can't be read, the page shows no ended tasks.
-  const tasks = remembered ?? (error === undefined ? undefined : []);
+  const tasks = mesosTasks ?? (error === undefined ? undefined : []);
   return (
     <div class="page app-page">
       <Heading workload={workload} />
@@ -197,9 +197,9 @@ function Actions({ workload }: { workload: Workload }) {
           danger
           onClose={close}
           onDo={async () => {
-            const go = createGuardedNavigate();
+            const navigateIfStillHere = createGuardedNavigate();
             const done = await performAction(`${id} is being removed`, remove);
-            if (done) go({ page: 'apps' });
+            if (done) navigateIfStillHere({ page: 'apps' });
             return done;
           }}
         >

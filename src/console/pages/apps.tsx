@@ -32,11 +32,15 @@ const filter = computed<AppFilter>(() => {
     group: (route.value.page === 'apps' && route.value.group) || '/',
   };
 });
-const closed = signal<ReadonlySet<string>>(new Set());
+const collapsedGroups = signal<ReadonlySet<string>>(new Set());
 
 const matchingWorkloads = computed(() => workloads.value.filter((workload) => matches(workload, filter.value)));
 const rows = computed(() =>
-  listVisibleRows(matchingWorkloads.value, isFiltered(filter.value) ? new Set() : closed.value, filter.value.group),
+  listVisibleRows(
+    matchingWorkloads.value,
+    isFiltered(filter.value) ? new Set() : collapsedGroups.value,
+    filter.value.group,
+  ),
 );
 const labels = computed(() => offeredLabels(workloads.value));
 const rowHeight = 38;
@@ -73,8 +77,8 @@ function Summary() {
   const all = workloads.value;
   const running = all.reduce((sum, { running: each }) => sum + each, 0);
   const nodes = cluster.value?.nodes ?? [];
-  const up = nodes.filter((node) => !toNodeState(node).down).length;
-  const where = ` on ${up < nodes.length ? `${up} of ` : ''}${plural(nodes.length, 'node')}`;
+  const upNodeCount = nodes.filter((node) => !toNodeState(node).down).length;
+  const where = ` on ${upNodeCount < nodes.length ? `${upNodeCount} of ` : ''}${plural(nodes.length, 'node')}`;
   return (
     <span class="soft">
       {plural(all.length, 'app')}, {plural(running, 'instance')} running{nodes.length > 0 && where}
@@ -86,11 +90,10 @@ function Toolbar() {
   const { text, conditions: chosen, health, label } = filter.value;
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
-      if (
-        event.key !== '/' ||
-        (event.target !== document.body && !(event.target as Element).matches('main, a, button'))
-      )
-        return;
+      if (event.key !== '/') return;
+      // A slash moves the focus to the search, unless the user is typing it into a field.
+      const isOutsideField = event.target === document.body || (event.target as Element).matches('main, a, button');
+      if (!isOutsideField) return;
       event.preventDefault();
       document.getElementById('search-apps')?.focus();
     };
@@ -121,7 +124,7 @@ function Toolbar() {
         <option value="unhealthy">Unhealthy</option>
         <option value="unchecked">Not checked</option>
       </select>
-      {/* Always there, since what comes later would push the others away. */}
+      {/* This is shown even without labels, so that the toolbar doesn't shift when some appear. */}
       <select
         class="field labels"
         aria-label="Label"
@@ -208,9 +211,9 @@ function ListRow({ row }: { row: AppListRow | undefined }) {
 
 function GroupRow({ row }: { row: Extract<AppListRow, { kind: 'group' }> }) {
   const toggle = () => {
-    const next = new Set(closed.peek());
+    const next = new Set(collapsedGroups.peek());
     if (!next.delete(row.id)) next.add(row.id);
-    closed.value = next;
+    collapsedGroups.value = next;
   };
   return (
     <div class="app-row group" role="row">
@@ -231,7 +234,7 @@ function GroupRow({ row }: { row: Extract<AppListRow, { kind: 'group' }> }) {
 function AppRow({ workload, depth }: { workload: Workload; depth: number }) {
   const { id, condition, instances, running, healthy, cpus, mem, nodes, pod, deploying } = workload;
   const diagnosis = diagnoses.value.get(id);
-  const all = healthy ?? running;
+  const upCount = healthy ?? running;
   return (
     <div class="app-row" role="row">
       <span role="cell" class="first" style={{ '--depth': depth }}>
@@ -242,8 +245,8 @@ function AppRow({ workload, depth }: { workload: Workload; depth: number }) {
       <span role="cell">
         <span class={`condition ${condition}`}>{condition}</span>
       </span>
-      <span role="cell" class={all < instances ? 'short' : ''}>
-        {`${all} of ${instances}`}
+      <span role="cell" class={upCount < instances ? 'short' : ''}>
+        {`${upCount} of ${instances}`}
       </span>
       {diagnosis ? (
         <span role="cell" class="reason">

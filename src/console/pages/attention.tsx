@@ -8,7 +8,7 @@ const initialCount = 6;
 
 /** What needs attention, and why; shown first. */
 export function Attention({ group }: { group: string }) {
-  const [all, setAll] = useState(false);
+  const [showsAll, setShowsAll] = useState(false);
   const urgent = [...diagnoses.value.values()]
     .filter((diagnosis) => toneOf(diagnosis) !== 'starting' && isWithin(diagnosis.app, group))
     .sort((a, b) => toneOf(a).localeCompare(toneOf(b)) || a.app.localeCompare(b.app));
@@ -17,12 +17,12 @@ export function Attention({ group }: { group: string }) {
     <section class="attention" aria-labelledby="attention">
       <h2 id="attention">{urgent.length === 1 ? 'One app needs attention' : `${urgent.length} apps need attention`}</h2>
       <ul>
-        {urgent.slice(0, all ? undefined : initialCount).map((diagnosis) => (
+        {urgent.slice(0, showsAll ? undefined : initialCount).map((diagnosis) => (
           <Item key={diagnosis.app} diagnosis={diagnosis} />
         ))}
       </ul>
-      {urgent.length > initialCount && !all && (
-        <button type="button" class="button small" onClick={() => setAll(true)}>
+      {urgent.length > initialCount && !showsAll && (
+        <button type="button" class="button small" onClick={() => setShowsAll(true)}>
           Show all {urgent.length}
         </button>
       )}

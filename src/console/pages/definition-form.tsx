@@ -50,86 +50,94 @@ interface SaveError {
 const noErrors: readonly FieldErrors[] = [];
 
 /** A form for writing or changing a definition, with the server's errors shown at the fields. */
-export function DefinitionForm({ name, text, kind, action, proposed, latest, onSave }: DefinitionFormProps) {
+export function DefinitionForm({
+  name,
+  text,
+  kind,
+  action,
+  proposed,
+  latest: fetchLatest,
+  onSave,
+}: DefinitionFormProps) {
   // Changes made elsewhere show up as long as nothing was typed here.
-  const [base, setBase] = useState(drafts.get(name)?.base ?? text);
-  const [written, setWritten] = useState(drafts.get(name)?.written ?? text);
+  const [baseText, setBaseText] = useState(drafts.get(name)?.base ?? text);
+  const [draftText, setDraftText] = useState(drafts.get(name)?.written ?? text);
   const [saveError, setSaveError] = useState<SaveError>();
   const [busy, setBusy] = useState(false);
   /** Counts the resets of the editor. */
   const [resetCount, setResetCount] = useState(0);
-  const changed = written !== base;
-  if (!changed && base !== text) {
-    setBase(text);
-    setWritten(text);
+  const isEdited = draftText !== baseText;
+  if (!isEdited && baseText !== text) {
+    setBaseText(text);
+    setDraftText(text);
     setResetCount(resetCount + 1);
   }
   const write = (next: string) => {
     // The error was about the text before this change.
     setSaveError(undefined);
-    setWritten(next);
-    if (next === base) drafts.delete(name);
-    else drafts.set(name, { base, written: next });
+    setDraftText(next);
+    if (next === baseText) drafts.delete(name);
+    else drafts.set(name, { base: baseText, written: next });
   };
   const save = async ({ force = false, ignoring = false } = {}) => {
     // Marathon would take the last of two members with one name.
-    const fault = findJsonSyntaxError(written);
+    const fault = findJsonSyntaxError(draftText);
     if (fault) return setSaveError({ message: `The definition is not JSON: ${fault.what}`, fields: noErrors });
-    const ignored = force || ignoring ? [] : ignoredFields(written);
+    const ignored = force || ignoring ? [] : ignoredFields(draftText);
     if (ignored.length > 0)
       return setSaveError({ message: 'Marathon would ignore a part of this', fields: ignored, ignored: true });
-    const go = createGuardedNavigate();
-    const here = route.peek();
+    const navigateIfStillHere = createGuardedNavigate();
+    const startRoute = route.peek();
     setBusy(true);
     setSaveError(undefined);
     try {
-      const theirs = force ? undefined : await latest?.();
-      if (theirs !== undefined && theirs !== base) {
+      const theirs = force ? undefined : await fetchLatest?.();
+      if (theirs !== undefined && theirs !== baseText) {
         setSaveError({ message: 'It has been changed since you began', fields: noErrors, theirs });
       } else {
-        const next = await onSave(written, force);
-        if (drafts.get(name)?.written === written) drafts.delete(name);
-        go(next);
+        const next = await onSave(draftText, force);
+        if (drafts.get(name)?.written === draftText) drafts.delete(name);
+        navigateIfStillHere(next);
       }
     } catch (error) {
-      setSaveError(toSaveError(error, written));
+      setSaveError(toSaveError(error, draftText));
       // The user has left the form and can't see its error, so show a notice.
-      if (route.peek() !== here)
+      if (route.peek() !== startRoute)
         showNotice({ tone: 'bad', text: `Your draft of ${name} isn’t saved: ${messageOf(error)}` });
     }
     setBusy(false);
   };
   const reset = (to: string) => {
     setSaveError(undefined);
-    setBase(to);
-    setWritten(to);
+    setBaseText(to);
+    setDraftText(to);
     drafts.delete(name);
     setResetCount(resetCount + 1);
   };
   return (
     <section class="panel editor-panel" aria-label="Definition">
       <header>
-        <button type="button" class="button main" disabled={busy || !(changed || proposed)} onClick={() => save()}>
+        <button type="button" class="button main" disabled={busy || !(isEdited || proposed)} onClick={() => save()}>
           {action}
         </button>
-        {changed && (
+        {isEdited && (
           <button type="button" class="button" onClick={() => reset(text)}>
             Undo changes
           </button>
         )}
-        {changed && (
+        {isEdited && (
           <strong class="small">
-            Draft, not saved{base !== text && '; the definition has been changed elsewhere since'}
+            Draft, not saved{baseText !== text && '; the definition has been changed elsewhere since'}
           </strong>
         )}
         <span class="soft small">Ctrl+Space offers what else there is, Ctrl+S saves</span>
       </header>
       {saveError && (
-        <SaveErrorPanel saveError={saveError} action={action} written={written} onSave={save} onReset={reset} />
+        <SaveErrorPanel saveError={saveError} action={action} written={draftText} onSave={save} onReset={reset} />
       )}
       <JsonEditor
         key={resetCount}
-        text={written}
+        text={draftText}
         label={`Definition of the ${kind}`}
         // The editor marks ignored fields by itself.
         errors={saveError && !saveError.ignored ? saveError.fields : noErrors}
@@ -152,7 +160,7 @@ interface SaveErrorPanelProps {
 }
 
 /** Explains why the definition wasn't saved, and offers the ways to go on. */
-function SaveErrorPanel({ saveError, action, written, onSave, onReset }: SaveErrorPanelProps) {
+function SaveErrorPanel({ saveError, action, written: draftText, onSave, onReset }: SaveErrorPanelProps) {
   const { theirs } = saveError;
   return (
     <div class="refusal" role="alert">
@@ -170,7 +178,7 @@ function SaveErrorPanel({ saveError, action, written, onSave, onReset }: SaveErr
           Change {saveError.existing} instead
         </a>
       )}
-      {theirs !== undefined && <Conflict theirs={theirs} mine={written} />}
+      {theirs !== undefined && <Conflict theirs={theirs} mine={draftText} />}
       <div class="line">
         {saveError.ignored && (
           <button type="button" class="button small" onClick={() => onSave({ ignoring: true })}>

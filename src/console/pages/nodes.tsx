@@ -19,9 +19,9 @@ import { Meter } from '../parts/meter.tsx';
 import { performAction } from '../parts/notices.tsx';
 
 export function NodesPage() {
-  const known = cluster.value;
-  if (!known) return <Loading what="the nodes" />;
-  const { nodes, runtime, engine, version, target } = known;
+  const currentCluster = cluster.value;
+  if (!currentCluster) return <Loading what="the nodes" />;
+  const { nodes, runtime, engine, version, target } = currentCluster;
   return (
     <div class="page">
       <header>
@@ -32,10 +32,10 @@ export function NodesPage() {
       </header>
       <ul class="nodes">
         {nodes.map((node) => (
-          <Node key={node.name} node={node} known={known} />
+          <Node key={node.name} node={node} known={currentCluster} />
         ))}
       </ul>
-      <ClusterChanges canFail={target === undefined && outageOf(known) === undefined} />
+      <ClusterChanges canFail={target === undefined && outageOf(currentCluster) === undefined} />
     </div>
   );
 }
@@ -48,7 +48,7 @@ const stateTones: Readonly<Record<string, string>> = {
   failed: 'bad',
 };
 
-function Node({ node, known }: { node: ConsoleNode; known: ConsoleCluster }) {
+function Node({ node, known: currentCluster }: { node: ConsoleNode; known: ConsoleCluster }) {
   const { name, address, services, state } = node;
   const { down } = toNodeState(node);
   const agent = agents.value?.find(({ attributes, hostname }) => attributes.node === name || hostname === address);
@@ -67,8 +67,10 @@ function Node({ node, known }: { node: ConsoleNode; known: ConsoleCluster }) {
         ))}
       </ul>
       <Load agent={agent} name={name} down={down} />
-      {known.faults === true && <Faults node={node} known={known} />}
-      {known.faults !== true && known.target === undefined && <Commands cluster={known.name} node={node} />}
+      {currentCluster.faults === true && <Faults node={node} known={currentCluster} />}
+      {currentCluster.faults !== true && currentCluster.target === undefined && (
+        <Commands cluster={currentCluster.name} node={node} />
+      )}
     </li>
   );
 }
@@ -114,8 +116,8 @@ function Load({ agent, name, down }: { agent: Agent | undefined; name: string; d
       .flatMap(({ agentHostname, agentId, containers }) => (isHere(agentHostname, agentId) ? containers : []))
       .filter(({ status }) => usesResources({ state: status })).length,
   }));
-  const here = [...ofApps, ...ofPods].filter(({ count }) => count > 0);
-  const tasks = here.reduce((sum, { count }) => sum + count, 0);
+  const workloadsOnNode = [...ofApps, ...ofPods].filter(({ count }) => count > 0);
+  const tasks = workloadsOnNode.reduce((sum, { count }) => sum + count, 0);
   const { resources, used_resources: used } = agent ?? {};
   // The attributes for constraints, besides the node's name.
   const attributes = Object.entries(agent?.attributes ?? {}).filter(([attribute]) => attribute !== 'node');
@@ -146,13 +148,15 @@ function Load({ agent, name, down }: { agent: Agent | undefined; name: string; d
       )}
       <p>
         <strong>{describeTaskCount(tasks)}</strong>{' '}
-        {here.slice(0, maxListedApps).map(({ id, count }) => (
+        {workloadsOnNode.slice(0, maxListedApps).map(({ id, count }) => (
           <a key={id} href={formatRoute({ page: 'app', id, tab: 'tasks' })}>
             {id}
             {count > 1 && ` ×${count}`}
           </a>
         ))}
-        {here.length > maxListedApps && <span class="soft">and {plural(here.length - maxListedApps, 'more app')}</span>}
+        {workloadsOnNode.length > maxListedApps && (
+          <span class="soft">and {plural(workloadsOnNode.length - maxListedApps, 'more app')}</span>
+        )}
       </p>
     </div>
   );
@@ -177,9 +181,9 @@ function listPossibleActions(node: ConsoleNode): NodeAction[] {
   return ['kill', 'pause', 'partition'];
 }
 
-function Faults({ node, known }: { node: ConsoleNode; known: ConsoleCluster }) {
+function Faults({ node, known: currentCluster }: { node: ConsoleNode; known: ConsoleCluster }) {
   const { name } = node;
-  const isOtherDown = known.nodes.some((other) => other !== node && toNodeState(other).down);
+  const isOtherDown = currentCluster.nodes.some((other) => other !== node && toNodeState(other).down);
   const [isConfirming, setConfirming] = useState(false);
   const act = (action: NodeAction) => performAction(`${name} ${actions[action].done}`, () => actOnNode(name, action));
   return (

@@ -23,8 +23,8 @@ export function TaskOutputPage({ agent, task }: { agent: string; task: string })
     [sandbox.path],
   );
   if (frameworkId.value === undefined) return <LoadingFromMarathon what="the output" />;
-  const present = listTaskRows(apps.value.get(app), pods.value.get(app));
-  const isLive = present.some(({ id, live }) => id === task && live);
+  const currentTasks = listTaskRows(apps.value.get(app), pods.value.get(app));
+  const isLive = currentTasks.some(({ id, live }) => id === task && live);
   const hasErrors = files?.some(({ path, size }) => path.endsWith('/stderr') && size > 0) ?? false;
   return (
     <div class="page activity-task">

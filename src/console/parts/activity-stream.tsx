@@ -4,6 +4,7 @@ import { formatDate, formatTime } from '../model/format.ts';
 import { splitMatches } from '../model/log-lines.ts';
 import { formatRoute } from '../model/routes.ts';
 
+/** Each app keeps its hue while the page is open. */
 const hues = new Map<string, number>();
 
 /** Hues run from blue to purple, since red, yellow and green mean states. Steps by the golden ratio keep them apart. */
@@ -29,10 +30,11 @@ const pageRows = 200;
  * Shows the last rows, and scrolls to the end whenever they change. It calls `onPause` when the user scrolls up, clicks
  * or focuses a link.
  */
-export function ActivityStream({ rows, marked, empty, isPaused, onPause, onResume }: StreamProps) {
+export function ActivityStream({ rows, marked: highlightedWord, empty, isPaused, onPause, onResume }: StreamProps) {
   const box = useRef<HTMLDivElement>(null);
-  const [more, setMore] = useState({ of: rows, count: pageRows, fromEnd: 0 });
-  const { count, fromEnd } = isPaused && more.of === rows ? more : { count: pageRows, fromEnd: 0 };
+  // The rows that "Show earlier lines" has added. They only stay while the stream is paused on the same rows.
+  const [expansion, setExpansion] = useState({ of: rows, count: pageRows, fromEnd: 0 });
+  const { count, fromEnd } = isPaused && expansion.of === rows ? expansion : { count: pageRows, fromEnd: 0 };
   /** The last position that the component scrolled to, which distinguishes the user's scrolling from its own. */
   const top = useRef(0);
   const scroll = () => {
@@ -45,7 +47,7 @@ export function ActivityStream({ rows, marked, empty, isPaused, onPause, onResum
   const showEarlier = () => {
     const { scrollHeight = 0, scrollTop = 0 } = box.current ?? {};
     box.current?.focus();
-    setMore({ of: rows, count: count + pageRows, fromEnd: scrollHeight - scrollTop });
+    setExpansion({ of: rows, count: count + pageRows, fromEnd: scrollHeight - scrollTop });
   };
   const visibleRows = rows.slice(-count);
   return (
@@ -71,7 +73,7 @@ export function ActivityStream({ rows, marked, empty, isPaused, onPause, onResum
         </button>
       )}
       {visibleRows.map((row, i) => (
-        <Line key={row.key} row={row} before={visibleRows[i - 1]} marked={marked} />
+        <Line key={row.key} row={row} before={visibleRows[i - 1]} marked={highlightedWord} />
       ))}
     </div>
   );
@@ -79,13 +81,21 @@ export function ActivityStream({ rows, marked, empty, isPaused, onPause, onResum
 
 const dayOf = (at: number) => new Date(at).toDateString();
 
-function Line({ row, before, marked }: { row: ActivityRow; before: ActivityRow | undefined; marked: string }) {
+function Line({
+  row,
+  before: previousRow,
+  marked: highlightedWord,
+}: {
+  row: ActivityRow;
+  before: ActivityRow | undefined;
+  marked: string;
+}) {
   const { kind, at, isUndated, app, text, line, task, agent } = row;
   const mark = (all: string) =>
-    splitMatches(all, marked).map((part, i) => (i % 2 ? <mark key={i}>{part}</mark> : part));
+    splitMatches(all, highlightedWord).map((part, i) => (i % 2 ? <mark key={i}>{part}</mark> : part));
   return (
     <>
-      {dayOf(at) !== dayOf(before?.at ?? Date.now()) && <div class="day">{dayOf(at)}</div>}
+      {dayOf(at) !== dayOf(previousRow?.at ?? Date.now()) && <div class="day">{dayOf(at)}</div>}
       <div class={`entry ${kind} ${isEntry(row) ? 'event' : ''}`}>
         <time title={`${isUndated ? 'Written after ' : ''}${formatDate(at)}`}>{isUndated ? '–' : formatTime(at)}</time>
         <span class="app-color" style={hueOf(app)} title={task ?? app}>

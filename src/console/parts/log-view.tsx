@@ -19,18 +19,21 @@ interface LogViewProps {
 }
 
 const lineHeight = 18;
-const spare = 20;
+/** Lines that are rendered beyond the visible ones, so that scrolling doesn't show gaps. */
+const overscanLines = 20;
 
 /** A growing text. It scrolls with new lines until the user scrolls up, and can be searched and paused. */
 export function LogView({ lines: current, label, empty, skipped = 0, before, after }: LogViewProps) {
-  const { search: searched = '' } = query.value;
-  const [held, setHeld] = useState<readonly LogLine[]>();
+  const { search: searchText = '' } = query.value;
+  const [pausedLines, setPausedLines] = useState<readonly LogLine[]>();
   const [wrapped, setWrapped] = useState(true);
   const [match, setMatch] = useState(0);
-  const lines = held ?? current;
-  const matches = useMemo(() => findLines(lines, searched), [lines, searched]);
-  const at = matches.length > 0 ? matches[((match % matches.length) + matches.length) % matches.length] : undefined;
-  const missed = held ? (current.at(-1)?.number ?? 0) - (held.at(-1)?.number ?? 0) : 0;
+  const lines = pausedLines ?? current;
+  const matches = useMemo(() => findLines(lines, searchText), [lines, searchText]);
+  // `match` steps through the matches in both directions, and wraps around. -1 is the last match.
+  const matchLine =
+    matches.length > 0 ? matches[((match % matches.length) + matches.length) % matches.length] : undefined;
+  const missedCount = pausedLines ? (current.at(-1)?.number ?? 0) - (pausedLines.at(-1)?.number ?? 0) : 0;
   return (
     <div class="log">
       <div class="log-bar">
@@ -41,7 +44,7 @@ export function LogView({ lines: current, label, empty, skipped = 0, before, aft
             type="search"
             placeholder="Search the output"
             aria-label="Search the output"
-            value={searched}
+            value={searchText}
             onInput={(event) => {
               setQuery({ search: event.currentTarget.value });
               setMatch(-1);
@@ -51,7 +54,7 @@ export function LogView({ lines: current, label, empty, skipped = 0, before, aft
               setMatch(match + (event.shiftKey ? 1 : -1));
             }}
           />
-          {searched !== '' && (
+          {searchText !== '' && (
             <span class="small soft" role="status">
               {matches.length === 0 ? 'no matches' : `in ${plural(matches.length, 'line')}`}
             </span>
@@ -64,17 +67,17 @@ export function LogView({ lines: current, label, empty, skipped = 0, before, aft
         <button
           type="button"
           class="button small"
-          aria-pressed={held !== undefined}
-          onClick={() => setHeld(held ? undefined : current)}
+          aria-pressed={pausedLines !== undefined}
+          onClick={() => setPausedLines(pausedLines ? undefined : current)}
         >
-          {held ? `Go on${missed > 0 ? ` (+${missed})` : ''}` : 'Pause'}
+          {pausedLines ? `Go on${missedCount > 0 ? ` (+${missedCount})` : ''}` : 'Pause'}
         </button>
         {after}
       </div>
       {lines.length === 0 && empty === undefined && <Loading />}
       {lines.length === 0 && empty !== undefined && <p class="empty">{empty}</p>}
       {lines.length > 0 && (
-        <Lines lines={lines} label={label} wrapped={wrapped} searched={searched} at={at} skipped={skipped} />
+        <Lines lines={lines} label={label} wrapped={wrapped} searched={searchText} at={matchLine} skipped={skipped} />
       )}
     </div>
   );
@@ -90,9 +93,9 @@ interface LinesProps {
   skipped: number;
 }
 
-function Lines({ lines, label, wrapped, searched, at, skipped }: LinesProps) {
+function Lines({ lines, label, wrapped, searched: searchText, at: matchLine, skipped }: LinesProps) {
   const box = useRef<HTMLDivElement>(null);
-  const following = useRef(true);
+  const isFollowing = useRef(true);
   const [size, setSize] = useState({ columns: 120, height: 400 });
   const [top, setTop] = useState(0);
   const columns = wrapped ? size.columns : Number.POSITIVE_INFINITY;
@@ -101,9 +104,9 @@ function Lines({ lines, label, wrapped, searched, at, skipped }: LinesProps) {
     const element = box.current as HTMLDivElement;
     const measure = () => {
       const probe = element.querySelector<HTMLElement>('.log-probe');
-      const character = (probe?.offsetWidth ?? 720) / 100;
+      const characterWidth = (probe?.offsetWidth ?? 720) / 100;
       setSize({
-        columns: Math.max(20, Math.floor((element.clientWidth - 26) / character)),
+        columns: Math.max(20, Math.floor((element.clientWidth - 26) / characterWidth)),
         height: element.clientHeight,
       });
     };
@@ -111,24 +114,24 @@ function Lines({ lines, label, wrapped, searched, at, skipped }: LinesProps) {
     observer.observe(element);
     return () => observer.disconnect();
   }, []);
-  const oldest = useRef(lines);
+  const previousLines = useRef(lines);
   useLayoutEffect(() => {
-    const dropped = (lines[0]?.number ?? 0) - (oldest.current[0]?.number ?? 0);
+    const dropped = (lines[0]?.number ?? 0) - (previousLines.current[0]?.number ?? 0);
     // Compensate for dropped lines, so that the text that the user is reading doesn't move.
-    if (dropped > 0 && !following.current && box.current)
-      box.current.scrollTop -= topsOf(oldest.current.slice(0, dropped), columns).at(-1) ?? 0;
-    oldest.current = lines;
+    if (dropped > 0 && !isFollowing.current && box.current)
+      box.current.scrollTop -= topsOf(previousLines.current.slice(0, dropped), columns).at(-1) ?? 0;
+    previousLines.current = lines;
   }, [lines]);
   useLayoutEffect(() => {
-    if (following.current && box.current) box.current.scrollTop = box.current.scrollHeight;
+    if (isFollowing.current && box.current) box.current.scrollTop = box.current.scrollHeight;
   }, [tops, size.height]);
   useLayoutEffect(() => {
-    if (at === undefined || !box.current) return;
-    following.current = false;
-    box.current.scrollTop = (tops[at] ?? 0) - box.current.clientHeight / 2;
-  }, [at, tops]);
-  const first = Math.max(0, indexAt(tops, top) - spare);
-  const last = Math.min(lines.length, indexAt(tops, top + size.height) + spare);
+    if (matchLine === undefined || !box.current) return;
+    isFollowing.current = false;
+    box.current.scrollTop = (tops[matchLine] ?? 0) - box.current.clientHeight / 2;
+  }, [matchLine, tops]);
+  const first = Math.max(0, indexAt(tops, top) - overscanLines);
+  const last = Math.min(lines.length, indexAt(tops, top + size.height) + overscanLines);
   return (
     <div
       ref={box}
@@ -138,7 +141,7 @@ function Lines({ lines, label, wrapped, searched, at, skipped }: LinesProps) {
       role="region"
       aria-label={label}
       onScroll={({ currentTarget: { scrollTop, clientHeight, scrollHeight } }) => {
-        following.current = scrollTop + clientHeight >= scrollHeight - lineHeight;
+        isFollowing.current = scrollTop + clientHeight >= scrollHeight - lineHeight;
         setTop(scrollTop);
       }}
     >
@@ -149,8 +152,8 @@ function Lines({ lines, label, wrapped, searched, at, skipped }: LinesProps) {
       <div style={{ height: `${tops.at(-1)}px` }}>
         <div style={{ transform: `translateY(${tops[first]}px)` }}>
           {lines.slice(first, last).map((line, i) => (
-            <div key={line.number} class={first + i === at ? 'log-line matches' : 'log-line'}>
-              {splitMatches(line.text, searched).map((part, j) => (j % 2 === 1 ? <mark key={j}>{part}</mark> : part))}
+            <div key={line.number} class={first + i === matchLine ? 'log-line matches' : 'log-line'}>
+              {splitMatches(line.text, searchText).map((part, j) => (j % 2 === 1 ? <mark key={j}>{part}</mark> : part))}
               {line.cut > 0 && <em> … {formatBytes(line.cut)} more</em>}
               {'\n'}
             </div>

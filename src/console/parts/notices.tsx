@@ -13,7 +13,7 @@ interface Notice {
 }
 
 const notices = signal<readonly Notice[]>([]);
-let count = 0;
+let lastNoticeId = 0;
 const briefMs = 5000;
 
 // An error notice stays until the user closes it, or until shortly after the user has left the page.
@@ -22,7 +22,7 @@ addEventListener('hashchange', () => {
 });
 
 export function showNotice(notice: Omit<Notice, 'id'>): void {
-  const id = ++count;
+  const id = ++lastNoticeId;
   notices.value = [...notices.peek(), { ...notice, id }].slice(-4);
   if (notice.tone === 'good') setTimeout(dismiss, briefMs, id);
 }
@@ -33,25 +33,27 @@ function dismiss(id: number): void {
 
 /**
  * Does what the user requested, and reports the result. If a deployment locks the app, it offers to force the change.
- * @param done the message on success, in the past tense
+ * @param successText the message on success, in the past tense
  * @returns whether it succeeded
  */
 export async function performAction(
-  done: string,
+  successText: string,
   action: (force: boolean) => Promise<unknown>,
   force = false,
 ): Promise<boolean> {
   try {
     await action(force);
-    showNotice({ tone: 'good', text: done });
+    showNotice({ tone: 'good', text: successText });
     return true;
   } catch (error) {
-    const locked = error instanceof RequestError && error.lockedBy.length > 0 && !force;
+    const canForce = error instanceof RequestError && error.lockedBy.length > 0 && !force;
     showNotice({
       tone: 'bad',
-      text: locked ? describeLock(error.lockedBy, deployments.peek()) : messageOf(error),
+      text: canForce ? describeLock(error.lockedBy, deployments.peek()) : messageOf(error),
       hint: error instanceof RequestError ? error.hint : undefined,
-      action: locked ? { title: 'Stop it and do this', run: () => void performAction(done, action, true) } : undefined,
+      action: canForce
+        ? { title: 'Stop it and do this', run: () => void performAction(successText, action, true) }
+        : undefined,
     });
     return false;
   }

@@ -15,7 +15,7 @@ import { readVersion } from '../data/versions.ts';
 import { formatDate } from '../model/format.ts';
 import { performAction, showNotice } from './notices.tsx';
 
-const relabelling = `&${definitionRollbackParameter}=true`;
+const definitionRollbackQuery = `&${definitionRollbackParameter}=true`;
 
 /**
  * Restores a version of an app or pod. If it runs from a folder, the user is told that the console can't restore its
@@ -29,6 +29,7 @@ export async function restore(current: StoredVersion, version: string): Promise<
   );
   if (!target) return;
   const path = labelledFolder(target, current);
+  // If the versions only differ in their source files, restoring the definition would change nothing.
   if (differInSourceOnly(current, target) && (path !== undefined || commitOf(target) !== commitOf(current)))
     return showNotice({
       tone: 'bad',
@@ -39,7 +40,12 @@ export async function restore(current: StoredVersion, version: string): Promise<
   const isDone = await performAction(`${id} goes back to ${formatDate(version)}`, (force) => {
     if (plan.kind === 'stored' && !isPod) return restoreVersion(id, version, force);
     const text = JSON.stringify(plan.kind === 'stored' ? target : plan.definition);
-    return (isPod ? replacePod : replaceApp)(id, text, force, plan.kind === 'relabelled' ? relabelling : '');
+    return (isPod ? replacePod : replaceApp)(
+      id,
+      text,
+      force,
+      plan.kind === 'relabelled' ? definitionRollbackQuery : '',
+    );
   });
   if (isDone && plan.kind === 'relabelled' && plan.mismatch) warn(plan.mismatch);
 }

@@ -10,8 +10,9 @@ type ServerMessage = { exit: number } | { error: string };
 /** A shell in a task. */
 export function Shell({ taskId }: { taskId: string }) {
   const box = useRef<HTMLDivElement>(null);
-  const [end, setEnd] = useState<string>();
-  const [count, setCount] = useState(0);
+  const [endMessage, setEndMessage] = useState<string>();
+  // A new number makes the effect below open another shell.
+  const [sessionNumber, setSessionNumber] = useState(0);
   useEffect(() => {
     const element = box.current as HTMLDivElement;
     const style = getComputedStyle(element);
@@ -44,27 +45,28 @@ export function Shell({ taskId }: { taskId: string }) {
     socket.onmessage = ({ data }: MessageEvent<string | ArrayBuffer>) => {
       if (typeof data !== 'string') return terminal.write(new Uint8Array(data));
       const message = JSON.parse(data) as ServerMessage;
-      setEnd('error' in message ? message.error : `The shell exited with ${message.exit}.`);
+      setEndMessage('error' in message ? message.error : `The shell exited with ${message.exit}.`);
     };
-    socket.onclose = () => setEnd((known) => known ?? 'The connection to the shell has ended.');
+    socket.onclose = () =>
+      setEndMessage((earlierMessage) => earlierMessage ?? 'The connection to the shell has ended.');
     return () => {
       observer.disconnect();
       socket.close();
       terminal.dispose();
       removeSheets();
     };
-  }, [taskId, count]);
+  }, [taskId, sessionNumber]);
   return (
     <div class="shell">
-      {end !== undefined && (
+      {endMessage !== undefined && (
         <div class="line" role="status">
-          {end}
+          {endMessage}
           <button
             type="button"
             class="button small"
             onClick={() => {
-              setEnd(undefined);
-              setCount(count + 1);
+              setEndMessage(undefined);
+              setSessionNumber(sessionNumber + 1);
             }}
           >
             Another one

@@ -6,7 +6,7 @@ import { DescriptionList } from '../parts/description-list.tsx';
 
 /** The environment of a task: the definition's variables, and those that Marathon adds. */
 export function Environment({ env, task }: { env: Readonly<Record<string, EnvValue>>; task: TaskRow }) {
-  const given: [string, string][] = [
+  const marathonVariables: [string, string][] = [
     ...(task.host === undefined ? [] : [['HOST', task.host] as [string, string]]),
     ...task.ports.map((port, i): [string, string] => [`PORT${i}`, String(port)]),
     ['MESOS_TASK_ID', task.id],
@@ -28,7 +28,7 @@ export function Environment({ env, task }: { env: Readonly<Record<string, EnvVal
         />
       )}
       <h3>From Marathon, among others</h3>
-      <DescriptionList kind="mono" entries={given} />
+      <DescriptionList kind="mono" entries={marathonVariables} />
     </div>
   );
 }

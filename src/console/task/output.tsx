@@ -10,29 +10,29 @@ type Stream = (typeof streams)[number];
 
 /** The live output of a task. */
 export function Output({ sandbox, live, failed }: { sandbox: Sandbox; live: boolean; failed: boolean }) {
-  const written = {
+  const outputs = {
     stdout: useFollowedFile(sandbox, 'stdout', live),
     stderr: useFollowedFile(sandbox, 'stderr', live),
   };
   const [chosen, choose] = useState<Stream>();
   /** The stream that was shown first stays selected, whatever is written to the other one. */
-  const first = useRef<Stream>(undefined);
-  first.current ??= firstStream(written, failed);
-  const stream = chosen ?? first.current ?? 'stdout';
-  const { log, skipped, known, error } = written[stream];
-  const isDecided = (chosen ?? first.current) !== undefined || (written.stdout.known && written.stderr.known);
-  const silence = live ? `Nothing on ${stream} yet.` : `It wrote nothing on ${stream}.`;
+  const initialStream = useRef<Stream>(undefined);
+  initialStream.current ??= firstStream(outputs, failed);
+  const stream = chosen ?? initialStream.current ?? 'stdout';
+  const { log, skipped, known: isLoaded, error } = outputs[stream];
+  const isDecided = (chosen ?? initialStream.current) !== undefined || (outputs.stdout.known && outputs.stderr.known);
+  const emptyText = live ? `Nothing on ${stream} yet.` : `It wrote nothing on ${stream}.`;
   return (
     <LogView
       key={stream}
       lines={isDecided ? allLines(log) : []}
       label={stream}
-      empty={known ? silence : error}
+      empty={isLoaded ? emptyText : error}
       skipped={skipped}
       before={
         <Choices
           label="Stream"
-          options={streams.map((each) => [each, <Title key={each} stream={each} log={written[each].log} />])}
+          options={streams.map((each) => [each, <Title key={each} stream={each} log={outputs[each].log} />])}
           chosen={stream}
           onChoose={choose}
         />
@@ -51,6 +51,7 @@ export function Output({ sandbox, live, failed }: { sandbox: Sandbox; live: bool
  * they ended.
  */
 function firstStream({ stdout, stderr }: Record<Stream, FileOutput>, failed: boolean): Stream | undefined {
+  // `known` means that the file's initial content has been read.
   if (!stdout.known || !stderr.known) return undefined;
   if (stderr.log !== noLines && (failed || stdout.log === noLines)) return 'stderr';
   return stdout.log === noLines ? undefined : 'stdout';

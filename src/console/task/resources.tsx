@@ -7,9 +7,9 @@ import { Loading } from '../parts/loading.tsx';
 /** A task's use of resources since the page began to sample it, relative to its limits. */
 export function Resources({ task }: { task: TaskRow }) {
   if (!task.live) return <p class="empty">It has ended, and uses nothing any more.</p>;
-  const known = usage.value.get(task.executorId);
-  if (!known) return <Loading what="the first figures" />;
-  const { samples, cpus, memory } = known;
+  const taskUsage = usage.value.get(task.executorId);
+  if (!taskUsage) return <Loading what="the first figures" />;
+  const { samples, cpus, memory } = taskUsage;
   const used = cpusUsed(samples);
   return (
     <div class="content-scroll padded charts">
@@ -35,10 +35,10 @@ interface ChartProps {
 const [width, height] = [600, 90];
 
 function Chart({ title, values, limit, format }: ChartProps) {
-  const most = Math.max(limit, ...values, 0.001) * 1.1;
-  const line = chartPoints(values.length === 1 ? [...values, ...values] : values, most, width, height);
+  const chartTop = Math.max(limit, ...values, 0.001) * 1.1;
+  const line = chartPoints(values.length === 1 ? [...values, ...values] : values, chartTop, width, height);
   const last = format(values.at(-1) ?? 0);
-  const limitAt = height - (limit / most) * height;
+  const limitAt = height - (limit / chartTop) * height;
   const isOver = limit > 0 && title === 'Memory' && (values.at(-1) ?? 0) > limit;
   return (
     <figure>
