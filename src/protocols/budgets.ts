@@ -1,3 +1,4 @@
+/** The disk budgets of an embedded agent, and the label and route by which commands work with them. */
 import type { TaskInfo } from './mesos/types.ts';
 
 /** Limits for the disk space that tasks use. Sizes are in MB. */
@@ -28,7 +29,7 @@ export const megabyte = 2 ** 20;
 /** Marks the task of `job run`, whose output is a result that its client may still have to read. */
 export const jobLabel = 'devcluster.job';
 
-/** The prefix of the last status message of a job that succeeded, but whose agent may lack a part of its output. */
+/** The prefix of a job's last status message if the job succeeded, but the agent may have missed some of its output. */
 export const lostOutputPrefix = 'Container exited with status 0, but its output may be incomplete: ';
 
 export function isJobTask({ labels }: TaskInfo): boolean {

@@ -39,7 +39,7 @@ export interface ComponentRow {
   quorum?: true;
   /** The components that it depends on. */
   needs: readonly Component[];
-  /** Whether it is devcluster's own addition, which doesn't depend on the engine. */
+  /** Whether the component is devcluster's own addition, which is the same for every engine (embedded or upstream). */
   own?: true;
   /** The component's ports by name, the main one first. */
   ports: Readonly<Record<string, PortRow>>;
@@ -160,7 +160,9 @@ export const standardPorts = Object.fromEntries(portNames.map((name) => [name, p
   Record<PortName, number>
 >;
 
-/** Control services that depend on others: their leaders are elected through ZooKeeper. */
+/**
+ * The components that elect a leader through ZooKeeper (masters and Marathon): the control services with dependencies.
+ */
 export const electedComponents = components.filter(
   (component) => componentTable[component].placement === 'control' && componentTable[component].needs.length > 0,
 );
@@ -173,12 +175,12 @@ export const pageEndpoints = portNames.flatMap((name) =>
 /** The components that run apps. */
 export const appComponents: readonly Component[] = ['marathon', 'mesos-agent'];
 
-/** The components on a node. */
+/** The components on a node. Only control nodes run the components that keep the cluster's state. */
 export function componentsOf(
   { control }: { control: boolean },
-  present: readonly Component[] = components,
+  clusterComponents: readonly Component[] = components,
 ): Component[] {
-  return present.filter((component) => control || componentTable[component].placement === 'every node');
+  return clusterComponents.filter((component) => control || componentTable[component].placement === 'every node');
 }
 
 /** The ports that a component listens on, the main one first. */

@@ -29,11 +29,12 @@ export type ActivityMessage =
  * @returns undefined for the id of another framework's task
  */
 export function parseTaskId(task: string): { app: string; executor: string; folder: string } | undefined {
+  // The id is `<path>.[instance-|marathon-]<uuid>[.<container>]`. An app's `_app` doesn't match as a container.
   const [, path, prefix, uuid, container] =
     /^(.+)\.(instance-|marathon-)?([0-9a-f]{8}-[0-9a-f-]{27})(?:\.([^_.]+))?/.exec(task) ?? [];
   if (path === undefined) return undefined;
   const app = fromSafePath(path);
-  // The containers of a pod share an executor.
+  // Only a pod's task has both the prefix and a container name. The containers of a pod share an executor.
   if (prefix && container) return { app, executor: `${prefix}${path}.${uuid}`, folder: `/tasks/${task}` };
   return { app, executor: task, folder: '' };
 }

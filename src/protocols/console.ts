@@ -21,12 +21,14 @@ export interface ConsoleCluster {
   faults: true | string;
 }
 
+/** `embedded` stands for devcluster's own servers, and `mesos` for the upstream programs. */
 type ConsoleEngine = 'embedded' | 'mesos';
 
 export interface ConsoleNode {
   name: string;
   /** The node's address in the cluster. */
   address: string;
+  /** Whether this is a control node, which runs the services that keep the cluster's state. */
   control: boolean;
   /** Absent if the console can't know it. */
   state?: 'running' | 'paused' | 'partitioned' | 'failed' | 'stopped';
@@ -71,7 +73,7 @@ export interface ConsoleSettings {
   zookeeper?: string;
   /** For a cluster of local processes: the folder with the nodes' folders, where their logs are. */
   nodesDir?: string;
-  /** For a cluster in Docker: the path of the engine's socket in the console's node. */
+  /** For a cluster in Docker: the path of the Docker engine's socket in the console's node. */
   engineSocket?: string;
   /** The header `Authorization` that Marathon and Mesos need. */
   authorization?: string;

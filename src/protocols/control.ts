@@ -1,13 +1,6 @@
-import { Agent } from 'node:http';
-import { messageOf, systemCode } from '../support/errors.ts';
-import { httpJson, httpStream } from '../support/http/client.ts';
-import type { Build } from '../support/package/build-info.ts';
-import type { ProcessIdentity } from '../support/processes/process.ts';
-import type { Credentials } from '../support/secrets/credentials.ts';
-import { type Component, components } from './components.ts';
-
 /**
- * The private protocol between a runtime and a node's host: HTTP over a unix socket that only its owner may open.
+ * The private protocol between a runtime and a node's host, which is the process that runs the node's services. It is
+ * HTTP over a unix socket that only its owner may open.
  *
  *   GET  /status                                    HostStatus
  *   GET  /events                                    JSON lines of ControlEvent, the present state first
@@ -15,6 +8,13 @@ import { type Component, components } from './components.ts';
  *   POST /peers/cut {"destinations": [...]}         204; replaces the last list
  *   POST /clock/advance {"ms": 300000}             ClockStatus, once what became due has run
  */
+import { Agent } from 'node:http';
+import { messageOf, systemCode } from '../support/errors.ts';
+import { httpJson, httpStream } from '../support/http/client.ts';
+import type { Build } from '../support/package/build-info.ts';
+import type { ProcessIdentity } from '../support/processes/process.ts';
+import type { Credentials } from '../support/secrets/credentials.ts';
+import { type Component, components } from './components.ts';
 
 /**
  * A service as the node host starts it: with the arguments and variables of the upstream program, and nothing of the
@@ -90,9 +90,7 @@ export interface HostSpec {
   cut: readonly string[];
   /** Makes the services' random choices repeatable; each start of the host has different ones. */
   seed?: string | undefined;
-  /**
-   * Files whose modification time is renewed once a day, so that temporary folders can be tidied without removing them.
-   */
+  /** Files whose modification time is renewed once a day, so that cleaners of temporary folders don't remove them. */
   keepFresh: readonly string[];
 }
 
@@ -106,7 +104,7 @@ export interface HostRecord extends ProcessIdentity {
   starting?: true | undefined;
   /**
    * The paths of the host's Node.js and script. A host whose record has them reopens its control socket on SIGHUP.
-   * Hosts up to release 7d0d0a0 don't record them, and don't reopen the socket.
+   * Hosts of early releases don't record the paths, and don't reopen the socket.
    */
   program?: readonly string[] | undefined;
   /** The node's last internal error since a command started it. */
@@ -150,6 +148,7 @@ export interface ClockStatus {
 export interface HostStatus extends ProcessIdentity, Pick<HostRecord, 'program' | 'crash'> {
   cluster: string;
   node: string;
+  /** The destinations (`host` or `host:port`) that a partition makes unreachable. */
   cut: readonly string[];
   clock: ClockStatus;
   /** The event-loop lag of the last minute: for how long the machine didn't let the host run. */
@@ -190,6 +189,7 @@ export interface ControlClient {
   status(): Promise<HostStatus>;
   /** Resolves when the service has started (it needn't be ready) or stopped. */
   act(component: Component, action: ServiceAction): Promise<ServiceStatus>;
+  /** Makes these destinations unreachable for the node, as in a partition. The list replaces the last one. */
   cut(destinations: readonly string[]): Promise<void>;
   /** Advances the clock of the node's apps; resolves when everything that became due has run. */
   advance(ms: number): Promise<ClockStatus>;
@@ -233,11 +233,11 @@ export function createControlClient(socketPath: string, timeoutMs = 15_000): Con
           throw createUnreachableError(socketPath, error);
         },
       );
-      let rest = '';
+      let partialLine = '';
       try {
         for await (const chunk of stream.setEncoding('utf8')) {
-          const lines = (rest + String(chunk)).split('\n');
-          rest = lines.pop() ?? '';
+          const lines = (partialLine + String(chunk)).split('\n');
+          partialLine = lines.pop() ?? '';
           for (const line of lines) {
             const event = parseControlEvent(line);
             if (event) onEvent(event);

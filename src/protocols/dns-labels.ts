@@ -11,17 +11,17 @@ export const mangleRfc1123: Mangle = (text) => mangle(text, 63, /^-+/);
 /** RFC 952: at most 24, and no leading digit. */
 export const mangleRfc952: Mangle = (text) => mangle(text, 24, /^[-\d]+/);
 
-function mangle(text: string, max: number, leading: RegExp): string {
-  const clean = text
+function mangle(text: string, maxLength: number, invalidStart: RegExp): string {
+  const sanitized = text
     .replace(/[._]/g, '-')
     .replace(/[^A-Za-z0-9-]/g, '')
     .toLowerCase()
-    .replace(leading, '');
-  const cut = clean.slice(0, max);
-  const label = cut.replace(/-+$/, '');
-  // As in upstream Mesos-DNS, hyphens that are removed after the cut are replaced by the characters that follow.
-  const rest = clean.slice(cut.length).replace(/^-+/, '');
-  return label + rest.slice(0, cut.length - label.length);
+    .replace(invalidStart, '');
+  const truncated = sanitized.slice(0, maxLength);
+  const label = truncated.replace(/-+$/, '');
+  // As in upstream Mesos-DNS, the characters after the limit fill the space that trailing hyphens have left.
+  const rest = sanitized.slice(truncated.length).replace(/^-+/, '');
+  return label + rest.slice(0, truncated.length - label.length);
 }
 
 /** Converts each label of a name separately, and omits the empty ones. */

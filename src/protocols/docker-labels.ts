@@ -4,7 +4,10 @@ export const dockerLabels = {
   node: 'devcluster.node',
   component: 'devcluster.component',
   configHash: 'devcluster.config-hash',
-  /** `node`, `holder`, `service`, `task`, `port-forwarder`, `network`, `named-network` or `volume`. */
+  /**
+   * `node`, `holder`, `service`, `task`, `port-forwarder`, `network`, `named-network` or `volume`. A holder is the
+   * container that owns a node's network namespace.
+   */
   kind: 'devcluster.kind',
   /** The folder of the cluster's record, which distinguishes clusters with the same name. */
   folder: 'devcluster.folder',

@@ -25,22 +25,25 @@ export interface StartedContainer {
  * @param top asks the engine for a container's processes with `psArguments`
  */
 export async function hasLostNetwork(
-  joined: StartedContainer,
+  container: StartedContainer,
   holder: StartedContainer,
   top: (id: string) => Promise<ContainerProcesses>,
 ): Promise<boolean> {
-  const isOlder = joined.startedAt < holder.startedAt;
-  if (!isOlder && joined.pid > holder.pid) return false;
-  const [own, held] = await Promise.all(
+  const startedBeforeHolder = container.startedAt < holder.startedAt;
+  if (!startedBeforeHolder && container.pid > holder.pid) return false;
+  const [containerNamespace, holderNamespace] = await Promise.all(
     // The request fails if the container has just ended, or if the Docker engine's machine has a different `ps`.
-    [joined, holder].map(({ id, pid }) =>
+    [container, holder].map(({ id, pid }) =>
       top(id).then(
         (processes) => findNetworkNamespace(processes, pid),
         () => undefined,
       ),
     ),
   );
-  return own === undefined || held === undefined ? isOlder : own !== held;
+  // If a namespace can't be read, the start times decide.
+  return containerNamespace === undefined || holderNamespace === undefined
+    ? startedBeforeHolder
+    : containerNamespace !== holderNamespace;
 }
 
 /** The network namespace of a container's first process, which needn't be the first in the list. */

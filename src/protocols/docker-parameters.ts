@@ -17,7 +17,7 @@ interface ParameterProblem extends Parameter {
   reason: string;
 }
 
-const reservedLabels = 'devcluster.';
+const reservedLabelPrefix = 'devcluster.';
 
 /**
  * Lists the parameters that the embedded agent of a cluster in Docker rejects or ignores.
@@ -25,6 +25,7 @@ const reservedLabels = 'devcluster.';
  */
 export function findParameterProblems(parameters: readonly Parameter[], hasHostNetwork: boolean): ParameterProblem[] {
   const network = findNetworkParameter(parameters);
+  // The parameters are applied to an empty request, which is then discarded.
   const HostConfig = { NetworkMode: '', Binds: [], Mounts: [], Privileged: false };
   const isOnNodeNetwork = network === undefined ? hasHostNetwork : network === 'host';
   return applyDockerParameters({ Image: '', Env: [], Labels: {}, HostConfig }, parameters, isOnNodeNetwork);
@@ -45,8 +46,8 @@ export function applyDockerParameters(
   parameters: readonly Parameter[],
   isOnNodeNetwork: boolean,
 ): ParameterProblem[] {
-  return parameters.flatMap(({ key: given, value }): ParameterProblem[] => {
-    const key = given.replace(/^-+/, '');
+  return parameters.flatMap(({ key: rawKey, value }): ParameterProblem[] => {
+    const key = rawKey.replace(/^-+/, '');
     const problem = (isOnNodeNetwork && findNodeNetworkProblem(key, value)) || findProblem(key, value);
     if (problem) return [{ key, value, ...problem }];
     // All ports of a host network are open anyway, and Docker rejects the option for another container's network.
@@ -65,11 +66,11 @@ type Problem = Pick<ParameterProblem, 'effect' | 'reason'>;
 
 function findProblem(key: string, value: string): Problem | undefined {
   if (Object.hasOwn(rejectedParameters, key)) return { effect: 'rejected', reason: rejectedParameters[key]! };
-  const skipped = ignoredParameters.find(({ keys }) => keys.test(key));
-  if (skipped) return { effect: 'ignored', reason: skipped.reason };
+  const ignoreRule = ignoredParameters.find(({ keys }) => keys.test(key));
+  if (ignoreRule) return { effect: 'ignored', reason: ignoreRule.reason };
   if (!Object.hasOwn(parameterSetters, key)) return { effect: 'rejected', reason: "this agent doesn't support it" };
-  if (['label', 'l'].includes(key) && value.startsWith(reservedLabels))
-    return { effect: 'rejected', reason: `labels that begin with '${reservedLabels}' are the agent's own` };
+  if (['label', 'l'].includes(key) && value.startsWith(reservedLabelPrefix))
+    return { effect: 'rejected', reason: `labels that begin with '${reservedLabelPrefix}' are the agent's own` };
   return undefined;
 }
 
@@ -163,20 +164,20 @@ const setRequestBoolean =
   (request, value) => {
     request[key] = parseBoolean(value);
   };
-const env: Setter = (request, value) => {
+const addEnvironmentVariable: Setter = (request, value) => {
   // A name without a value would mean one of the agent's own variables, which tasks never get.
   if (value.includes('=')) request.Env.push(value);
 };
-const label: Setter = (request, value) => {
+const addLabel: Setter = (request, value) => {
   const [name, text] = splitOnce(value, '=');
   request.Labels[name] = text;
 };
-const volume: Setter = (request, value) => {
+const addVolume: Setter = (request, value) => {
   if (value.includes(':')) request.HostConfig.Binds.push(value);
   else request.Volumes = { ...request.Volumes, [value]: {} };
 };
-const ignored: Setter = () => {};
-const alias: Setter = (request, value) => {
+const doNothing: Setter = () => {};
+const addNetworkAlias: Setter = (request, value) => {
   const endpoint = ensureEndpoint(request);
   endpoint.Aliases = [...(endpoint.Aliases ?? []), value];
 };
@@ -199,18 +200,19 @@ const parameterSetters: Readonly<Record<string, Setter>> = {
   },
   'cpuset-cpus': setText('CpusetCpus'),
   'cpuset-mems': setText('CpusetMems'),
-  detach: ignored,
-  d: ignored,
-  'disable-content-trust': ignored,
+  detach: doNothing,
+  d: doNothing,
+  'disable-content-trust': doNothing,
   device: ({ HostConfig }, value) => {
+    // The value is `hostPath[:containerPath][:permissions]`.
     const [host = '', second = host, third] = value.split(':');
-    const onlyRights = third === undefined && /^[rwm]+$/.test(second);
+    const secondIsPermissions = third === undefined && /^[rwm]+$/.test(second);
     HostConfig.Devices = [
       ...(HostConfig.Devices ?? []),
       {
         PathOnHost: host,
-        PathInContainer: onlyRights ? host : second,
-        CgroupPermissions: onlyRights ? second : (third ?? 'rwm'),
+        PathInContainer: secondIsPermissions ? host : second,
+        CgroupPermissions: secondIsPermissions ? second : (third ?? 'rwm'),
       },
     ];
   },
@@ -224,8 +226,8 @@ const parameterSetters: Readonly<Record<string, Setter>> = {
     // As with `docker run`, the image's command is dropped with its entrypoint.
     request.Entrypoint = value === '' ? [''] : [value];
   },
-  env,
-  e: env,
+  env: addEnvironmentVariable,
+  e: addEnvironmentVariable,
   expose: (request, value) => {
     request.ExposedPorts = { ...request.ExposedPorts, [value.includes('/') ? value : `${value}/tcp`]: {} };
   },
@@ -241,8 +243,8 @@ const parameterSetters: Readonly<Record<string, Setter>> = {
   },
   ipc: setText('IpcMode'),
   isolation: setText('Isolation'),
-  label,
-  l: label,
+  label: addLabel,
+  l: addLabel,
   link: appendToList('Links'),
   'log-driver': ({ HostConfig }, value) => {
     HostConfig.LogConfig = { ...HostConfig.LogConfig, Type: value };
@@ -282,10 +284,10 @@ const parameterSetters: Readonly<Record<string, Setter>> = {
     });
   },
   // The caller has already applied the network, since other settings depend on it.
-  net: ignored,
-  network: ignored,
-  'net-alias': alias,
-  'network-alias': alias,
+  net: doNothing,
+  network: doNothing,
+  'net-alias': addNetworkAlias,
+  'network-alias': addNetworkAlias,
   'no-healthcheck': (request, value) => {
     if (parseBoolean(value)) request.Healthcheck = { Test: ['NONE'] };
   },
@@ -294,12 +296,12 @@ const parameterSetters: Readonly<Record<string, Setter>> = {
   pid: setText('PidMode'),
   'pids-limit': setNumber('PidsLimit'),
   privileged: setBoolean('Privileged'),
-  quiet: ignored,
+  quiet: doNothing,
   'read-only': setBoolean('ReadonlyRootfs'),
   runtime: setText('Runtime'),
   'security-opt': appendToList('SecurityOpt'),
   'shm-size': setSize('ShmSize'),
-  'sig-proxy': ignored,
+  'sig-proxy': doNothing,
   'stop-signal': setRequestText('StopSignal'),
   'stop-timeout': (request, value) => {
     request.StopTimeout = parseNumber(value);
@@ -321,8 +323,8 @@ const parameterSetters: Readonly<Record<string, Setter>> = {
   u: setRequestText('User'),
   userns: setText('UsernsMode'),
   uts: setText('UTSMode'),
-  volume,
-  v: volume,
+  volume: addVolume,
+  v: addVolume,
   'volume-driver': setText('VolumeDriver'),
   'volumes-from': appendToList('VolumesFrom'),
   workdir: setRequestText('WorkingDir'),

@@ -19,6 +19,7 @@ export function parseAliasTarget(target: string, domain: string): AliasTarget {
   if (target.includes('/')) return { ids: [toAbsoluteId(target)] };
   const name = normalizeName(target);
   if (name.endsWith(`.${domain}`) || isDcosName(name)) return { name };
+  // A bare name means the catalog entry of that name or, failing that, a top-level app.
   return { ids: [`/catalog/${target}`, `/${target}`] };
 }
 

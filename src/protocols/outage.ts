@@ -32,24 +32,24 @@ export type LostNodes = ReadonlySet<string> & { partitioned?: readonly string[] 
  * @returns undefined if nothing is down
  */
 export function findOutage(nodes: readonly NodeAvailability[]): Outage | undefined {
-  const lost = nodes.filter(({ state }) => state !== 'running');
-  const stopped = nodes
+  const downNodes = nodes.filter(({ state }) => state !== 'running');
+  const stoppedServices = nodes
     .filter(({ state }) => state === 'running')
     .flatMap(({ name, services }) => services.flatMap((each) => (each.isStopped ? `${name}/${each.component}` : [])));
-  if (lost.length + stopped.length === 0) return undefined;
-  const leaderless = explainMissingLeader(nodes);
+  if (downNodes.length + stoppedServices.length === 0) return undefined;
+  const missingLeaderReason = explainMissingLeader(nodes);
   const noAgent = areAllDown(nodes, 'mesos-agent') ? 'No Mesos agent runs, so no task can start' : undefined;
   const sentences = [
-    lost.length > 0 &&
-      `${lost.length} of ${nodes.length} nodes ${isOrAre(lost)} down: ${joinWithAnd(lost.map(formatNodeWithState))}`,
-    stopped.length > 0 && `${joinWithAnd(stopped)} ${isOrAre(stopped)} down`,
-    leaderless ?? noAgent,
+    downNodes.length > 0 &&
+      `${downNodes.length} of ${nodes.length} nodes ${isOrAre(downNodes)} down: ${joinWithAnd(downNodes.map(formatNodeWithState))}`,
+    stoppedServices.length > 0 && `${joinWithAnd(stoppedServices)} ${isOrAre(stoppedServices)} down`,
+    missingLeaderReason ?? noAgent,
   ];
   return {
-    down: [...lost.map(({ name }) => name), ...stopped],
-    leaderless: leaderless !== undefined,
+    down: [...downNodes.map(({ name }) => name), ...stoppedServices],
+    leaderless: missingLeaderReason !== undefined,
     message: sentences.filter(Boolean).join('. '),
-    hint: buildRecoveryHint(lost, stopped),
+    hint: buildRecoveryHint(downNodes, stoppedServices),
   };
 }
 
@@ -70,21 +70,30 @@ function explainMissingLeader(nodes: readonly NodeAvailability[]): string | unde
   const quorum = Math.floor(all / 2) + 1;
   if (all > 0 && up < quorum)
     return `ZooKeeper has no quorum (it needs ${quorum} of ${all} servers), so apps can't be listed or changed`;
-  const missing = (['mesos-master', 'marathon'] as const).find((component) => areAllDown(nodes, component));
-  return missing && `No ${missing === 'marathon' ? 'Marathon' : 'Mesos master'} runs`;
+  const missingComponent = (['mesos-master', 'marathon'] as const).find((component) => areAllDown(nodes, component));
+  return missingComponent && `No ${missingComponent === 'marathon' ? 'Marathon' : 'Mesos master'} runs`;
 }
 
-function buildRecoveryHint(lost: readonly NodeAvailability[], stopped: readonly string[]): string {
+function buildRecoveryHint(downNodes: readonly NodeAvailability[], stoppedServices: readonly string[]): string {
   // `start` also resumes a paused node, but doesn't end a partition.
-  const toStart = [...lost.flatMap(({ name, state }) => (state === 'partitioned' ? [] : name)), ...stopped];
-  const listHealCommands = (lostState: NodeAvailability['state']) =>
-    lost.flatMap(({ name, state }) => (state === lostState ? adaptCommands`\`devcluster node heal ${name}\`` : []));
+  const toStart = [
+    ...downNodes.flatMap(({ name, state }) => (state === 'partitioned' ? [] : name)),
+    ...stoppedServices,
+  ];
+  const listHealCommands = (wantedState: NodeAvailability['state']) =>
+    downNodes.flatMap(({ name, state }) =>
+      state === wantedState ? adaptCommands`\`devcluster node heal ${name}\`` : [],
+    );
   const start =
     toStart.length > 1
       ? adaptCommands('`devcluster start`')
       : toStart.map((name) => adaptCommands`\`devcluster start ${name}\``);
-  const [sure, maybe] = [[start, listHealCommands('partitioned')].flat(), listHealCommands('unreachable')];
-  return `Run ${joinWithAnd(sure)}${maybe.length > 0 ? `; after a partition, ${joinWithAnd(maybe)}` : ''}.`;
+  // An unreachable node may or may not be partitioned, so healing it is only suggested for that case.
+  const [commands, commandsIfPartitioned] = [
+    [start, listHealCommands('partitioned')].flat(),
+    listHealCommands('unreachable'),
+  ];
+  return `Run ${joinWithAnd(commands)}${commandsIfPartitioned.length > 0 ? `; after a partition, ${joinWithAnd(commandsIfPartitioned)}` : ''}.`;
 }
 
 function formatNodeWithState({ name, state }: NodeAvailability): string {

@@ -1,7 +1,3 @@
-import type { Socket } from 'node:net';
-import { createInterface } from 'node:readline';
-import type { Endpoint } from '../support/net/network.ts';
-
 /**
  * The private protocol between a cluster's port forwarder and its node hosts, which run in containers. Only the
  * forwarder is in the network of the Docker engine's machine: it opens the nodes' ports there, and sees who made each
@@ -9,6 +5,10 @@ import type { Endpoint } from '../support/net/network.ts';
  * the `id` of its request. While a node host is connected, its node counts as running, and the ports of the node's
  * services are open.
  */
+import type { Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import type { Endpoint } from '../support/net/network.ts';
+
 export type ForwarderRequest = { id: number; node: string } & (
   | {
       /** The current ports of the node's tasks, which replace earlier ones. The response comes when they are open. */
@@ -27,6 +27,7 @@ export interface ForwarderResponse {
   id: number;
   /** Why ports couldn't be opened, a sentence each. */
   problems?: readonly string[];
+  /** The response to a question about a connection: whether the node may serve it. */
   admitted?: boolean;
 }
 

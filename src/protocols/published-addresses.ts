@@ -8,8 +8,10 @@ import { readServerSettings } from './server-settings.ts';
 export type AddressTranslator = (address: string, host: string | undefined) => string;
 
 export function createAddressTranslator(env: Readonly<Record<string, string>>): AddressTranslator {
-  const published = new Map(Object.entries(readServerSettings(env).published ?? {}));
-  const outside = new Set(published.values());
+  const publishedByAddress = new Map(Object.entries(readServerSettings(env).published ?? {}));
+  const publishedAddresses = new Set(publishedByAddress.values());
   return (address, host = '') =>
-    outside.has(host.replace(/^localhost:/, '127.0.0.1:')) ? (published.get(address) ?? address) : address;
+    publishedAddresses.has(host.replace(/^localhost:/, '127.0.0.1:'))
+      ? (publishedByAddress.get(address) ?? address)
+      : address;
 }

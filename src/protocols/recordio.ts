@@ -25,7 +25,7 @@ export function createRecordDecoder(
   /** The digits of the next record's length that were read so far. */
   let header = '';
   /** The length of the current record; -1 while its header is being read. */
-  let expected = -1;
+  let recordLength = -1;
   let pending: Buffer[] = [];
   let pendingBytes = 0;
 
@@ -33,14 +33,15 @@ export function createRecordDecoder(
     const payload = pending.length === 1 ? pending[0]! : Buffer.concat(pending);
     pending = [];
     pendingBytes = 0;
-    expected = -1;
+    recordLength = -1;
     onRecord(payload);
   };
   const endHeader = () => {
-    expected = Number(header);
+    recordLength = Number(header);
     header = '';
-    if (expected > maxBytes) throw new RecordError(`record of ${expected} bytes is over the limit of ${maxBytes}`);
-    if (expected === 0) emitRecord();
+    if (recordLength > maxBytes)
+      throw new RecordError(`record of ${recordLength} bytes is over the limit of ${maxBytes}`);
+    if (recordLength === 0) emitRecord();
   };
   const readHeaderByte = (code: number) => {
     const isDigit = code >= 0x30 && code <= 0x39;
@@ -52,15 +53,15 @@ export function createRecordDecoder(
   return (chunk) => {
     let at = 0;
     while (at < chunk.length) {
-      if (expected < 0) {
+      if (recordLength < 0) {
         readHeaderByte(chunk[at++]!);
         continue;
       }
-      const part = chunk.subarray(at, at + expected - pendingBytes);
+      const part = chunk.subarray(at, at + recordLength - pendingBytes);
       at += part.length;
       pending.push(part);
       pendingBytes += part.length;
-      if (pendingBytes === expected) emitRecord();
+      if (pendingBytes === recordLength) emitRecord();
     }
   };
 }

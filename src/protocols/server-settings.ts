@@ -26,7 +26,10 @@ export interface ServerSettings {
   fallbackHosts: string;
   /** DC/OS' names and the aliases, for Mesos-DNS. */
   extraNames: ExtraNames;
-  /** The cluster and node that an agent's tasks belong to; outside of a cluster, they run on the engine's own host. */
+  /**
+   * The cluster and node that an agent's tasks belong to. Outside of a cluster, tasks run on the Docker engine's own
+   * host.
+   */
   cluster: string;
   node: string;
   /** The node's network, and the only one of BRIDGE tasks. */

@@ -5,7 +5,7 @@
  *   PUT    /pause      stops evicting for an hour, or until DELETE /pause
  *   PUT    /ID         stores a `TrashEntry`: to mark it, or before its data is copied from another node
  *   GET    /ID/data    the data as a tar archive; PUT stores it
- *   POST   /ID/swap    moves the data into a volume, and that volume's data into the trash; see `Swap`
+ *   POST   /ID/swap    moves the data into a volume, and that volume's data into the trash; see `SwapRequest`
  *   DELETE /ID/mark    ends a restore: deletes the entry if its data is in a volume
  *   DELETE /ID
  */

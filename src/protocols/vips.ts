@@ -112,25 +112,29 @@ function listDeclaredPorts(definition: AppDefinition | PodDefinition): readonly 
 
 /** Decides how each VIP is served. VIPs affect each other, so `ports` must be those of all apps and pods. */
 export function planVips(ports: readonly LabelledPort[], options: VipOptions): Vip[] {
-  const names = [...groupVipsByHost(ports, options.framework).values()];
-  const translated = names.filter((vips) => isNamed(vips[0]!) && !findDirectRoute(vips)).flat();
+  const vipsPerName = [...groupVipsByHost(ports, options.framework).values()];
+  // If DNS alone can't serve a name, the balancer has to translate its ports.
+  const translated = vipsPerName.filter((vips) => isNamed(vips[0]!) && !findDirectRoute(vips)).flat();
   const usage = {
     taken: new Set([...reservedPorts, ...(options.takenPorts ?? [])]),
     translated: groupBy(translated, ({ port }) => port),
   };
-  return names.flatMap((vips): Vip[] => {
+  return vipsPerName.flatMap((vips): Vip[] => {
     if (!isNamed(vips[0]!))
       return vips.map((vip) => ({ ...vip, route: unserved(vip.port === 0 ? 'INVALID_LABEL' : 'IP_ADDRESS') }));
-    const direct = findDirectRoute(vips);
-    if (direct) return vips.map((vip) => ({ ...vip, route: direct }));
+    const directRoute = findDirectRoute(vips);
+    if (directRoute) return vips.map((vip) => ({ ...vip, route: directRoute }));
     // A name has one set of addresses for all its ports, so it gets the route that serves more of those ports.
-    const balanced = vips.map((vip) => ({ ...vip, route: routeThroughBalancer(vip, usage, options) }));
-    const atTasks = vips.filter((vip) => isReachableAt('taskPort', vip, vips));
-    if (balanced.filter(({ route }) => route.via === 'balancer').length > atTasks.length) return balanced;
-    const obstacle = balanced.find(({ route }) => route.via === 'none')!.route;
-    return balanced.map((vip, i) => {
-      if (atTasks.includes(vips[i]!)) return { ...vip, route: { via: 'dns', address: 'task' } };
-      return vip.route.via === 'none' ? vip : { ...vip, route: obstacle };
+    const vipsViaBalancer = vips.map((vip) => ({ ...vip, route: routeThroughBalancer(vip, usage, options) }));
+    const vipsServedAtTasks = vips.filter((vip) => isReachableAt('taskPort', vip, vips));
+    if (vipsViaBalancer.filter(({ route }) => route.via === 'balancer').length > vipsServedAtTasks.length)
+      return vipsViaBalancer;
+    // The name resolves to the tasks. A port that only the balancer could serve gets the reason of a port that it
+    // can't.
+    const unservedRoute = vipsViaBalancer.find(({ route }) => route.via === 'none')!.route;
+    return vipsViaBalancer.map((vip, i) => {
+      if (vipsServedAtTasks.includes(vips[i]!)) return { ...vip, route: { via: 'dns', address: 'task' } };
+      return vip.route.via === 'none' ? vip : { ...vip, route: unservedRoute };
     });
   });
 }
@@ -142,8 +146,8 @@ function groupVipsByHost(ports: readonly LabelledPort[], framework: string | und
       const { host, port } = parseVip(value, framework) ?? { host: value, port: 0 };
       const vips = byHost.get(host) ?? [];
       byHost.set(host, vips);
-      const known = vips.find((vip) => vip.port === port);
-      if (known) known.backends.push(backend);
+      const sameVip = vips.find((vip) => vip.port === port);
+      if (sameVip) sameVip.backends.push(backend);
       else vips.push({ host, port, backends: [backend] });
     }
   return byHost;
@@ -161,12 +165,14 @@ function findDirectRoute(vips: readonly DeclaredVip[]): VipRoute | undefined {
 }
 
 /** Whether every app that shares the VIP's name listens on the VIP's port. */
-function isReachableAt(kind: 'taskPort' | 'hostPort', vip: DeclaredVip, sameName: readonly DeclaredVip[]): boolean {
-  const listening = new Set(vip.backends.filter((port) => port[kind] === vip.port).map(({ owner }) => owner));
-  return sameName.every(({ backends }) => backends.every(({ owner }) => listening.has(owner)));
+function isReachableAt(kind: 'taskPort' | 'hostPort', vip: DeclaredVip, vipsOfName: readonly DeclaredVip[]): boolean {
+  const listeningOwners = new Set(vip.backends.filter((port) => port[kind] === vip.port).map(({ owner }) => owner));
+  return vipsOfName.every(({ backends }) => backends.every(({ owner }) => listeningOwners.has(owner)));
 }
 
-/** The ports that the balancer can't have, and the VIPs that need each port there. */
+/**
+ * `taken` has the ports that the balancer can't have. `translated` has the VIPs that need the balancer, by their port.
+ */
 interface PortUsage {
   taken: ReadonlySet<number>;
   translated: ReadonlyMap<number, readonly DeclaredVip[]>;

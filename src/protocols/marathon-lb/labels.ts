@@ -42,7 +42,7 @@ interface UnsupportedLabel {
 const anyValue = () => true;
 
 /** The labels of a port that the load balancer follows, each with a test of the values that it understands. */
-const supported = new Map<string, (value: string) => boolean>([
+const supportedLabels = new Map<string, (value: string) => boolean>([
   ['GROUP', anyValue],
   ['ENABLED', anyValue],
   ['VHOST', anyValue],
@@ -60,7 +60,7 @@ const supported = new Map<string, (value: string) => boolean>([
 ]);
 
 /** Why other labels are ignored. The first match counts. */
-const reasons: readonly [RegExp, string][] = [
+const ignoreReasons: readonly [RegExp, string][] = [
   [/^DEPLOYMENT_/, 'blue/green deployments are not supported'],
   [/^(AUTH|BACKEND_NETWORK_ALLOWED_ACL)$/, 'access rules are not supported, so the app is served to every client'],
   [/_(HEAD|OPTIONS|GLUE)$|FRONTEND_|_ACL$|^BACKEND_REDIRECT_/, "it holds HAProxy's own syntax"],
@@ -70,16 +70,16 @@ const reasons: readonly [RegExp, string][] = [
 /** The value of a port's label, unless the label is missing or the load balancer doesn't understand the value. */
 export function readLabel(labels: Labels, index: number, name: string): string | undefined {
   const value = labels[labelKey(index, name)];
-  return value !== undefined && supported.get(name)?.(value) ? value : undefined;
+  return value !== undefined && supportedLabels.get(name)?.(value) ? value : undefined;
 }
 
 export function listUnsupportedLabels(labels: Labels = {}): UnsupportedLabel[] {
   return Object.entries(labels).flatMap(([label, value]) => {
     const [, index, name] = /^HAPROXY_(?:(\d+)_)?(.*)$/.exec(label) ?? [];
     if (name === undefined || label === 'HAPROXY_GROUP') return [];
-    const understands = index === undefined ? undefined : supported.get(name);
-    if (understands?.(value)) return [];
-    const fallback = understands ? 'its value is not understood' : 'marathon-lb has no such label';
-    return [{ label, reason: reasons.find(([names]) => names.test(name))?.[1] ?? fallback }];
+    const isValidValue = index === undefined ? undefined : supportedLabels.get(name);
+    if (isValidValue?.(value)) return [];
+    const fallback = isValidValue ? 'its value is not understood' : 'marathon-lb has no such label';
+    return [{ label, reason: ignoreReasons.find(([names]) => names.test(name))?.[1] ?? fallback }];
   });
 }

@@ -50,8 +50,10 @@ function readService(app: BalancedApp, index: number, servicePort: number): Bala
   const path = parsePathRule(read('PATH') ?? '');
   // A path that isn't understood must not give the service all requests for its hosts.
   const virtualHosts = labels[labelKey(index, 'PATH')] && !path ? [] : parseNames(read('VHOST'));
-  const check = app.healthChecks?.find(({ port, portIndex }) => port || portIndex === index);
-  const defaultMode = read('VHOST') || check?.protocol === 'HTTP' ? 'http' : 'tcp';
+  // The port's health check is the first one that has a fixed port or this port's index.
+  const healthCheck = app.healthChecks?.find(({ port, portIndex }) => port || portIndex === index);
+  const looksLikeHttp = read('VHOST') || healthCheck?.protocol === 'HTTP';
+  const defaultMode = looksLikeHttp ? 'http' : 'tcp';
   return {
     appId: app.id,
     index,
@@ -60,6 +62,7 @@ function readService(app: BalancedApp, index: number, servicePort: number): Bala
     mode: (read('MODE')?.toLowerCase() as BalancerService['mode'] | undefined) ?? defaultMode,
     virtualHosts,
     path,
+    // By default, a service with a path rule wins against one that takes all paths of the same host.
     weight: Number(read('BACKEND_WEIGHT') ?? 0) || (path ? 1 : 0),
     redirectsToHttps: parseBoolean(read('REDIRECT_TO_HTTPS') ?? ''),
     isSticky: parseBoolean(read('STICKY') ?? ''),

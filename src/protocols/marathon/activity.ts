@@ -1,3 +1,4 @@
+/** The embedded Marathon's record of deployments, crashes and other events: its routes, entries and queries. */
 import { isWithin } from './definition/path-id.ts';
 import type { PathId, Timestamp } from './types.ts';
 
@@ -12,7 +13,8 @@ export const lastLinePath = '/devcluster/last-line';
 
 /**
  * A query parameter for PUT of apps and pods, which upstream ignores. It says that the change restores an earlier
- * definition, but not the files that ran with it, so the labels name other files. Only the activity record uses it.
+ * definition without its source files, so the restored source labels don't describe the files that run. Only the
+ * activity record uses the parameter.
  */
 export const definitionRollbackParameter = 'devclusterRollback';
 
@@ -126,8 +128,8 @@ export function compareActivityByTime(a: ActivityEntry, b: ActivityEntry): numbe
 
 /** The path and query of a request. */
 export function buildActivityPath(query: ActivityQuery): string {
-  const given = Object.entries(query).filter(([, value]) => value !== undefined);
-  return `${activityPath}?${new URLSearchParams(Object.fromEntries(given))}`;
+  const parameters = Object.entries(query).filter(([, value]) => value !== undefined);
+  return `${activityPath}?${new URLSearchParams(Object.fromEntries(parameters))}`;
 }
 
 /** The exit code in the message of a task's last status. */

@@ -33,20 +33,21 @@ export function attributeText(attribute: Attribute): string {
 
 /**
  * Whether the constraint allows an agent with this value, wherever the other instances are.
- * @param offered undefined if the agent has no such attribute
+ * @param agentValue undefined if the agent has no such attribute
  */
-export function acceptsValue([, operator, value = '']: Constraint, offered: string | undefined): boolean {
-  if (offered === undefined) return operator === 'UNLIKE';
+export function acceptsValue([, operator, value = '']: Constraint, agentValue: string | undefined): boolean {
+  if (agentValue === undefined) return operator === 'UNLIKE';
   switch (operator) {
     case 'CLUSTER':
-      return value === '' || offered === value;
+      return value === '' || agentValue === value;
     case 'LIKE':
-      return value !== '' && matchesPattern(value, offered);
+      return value !== '' && matchesPattern(value, agentValue);
     case 'UNLIKE':
-      return value !== '' && !matchesPattern(value, offered);
+      return value !== '' && !matchesPattern(value, agentValue);
     case 'IS':
-      return offered === (/^\d+(\.\d+)?$/.test(value) ? formatScalar(Number(value)) : value);
+      return agentValue === (/^\d+(\.\d+)?$/.test(value) ? formatScalar(Number(value)) : value);
     default:
+      // These operators accept any value here, since they depend only on where the other instances are.
       return ['UNIQUE', 'GROUP_BY', 'MAX_PER'].includes(operator);
   }
 }

@@ -1,7 +1,7 @@
 import type { MarathonEventType } from './types.ts';
 
 /** The event types at run time. They are keys of a record, so that the compiler reports a missing one. */
-const known: Readonly<Record<MarathonEventType, true>> = {
+const eventTypeRecord: Readonly<Record<MarathonEventType, true>> = {
   api_post_event: true,
   status_update_event: true,
   instance_changed_event: true,
@@ -31,4 +31,4 @@ const known: Readonly<Record<MarathonEventType, true>> = {
   pod_deleted_event: true,
 };
 
-export const marathonEventTypes = Object.keys(known) as MarathonEventType[];
+export const marathonEventTypes = Object.keys(eventTypeRecord) as MarathonEventType[];

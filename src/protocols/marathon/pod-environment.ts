@@ -1,9 +1,8 @@
+/** The environment of a pod's containers. Source: mesos/TaskGroupBuilder.scala of Marathon. */
 import type { EnvironmentVariable } from '../mesos/types.ts';
 import { usesHostNetwork } from './definition/normalize.ts';
 import type { PodContainer, PodDefinition, PodEndpoint } from './pods.ts';
 import { definitionVariables, formatJavaDouble, labelVariables, type TaskContext } from './task-environment.ts';
-
-/** The environment of a pod's containers. Source: mesos/TaskGroupBuilder.scala of Marathon. */
 
 interface ContainerContext extends Omit<TaskContext, 'random'> {
   readonly executorId: string;
@@ -12,6 +11,7 @@ interface ContainerContext extends Omit<TaskContext, 'random'> {
 /** An endpoint with its host port. */
 export interface BoundEndpoint extends PodEndpoint {
   readonly container: string;
+  /** The host port that the endpoint has got, if it has one. */
   readonly bound: number | undefined;
 }
 
@@ -55,7 +55,7 @@ export function buildContainerEnvironment(
   const set = (variable: EnvironmentVariable) => byName.set(variable.name, variable);
   for (const variable of definitionVariables(pod.env, pod.secrets)) set(variable);
   for (const variable of definitionVariables(container.environment ?? {}, pod.secrets)) set(variable);
-  const own: [string, string][] = [
+  const marathonVariables: [string, string][] = [
     ['HOST', host],
     ['MESOS_TASK_ID', context.taskId],
     ['MESOS_EXECUTOR_ID', context.executorId],
@@ -70,6 +70,6 @@ export function buildContainerEnvironment(
     ...labelVariables({ ...pod.labels, ...labels }),
     ...portVariables(pod, endpoints, context.config.envVarsPrefix ?? ''),
   ];
-  for (const [name, value] of own) set({ name, value });
+  for (const [name, value] of marathonVariables) set({ name, value });
   return [...byName.values()];
 }

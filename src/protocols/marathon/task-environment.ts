@@ -1,8 +1,7 @@
+/** The environment of a task. Source: mesos/{TaskBuilder,EnvironmentHelper}.scala of Marathon. */
 import type { EnvironmentVariable } from '../mesos/types.ts';
 import type { ModelConfig } from './definition/config.ts';
 import type { AppDefinition } from './types.ts';
-
-/** The environment of a task. Source: mesos/{TaskBuilder,EnvironmentHelper}.scala of Marathon. */
 
 export interface TaskContext {
   readonly config: ModelConfig;
@@ -24,12 +23,12 @@ export function formatJavaDouble(value: number): string {
 }
 
 export function labelVariables(labels: Readonly<Record<string, string>>): [string, string][] {
-  const kept = Object.entries(labels)
+  const shortLabels = Object.entries(labels)
     .filter(([key, value]) => key.length < maxVariableLength - labelPrefix.length && value.length < maxVariableLength)
     .map(([key, value]): [string, string] => [key.replace(/[^a-zA-Z0-9_]+/g, '_').toUpperCase(), value]);
   return [
-    ['MARATHON_APP_LABELS', [...new Set(kept.map(([key]) => key))].join(' ')],
-    ...kept.map(([key, value]): [string, string] => [`${labelPrefix}${key}`, value]),
+    ['MARATHON_APP_LABELS', [...new Set(shortLabels.map(([key]) => key))].join(' ')],
+    ...shortLabels.map(([key, value]): [string, string] => [`${labelPrefix}${key}`, value]),
   ];
 }
 
@@ -56,36 +55,36 @@ function portVariables(
 ): [string, string][] {
   if (hostPorts.length === 0) return [];
   const mappings = app.container?.portMappings ?? [];
-  const declared: readonly { readonly name?: string; readonly port: number }[] =
+  const declaredPorts: readonly { readonly name?: string; readonly port: number }[] =
     mappings.length > 0
       ? mappings.map(({ name, containerPort }) => ({ ...(name !== undefined && { name }), port: containerPort }))
       : (app.portDefinitions ?? []);
-  const used = new Set([...declared.map(({ port }) => port), ...hostPorts]);
+  const usedPorts = new Set([...declaredPorts.map(({ port }) => port), ...hostPorts]);
   const randomPort = (): number => {
     for (;;) {
       const port = 1025 + Math.floor(random() * 64511);
-      if (used.has(port)) continue;
-      used.add(port);
+      if (usedPorts.has(port)) continue;
+      usedPorts.add(port);
       return port;
     }
   };
   /** The port that the task listens on: its host port, or the container's own if it has none. */
-  const effective = declared.map(({ port }, index) => hostPorts[index] ?? (port === 0 ? randomPort() : port));
-  const variables: [string, string][] = effective.map((port, index) => [`PORT${index}`, String(port)]);
-  declared.forEach(({ port }, index) => {
-    const value = effective[index] ?? 0;
+  const effectivePorts = declaredPorts.map(({ port }, index) => hostPorts[index] ?? (port === 0 ? randomPort() : port));
+  const variables: [string, string][] = effectivePorts.map((port, index) => [`PORT${index}`, String(port)]);
+  declaredPorts.forEach(({ port }, index) => {
+    const value = effectivePorts[index] ?? 0;
     variables.push([`PORT_${port === 0 ? value : port}`, String(value)]);
   });
-  declared.forEach(({ name }, index) => {
-    if (name !== undefined) variables.push([`PORT_${name.toUpperCase()}`, String(effective[index])]);
+  declaredPorts.forEach(({ name }, index) => {
+    if (name !== undefined) variables.push([`PORT_${name.toUpperCase()}`, String(effectivePorts[index])]);
   });
   // Host ports come first here, then random container ports.
-  const assigned = [
+  const assignedPorts = [
     ...hostPorts.filter((port) => port !== undefined),
-    ...effective.filter((_, index) => hostPorts[index] === undefined && declared[index]?.port === 0),
+    ...effectivePorts.filter((_, index) => hostPorts[index] === undefined && declaredPorts[index]?.port === 0),
   ];
-  if (assigned[0] !== undefined) variables.push(['PORT', String(assigned[0])]);
-  variables.push(['PORTS', assigned.join(',')]);
+  if (assignedPorts[0] !== undefined) variables.push(['PORT', String(assignedPorts[0])]);
+  variables.push(['PORTS', assignedPorts.join(',')]);
   return variables;
 }
 

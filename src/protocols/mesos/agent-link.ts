@@ -1,3 +1,12 @@
+/**
+ * The private protocol between an embedded agent and the leading embedded master, which works like the public scheduler
+ * API. The agent POSTs a SUBSCRIBE to `agentLinkPath` on the master's own port and keeps the response open. That
+ * response is a RecordIO stream of `MasterMessage`s (JSON); when the stream ends, the connection is lost.
+ *
+ * The agent sends every other `AgentMessage` in a POST of its own, with the `agentStreamHeader` from the SUBSCRIBE's
+ * response, and gets a 202. A master that doesn't know the stream responds with 403, and the agent subscribes again. A
+ * master that isn't leading responds with 307, as on all its routes.
+ */
 import type {
   AgentInfo,
   ExecutorInfo,
@@ -9,15 +18,6 @@ import type {
   Value,
 } from './types.ts';
 
-/**
- * The private protocol between an embedded agent and the leading embedded master, which works like the public scheduler
- * API. The agent POSTs a SUBSCRIBE to `agentLinkPath` on the master's own port and keeps the response open. That
- * response is a RecordIO stream of `MasterMessage`s (JSON); when the stream ends, the connection is lost.
- *
- * The agent sends every other `AgentMessage` in a POST of its own, with the `agentStreamHeader` from the SUBSCRIBE's
- * response, and gets a 202. A master that doesn't know the stream responds with 403, and the agent subscribes again. A
- * master that isn't leading responds with 307, as on all its routes.
- */
 export const agentLinkPath = '/internal/agent';
 export const agentStreamHeader = 'devcluster-agent-stream';
 

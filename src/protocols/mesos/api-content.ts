@@ -26,16 +26,18 @@ export function requireMethod(request: HttpRequest, method: string): void {
 
 /**
  * Reads the body of an API call, in JSON or protobuf.
- * @param name the name of the message in the schema
+ * @param messageName the name of the message in the schema
  * @throws HttpError with upstream's status and text
  */
-export async function readCall<T>(request: HttpRequest, name: string): Promise<T> {
+export async function readCall<T>(request: HttpRequest, messageName: string): Promise<T> {
   const type = contentType(request);
   if (type !== jsonType && type !== protobufType)
     throw new HttpError(415, `Expecting 'Content-Type' of ${jsonType} or ${protobufType}`);
   const body = await request.body();
   try {
-    return type === jsonType ? fromJson<T>(name, parseJson(body.toString('utf8'))) : fromProtobuf<T>(name, body);
+    return type === jsonType
+      ? fromJson<T>(messageName, parseJson(body.toString('utf8')))
+      : fromProtobuf<T>(messageName, body);
   } catch (error) {
     if (error instanceof JsonFormError)
       throw new HttpError(400, `Failed to convert JSON into Call protobuf: ${error.message}`);
@@ -61,19 +63,19 @@ function parseJson(text: string): unknown {
 
 /**
  * Chooses the encoding of a response: JSON if the client accepts it, else protobuf.
- * @param name the name of the response's message in the schema
+ * @param messageName the name of the response's message in the schema
  * @param header Message-Accept for the records of a streamed response, which has a media type of its own
  * @throws HttpError 406
  */
 export function negotiateEncoding(
   { headers }: HttpRequest,
-  name: string,
+  messageName: string,
   header: 'Accept' | 'Message-Accept' = 'Accept',
 ): Encoding {
   const accept = headers[header.toLowerCase()]?.toString();
   if (accepts(accept, jsonType)) return jsonEncoding;
   if (accepts(accept, protobufType))
-    return { contentType: protobufType, encode: (message) => toProtobuf(name, message) };
+    return { contentType: protobufType, encode: (message) => toProtobuf(messageName, message) };
   throw new HttpError(406, `Expecting '${header}' to allow '${protobufType}' or '${jsonType}'`);
 }
 

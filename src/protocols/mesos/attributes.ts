@@ -57,11 +57,11 @@ function isScalar(value: string): boolean {
   return /^\+?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$|^0x[\da-f]+$/i.test(value) && Number.isFinite(Number(value));
 }
 
-function bracketsMatch(text: string, [open, close]: string): boolean {
+function bracketsMatch(text: string, [opener, closer]: string): boolean {
   let depth = 0;
   for (const character of text) {
-    if (character === open) depth++;
-    else if (character === close && --depth < 0) return false;
+    if (character === opener) depth++;
+    else if (character === closer && --depth < 0) return false;
   }
   return depth === 0;
 }

@@ -14,7 +14,7 @@ import { messageOf, valueOr } from '../../support/errors.ts';
 const batchSize = 200;
 
 /**
- * Splits a list into batches that `measure` and `removeFoldersWithoutMounts` can take at once.
+ * Splits a list into batches that `measureFolders` and `removeFoldersWithoutMounts` can take at once.
  * @throws the signal's reason
  */
 export function* splitIntoBatches<T>(list: readonly T[], signal: AbortSignal): Iterable<T[]> {
@@ -78,19 +78,21 @@ export async function removeFoldersWithoutMounts(
   directories: readonly string[],
   signal: AbortSignal,
 ): Promise<Map<string, string>> {
-  const left = new Map<string, string>();
+  const reasonsByFolder = new Map<string, string>();
   const mounts = await listMountPoints(workDir);
   for (const directory of directories) {
     const mount = mounts.find((path) => `${path}/`.startsWith(`${directory}/`));
-    if (mount !== undefined) left.set(directory, `a file system is mounted at ${mount}`);
+    if (mount !== undefined) reasonsByFolder.set(directory, `a file system is mounted at ${mount}`);
   }
-  const free = directories.filter((directory) => !left.has(directory));
+  const removableFolders = directories.filter((directory) => !reasonsByFolder.has(directory));
   try {
-    await removeFolders(free, signal).catch(() => removeReadOnlyFolders(free.filter(existsSync), signal));
+    await removeFolders(removableFolders, signal).catch(() =>
+      removeReadOnlyFolders(removableFolders.filter(existsSync), signal),
+    );
   } catch (error) {
-    for (const directory of free.filter(existsSync)) left.set(directory, messageOf(error));
+    for (const directory of removableFolders.filter(existsSync)) reasonsByFolder.set(directory, messageOf(error));
   }
-  return left;
+  return reasonsByFolder;
 }
 
 /**
@@ -138,9 +140,10 @@ export function removeEmptyParents(directory: string): void {
   const executors = dirname(dirname(runs));
   try {
     const names = readdirSync(runs);
-    // `latest` is a broken link exactly when there is no newer run.
+    // The executor's folders stay while it has another run. Otherwise `latest` is a broken link, and is removed.
     if (names.some((name) => name !== 'latest')) return;
     if (names.length > 0) unlinkSync(join(runs, 'latest'));
+    // These are the folders `runs`, `<executor>`, `executors` and `<framework>`.
     for (const folder of [runs, dirname(runs), executors, dirname(executors)]) rmdirSync(folder);
   } catch {
     // The folder isn't empty.

@@ -1,3 +1,5 @@
+/** The `/files/read` endpoint of agents and masters, by which clients read the files in a sandbox. */
+
 /**
  * The most bytes that `/files/read` of agents and masters returns at a time. Source: src/files/files.cpp of Apache
  * Mesos.
@@ -20,11 +22,12 @@ export const maxRawReadBytes = 1 << 20;
 
 /** Returns the length of the data without an incomplete UTF-8 character at its end. */
 export function lengthOfCompleteUtf8(data: Uint8Array): number {
-  for (let back = 1; back <= Math.min(3, data.length); back++) {
-    const byte = data[data.length - back]!;
+  for (let bytesFromEnd = 1; bytesFromEnd <= Math.min(3, data.length); bytesFromEnd++) {
+    const byte = data[data.length - bytesFromEnd]!;
+    // Bytes below 0x80 are ASCII, those below 0xc0 continue a character, and the others begin one.
     if (byte < 0x80) break;
     if (byte < 0xc0) continue;
-    return utf8SequenceLength(byte) > back ? data.length - back : data.length;
+    return utf8SequenceLength(byte) > bytesFromEnd ? data.length - bytesFromEnd : data.length;
   }
   return data.length;
 }

@@ -56,7 +56,7 @@ export function declareIgnoredFlags(list: string, options: { hidden?: true } = {
 }
 
 /** The flags of both masters and agents. */
-const common = {
+const commonFlags = {
   ip: optionalFlag('ip', String),
   advertiseIp: optionalFlag('advertise_ip', String),
   hostname: optionalFlag('hostname', String),
@@ -66,7 +66,7 @@ const common = {
   externalLogFile: optionalFlag('external_log_file', String),
 };
 
-const commonIgnored = declareIgnoredFlags(`
+const commonIgnoredFlags = declareIgnoredFlags(`
   firewall_rules help=false hooks initialize_driver_logging=true ip_discovery_command logbufsecs=0
   logging_level=INFO master_detector memory_profiling=false modules modules_dir quiet=false version=false`);
 
@@ -76,16 +76,16 @@ const commonIgnored = declareIgnoredFlags(`
  * @throws FlagError naming the flag
  */
 export function readMesosFlags(argv: readonly string[], env: Readonly<Record<string, string>>, tables: FlagTable[]) {
-  const rows = [common, commonIgnored, ...tables].flatMap((table) => Object.values<Flag<unknown>>(table));
-  const known = Object.fromEntries(
+  const rows = [commonFlags, commonIgnoredFlags, ...tables].flatMap((table) => Object.values<Flag<unknown>>(table));
+  const flagKinds = Object.fromEntries(
     rows.map(({ name, fallback }) => [name, fallback === 'true' || fallback === 'false' ? 'switch' : 'value'] as const),
   );
-  const given = parseFlags(argv, env, { prefix: 'MESOS_', known, duplicates: 'argument-wins' });
+  const given = parseFlags(argv, env, { prefix: 'MESOS_', known: flagKinds, duplicates: 'argument-wins' });
   const read = <Table extends FlagTable>(table: Table) =>
     Object.fromEntries(
       Object.entries(table).map(([key, row]) => [key, row.read(given[row.name]?.toString())]),
     ) as ValuesOf<Table>;
-  const { ip = '127.0.0.1', hostname, hostnameLookup, ...rest } = read(common);
+  const { ip = '127.0.0.1', hostname, hostnameLookup, ...rest } = read(commonFlags);
   return {
     /** The values from arguments and variables, without defaults. */
     given,
@@ -114,8 +114,8 @@ function withFlagNameInErrors<T>(name: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    const malformed = [FlagError, RangeError, ResourceError, AttributeError].some((kind) => error instanceof kind);
-    if (malformed) throw new FlagError(`Failed to load flag '${name}': ${(error as Error).message}`);
+    const isInvalidValue = [FlagError, RangeError, ResourceError, AttributeError].some((kind) => error instanceof kind);
+    if (isInvalidValue) throw new FlagError(`Failed to load flag '${name}': ${(error as Error).message}`);
     throw error;
   }
 }

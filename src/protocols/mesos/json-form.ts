@@ -13,22 +13,22 @@ export class JsonFormError extends Error {}
  */
 export function fromJson<T>(name: string, json: unknown): T {
   if (!isObject(json)) throw new JsonFormError('Expecting a JSON object');
-  const missing: string[] = [];
-  const message = readMessage(name, json, '', missing);
-  if (missing.length > 0) throw new JsonFormError(`Missing required fields: ${missing.join(', ')}`);
+  const missingFields: string[] = [];
+  const message = readMessage(name, json, '', missingFields);
+  if (missingFields.length > 0) throw new JsonFormError(`Missing required fields: ${missingFields.join(', ')}`);
   return message as T;
 }
 
-function readMessage(name: string, json: Record<string, unknown>, path: string, missing: string[]) {
+function readMessage(name: string, json: Record<string, unknown>, path: string, missingFields: string[]) {
   const message: Record<string, unknown> = {};
   for (const field of messageType(name).fields.values()) {
     const raw = json[field.name];
     if (raw !== undefined && raw !== null) {
-      const value = readField(field, raw, `${path}${field.name}`, missing);
+      const value = readField(field, raw, `${path}${field.name}`, missingFields);
       if (value !== undefined) message[field.name] = value;
     }
     if (message[field.name] === undefined) {
-      if (field.label === 'required') missing.push(`${path}${field.name}`);
+      if (field.label === 'required') missingFields.push(`${path}${field.name}`);
       else if (field.default !== undefined) message[field.name] = field.default;
       else if (field.neverAbsent) message[field.name] = [];
     }
@@ -36,65 +36,66 @@ function readMessage(name: string, json: Record<string, unknown>, path: string, 
   return message;
 }
 
-function readField(field: Field, given: unknown, path: string, missing: string[]): unknown {
+function readField(field: Field, jsonValue: unknown, path: string, missingFields: string[]): unknown {
   if (field.label === 'repeated') {
-    if (!Array.isArray(given)) throw createTypeError(field, given);
+    if (!Array.isArray(jsonValue)) throw createTypeError(field, jsonValue);
     const values: unknown[] = [];
-    given.forEach((element, index) => {
-      const value = readValue(field, element, `${path}[${index}]`, missing);
+    jsonValue.forEach((element, index) => {
+      const value = readValue(field, element, `${path}[${index}]`, missingFields);
       if (value !== undefined) values.push(value);
     });
     return values;
   }
   if (field.label === 'map') {
-    if (!isObject(given)) throw createTypeError(field, given);
+    if (!isObject(jsonValue)) throw createTypeError(field, jsonValue);
     const values: Record<string, unknown> = Object.create(null) as Record<string, unknown>;
-    for (const [key, element] of Object.entries(given))
-      values[key] = readValue(field, element, `${path}.${key}`, missing);
+    for (const [key, element] of Object.entries(jsonValue))
+      values[key] = readValue(field, element, `${path}.${key}`, missingFields);
     return { ...values };
   }
-  return readValue(field, given, path, missing);
+  return readValue(field, jsonValue, path, missingFields);
 }
 
-function readValue(field: Field, given: unknown, path: string, missing: string[]): unknown {
+function readValue(field: Field, jsonValue: unknown, path: string, missingFields: string[]): unknown {
   const { type } = field;
   switch (type.kind) {
     case 'message':
-      if (!isObject(given)) throw createTypeError(field, given);
-      return readMessage(type.message, given, `${path}.`, missing);
+      if (!isObject(jsonValue)) throw createTypeError(field, jsonValue);
+      return readMessage(type.message, jsonValue, `${path}.`, missingFields);
     case 'enum': {
-      const name = typeof given === 'number' ? type.values.names.get(given) : given;
-      if (typeof name !== 'string') throw createTypeError(field, given);
+      const name = typeof jsonValue === 'number' ? type.values.names.get(jsonValue) : jsonValue;
+      if (typeof name !== 'string') throw createTypeError(field, jsonValue);
       if (type.values.numbers.has(name)) return name;
+      // In an enum that has UNKNOWN, an unknown name leaves the field unset.
       if (type.values.numbers.has('UNKNOWN')) return undefined;
       throw new JsonFormError(`Failed to find enum for '${name}'`);
     }
     case 'scalar':
-      return readScalar(field, type.scalar, given);
+      return readScalar(field, type.scalar, jsonValue);
   }
 }
 
-function readScalar(field: Field, scalar: Scalar, given: unknown): string | number | boolean {
+function readScalar(field: Field, scalar: Scalar, jsonValue: unknown): string | number | boolean {
   switch (scalar) {
     case 'string':
     case 'bytes':
-      if (typeof given !== 'string') throw createTypeError(field, given);
-      return given;
+      if (typeof jsonValue !== 'string') throw createTypeError(field, jsonValue);
+      return jsonValue;
     case 'bool':
-      if (typeof given === 'boolean') return given;
-      if (given === 'true' || given === 'false') return given === 'true';
-      throw createTypeError(field, given);
+      if (typeof jsonValue === 'boolean') return jsonValue;
+      if (jsonValue === 'true' || jsonValue === 'false') return jsonValue === 'true';
+      throw createTypeError(field, jsonValue);
     default: {
-      const number = typeof given === 'string' && given.trim() !== '' ? Number(given) : given;
-      if (typeof number !== 'number' || !Number.isFinite(number)) throw createTypeError(field, given);
+      const number = typeof jsonValue === 'string' && jsonValue.trim() !== '' ? Number(jsonValue) : jsonValue;
+      if (typeof number !== 'number' || !Number.isFinite(number)) throw createTypeError(field, jsonValue);
       if (scalar === 'double' || scalar === 'float') return number;
       return Math.trunc(number);
     }
   }
 }
 
-function createTypeError(field: Field, given: unknown): JsonFormError {
-  return new JsonFormError(`Not expecting a JSON ${jsonTypeOf(given)} for field '${field.name}'`);
+function createTypeError(field: Field, jsonValue: unknown): JsonFormError {
+  return new JsonFormError(`Not expecting a JSON ${jsonTypeOf(jsonValue)} for field '${field.name}'`);
 }
 
 function jsonTypeOf(value: unknown): string {

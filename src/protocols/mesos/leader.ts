@@ -34,6 +34,7 @@ export function parseZkUrl(text: string): ZkUrl {
     throw new RangeError(`The ZooKeeper URL '${withoutPassword(text)}' has the malformed path '${path}'`);
   if (credentials !== undefined && !/^[^:]+:.+$/.test(credentials))
     throw new RangeError(`The ZooKeeper URL '${withoutPassword(text)}' has malformed credentials: ${expected}`);
+  // This call only validates the servers, and throws if they are malformed.
   parseConnectString(servers!);
   return {
     servers: servers!,

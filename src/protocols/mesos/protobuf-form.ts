@@ -34,10 +34,11 @@ function decodeMessage(type: MessageType, reader: Reader): Record<string, unknow
   const message: Record<string, unknown> = {};
   while (reader.at < reader.bytes.length) {
     const tag = Number(readVarint(reader));
-    const wire = tag & 7;
+    // A tag has the wire type in its lowest three bits, and the field's number above them.
+    const wireType = tag & 7;
     const field = type.byNumber.get(tag >>> 3);
-    if (field) readField(message, field, wire, reader);
-    else skipField(reader, wire);
+    if (field) readField(message, field, wireType, reader);
+    else skipField(reader, wireType);
   }
   for (const field of type.fields.values()) {
     if (message[field.name] !== undefined) continue;
@@ -48,33 +49,34 @@ function decodeMessage(type: MessageType, reader: Reader): Record<string, unknow
   return message;
 }
 
-function readField(message: Record<string, unknown>, field: Field, wire: number, reader: Reader): void {
+function readField(message: Record<string, unknown>, field: Field, wireType: number, reader: Reader): void {
   if (field.label === 'map') {
-    const entry = readMapEntry(field, createReader(readBytes(reader, wire), reader.depth));
+    const entry = readMapEntry(field, createReader(readBytes(reader, wireType), reader.depth));
     if (typeof message[field.name] !== 'object') message[field.name] = {};
     const map = message[field.name] as Record<string, unknown>;
     Object.defineProperty(map, entry.key, { value: entry.value, enumerable: true, configurable: true, writable: true });
     return;
   }
   if (field.label !== 'repeated') {
-    const value = readValue(field, wire, reader);
+    const value = readValue(field, wireType, reader);
     if (value !== undefined) message[field.name] = value;
     return;
   }
   const list = (message[field.name] ??= []) as unknown[];
-  const packed = wire === wireTypes.bytes && wireTypeOf(field) !== wireTypes.bytes;
-  if (!packed) {
-    const value = readValue(field, wire, reader);
+  const isPacked = wireType === wireTypes.bytes && wireTypeOf(field) !== wireTypes.bytes;
+  if (!isPacked) {
+    const value = readValue(field, wireType, reader);
     if (value !== undefined) list.push(value);
     return;
   }
-  const inner = createReader(readBytes(reader, wire), reader.depth);
-  while (inner.at < inner.bytes.length) {
-    const value = readValue(field, wireTypeOf(field), inner);
+  const packedReader = createReader(readBytes(reader, wireType), reader.depth);
+  while (packedReader.at < packedReader.bytes.length) {
+    const value = readValue(field, wireTypeOf(field), packedReader);
     if (value !== undefined) list.push(value);
   }
 }
 
+/** On the wire, an entry of a map is a message with the key as field 1 and the value as field 2. */
 function readMapEntry(field: Field, reader: Reader): { key: string; value: unknown } {
   let key = '';
   let value: unknown;
@@ -88,25 +90,25 @@ function readMapEntry(field: Field, reader: Reader): { key: string; value: unkno
 }
 
 /** @returns undefined for an unknown enum value */
-function readValue(field: Field, wire: number, reader: Reader): unknown {
+function readValue(field: Field, wireType: number, reader: Reader): unknown {
   const { type } = field;
-  if (wire !== wireTypeOf(field)) throw new ProtobufError(`field '${field.name}' has the wire type ${wire}`);
+  if (wireType !== wireTypeOf(field)) throw new ProtobufError(`field '${field.name}' has the wire type ${wireType}`);
   switch (type.kind) {
     case 'message':
-      return decodeMessage(messageType(type.message), createReader(readBytes(reader, wire), reader.depth + 1));
+      return decodeMessage(messageType(type.message), createReader(readBytes(reader, wireType), reader.depth + 1));
     case 'enum':
       return type.values.names.get(Number(BigInt.asIntN(32, readVarint(reader))));
     case 'scalar':
-      return readScalar(type.scalar, wire, reader);
+      return readScalar(type.scalar, wireType, reader);
   }
 }
 
-function readScalar(scalar: Scalar, wire: number, reader: Reader): string | number | boolean {
+function readScalar(scalar: Scalar, wireType: number, reader: Reader): string | number | boolean {
   switch (scalar) {
     case 'string':
-      return readBytes(reader, wire).toString('utf8');
+      return readBytes(reader, wireType).toString('utf8');
     case 'bytes':
-      return readBytes(reader, wire).toString('base64');
+      return readBytes(reader, wireType).toString('base64');
     case 'bool':
       return readVarint(reader) !== 0n;
     case 'double':
@@ -134,8 +136,8 @@ function readVarint(reader: Reader): bigint {
   throw new ProtobufError('a varint has more than ten bytes');
 }
 
-function readBytes(reader: Reader, wire: number): Buffer {
-  if (wire !== wireTypes.bytes) throw new ProtobufError(`the wire type ${wire} has no bytes`);
+function readBytes(reader: Reader, wireType: number): Buffer {
+  if (wireType !== wireTypes.bytes) throw new ProtobufError(`the wire type ${wireType} has no bytes`);
   return takeBytes(reader, Number(readVarint(reader)));
 }
 
@@ -146,12 +148,12 @@ function takeBytes(reader: Reader, length: number): Buffer {
   return bytes.subarray(at, at + length);
 }
 
-function skipField(reader: Reader, wire: number): void {
-  if (wire === wireTypes.varint) readVarint(reader);
-  else if (wire === wireTypes.fixed64) takeBytes(reader, 8);
-  else if (wire === wireTypes.bytes) readBytes(reader, wire);
-  else if (wire === wireTypes.fixed32) takeBytes(reader, 4);
-  else throw new ProtobufError(`unknown wire type ${wire}`);
+function skipField(reader: Reader, wireType: number): void {
+  if (wireType === wireTypes.varint) readVarint(reader);
+  else if (wireType === wireTypes.fixed64) takeBytes(reader, 8);
+  else if (wireType === wireTypes.bytes) readBytes(reader, wireType);
+  else if (wireType === wireTypes.fixed32) takeBytes(reader, 4);
+  else throw new ProtobufError(`unknown wire type ${wireType}`);
 }
 
 function wireTypeOf({ type }: Field): number {
@@ -250,11 +252,11 @@ function writeBytes(number: number, bytes: Buffer, chunks: Buffer[]): void {
 function encodeVarint(value: bigint): Buffer {
   if (value < 0x80n) return Buffer.from([Number(value)]);
   const bytes: number[] = [];
-  let left = value;
-  while (left >= 0x80n) {
-    bytes.push(Number(left & 0x7fn) | 0x80);
-    left >>= 7n;
+  let remainingBits = value;
+  while (remainingBits >= 0x80n) {
+    bytes.push(Number(remainingBits & 0x7fn) | 0x80);
+    remainingBits >>= 7n;
   }
-  bytes.push(Number(left));
+  bytes.push(Number(remainingBits));
   return Buffer.from(bytes);
 }

@@ -15,18 +15,18 @@ export function mergeRanges(ranges: readonly ValueRange[]): ValueRange[] {
 /** The numbers in `ranges` that aren't in `removed`. */
 export function subtractRanges(ranges: readonly ValueRange[], removed: readonly ValueRange[]): ValueRange[] {
   const holes = mergeRanges(removed);
-  const left: ValueRange[] = [];
+  const remainder: ValueRange[] = [];
   for (const { begin, end } of mergeRanges(ranges)) {
     let at = begin;
     for (const hole of holes) {
       if (hole.end < at) continue;
       if (hole.begin > end) break;
-      if (hole.begin > at) left.push({ begin: at, end: hole.begin - 1 });
+      if (hole.begin > at) remainder.push({ begin: at, end: hole.begin - 1 });
       at = hole.end + 1;
     }
-    if (at <= end) left.push({ begin: at, end });
+    if (at <= end) remainder.push({ begin: at, end });
   }
-  return left;
+  return remainder;
 }
 
 /** The number of numbers in the ranges. */

@@ -1,12 +1,11 @@
-import { formatRanges, mergeRanges, parseRanges, subtractRanges } from './ranges.ts';
-import type { ReservationInfo, Resource, ValueRange } from './types.ts';
-
 /**
  * Arithmetic on Mesos resources. All functions are pure, and work on the refined form: a reservation is a stack in
- * `reservations` (absent when unreserved), and neither `role` nor `reservation` is set. `refine` converts anything that
- * clients send; `toPreRefinementForm` and `toEndpointForm` convert to what clients read. Scalars have three decimals, as in
- * Mesos. Source: src/common/resources.cpp, resources_utils.cpp and values.cpp of Apache Mesos.
+ * `reservations` (absent when unreserved), and neither `role` nor `reservation` is set. `refineResource` converts
+ * anything that clients send; `toPreRefinementForm` and `toEndpointForm` convert to what clients read. Scalars have
+ * three decimals, as in Mesos. Source: src/common/resources.cpp, resources_utils.cpp and values.cpp of Apache Mesos.
  */
+import { formatRanges, mergeRanges, parseRanges, subtractRanges } from './ranges.ts';
+import type { ReservationInfo, Resource, ValueRange } from './types.ts';
 
 /** The text or object is invalid; the message can be sent to clients. */
 export class ResourceError extends Error {}
@@ -188,13 +187,13 @@ export function subtractResources(from: readonly Resource[], removed: readonly R
 
 /** Whether `whole` includes all of `part`. */
 export function containsResources(whole: readonly Resource[], part: readonly Resource[]): boolean {
-  const left = new Map(whole.map((resource) => [keyOf(resource), resource]));
+  const remainderByKey = new Map(whole.map((resource) => [keyOf(resource), resource]));
   for (const resource of part) {
     if (isEmpty(resource)) continue;
     const key = keyOf(resource);
-    const rest = left.get(key);
+    const rest = remainderByKey.get(key);
     if (!rest || !containsOne(rest, resource)) return false;
-    left.set(key, subtractOne(rest, resource));
+    remainderByKey.set(key, subtractOne(rest, resource));
   }
   return true;
 }
@@ -296,9 +295,9 @@ export function toPreRefinementForm(resource: Resource): Resource | undefined {
 /** The form of the operator endpoints, with both old and refined fields. */
 export function toEndpointForm(resources: readonly Resource[]): Resource[] {
   return resources.map((resource) => {
-    const old = toPreRefinementForm(resource);
-    if (!old) return resource;
-    return resource.reservations ? { ...old, reservations: resource.reservations } : old;
+    const preRefinementForm = toPreRefinementForm(resource);
+    if (!preRefinementForm) return resource;
+    return resource.reservations ? { ...preRefinementForm, reservations: resource.reservations } : preRefinementForm;
   });
 }
 
@@ -418,8 +417,8 @@ function parseJson(text: string, defaultRole: string): Resource[] {
   return refineResources(
     (parsed as Resource[]).map((resource) => {
       if (typeof resource !== 'object' || resource === null) throw new ResourceError('A resource must be an object');
-      const named = resource.role !== undefined || (resource.reservations?.length ?? 0) > 0;
-      return named || defaultRole === anyRole ? resource : { ...resource, role: defaultRole };
+      const hasRole = resource.role !== undefined || (resource.reservations?.length ?? 0) > 0;
+      return hasRole || defaultRole === anyRole ? resource : { ...resource, role: defaultRole };
     }),
   );
 }

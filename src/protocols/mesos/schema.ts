@@ -42,7 +42,9 @@ const scalars: ReadonlySet<string> = new Set([
   'uint64',
 ]);
 
-let texts: { messages: Map<string, string[]>; enums: Map<string, string[]> } | undefined;
+/** The table's words for each message and enum, by name. `loadTable` fills this cache at its first call. */
+let cachedTable: { messages: Map<string, string[]>; enums: Map<string, string[]> } | undefined;
+// These caches have the descriptors that were parsed so far.
 const messageTypes = new Map<string, MessageType>();
 const enumTypes = new Map<string, EnumType>();
 
@@ -95,7 +97,7 @@ const labelsByMark: Readonly<Record<string, Field['label']>> = {
 function parseField(word: string): Field {
   const match = /^(\w+):(\d+)([!*+%]?)([A-Za-z][\w.]*)(?:=(.*))?$/.exec(word);
   if (!match) throw new RangeError(`the schema has the malformed field '${word}'`);
-  const [, name, number, mark, typeName, declared] = match as unknown as [
+  const [, name, number, mark, typeName, defaultText] = match as unknown as [
     string,
     string,
     string,
@@ -110,7 +112,7 @@ function parseField(word: string): Field {
     label: labelsByMark[mark] ?? 'optional',
     type,
     ...(mark === '+' ? { neverAbsent: true as const } : {}),
-    ...(declared === undefined ? {} : { default: defaultValue(type, declared) }),
+    ...(defaultText === undefined ? {} : { default: defaultValue(type, defaultText) }),
   };
 }
 
@@ -126,21 +128,26 @@ function defaultValue(type: Field['type'], text: string): string | number | bool
 }
 
 function loadTable() {
-  texts ??= { messages: readLines(messageLines), enums: readLines(enumLines) };
-  return texts;
+  cachedTable ??= { messages: splitIntoEntries(messageLines), enums: splitIntoEntries(enumLines) };
+  return cachedTable;
 }
 
-function readLines(text: string): Map<string, string[]> {
+/**
+ * Splits a table into the words of each entry, by the entry's name. A line that isn't indented starts an entry, and its
+ * first word is the name. An indented line continues the entry above it.
+ */
+function splitIntoEntries(text: string): Map<string, string[]> {
   const entries = new Map<string, string[]>();
-  let current: string[] = [];
+  let entryWords: string[] = [];
   for (const line of text.split('\n')) {
     if (line === '') continue;
     const words = line.split(' ').filter((word) => word !== '');
-    if (!line.startsWith(' ')) {
-      current = [];
-      entries.set(words.shift()!, current);
+    const startsEntry = !line.startsWith(' ');
+    if (startsEntry) {
+      entryWords = [];
+      entries.set(words.shift()!, entryWords);
     }
-    for (const word of words) current.push(word);
+    for (const word of words) entryWords.push(word);
   }
   return entries;
 }

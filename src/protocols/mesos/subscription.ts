@@ -65,7 +65,7 @@ export interface MasterStream {
  * The subscription of an agent or a framework with the leading master. It subscribes again whenever the stream breaks.
  */
 export interface Subscription {
-  /** Undefined without a master. */
+  /** Undefined while no stream is open. */
   readonly stream: MasterStream | undefined;
   /** Whether a stream is being opened. */
   readonly isOpening: boolean;
@@ -203,8 +203,8 @@ async function subscribe<M>(options: SubscriptionOptions<M>, leader: MasterAddre
     if (response.statusCode === 200) return { response, master };
     response.destroy();
     const { location } = response.headers;
-    const follows = masters.redirect && response.statusCode === 307 && redirects < 3;
-    if (!follows || !location || !keepsCredentials(location, url))
+    const mayFollowRedirect = masters.redirect && response.statusCode === 307 && redirects < 3;
+    if (!mayFollowRedirect || !location || !keepsCredentials(location, url))
       throw new Error(`the master answered with status ${response.statusCode}`);
     const { host, hostname } = new URL(location, url);
     master = { address: host, hostname };
@@ -215,16 +215,16 @@ function readStream<M>(state: State<M>, response: IncomingMessage, master: Maste
   const { clock, idHeader, onMessage } = state.options;
   const header = response.headers[idHeader.toLowerCase()];
   const breakOff = (reason: string) => resubscribe(state, stream, reason);
-  const watch = (silenceMs: number) =>
+  const startWatchdog = (silenceMs: number) =>
     createWatchdog(clock, silenceMs, () => breakOff(`no message within ${silenceMs} ms`));
-  let watchdog: Watchdog = watch(responseTimeoutMs);
+  let watchdog: Watchdog = startWatchdog(responseTimeoutMs);
   const stream: OpenStream = {
     id: typeof header === 'string' ? header : '',
     master,
     accepted(silenceMs) {
       state.failures = 0;
       watchdog.close();
-      watchdog = watch(silenceMs);
+      watchdog = startWatchdog(silenceMs);
     },
     close() {
       watchdog.close();

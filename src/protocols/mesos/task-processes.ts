@@ -1,14 +1,13 @@
+/**
+ * Finds the tasks of an embedded agent by the records in the sandboxes of its work folder, so that they can be listed,
+ * paused or ended when the agent is gone.
+ */
 import { type FileHandle, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemCode } from '../../support/errors.ts';
 import { openRegularFile } from '../../support/files/file-io.ts';
 import { identifyProcess, type ProcessIdentity, startTimeByPs } from '../../support/processes/process.ts';
 import { parseTaskRecord, type TaskRecord, taskRecordFile } from './task-record.ts';
-
-/**
- * Finds the tasks of an embedded agent by the records in the sandboxes of its work folder, so that they can be listed,
- * paused or ended when the agent is gone.
- */
 
 /**
  * This marker file in an agent's work folder says that the agent was stopped together with its tasks. At its next
@@ -25,7 +24,7 @@ export async function writeStopMarker(workDir: string): Promise<void> {
 export async function takeStopMarker(workDir: string): Promise<boolean> {
   return rm(join(workDir, stopMarker))
     .then(() => true, ignoreMissing)
-    .then((taken) => taken === true);
+    .then((wasRemoved) => wasRemoved === true);
 }
 
 function ignoreMissing(error: unknown): void {
@@ -35,13 +34,13 @@ function ignoreMissing(error: unknown): void {
 /**
  * Converts a recorded identity to today's form. Outside of Linux, the task wrappers of older versions called `ps` in
  * English and in the system's time zone, since tasks don't get our TZ.
- * @returns the leader as `identify` does; if the leader has ended, with a start time that no process has
+ * @returns the leader as `identifyProcess` returns it; if the leader has ended, with a start time that no process has
  */
 function upgradeIdentity(leader: ProcessIdentity): ProcessIdentity {
   const { pid, startTime, utc } = leader;
   if (process.platform === 'linux' || utc !== undefined) return leader;
-  const runs = startTimeByPs(pid, { TZ: undefined, LC_ALL: 'C' }) === startTime;
-  return (runs && identifyProcess(pid)) || { pid, startTime: '' };
+  const isStillRunning = startTimeByPs(pid, { TZ: undefined, LC_ALL: 'C' }) === startTime;
+  return (isStillRunning && identifyProcess(pid)) || { pid, startTime: '' };
 }
 
 /** The record in a sandbox; undefined if there is none (yet). */
@@ -79,8 +78,8 @@ export async function findTaskRecords(workDir: string): Promise<{ sandbox: strin
     for (const framework of await listSubfolderNames(frameworks)) {
       const executors = join(frameworks, framework, 'executors');
       for (const executor of await listSubfolderNames(executors)) {
-        const runs = join(executors, executor, 'runs');
-        for (const run of await listSubfolderNames(runs)) await visitSandbox(join(runs, run));
+        const isStillRunning = join(executors, executor, 'runs');
+        for (const run of await listSubfolderNames(isStillRunning)) await visitSandbox(join(isStillRunning, run));
       }
     }
   }

@@ -36,14 +36,18 @@ export function parseTaskRecord(text: string): TaskRecord | undefined {
   lines.pop();
   const leader = parseLeader(lines[0] ?? '');
   if (!leader) return undefined;
-  const ended = lines.findLastIndex((line) => /^ended \d{1,3}$/.test(line));
-  if (ended < 1) return { leader };
-  return { leader, end: interpretStatus(Number(lines[ended]!.slice(6)), lines.slice(1, ended).join('\n')) };
+  const endLineIndex = lines.findLastIndex((line) => /^ended \d{1,3}$/.test(line));
+  if (endLineIndex < 1) return { leader };
+  return {
+    leader,
+    end: interpretStatus(Number(lines[endLineIndex]!.slice(6)), lines.slice(1, endLineIndex).join('\n')),
+  };
 }
 
 function parseLeader(line: string): ProcessIdentity | undefined {
   if (!line.startsWith('started ')) return undefined;
   const rest = line.slice('started '.length);
+  // Only Linux's form of the line has parentheses, around the command's name.
   const stat = rest.includes('(') ? parseStat(rest) : undefined;
   if (stat) return { pid: stat.pid, startTime: stat.startTime };
   const match = /^(\d+)\s+(UTC )?(\S.*\S)\s*$/.exec(rest);
@@ -58,12 +62,14 @@ function parseLeader(line: string): ProcessIdentity | undefined {
  */
 function interpretStatus(status: number, messages: string): CommandEnd {
   const end = parseSignalStatus(status);
-  if (!end || (messages.trim() === '' && end.signal !== 'SIGINT' && end.signal !== 'SIGPIPE')) return { status };
+  if (!end) return { status };
+  const isPlainExit = messages.trim() === '' && end.signal !== 'SIGINT' && end.signal !== 'SIGPIPE';
+  if (isPlainExit) return { status };
   return { ...end, coreDumped: /core dumped/.test(messages) };
 }
 
 /** The signal that a status above 128 stands for, if there is one. */
 export function parseSignalStatus(status: number): Extract<CommandEnd, { signal: string }> | undefined {
-  const found = Object.entries(constants.signals).find(([, number]) => number === status - 128);
-  return found && { signal: found[0], coreDumped: false };
+  const signalEntry = Object.entries(constants.signals).find(([, number]) => number === status - 128);
+  return signalEntry && { signal: signalEntry[0], coreDumped: false };
 }

@@ -50,7 +50,9 @@ export function writeEntry(workDir: string, entry: TrashEntry): void {
 
 export async function measureEntry(workDir: string, id: string, signal: AbortSignal): Promise<number> {
   const data = dataFolder(workDir, id);
-  if (valueOr(() => readdirSync(data).length === 0, !existsSync(data))) return 0;
+  // A folder that exists but can't be listed doesn't count as empty.
+  const isEmptyOrMissing = valueOr(() => readdirSync(data).length === 0, !existsSync(data));
+  if (isEmptyOrMissing) return 0;
   const bytes = (await measureFolders([data], signal)).get(data) ?? 0;
   signal.throwIfAborted();
   // Some file systems need no blocks for small files.
@@ -64,6 +66,6 @@ export async function measureEntry(workDir: string, id: string, signal: AbortSig
 export async function deleteEntry(workDir: string, id: string, signal: AbortSignal): Promise<void> {
   const file = entryFile(workDir, id);
   rmSync(file, { force: true });
-  for (const reason of (await removeFoldersWithoutMounts(workDir, [dirname(file)], signal)).values())
-    throw new Error(reason);
+  const failures = await removeFoldersWithoutMounts(workDir, [dirname(file)], signal);
+  for (const reason of failures.values()) throw new Error(reason);
 }

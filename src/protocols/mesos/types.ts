@@ -10,10 +10,11 @@ export type {
   Port as DiscoveryPort,
   ResourceDiskInfo as DiskInfo,
   ResourceReservationInfo as ReservationInfo,
+  // Every kind of id is `{ value: string }`, so this alias stands for all of them.
   TaskID as Value,
 } from './messages.ts';
 
-const terminal: ReadonlySet<TaskState> = new Set([
+const terminalStates: ReadonlySet<TaskState> = new Set([
   'TASK_FINISHED',
   'TASK_FAILED',
   'TASK_KILLED',
@@ -26,7 +27,7 @@ const terminal: ReadonlySet<TaskState> = new Set([
 
 /** Whether a task in this state will never run again. */
 export function isTerminal(state: TaskState): boolean {
-  return terminal.has(state);
+  return terminalStates.has(state);
 }
 
 /** The number of cpus and gpus, and MB of memory and disk. */

@@ -33,13 +33,14 @@ const retryPolicy = { firstMs: 2000, maxMs: 60_000 };
 export function followChildren(options: ChildrenOptions): { close(): void } {
   const { client, clock, log, path, select } = options;
   let closed = false;
-  let last: string | undefined;
+  // A fingerprint has the children's names and zxids, so it changes whenever the reported children do.
+  let lastFingerprint: string | undefined;
   const backoff = createBackoff(retryPolicy);
   let cancelRetry: Cancel = () => {};
 
-  const report = (identity: string, children: readonly Child[]) => {
-    if (closed || identity === last) return;
-    last = identity;
+  const report = (fingerprint: string, children: readonly Child[]) => {
+    if (closed || fingerprint === lastFingerprint) return;
+    lastFingerprint = fingerprint;
     options.onChange(children);
   };
 
@@ -49,17 +50,21 @@ export function followChildren(options: ChildrenOptions): { close(): void } {
       names = await client.getChildren(path, { watch: update });
     } catch (error) {
       if (!isZooKeeperError(error, 'noNode')) throw error;
+      // The parent is missing, so its creation is watched. If it has appeared meanwhile, it is read at once.
       if (await client.exists(path, { watch: update })) return 'again';
       report('', []);
       return 'done';
     }
-    const chosen = select(names);
-    const read = await ignoreNoNode(Promise.all(chosen.map((name) => client.getData(childPath(path, name)))));
-    if (!read) return 'again';
-    const identity = chosen.map((name, i) => `${name} ${read[i]!.stat.czxid} ${read[i]!.stat.mzxid}`).join();
+    const selectedNames = select(names);
+    const nodes = await ignoreNoNode(Promise.all(selectedNames.map((name) => client.getData(childPath(path, name)))));
+    // A child was deleted after it was listed.
+    if (!nodes) return 'again';
+    const fingerprint = selectedNames
+      .map((name, i) => `${name} ${nodes[i]!.stat.czxid} ${nodes[i]!.stat.mzxid}`)
+      .join();
     report(
-      identity,
-      chosen.map((name, i) => ({ name, data: read[i]!.data })),
+      fingerprint,
+      selectedNames.map((name, i) => ({ name, data: nodes[i]!.data })),
     );
     return 'done';
   };
@@ -107,20 +112,20 @@ export interface LeaderFollower<T> {
   close(): void;
 }
 
-/** @param read returns the leader that a node describes */
+/** @param parseLeader returns the leader that a node describes */
 export function followLeader<T>(
   options: Omit<ChildrenOptions, 'select' | 'onChange'> & { separator: '_' | '-' },
-  read: (node: Child) => T | undefined,
+  parseLeader: (node: Child) => T | undefined,
 ): LeaderFollower<T> {
   const listeners = new Set<(leader: T | undefined) => void>();
   let leader: T | undefined;
-  let known = false;
+  let hasResponse = false;
   const follower = followChildren({
     ...options,
     select: (names) => sortBySequence(names, options.separator).slice(0, 1),
     onChange([first]) {
-      leader = first && read(first);
-      known = true;
+      leader = first && parseLeader(first);
+      hasResponse = true;
       for (const listener of [...listeners]) listener(leader);
     },
   });
@@ -129,7 +134,7 @@ export function followLeader<T>(
       return leader;
     },
     get known() {
-      return known;
+      return hasResponse;
     },
     onChange(listener) {
       listeners.add(listener);

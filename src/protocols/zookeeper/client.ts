@@ -100,27 +100,30 @@ function waitUntilConnected(session: ClientSession, signal: AbortSignal | undefi
       signal?.removeEventListener('abort', onAbort);
       settle();
     };
-    const closed = () => new ZooKeeperError(errorCodes.sessionExpired, undefined, 'the client is closed');
+    const createClosedError = () => new ZooKeeperError(errorCodes.sessionExpired, undefined, 'the client is closed');
     const cancel = onState(session, (state) => {
       if (state === 'connected') done(resolve);
-      else if (state === 'closed') done(() => reject(closed()));
+      else if (state === 'closed') done(() => reject(createClosedError()));
     });
     const onAbort = () => done(() => reject(signal?.reason));
-    if (session.state === 'closed') done(() => reject(closed()));
+    if (session.state === 'closed') done(() => reject(createClosedError()));
     else if (signal?.aborted) onAbort();
     else signal?.addEventListener('abort', onAbort, { once: true });
   });
 }
 
 function notifyWatchers({ session, watches, chroot }: ClientContext, event: WatchEvent): void {
-  const taken = watches.take(event);
-  if (!taken) return;
-  const seen = { type: taken.event.type, path: toClientPath(chroot, taken.event.path) };
-  for (const watcher of taken.watchers) {
+  const triggered = watches.take(event);
+  if (!triggered) return;
+  const clientEvent = { type: triggered.event.type, path: toClientPath(chroot, triggered.event.path) };
+  for (const watcher of triggered.watchers) {
     try {
-      watcher(seen);
+      watcher(clientEvent);
     } catch (error) {
-      session.options.log.error('a ZooKeeper watcher failed', { path: seen.path, error: (error as Error).stack });
+      session.options.log.error('a ZooKeeper watcher failed', {
+        path: clientEvent.path,
+        error: (error as Error).stack,
+      });
     }
   }
 }
@@ -207,7 +210,7 @@ function createWriteOperations(context: ClientContext): Writes {
   };
   const createIfMissing = async (path: string, acl: readonly Acl[]) => {
     try {
-      await client.create(path, Buffer.alloc(0), { acl });
+      await writes.create(path, Buffer.alloc(0), { acl });
     } catch (error) {
       // The node may exist even if this session isn't allowed to create it.
       const isPresent =
@@ -215,7 +218,7 @@ function createWriteOperations(context: ClientContext): Writes {
       if (!isPresent) throw error;
     }
   };
-  const client: Writes = {
+  const writes: Writes = {
     async create(path, data = null, options = {}) {
       return toClientPath(
         chroot,
@@ -240,17 +243,19 @@ function createWriteOperations(context: ClientContext): Writes {
     async multi(ops) {
       const absoluteOps = ops.map((op) => ({ ...op, path: toServerPath(chroot, op.path) }));
       const { results } = await submitRequest(session, 'multi', { ops: absoluteOps });
-      const failed = results.findIndex(
+      // In a failed multi, the operations before the culprit have the code 0, and those after it
+      // `runtimeInconsistency`.
+      const failedIndex = results.findIndex(
         (result) => result.op === 'error' && result.err !== 0 && result.err !== errorCodes.runtimeInconsistency,
       );
-      if (failed >= 0 || results.some((result) => result.op === 'error'))
-        throw new MultiError(Math.max(failed, 0), results, ops);
+      if (failedIndex >= 0 || results.some((result) => result.op === 'error'))
+        throw new MultiError(Math.max(failedIndex, 0), results, ops);
       return results.map((result) =>
         'path' in result ? { ...result, path: toClientPath(chroot, result.path) } : result,
       );
     },
   };
-  return client;
+  return writes;
 }
 
 function toBuffer(data: string | Buffer | null): Buffer | null {

@@ -83,9 +83,9 @@ export function oneOf<M extends Record<Tag, string>, Tag extends PropertyKey>(
   return {
     read(reader) {
       const number = reader.int();
-      const known = kinds[number];
-      if (!known) throw new JuteError(`a message of the unknown ${String(tag)} ${number}`);
-      return Object.assign(known[1].read(reader), { [tag]: known[0] }) as M;
+      const kindAndCodec = kinds[number];
+      if (!kindAndCodec) throw new JuteError(`a message of the unknown ${String(tag)} ${number}`);
+      return Object.assign(kindAndCodec[1].read(reader), { [tag]: kindAndCodec[0] }) as M;
     },
     write(writer, message) {
       const number = numbers.get(message[tag])!;

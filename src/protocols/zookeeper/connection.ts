@@ -20,24 +20,24 @@ export function createFrameConnection(
   socket: Socket,
   handlers: { onOpen(): void; onFrame(frame: Buffer): void; onClosed(reason: string): void },
 ): FrameConnection {
-  let done = false;
+  let isClosed = false;
   let corked = false;
   const end = (reason: string) => {
-    if (done) return;
-    done = true;
+    if (isClosed) return;
+    isClosed = true;
     socket.destroy();
     handlers.onClosed(reason);
   };
-  const push = createFrameSplitter((frame) => {
-    if (!done) handlers.onFrame(frame);
+  const splitFrames = createFrameSplitter((frame) => {
+    if (!isClosed) handlers.onFrame(frame);
   }, maxReplyBytes);
   socket.on('connect', () => {
-    if (!done) handlers.onOpen();
+    if (!isClosed) handlers.onOpen();
   });
   socket.on('data', (chunk: Buffer) => {
-    if (done) return;
+    if (isClosed) return;
     try {
-      push(chunk);
+      splitFrames(chunk);
     } catch (error) {
       end((error as Error).message);
     }
@@ -47,7 +47,7 @@ export function createFrameConnection(
   socket.on('close', () => end('closed'));
   return {
     send(frame) {
-      if (done) return;
+      if (isClosed) return;
       if (!corked) {
         corked = true;
         socket.cork();
@@ -59,7 +59,7 @@ export function createFrameConnection(
       socket.write(frame);
     },
     destroy() {
-      done = true;
+      isClosed = true;
       socket.destroy();
     },
   };

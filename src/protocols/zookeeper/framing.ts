@@ -24,24 +24,24 @@ export function createFrameSplitter(
   onFrame: (frame: Buffer) => void,
   limit: number | (() => number) = defaultMaxFrameBytes,
 ): (chunk: Buffer) => void {
-  const head = Buffer.alloc(4);
+  const lengthPrefix = Buffer.alloc(4);
   let headBytes = 0;
   let body: Buffer | undefined;
   let bodyBytes = 0;
-  const check = (length: number) => {
+  const validateLength = (length: number) => {
     const maxBytes = typeof limit === 'number' ? limit : limit();
     if (length < 0 || length > maxBytes) throw new FrameError(length, maxBytes);
     return length;
   };
   /** Adds to the incomplete frame, and emits it when it is complete. @returns how many bytes were used */
   const fillBody = (frame: Buffer, chunk: Buffer, at: number): number => {
-    const taken = chunk.copy(frame, bodyBytes, at, at + frame.length - bodyBytes);
-    bodyBytes += taken;
+    const copiedBytes = chunk.copy(frame, bodyBytes, at, at + frame.length - bodyBytes);
+    bodyBytes += copiedBytes;
     if (bodyBytes === frame.length) {
       body = undefined;
       onFrame(frame);
     }
-    return taken;
+    return copiedBytes;
   };
 
   return (chunk) => {
@@ -53,15 +53,15 @@ export function createFrameSplitter(
       }
       let length: number;
       if (headBytes === 0 && chunk.length - at >= 4) {
-        length = check(chunk.readInt32BE(at));
+        length = validateLength(chunk.readInt32BE(at));
         at += 4;
       } else {
-        const taken = chunk.copy(head, headBytes, at, at + 4 - headBytes);
-        at += taken;
-        headBytes += taken;
+        const copiedBytes = chunk.copy(lengthPrefix, headBytes, at, at + 4 - headBytes);
+        at += copiedBytes;
+        headBytes += copiedBytes;
         if (headBytes < 4) return;
         headBytes = 0;
-        length = check(head.readInt32BE(0));
+        length = validateLength(lengthPrefix.readInt32BE(0));
       }
       if (chunk.length - at >= length) {
         const frame = chunk.subarray(at, at + length);
@@ -78,6 +78,7 @@ export function createFrameSplitter(
 /** One frame with the body that `write` writes. */
 export function encodeFrame(write: (writer: JuteWriter) => void, sizeHint?: number): Buffer {
   const writer = new JuteWriter(sizeHint);
+  // This is a placeholder for the length, which is known only after the body is written.
   writer.int(0);
   write(writer);
   writer.intAt(0, writer.size - 4);

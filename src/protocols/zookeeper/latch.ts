@@ -24,26 +24,26 @@ export interface LeaderLatch {
 /** Joins the queue at once, and again in every new session. */
 export function createLeaderLatch({ id, onChange, ...options }: LeaderLatchOptions): LeaderLatch {
   const contender = createContender({ ...options, label: `_c_${randomUUID()}-latch`, separator: '-', data: id });
-  const first = followLeader({ ...options, separator: '-', forgetOnDisconnect: true }, (node) => node);
-  const leads = () =>
+  const firstNodeFollower = followLeader({ ...options, separator: '-', forgetOnDisconnect: true }, (node) => node);
+  const isLeader = () =>
     options.client.state === 'connected' &&
-    first.leader !== undefined &&
-    first.leader.name === contender.membership?.name;
-  first.onChange(() => onChange(leads()));
+    firstNodeFollower.leader !== undefined &&
+    firstNodeFollower.leader.name === contender.membership?.name;
+  firstNodeFollower.onChange(() => onChange(isLeader()));
   contender.onChange((membership) => {
     // Ids are addresses, so another node with this id must be left from an earlier run or session of this participant.
     if (membership) void contender.removeFormer((data) => data.toString() === id);
-    onChange(leads());
+    onChange(isLeader());
   });
   return {
     get leader() {
-      return first.leader?.data?.toString();
+      return firstNodeFollower.leader?.data?.toString();
     },
     get hasLeadership() {
-      return leads();
+      return isLeader();
     },
     async close() {
-      first.close();
+      firstNodeFollower.close();
       onChange(false);
       await contender.close();
     },

@@ -61,10 +61,10 @@ export function createServerLink(options: LinkOptions): ServerLink {
   // The node's own server is tried first. It runs whenever its clients do, so the loss of another node doesn't affect
   // their sessions.
   const isOwn = ({ host }: ServerAddress) => Number(host === network.address);
-  const order = shuffle(servers, options.random).sort((a, b) => isOwn(b) - isOwn(a));
-  let next = 0;
+  const orderedServers = shuffle(servers, options.random).sort((a, b) => isOwn(b) - isOwn(a));
+  let nextServerIndex = 0;
   /** The number of servers tried since the last response. */
-  let tried = 0;
+  let failedAttempts = 0;
   let respondedAt = Number.NEGATIVE_INFINITY;
   let dialingSince = 0;
   let connection: FrameConnection | undefined;
@@ -77,8 +77,8 @@ export function createServerLink(options: LinkOptions): ServerLink {
   };
 
   const attempt = () => {
-    const server = order[next % order.length]!;
-    next++;
+    const server = orderedServers[nextServerIndex % orderedServers.length]!;
+    nextServerIndex++;
     const name = server.host.includes(':') ? `[${server.host}]:${server.port}` : `${server.host}:${server.port}`;
     let hasResponded = false;
     const candidate = createFrameConnection(network.connect(server.port, server.host), {
@@ -90,7 +90,7 @@ export function createServerLink(options: LinkOptions): ServerLink {
         options.onConnectResponse(response, name);
         hasResponded = true;
         respondedAt = clock.monotonic();
-        tried = 0;
+        failedAttempts = 0;
       },
       onClosed(reason) {
         cancelTimer();
@@ -100,20 +100,24 @@ export function createServerLink(options: LinkOptions): ServerLink {
       },
     });
     connection = candidate;
-    const round = Math.floor(tried / order.length);
-    const share = Math.max(options.sessionTimeoutMs() / order.length, minAttemptMs);
-    const limit = computeBackoffDelay({ firstMs: firstAttemptMs, maxMs: share }, Math.min(round, 8));
-    cancelTimer = startLagAwareTimer(clock, limit, lateTimerMs * 2, () => {
+    const round = Math.floor(failedAttempts / orderedServers.length);
+    const timeoutShareMs = Math.max(options.sessionTimeoutMs() / orderedServers.length, minAttemptMs);
+    const attemptTimeoutMs = computeBackoffDelay(
+      { firstMs: firstAttemptMs, maxMs: timeoutShareMs },
+      Math.min(round, 8),
+    );
+    cancelTimer = startLagAwareTimer(clock, attemptTimeoutMs, lateTimerMs * 2, () => {
       candidate.destroy();
       connection = undefined;
-      onAttemptFailed(name, `no answer in ${Math.round(limit)} ms`);
+      onAttemptFailed(name, `no answer in ${Math.round(attemptTimeoutMs)} ms`);
     });
   };
 
   const onAttemptFailed = (server: string, reason: string) => {
-    tried++;
+    failedAttempts++;
     options.onFailure(server, reason);
-    if (tried % order.length !== 0) return attempt();
+    // There is a pause only after a whole round, in which every server has failed.
+    if (failedAttempts % orderedServers.length !== 0) return attempt();
     const elapsed = clock.monotonic() - dialingSince;
     const pause = Math.min(Math.max(elapsed * pauseShare, minPauseMs), maxPauseMs, options.sessionTimeoutMs() / 10);
     // The pause is random, so that the clients of a server that died don't all return at the same moment.
@@ -125,8 +129,8 @@ export function createServerLink(options: LinkOptions): ServerLink {
       drop();
       dialingSince = clock.monotonic();
       // A server that responds and disconnects at once must not be tried again without a pause.
-      const early = minReconnectIntervalMs - (clock.monotonic() - respondedAt);
-      if (early > 0) cancelTimer = clock.after(early, attempt);
+      const waitMs = minReconnectIntervalMs - (clock.monotonic() - respondedAt);
+      if (waitMs > 0) cancelTimer = clock.after(waitMs, attempt);
       else attempt();
     },
     send: (frame) => connection?.send(frame),

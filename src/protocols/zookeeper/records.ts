@@ -72,7 +72,7 @@ export const Acl = record({ perms: int, scheme: string, id: string });
 const acls = vector(Acl);
 const strings = vector(string);
 
-/** Adds a last member that is absent if the frame ends before it. */
+/** Adds the last member `readOnly`, which is absent if the frame ends before it. */
 function withReadOnly<T extends object>(fields: Codec<T>): Codec<T & { readOnly?: boolean }> {
   return {
     read: (r) => ({ ...fields.read(r), ...(r.remaining > 0 ? { readOnly: r.bool() } : {}) }),
@@ -230,23 +230,24 @@ type AnyCodec = Codec<object>;
  */
 function multiList<T extends { op: keyof typeof opCodes | 'error' }>(
   codecs: Partial<Record<keyof typeof opCodes, unknown>>,
-  of: 'requests' | 'results',
+  listKind: 'requests' | 'results',
 ): Codec<T[]> {
   /** The `err` of an entry that isn't an error. */
-  const entryErr = of === 'requests' ? -1 : 0;
+  const entryErr = listKind === 'requests' ? -1 : 0;
   const byCode = new Map<number, { op: string; codec: AnyCodec }>();
   for (const [op, codec] of Object.entries(codecs))
     byCode.set(opCodes[op as keyof typeof opCodes], { op, codec: codec as AnyCodec });
   return {
-    shape: { operations: codecs as Record<string, Codec<unknown>>, errors: of === 'results' },
+    shape: { operations: codecs as Record<string, Codec<unknown>>, errors: listKind === 'results' },
     read(r) {
       const entries: T[] = [];
       for (;;) {
         const type = r.int();
         const done = r.bool();
+        // The header's `err` is skipped, since the body of an error repeats it.
         r.int();
         if (done) return entries;
-        if (type === errorOpCode && of === 'results') {
+        if (type === errorOpCode && listKind === 'results') {
           entries.push({ op: 'error', err: r.int() } as unknown as T);
           continue;
         }

@@ -52,6 +52,7 @@ export function onFrame(session: ClientSession, frame: Buffer): void {
   const reader = new JuteReader(frame);
   const header = ReplyHeader.read(reader);
   switch (header.xid) {
+    // These replies carry nothing that the client needs.
     case specialXids.ping:
     case specialXids.setWatches:
       break;

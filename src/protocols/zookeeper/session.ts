@@ -89,11 +89,12 @@ function awaitServer(session: ClientSession, ms: number): void {
 }
 
 /**
- * Handles a server's response to the connect request. @throws to make the link try another server
- * @throws to try another server
+ * Handles a server's response to the connect request.
+ * @throws to make the link try another server
  */
 function onConnectResponse(session: ClientSession, response: ConnectResponse, server: string): void {
   const { log, clock, watchesToSet } = session.options;
+  // A timeout of 0 or less is how a server says that it doesn't have the session.
   if (response.timeoutMs <= 0) {
     if (session.sessionId === 0n) throw new Error('the server refused a new session');
     log.warn('the ZooKeeper session expired', { session: formatSessionId(session.sessionId), server });
@@ -102,15 +103,15 @@ function onConnectResponse(session: ClientSession, response: ConnectResponse, se
   }
   session.stopTimers();
   const { sessionId, timeoutMs } = response;
-  const attached = session.sessionId === sessionId;
+  const isSameSession = session.sessionId === sessionId;
   session.sessionId = sessionId;
   session.password = Buffer.from(response.password);
   session.timeoutMs = timeoutMs;
   session.server = server;
   session.lastFrameAt = clock.monotonic();
   startTimers(session);
-  const what = attached ? 'reconnected to the ZooKeeper session' : 'started a ZooKeeper session';
-  log.info(what, { server, session: formatSessionId(sessionId), timeoutMs });
+  const message = isSameSession ? 'reconnected to the ZooKeeper session' : 'started a ZooKeeper session';
+  log.info(message, { server, session: formatSessionId(sessionId), timeoutMs });
   for (const identity of session.identities) sendCredentials(session, identity);
   for (const request of watchesToSet(session.lastZxid))
     session.link.send(encodeRequest(specialXids.setWatches, 'setWatches', request));
@@ -152,30 +153,31 @@ function onDisconnected(session: ClientSession, reason: string): void {
     return;
   }
   options.log.info('lost the connection to ZooKeeper', { server, reason });
-  const lost = disconnect(session);
+  const unansweredRequests = disconnect(session);
   // Reconnecting gets at least the third of the timeout that remains after a read timeout. If this process was
   // suspended, the last frame is old although the session may still exist.
-  const left = Math.max(lastFrameAt + timeoutMs - options.clock.monotonic(), timeoutMs / 3);
+  const remainingMs = Math.max(lastFrameAt + timeoutMs - options.clock.monotonic(), timeoutMs / 3);
   // A server in this same process grants a longer timeout than the other servers would honour.
   session.timeoutMs = Math.min(timeoutMs, options.sessionTimeoutMs);
-  awaitServer(session, Math.min(left, session.timeoutMs));
+  awaitServer(session, Math.min(remainingMs, session.timeoutMs));
   link.connect();
+  // The state is set before the requests are rejected, and the listeners are notified afterwards.
   session.state = 'connecting';
-  rejectAll(lost, 'connectionLoss', reason);
+  rejectAll(unansweredRequests, 'connectionLoss', reason);
   enterState(session, 'connecting');
 }
 
 function expireSession(session: ClientSession): void {
   const { link, options } = session;
   const { sessionTimeoutMs, replacesExpiredSession = true } = options;
-  const lost = [...disconnect(session), ...session.waiting.splice(0)];
+  const unansweredRequests = [...disconnect(session), ...session.waiting.splice(0)];
   session.sessionId = 0n;
   session.password = noPassword;
   session.lastZxid = 0n;
   session.timeoutMs = sessionTimeoutMs;
   options.onExpired();
   session.state = 'expired';
-  rejectAll(lost, 'sessionExpired');
+  rejectAll(unansweredRequests, 'sessionExpired');
   enterState(session, 'expired');
   // A listener may have closed it.
   if (session.closing || session.state !== 'expired') return;
@@ -212,9 +214,9 @@ function closeOnServer(session: ClientSession): Promise<void> {
 
 function finishClosing(session: ClientSession): void {
   const { options, listeners } = session;
-  const left = [...disconnect(session), ...session.waiting.splice(0)];
+  const unansweredRequests = [...disconnect(session), ...session.waiting.splice(0)];
   options.onExpired();
-  rejectAll(left, 'sessionExpired', 'the client was closed');
+  rejectAll(unansweredRequests, 'sessionExpired', 'the client was closed');
   enterState(session, 'closed');
   listeners.clear();
 }

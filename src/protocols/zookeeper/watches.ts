@@ -42,29 +42,29 @@ const fieldsByKind = {
 } as const satisfies Record<WatchKind, keyof SetWatches>;
 
 export function createWatchRegistry(): WatchRegistry {
-  const kinds: Record<WatchKind, Watchers> = { data: new Map(), exist: new Map(), child: new Map() };
+  const watchersByKind: Record<WatchKind, Watchers> = { data: new Map(), exist: new Map(), child: new Map() };
   return {
     add(kind, path, watcher) {
-      const watchers = kinds[kind].get(path);
+      const watchers = watchersByKind[kind].get(path);
       if (watchers) watchers.add(watcher);
-      else kinds[kind].set(path, new Set([watcher]));
+      else watchersByKind[kind].set(path, new Set([watcher]));
     },
     take(event) {
       const type = typeNames.get(event.type);
       if (!type) return undefined;
-      const found = new Set<Watcher>();
+      const triggeredWatchers = new Set<Watcher>();
       for (const kind of kindsByEvent[type]) {
-        for (const watcher of kinds[kind].get(event.path) ?? []) found.add(watcher);
-        kinds[kind].delete(event.path);
+        for (const watcher of watchersByKind[kind].get(event.path) ?? []) triggeredWatchers.add(watcher);
+        watchersByKind[kind].delete(event.path);
       }
-      return { event: { type, path: event.path }, watchers: found };
+      return { event: { type, path: event.path }, watchers: triggeredWatchers };
     },
     toSet(relativeZxid, maxBytes = 128 * 1024) {
       const requests: SetWatches[] = [];
       let request: SetWatches | undefined;
       let size = 0;
-      for (const kind of Object.keys(kinds) as WatchKind[])
-        for (const path of kinds[kind].keys()) {
+      for (const kind of Object.keys(watchersByKind) as WatchKind[])
+        for (const path of watchersByKind[kind].keys()) {
           const bytes = 4 + Buffer.byteLength(path);
           if (!request || size + bytes > maxBytes) {
             request = { relativeZxid, dataWatches: [], existWatches: [], childWatches: [] };
@@ -77,7 +77,7 @@ export function createWatchRegistry(): WatchRegistry {
       return requests;
     },
     clear() {
-      for (const watchers of Object.values(kinds)) watchers.clear();
+      for (const watchers of Object.values(watchersByKind)) watchers.clear();
     },
   };
 }

@@ -1,3 +1,8 @@
+/**
+ * Turns a body that has passed the schema into a complete definition: converts legacy fields, validates it, and adds
+ * the defaults. These are all of Marathon's checks that don't involve other apps. Source: api/v2/AppHelpers.scala of
+ * Marathon.
+ */
 import type { PodDefinition } from '../pods.ts';
 import type { AppDefinition, FieldErrors, PathId, Timestamp } from '../types.ts';
 import type { ModelConfig } from './config.ts';
@@ -10,13 +15,8 @@ import type { RawApp, RawAppUpdate, RawPod } from './raw.ts';
 import { validateApp, validateLegacy } from './validate.ts';
 import { validatePod } from './validate-pod.ts';
 
-/**
- * Turns a body that has passed the schema into a complete definition: converts legacy fields, validates it, and adds
- * the defaults. These are all of Marathon's checks that don't involve other apps. Source: api/v2/AppHelpers.scala of
- * Marathon.
- */
-
-const invalid = (errors: readonly FieldErrors[]) => ({ ok: false, problem: problems.notValid(errors) }) as const;
+const validationFailure = (errors: readonly FieldErrors[]) =>
+  ({ ok: false, problem: problems.notValid(errors) }) as const;
 
 export interface Roles {
   readonly default: string;
@@ -25,20 +25,20 @@ export interface Roles {
 
 /**
  * Returns the default role of an app or pod at `id`, and the roles that it may have.
- * @param enforced whether its top-level group requires all apps to have the group's role
- * @param existing the role that the app or pod already has
+ * @param isRoleEnforced whether its top-level group requires all apps to have the group's role
+ * @param existingRole the role that the app or pod already has
  */
 export function determineRoles(
   id: PathId,
-  enforced: boolean,
-  existing: string | undefined,
+  isRoleEnforced: boolean,
+  existingRole: string | undefined,
   { mesosRole }: ModelConfig,
 ): Roles {
   if (isRoot(parentOf(id))) return { default: mesosRole, valid: [mesosRole] };
   const groupRole = topLevelOf(id).slice(1);
-  const valid = enforced ? [groupRole] : [mesosRole, groupRole];
-  if (existing !== undefined) valid.push(existing);
-  return { default: enforced ? groupRole : mesosRole, valid: [...new Set(valid)] };
+  const validRoles = isRoleEnforced ? [groupRole] : [mesosRole, groupRole];
+  if (existingRole !== undefined) validRoles.push(existingRole);
+  return { default: isRoleEnforced ? groupRole : mesosRole, valid: [...new Set(validRoles)] };
 }
 
 /** Resolves the id and the dependencies against the group `base`. */
@@ -62,20 +62,21 @@ function findUnconvertibleCheck({ healthChecks, check }: RawApp): string | undef
 
 /** The complete definition of a well-typed body: converted, validated, with all defaults. */
 export function completeApp(
-  given: RawApp,
+  body: RawApp,
   config: ModelConfig,
   context: { readonly base: PathId; readonly roles: Roles; readonly now: Timestamp },
 ): Result<AppDefinition> {
-  const raw = withAbsolutePaths(given, context.base);
-  const legacy = validateLegacy(raw);
-  if (legacy.length > 0) return invalid(legacy);
-  const modern = modernizeApp(raw, config);
-  if (!modern.ok) return modern;
-  const app: RawApp = { ...modern.value, role: modern.value.role ?? context.roles.default };
+  const raw = withAbsolutePaths(body, context.base);
+  const legacyErrors = validateLegacy(raw);
+  if (legacyErrors.length > 0) return validationFailure(legacyErrors);
+  const modernized = modernizeApp(raw, config);
+  if (!modernized.ok) return modernized;
+  const app: RawApp = { ...modernized.value, role: modernized.value.role ?? context.roles.default };
   const checkError = findUnconvertibleCheck(app);
   if (checkError !== undefined) return errorResult(500, { message: checkError });
   const errors = validateApp(app, config, context.roles.valid);
-  if (errors.length > 0) return invalid(errors);
+  if (errors.length > 0) return validationFailure(errors);
+  // An operator in lower case passes the validation, but upstream then fails to convert the constraint.
   const lowercaseConstraint = app.constraints?.find(([, operator]) => operator !== operator?.toUpperCase());
   if (lowercaseConstraint)
     return errorResult(500, { message: `illegal constraint specification ${lowercaseConstraint.join(',')}` });
@@ -87,11 +88,11 @@ export function completeApp(
 
 /** The complete definition of a well-typed body: validated, with all defaults. Its id is absolute. */
 export function completePod(
-  given: RawPod,
+  body: RawPod,
   config: ModelConfig,
   context: { readonly roles: Roles; readonly now: Timestamp },
 ): Result<PodDefinition> {
-  const raw: RawPod = { ...given, role: given.role ?? context.roles.default };
+  const raw: RawPod = { ...body, role: body.role ?? context.roles.default };
   const errors = validatePod(raw, config, context.roles.valid);
   if (errors.length > 0) return { ok: false, problem: problems.notValid(errors) };
   return okResult(normalizePod(raw, config, raw.role ?? context.roles.default, context.now));

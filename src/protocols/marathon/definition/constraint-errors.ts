@@ -1,21 +1,23 @@
+/** Validates placement constraints, with Marathon's own messages. */
 import { findPatternProblem } from '../patterns/match.ts';
 
-/** The errors of a regular expression. @param invalid upstream's message for one that Java rejects */
-export function validatePattern(pattern: string, invalid: string): string[] {
+/** The errors of a regular expression. @param invalidMessage upstream's message for one that Java rejects */
+export function validatePattern(pattern: string, invalidMessage: string): string[] {
   const problem = findPatternProblem(pattern);
+  // A pattern that has a problem is still accepted if it is valid in JavaScript, as it was in release 0.2.
   if (!problem || problem.isAccepted) return [];
-  return [problem.code === 'invalid' ? invalid : problem.reason];
+  return [problem.code === 'invalid' ? invalidMessage : problem.reason];
 }
 
 const wholeNumber = /^[+-]?\d{1,10}$/;
 
 /** The errors of one constraint as written in a definition; empty if it is valid. */
 export function validateConstraint(constraint: readonly string[]): string[] {
-  const [field, given, value] = constraint;
-  if (constraint.length < 2 || constraint.length > 3 || given === undefined)
+  const [field, operator, value] = constraint;
+  if (constraint.length < 2 || constraint.length > 3 || operator === undefined)
     return ['Each constraint must have either 2 or 3 fields'];
   if (!field) return ['illegal constraint specification'];
-  switch (given.toUpperCase()) {
+  switch (operator.toUpperCase()) {
     case 'UNIQUE':
       return value === undefined ? [] : ['UNIQUE does not accept a value'];
     case 'CLUSTER':

@@ -9,20 +9,24 @@ import { findAcceptedValues } from './schema.ts';
  * and some other errors are regular expressions. The offending values are looked up in the definition.
  */
 export function explainErrors(errors: readonly FieldErrors[], definition: unknown): FieldErrors[] {
-  const accepted = isObject(definition) ? findAcceptedValues(definition) : new Map<string, readonly string[]>();
+  const acceptedByPath = isObject(definition) ? findAcceptedValues(definition) : new Map<string, readonly string[]>();
   /** The values that should be objects but aren't, by path, each with the members that Marathon reported as missing. */
   const nonObjects = new Map<string, { value: unknown; names: string[] }>();
   const explained = errors.flatMap(({ path, errors: messages }) => {
-    const end = path.lastIndexOf('/');
-    const { value: parent } = lookUpErrorPath(definition, path.slice(0, end));
-    if (messages.some((each) => missingMemberPattern.test(each)) && parent !== undefined && !isObject(parent)) {
-      const { names } = nonObjects.get(path.slice(0, end)) ?? { names: [] };
-      nonObjects.set(path.slice(0, end), { value: parent, names: [...names, path.slice(end + 1)] });
+    const lastSlash = path.lastIndexOf('/');
+    const { value: parent } = lookUpErrorPath(definition, path.slice(0, lastSlash));
+    const isMemberMissing = messages.some((each) => missingMemberPattern.test(each));
+    if (isMemberMissing && parent !== undefined && !isObject(parent)) {
+      const { names } = nonObjects.get(path.slice(0, lastSlash)) ?? { names: [] };
+      nonObjects.set(path.slice(0, lastSlash), { value: parent, names: [...names, path.slice(lastSlash + 1)] });
       return [];
     }
     const { value } = lookUpErrorPath(definition, path);
     return [
-      { path, errors: [...new Set(messages.map((each) => explainFieldError(each, path, value, accepted.get(path))))] },
+      {
+        path,
+        errors: [...new Set(messages.map((each) => explainFieldError(each, path, value, acceptedByPath.get(path))))],
+      },
     ];
   });
   for (const [path, { value, names }] of nonObjects)
@@ -84,7 +88,7 @@ function explainFieldError(
   message: string,
   path: string,
   value: unknown,
-  accepted: readonly string[] | undefined,
+  acceptedValues: readonly string[] | undefined,
 ): string {
   const name = path.slice(path.lastIndexOf('/') + 1);
   if (missingMemberPattern.test(message)) return `'${name}' is missing`;
@@ -98,21 +102,28 @@ function explainFieldError(
   if (/\/(id|dependencies\(\d+\))$/.test(path) && typeof value === 'string') {
     if (/^error\.pattern|^must fully match regular expression/.test(message)) return explainInvalidId(value);
   }
-  return message.startsWith('error.') ? explainErrorCode(message, path, value, accepted) : explainMessage(message);
+  return message.startsWith('error.')
+    ? explainErrorCode(message, path, value, acceptedValues)
+    : explainMessage(message);
 }
 
 /** Turns a code of Marathon's JSON library into a sentence, with a correction where one can be guessed. */
-function explainErrorCode(code: string, path: string, value: unknown, accepted: readonly string[] | undefined): string {
+function explainErrorCode(
+  code: string,
+  path: string,
+  value: unknown,
+  acceptedValues: readonly string[] | undefined,
+): string {
   const name = path.slice(path.lastIndexOf('/') + 1);
-  const found = formatValue(value);
+  const valueText = formatValue(value);
   switch (code) {
     case 'error.expected.jsnumber':
-      return `a number is expected, not ${found}${suggestNumber(name, value)}`;
+      return `a number is expected, not ${valueText}${suggestNumber(name, value)}`;
     case 'error.expected.int':
     case 'error.expected.long':
-      return `a whole number is expected, not ${found}`;
+      return `a whole number is expected, not ${valueText}`;
     case 'error.expected.jsboolean':
-      return `true or false is expected, not ${found}${/^(true|false)$/i.test(String(value)) ? `: write ${String(value).toLowerCase()} without quotes` : ''}`;
+      return `true or false is expected, not ${valueText}${/^(true|false)$/i.test(String(value)) ? `: write ${String(value).toLowerCase()} without quotes` : ''}`;
     case 'error.expected.jsarray':
       return /\/constraints\(\d+\)$/.test(path)
         ? 'each constraint is a list of its own: write [["hostname", "UNIQUE"]]'
@@ -121,47 +132,50 @@ function explainErrorCode(code: string, path: string, value: unknown, accepted: 
       // Marathon expects an object because a variable may also be a secret reference, but the user meant a string.
       return /\/env(ironment)?\/[^/]+$/.test(path)
         ? explainExpectedText(value)
-        : `an object is expected, not ${found}: write {"name": "value"}`;
+        : `an object is expected, not ${valueText}: write {"name": "value"}`;
     case 'error.expected.jsstring':
       return `${explainExpectedText(value)}${name === 'cmd' && Array.isArray(value) ? ': a list of words is called args' : ''}`;
     case 'error.unknown.enum.literal':
-      return accepted ? `${found} is none of ${accepted.join(', ')}` : `${found} is not one of the accepted values`;
+      return acceptedValues
+        ? `${valueText} is none of ${acceptedValues.join(', ')}`
+        : `${valueText} is not one of the accepted values`;
     case 'error.min':
-      return `${found} is too small`;
+      return `${valueText} is too small`;
     case 'error.max':
-      return `${found} is too large${/Capacity$/.test(name) ? ': it is a share from 0 to 1' : ''}`;
+      return `${valueText} is too large${/Capacity$/.test(name) ? ': it is a share from 0 to 1' : ''}`;
     case 'error.minLength':
       return 'it may not be empty';
     case 'error.maxLength':
       return 'it is too long';
     case 'error.pattern':
-      return `${found} has characters that are not allowed: use lowercase letters, digits and hyphens`;
+      return `${valueText} has characters that are not allowed: use lowercase letters, digits and hyphens`;
     case 'error.expected.date.isoformat':
-      return `a time is expected, such as 2026-01-31T12:00:00.000Z, not ${found}`;
+      return `a time is expected, such as 2026-01-31T12:00:00.000Z, not ${valueText}`;
     default:
-      return `${found} is not accepted`;
+      return `${valueText} is not accepted`;
   }
 }
 
 function explainExpectedList(name: string, value: unknown): string {
-  // The number isn't quoted, because parsing has lost its spelling: it may have been 1.10.
+  // The message doesn't repeat the number, because parsing has lost its spelling: it may have been 1.10.
   if (typeof value === 'number' && !Number.isSafeInteger(value)) return 'a number';
-  const found = formatValue(value);
-  if (/^-\S/.test(String(value))) return `${found}: put a space behind each hyphen`;
+  const valueText = formatValue(value);
+  // YAML reads `-item` as text, and only `- item` as an item of a list.
+  if (/^-\S/.test(String(value))) return `${valueText}: put a space behind each hyphen`;
   if (typeof value !== 'string' || !/^(args|argv)$/.test(name) || !/\s/.test(value))
-    return `${found}: write [${found}]`;
+    return `${valueText}: write [${valueText}]`;
   // No list is suggested for text with special characters, since only a shell knows what they mean.
-  if (/[^\w\s@%+=:,./-]/.test(value)) return `${found}: write one text for each word`;
+  if (/[^\w\s@%+=:,./-]/.test(value)) return `${valueText}: write one text for each word`;
   const words = value.trim().split(/\s+/);
-  return `${found}: write [${words.map((word) => `"${word}"`).join(', ')}]`;
+  return `${valueText}: write [${words.map((word) => `"${word}"`).join(', ')}]`;
 }
 
 function explainExpectedText(value: unknown): string {
-  const isPlain = typeof value === 'number' || typeof value === 'boolean';
-  // A number isn't quoted, because parsing has lost its spelling: it may have been the version 1.10.
-  const found = typeof value === 'number' ? 'a number' : formatValue(value);
-  const message = `text is expected, not ${found}`;
-  if (isPlain) return `${message}: put it in quotes`;
+  const isUnquotedScalar = typeof value === 'number' || typeof value === 'boolean';
+  // The message doesn't repeat a number, because parsing has lost its spelling: it may have been the version 1.10.
+  const valueText = typeof value === 'number' ? 'a number' : formatValue(value);
+  const message = `text is expected, not ${valueText}`;
+  if (isUnquotedScalar) return `${message}: put it in quotes`;
   return value === null ? `${message}: write "" if it is empty; text that begins with # needs quotes` : message;
 }
 
@@ -179,7 +193,7 @@ function unitsOfField(name: string): UnitFactors {
 
 /** Suggests the number that was meant: `512m` of memory is 512, `500m` of a CPU is 0.5, and `5m` of time is 300. */
 function suggestNumber(name: string, value: unknown): string {
-  // Three digits after a comma could also be thousands.
+  // A decimal comma is read as a point, except before three digits, which could also be thousands.
   const text = String(value)
     .replace(/^(\d+),(\d\d?)$/, '$1.$2')
     .replace(/(?<=\d)_(?=\d)/g, '');
@@ -193,7 +207,7 @@ function suggestNumber(name: string, value: unknown): string {
 
 /** Explains which ids are valid, and suggests the nearest valid id. */
 function explainInvalidId(id: string): string {
-  const allowed = splitPathId(id.toLowerCase())
+  const validSegments = splitPathId(id.toLowerCase())
     .map((name) =>
       name
         .replace(/[^a-z0-9.]+/g, '-')
@@ -201,6 +215,7 @@ function explainInvalidId(id: string): string {
         .replace(/-*\.[-.]*/g, '.'),
     )
     .filter(Boolean);
-  const suggestion = allowed.length > 0 ? `: write ${id.startsWith('/') ? '/' : ''}${allowed.join('/')}` : '';
+  const suggestion =
+    validSegments.length > 0 ? `: write ${id.startsWith('/') ? '/' : ''}${validSegments.join('/')}` : '';
   return `between its slashes, an id has only lowercase letters, digits, dots and hyphens, which aren't first or last${suggestion}`;
 }

@@ -1,3 +1,8 @@
+/**
+ * Converts legacy fields (`ports`, `uris`, `ipAddress`, `docker.network`, `docker.portMappings`) to the current ones. A
+ * complete definition also gets the ports that its networks imply; an update doesn't, since that depends on the app it
+ * is merged into. Source: api/v2/AppNormalization.scala of Marathon.
+ */
 import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import type { AppHealthCheck, AppNetwork, Artifact } from '../types.ts';
 import type { ModelConfig } from './config.ts';
@@ -7,17 +12,11 @@ import type { RawApp, RawAppUpdate, RawContainer } from './raw.ts';
 import * as schema from './schema.ts';
 import { artifact } from './schema-parts.ts';
 
-/**
- * Converts legacy fields (`ports`, `uris`, `ipAddress`, `docker.network`, `docker.portMappings`) to the current ones. A
- * complete definition also gets the ports that its networks imply; an update doesn't, since that depends on the app it
- * is merged into. Source: api/v2/AppNormalization.scala of Marathon.
- */
-
-const archives = ['.tgz', '.tar.gz', '.tbz2', '.tar.bz2', '.txz', '.tar.xz', '.zip'];
+const archiveExtensions = ['.tgz', '.tar.gz', '.tbz2', '.tar.bz2', '.txz', '.tar.xz', '.zip'];
 
 function isArchive(uri: string): boolean {
   const path = uri.split(/[?#]/, 1)[0] ?? '';
-  return archives.some((ending) => path.endsWith(ending));
+  return archiveExtensions.some((ending) => path.endsWith(ending));
 }
 
 const reject = (message: string) => errorResult(422, { message });
@@ -56,9 +55,10 @@ function convertNetworks(raw: RawAppUpdate, config: ModelConfig): Result<readonl
 }
 
 function convertContainer(raw: RawAppUpdate): Result<RawContainer | undefined> {
-  const given = raw.container ?? (raw.ipAddress && schema.container.of({ type: 'MESOS' }));
-  if (!given) return okResult(undefined);
-  const { docker, ...rest } = given;
+  // The legacy `ipAddress` implies a container network, so an app without a container gets a Mesos container.
+  const rawContainer = raw.container ?? (raw.ipAddress && schema.container.of({ type: 'MESOS' }));
+  if (!rawContainer) return okResult(undefined);
+  const { docker, ...rest } = rawContainer;
   let container: RawContainer = rest;
   if (docker) {
     const { network: _, portMappings, ...image } = docker;
@@ -68,13 +68,13 @@ function convertContainer(raw: RawAppUpdate): Result<RawContainer | undefined> {
     if (portMappings && !(rest.portMappings && rest.portMappings.length > 0))
       container = { ...container, portMappings };
   }
-  const discovered = raw.ipAddress?.discovery?.ports ?? [];
-  if (discovered.length > 0) {
+  const discoveryPorts = raw.ipAddress?.discovery?.ports ?? [];
+  if (discoveryPorts.length > 0) {
     if (container.type !== 'MESOS')
       return reject(`ipAddress.discovery.ports do not apply for container type ${container.type}`);
     if (container.portMappings && container.portMappings.length > 0)
       return reject('container.portMappings and ipAddress.discovery.ports must not both be set');
-    const portMappings = discovered.map(({ number, ...port }) =>
+    const portMappings = discoveryPorts.map(({ number, ...port }) =>
       schema.portMapping.of({ ...port, containerPort: number }),
     );
     container = { ...container, portMappings };
@@ -98,8 +98,8 @@ function convertLegacyFields<T extends RawAppUpdate>(raw: T, config: ModelConfig
   if (!container.ok) return container;
   const { uris: _u, ipAddress: _i, ports, ...rest } = raw;
   const portDefinitions = raw.portDefinitions ?? ports?.map((port) => schema.portDefinition.of({ port }));
-  const current = { fetch: fetch.value, networks: networks.value, container: container.value, portDefinitions };
-  return okResult({ ...rest, ...omitUndefined<RawAppUpdate>(current) } as T);
+  const currentFields = { fetch: fetch.value, networks: networks.value, container: container.value, portDefinitions };
+  return okResult({ ...rest, ...omitUndefined<RawAppUpdate>(currentFields) } as T);
 }
 
 /** The body of an update with current fields. */
@@ -112,17 +112,19 @@ export function modernizeUpdate(raw: RawAppUpdate, config: ModelConfig): Result<
 
 /**
  * Gives a container the port mappings that its networks require: none on the host network, else at least
- * `declaredPorts`, and the default mapping if it has no list of them.
+ * `declaredPortCount`, and the default mapping if it has no list of them.
  */
-function withMappings(container: RawContainer, onHost: boolean, declaredPorts: number): RawContainer {
+function withMappings(container: RawContainer, onHost: boolean, declaredPortCount: number): RawContainer {
   const { portMappings, ...rest } = container;
   if (onHost) return rest;
   const mappings = portMappings ?? defaultPortMappings;
-  const missing = declaredPorts - mappings.length;
+  const missingCount = declaredPortCount - mappings.length;
   return {
     ...rest,
     portMappings:
-      missing > 0 ? [...mappings, ...Array.from({ length: missing }, () => schema.portMapping.of({}))] : mappings,
+      missingCount > 0
+        ? [...mappings, ...Array.from({ length: missingCount }, () => schema.portMapping.of({}))]
+        : mappings,
   };
 }
 
@@ -130,14 +132,14 @@ function withMappings(container: RawContainer, onHost: boolean, declaredPorts: n
 export function modernizeApp(raw: RawApp, config: ModelConfig): Result<RawApp> {
   const app = convertLegacyFields(raw, config);
   if (!app.ok) return app;
-  const { container: given, portDefinitions: declared, healthChecks, ...rest } = app.value;
+  const { container: rawContainer, portDefinitions: declaredPortDefinitions, healthChecks, ...rest } = app.value;
   const onHost = usesHostNetwork({ networks: rest.networks ?? [] });
-  const container = given && withMappings(given, onHost, declared?.length ?? 0);
-  const hasPorts = (declared?.length ?? 0) > 0 || (container?.portMappings?.length ?? 0) > 0;
+  const container = rawContainer && withMappings(rawContainer, onHost, declaredPortDefinitions?.length ?? 0);
+  const hasPorts = (declaredPortDefinitions?.length ?? 0) > 0 || (container?.portMappings?.length ?? 0) > 0;
   return okResult({
     ...rest,
     ...(container && { container }),
-    ...(onHost && { portDefinitions: declared ?? defaultPortDefinitions }),
+    ...(onHost && { portDefinitions: declaredPortDefinitions ?? defaultPortDefinitions }),
     ...(healthChecks && { healthChecks: hasPorts ? healthChecks.map(withPortIndex) : healthChecks }),
   });
 }

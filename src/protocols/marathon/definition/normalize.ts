@@ -1,3 +1,7 @@
+/**
+ * Converts a valid body without legacy fields (see modernize.ts) to a definition with all defaults, and back to the
+ * API's JSON. Source: raml/AppConversion.scala and the defaults in app.raml of Marathon.
+ */
 import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import { type AppField, appFields } from '../app-fields.ts';
 import type { PodVolume } from '../pods.ts';
@@ -19,11 +23,6 @@ import type { ModelConfig } from './config.ts';
 import { toAbsoluteId } from './path-id.ts';
 import type { RawApp, RawContainer } from './raw.ts';
 import * as schema from './schema.ts';
-
-/**
- * Converts a valid body without legacy fields (see modernize.ts) to a definition with all defaults, and back to the
- * API's JSON. Source: raml/AppConversion.scala and the defaults in app.raml of Marathon.
- */
 
 /** The values that a definition gets from its position in the tree of groups, and from the request. */
 export interface AppContext {
@@ -87,12 +86,12 @@ export function normalizeVolume<T extends AppVolume | PodVolume>(raw: T): T {
 }
 
 function normalizeContainer(raw: RawContainer, networks: readonly AppNetwork[]): AppContainer {
-  const bridged = networks.some(({ mode }) => mode === 'container/bridge');
+  const isOnBridge = networks.some(({ mode }) => mode === 'container/bridge');
   const mappings = usesHostNetwork({ networks }) ? undefined : (raw.portMappings ?? []);
   return schema.container.of({
     ...raw,
     volumes: raw.volumes.map(normalizeVolume),
-    portMappings: mappings?.map(({ hostPort = bridged ? 0 : undefined, labels = {}, networkNames, ...rest }) =>
+    portMappings: mappings?.map(({ hostPort = isOnBridge ? 0 : undefined, labels = {}, networkNames, ...rest }) =>
       schema.portMapping.of({ ...rest, hostPort, labels, networkNames: unlessEmpty(networkNames) }),
     ),
   });
@@ -101,15 +100,15 @@ function normalizeContainer(raw: RawContainer, networks: readonly AppNetwork[]):
 /** Keeps only the members that the check's protocol uses. The others are removed, or reset if they have a default. */
 function normalizeHealthCheck(raw: AppHealthCheck): AppHealthCheck {
   const { protocol } = raw;
-  const overHttp = protocol === 'HTTP' || protocol === 'HTTPS';
-  const byMesos = protocol.startsWith('MESOS_');
+  const isMarathonHttpCheck = protocol === 'HTTP' || protocol === 'HTTPS';
+  const isMesosCheck = protocol.startsWith('MESOS_');
   return schema.healthCheck.of({
     ...raw,
     ...(protocol === 'COMMAND' ? { port: undefined, portIndex: undefined } : { command: undefined }),
-    path: overHttp || protocol === 'MESOS_HTTP' || protocol === 'MESOS_HTTPS' ? raw.path : undefined,
-    delaySeconds: byMesos || protocol === 'COMMAND' ? raw.delaySeconds : undefined,
-    ignoreHttp1xx: overHttp ? (raw.ignoreHttp1xx ?? false) : undefined,
-    ipProtocol: byMesos ? raw.ipProtocol : undefined,
+    path: isMarathonHttpCheck || protocol === 'MESOS_HTTP' || protocol === 'MESOS_HTTPS' ? raw.path : undefined,
+    delaySeconds: isMesosCheck || protocol === 'COMMAND' ? raw.delaySeconds : undefined,
+    ignoreHttp1xx: isMarathonHttpCheck ? (raw.ignoreHttp1xx ?? false) : undefined,
+    ipProtocol: isMesosCheck ? raw.ipProtocol : undefined,
   });
 }
 
@@ -122,8 +121,8 @@ export function defaultUpgrade(keepsData: boolean): UpgradeStrategy {
   return keepsData ? { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } : appFields.upgradeStrategy.default;
 }
 
-export function defaultUnreachable(resident: boolean): UnreachableStrategy {
-  return resident ? 'disabled' : appFields.unreachableStrategy.default;
+export function defaultUnreachable(hasPersistentVolume: boolean): UnreachableStrategy {
+  return hasPersistentVolume ? 'disabled' : appFields.unreachableStrategy.default;
 }
 
 /** One port mapping named `default`, for a container that needs one and declares none. */
@@ -180,8 +179,8 @@ function normalizeCollections(raw: RawApp, base: PathId) {
 
 /** An app on the host network has port definitions. On any other network it has a container with port mappings. */
 function normalizeNetworking(raw: RawApp, config: ModelConfig) {
-  const listed = (raw.networks ?? []).map((item) => normalizeNetwork(item, config));
-  const networks: readonly AppNetwork[] = listed.length > 0 ? listed : appFields.networks.default;
+  const declaredNetworks = (raw.networks ?? []).map((item) => normalizeNetwork(item, config));
+  const networks: readonly AppNetwork[] = declaredNetworks.length > 0 ? declaredNetworks : appFields.networks.default;
   const onHost = usesHostNetwork({ networks });
   const rawContainer = raw.container ?? (onHost ? undefined : defaultContainer);
   const ports = raw.portDefinitions?.map((port) =>
@@ -198,12 +197,12 @@ function normalizeNetworking(raw: RawApp, config: ModelConfig) {
 /** The default strategies depend on whether the app keeps data in persistent or external volumes. */
 function normalizeStrategies(raw: RawApp) {
   const volumes = raw.container?.volumes ?? [];
-  const resident = volumes.some(isPersistent);
-  const keepsData = resident || volumes.some((one) => 'external' in one);
+  const hasPersistentVolume = volumes.some(isPersistent);
+  const keepsData = hasPersistentVolume || volumes.some((one) => 'external' in one);
   const residency = { relaunchEscalationTimeoutSeconds: 3600, taskLostBehavior: 'WAIT_FOREVER' } as const;
   return {
-    residency: resident ? residency : undefined,
-    unreachableStrategy: raw.unreachableStrategy ?? defaultUnreachable(resident),
+    residency: hasPersistentVolume ? residency : undefined,
+    unreachableStrategy: raw.unreachableStrategy ?? defaultUnreachable(hasPersistentVolume),
     upgradeStrategy: raw.upgradeStrategy ?? defaultUpgrade(keepsData),
   };
 }

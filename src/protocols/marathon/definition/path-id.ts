@@ -1,9 +1,8 @@
-import type { PathId } from '../types.ts';
-
 /**
  * Paths of apps and groups. An absolute path begins with a slash; any other is relative to the group that contains it.
  * Source: state/PathId.scala of Marathon.
  */
+import type { PathId } from '../types.ts';
 
 export const rootPath: PathId = '/';
 
@@ -45,9 +44,9 @@ export function parentOf(id: PathId): PathId {
 /** The groups above `id`, nearest first, the root last; none for the root. */
 export function parentsOf(id: PathId): PathId[] {
   const parents: PathId[] = [];
-  for (let at = id; !isRoot(at); ) {
-    at = parentOf(at);
-    parents.push(at);
+  for (let ancestor = id; !isRoot(ancestor); ) {
+    ancestor = parentOf(ancestor);
+    parents.push(ancestor);
   }
   return parents;
 }
@@ -77,29 +76,33 @@ export function topLevelOf(id: PathId): PathId {
   return joinPathId(splitPathId(id).slice(0, 1));
 }
 
-const segmentSource =
+/** Upstream's pattern for a segment. It is only quoted in the error message; `isValidSegment` does the checking. */
+const segmentPatternForMessage =
   '^(([a-z0-9]|[a-z0-9][a-z0-9\\-]*[a-z0-9])\\.)*([a-z0-9]|[a-z0-9][a-z0-9\\-]*[a-z0-9])|(\\.|\\.\\.)$';
-const label = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/;
+const dnsLabelPattern = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/;
 
-/** Whether a name is valid in a path, except for `.` and `..`. Checking each label takes linear time. */
+/**
+ * Whether a segment of a path consists of valid DNS labels, which `.` and `..` don't. Unlike upstream's pattern,
+ * checking each label takes linear time.
+ */
 export function isValidSegment(name: string): boolean {
-  return name.split('.').every((part) => label.test(part));
+  return name.split('.').every((part) => dnsLabelPattern.test(part));
 }
 
-const reserved = ['restart', 'tasks', 'versions', '.', '..'];
+const reservedLastSegments = ['restart', 'tasks', 'versions', '.', '..'];
 
 /** The errors in the characters of a path. */
 function validateCharacters(id: string): string[] {
   return splitPathId(id).every((name) => name === '.' || name === '..' || isValidSegment(name))
     ? []
-    : [`must fully match regular expression '${segmentSource}'`];
+    : [`must fully match regular expression '${segmentPatternForMessage}'`];
 }
 
 /** The errors in the path of an app or group. */
 export function validatePathId(id: string): string[] {
   const errors = validateCharacters(id);
-  if (reserved.includes(splitPathId(id).at(-1) ?? ''))
-    errors.push(`must not end with any of the following reserved keywords: ${reserved.join(', ')}`);
+  if (reservedLastSegments.includes(splitPathId(id).at(-1) ?? ''))
+    errors.push(`must not end with any of the following reserved keywords: ${reservedLastSegments.join(', ')}`);
   return errors;
 }
 

@@ -1,3 +1,4 @@
+/** Marathon's error responses, and the result type with which the functions of this folder return them. */
 import type { ErrorBody, FieldErrors } from '../types.ts';
 
 /** An error response of Marathon, with its status and body. */

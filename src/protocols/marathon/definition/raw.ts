@@ -1,7 +1,6 @@
+/** Bodies of requests: with valid types, but without the defaults of an app's own fields, and possibly with legacy ones. */
 import type { RawPod } from './pod-schema.ts';
 import type { RawApp } from './schema.ts';
-
-/** Bodies of requests: with valid types, but without the defaults of an app's own fields, and possibly with legacy ones. */
 
 export type { RawPod } from './pod-schema.ts';
 export type { RawApp, RawAppUpdate, RawGroupUpdate } from './schema.ts';

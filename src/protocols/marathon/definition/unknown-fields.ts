@@ -23,25 +23,26 @@ const fieldsByMistakenName = new Map([
 
 /** Fields of an app, a pod or a group that Marathon would silently ignore, probably because they are misspelt. */
 export function findUnknownFields(definition: { id?: string }): UnknownField[] {
-  const found: UnknownField[] = [];
-  findUnknownMembers(definition, (path, known) => {
+  const unknownFields: UnknownField[] = [];
+  findUnknownMembers(definition, (path, knownNames) => {
     const name = path.slice(path.lastIndexOf('/') + 1);
     if (responseOnlyFields.has(name)) return;
     const { id, field } = findFieldOwner(definition, path);
-    const isImage = name === 'image' && known.includes('docker');
-    const meant = isImage
+    // The known names show where the field is: a container has `docker`, and an app has `cmd`.
+    const isImageOfContainer = name === 'image' && knownNames.includes('docker');
+    const suggestedName = isImageOfContainer
       ? 'docker.image'
-      : (known.includes('cmd') && fieldsByMistakenName.get(name)) || findClosestWord(name, known);
-    const guess = meant ? `, did you mean ${meant}?` : '';
-    found.push({ path, warning: `Marathon ignores '${field}'${id ? ` of ${id}` : ''}${guess}` });
+      : (knownNames.includes('cmd') && fieldsByMistakenName.get(name)) || findClosestWord(name, knownNames);
+    const suggestion = suggestedName ? `, did you mean ${suggestedName}?` : '';
+    unknownFields.push({ path, warning: `Marathon ignores '${field}'${id ? ` of ${id}` : ''}${suggestion}` });
   });
-  return found;
+  return unknownFields;
 }
 
 /** The app, pod or group in a definition that has the field at the path. */
 function findFieldOwner(definition: { id?: string }, path: string): { id: string | undefined; field: string } {
   const [, member, rest] = /^\/((?:apps|pods|groups)\(\d+\))(\/.*)$/.exec(path) ?? [];
-  const inside = member && (lookUpErrorPath(definition, `/${member}`).value as { id: string } | undefined);
-  if (!inside || rest === undefined) return { id: definition.id, field: path.slice(1) };
-  return findFieldOwner({ ...inside, id: toAbsoluteId(String(inside.id), definition.id) }, rest);
+  const child = member && (lookUpErrorPath(definition, `/${member}`).value as { id: string } | undefined);
+  if (!child || rest === undefined) return { id: definition.id, field: path.slice(1) };
+  return findFieldOwner({ ...child, id: toAbsoluteId(String(child.id), definition.id) }, rest);
 }

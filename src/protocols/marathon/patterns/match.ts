@@ -28,20 +28,22 @@ function compilePattern(pattern: string): { regExp: RegExp | undefined; problem?
   } catch (error) {
     const { code, message } =
       error instanceof PatternError ? error : new PatternError('untranslatable', 'a size or a form');
+    // The fallback reads the pattern as JavaScript's. It is compiled alone first, so that `a)(b` isn't valid once
+    // wrapped.
     const regExp = valueOr(() => new RegExp(`^(?:${new RegExp(pattern).source})$`), undefined);
     const verdict = code === 'invalid' ? 'Java rejects' : "devcluster can't translate from Java";
     return { regExp, problem: { code, isAccepted: regExp !== undefined, reason: `has ${message}, which ${verdict}` } };
   }
 }
 
-/** Marathon matches the same few patterns with each offer. */
-const compiled = new Map<string, ReturnType<typeof compilePattern>>();
+/** A cache by pattern, since Marathon matches the same few patterns with each offer. */
+const compiledPatterns = new Map<string, ReturnType<typeof compilePattern>>();
 const maxCompiled = 200;
 
 function getCompiled(pattern: string): ReturnType<typeof compilePattern> {
-  const result = compiled.get(pattern) ?? compilePattern(pattern);
-  if (compiled.size >= maxCompiled) compiled.clear();
-  compiled.set(pattern, result);
+  const result = compiledPatterns.get(pattern) ?? compilePattern(pattern);
+  if (compiledPatterns.size >= maxCompiled) compiledPatterns.clear();
+  compiledPatterns.set(pattern, result);
   return result;
 }
 

@@ -5,7 +5,9 @@ export interface PatternReader {
   /** The letters of the inline flags that are on. */
   flags: string;
   groupNames: string[];
+  /** The number of atomic groups so far, which gives each of them a unique name. */
   atomicGroups: number;
+  /** Whether the reader is inside a lookbehind. */
   isLookbehind: boolean;
 }
 

@@ -7,6 +7,7 @@ import { PatternError, type PatternReader, take } from './reader.ts';
  * @throws PatternError
  */
 export function translatePattern(pattern: string): string {
+  // Text that is quoted by `\Q…\E` is replaced by one escape for each character.
   const rest = pattern.replace(/\\Q(.*?)(?:\\E|$)|\\./gsu, (whole, quoted?: string) =>
     quoted === undefined ? whole : quoted.replace(/./gsu, (each) => `\\x{${each.codePointAt(0)?.toString(16)}}`),
   );
@@ -49,9 +50,11 @@ function readAtom(reader: PatternReader): string {
 
 function readQuantifier(reader: PatternReader, atom: string): string {
   const [quantifier, min, max] = take(reader, /^(?:[*+?]|\{(\d+)(?:,(\d*))?\})/) ?? [];
-  if (quantifier ? max && Number(max) < Number(min) : atom === '')
-    throw new PatternError('invalid', 'a { that begins no range of repetitions');
+  // `readAtom` returns '' only before a `{`, which must then begin a quantifier.
+  const isInvalidRange = quantifier ? max && Number(max) < Number(min) : atom === '';
+  if (isInvalidRange) throw new PatternError('invalid', 'a { that begins no range of repetitions');
   if (!quantifier) return atom;
+  // `?` makes the quantifier lazy, and `+` makes it possessive.
   const [mode = ''] = take(reader, /^[?+]/) ?? [];
   const repeated = `(?:${atom})${quantifier}`;
   return mode === '+' ? makeAtomic(reader, repeated) : `${repeated}${mode}`;
@@ -70,6 +73,7 @@ function readGroup(reader: PatternReader): string {
   reader.isLookbehind ||= /^\?<[=!]/.test(opening);
   const inside = readAlternatives(reader);
   if (!take(reader, /^\)/)) throw new PatternError('invalid', 'an unclosed group');
+  // Flags that were set inside the group end with it.
   Object.assign(reader, { flags, isLookbehind });
   return opening === '?>' ? makeAtomic(reader, inside) : `(${opening}${inside})`;
 }

@@ -59,6 +59,7 @@ interface Session {
   readonly frameworkId: FrameworkID;
   /** Sends calls one after the other. */
   readonly ordered: Limiter;
+  /** Sends acknowledgements and kills, several at once. */
   readonly independent: Limiter;
 }
 
@@ -68,6 +69,7 @@ interface State {
   session: Session | undefined;
   /** Resolves when the master has responded to the last ACCEPT. A KILL must not overtake the launch of its task. */
   lastAccept: Promise<unknown>;
+  /** The number of ACCEPT calls that the master hasn't responded to yet. */
   accepting: number;
 }
 
@@ -120,6 +122,7 @@ function handleEvent(state: State, event: SchedulerEvent, stream: MasterStream):
   if (event.type === 'HEARTBEAT') return;
   if (event.type === 'SUBSCRIBED') {
     const { framework_id: frameworkId, heartbeat_interval_seconds: seconds } = event.subscribed;
+    // From now on, the stream ends when this many heartbeats are missing.
     stream.accepted((seconds || defaultHeartbeatSeconds) * 1000 * options.heartbeatFailureThreshold);
     state.session = { stream, frameworkId, ordered: createLimiter(1), independent: createLimiter(parallelCalls) };
   }
@@ -153,6 +156,7 @@ async function sendInSession(state: State, call: SchedulerCall): Promise<CallOut
     if (!failure) return 'taken';
     const { status, text } = failure;
     state.options.log.warn('call failed', { type: call.type, error: text });
+    // A new subscription carries the current framework info, so it also makes up for a failed UPDATE_FRAMEWORK.
     if (call.type === 'UPDATE_FRAMEWORK' || isUnsubscribed(failure))
       state.subscription.resubscribe(session.stream, text);
     return status === undefined ? 'unknown' : { rejection: text };

@@ -42,8 +42,8 @@ export function parseDocument<T>(
   onDamage: (path: string, reason: string) => void,
 ): T | undefined {
   try {
-    const zipped = data[0] === 0x1f && data[1] === 0x8b;
-    const text = zipped ? gunzipSync(data, { maxOutputLength: maxDocumentBytes }) : data;
+    const isGzipped = data[0] === 0x1f && data[1] === 0x8b;
+    const text = isGzipped ? gunzipSync(data, { maxOutputLength: maxDocumentBytes }) : data;
     const json: unknown = JSON.parse(text.toString('utf8'));
     if (isDocument(json)) return json;
     onDamage(path, "it isn't in this program's format");
@@ -81,6 +81,7 @@ export async function takeOverState(
   client: ZooKeeperClient,
   { base, folders, writerId, acl }: { base: string; folders: readonly string[]; writerId: string; acl: readonly Acl[] },
 ): Promise<{ version: number; isNew: boolean }> {
+  // Writing the mark increases the version of the writer's node, so an earlier leader's next batch fails.
   const mark = Buffer.from(`${writerId} 0`);
   const path = `${base}/${writerNode}`;
   const create = (node: string, data: Buffer | null): MultiOp => ({
@@ -90,8 +91,8 @@ export async function takeOverState(
     acl: [...acl],
     flags: 0,
   });
-  // Exactly one of the two succeeds; sending both at once saves a round trip.
-  const [taken, made] = await Promise.allSettled([
+  // The update succeeds if the state exists, and the creation if it doesn't. Sending both at once saves a round trip.
+  const [update, creation] = await Promise.allSettled([
     client.setData(path, mark),
     client.multi([
       create(base, null),
@@ -99,10 +100,11 @@ export async function takeOverState(
       create(path, mark),
     ]),
   ]);
-  if (taken.status === 'fulfilled') return { version: taken.value.version, isNew: false };
-  if (made.status === 'fulfilled') return { version: 0, isNew: true };
-  if (!isZooKeeperError(taken.reason, 'noNode')) throw taken.reason;
-  if (!isZooKeeperError(made.reason, 'noNode', 'nodeExists')) throw made.reason;
+  if (update.status === 'fulfilled') return { version: update.value.version, isNew: false };
+  if (creation.status === 'fulfilled') return { version: 0, isNew: true };
+  if (!isZooKeeperError(update.reason, 'noNode')) throw update.reason;
+  if (!isZooKeeperError(creation.reason, 'noNode', 'nodeExists')) throw creation.reason;
+  // Both have failed, so only a part of the state exists, or a parent of `base` is missing.
   await client.ensurePath(base, acl);
   await Promise.all(folders.map((folder) => client.ensurePath(`${base}/${folder}`, acl)));
   await client.ensurePath(path, acl);

@@ -1,3 +1,4 @@
+/** Writes a leader's state to ZooKeeper as JSON documents, in batches that fail once another leader has taken over. */
 import { gzip, gzipSync } from 'node:zlib';
 import type { Logger } from '../../../support/logging/logger.ts';
 
@@ -91,6 +92,7 @@ interface WriterState {
   /** The version of the `writer` node. */
   version: number;
   batches: number;
+  /** Whether a flush is scheduled or under way. */
   running: boolean;
   closed: boolean;
 }
@@ -111,6 +113,7 @@ export function createStateWriter(options: WriterOptions): StateWriter {
     return bytes;
   };
   const write = (path: string, encoded: Buffer | undefined) => {
+    // Deleting the path first moves it to the end of the map, which keeps the order of the writes.
     state.pending.delete(path);
     state.pending.set(path, encoded);
     scheduleFlush(state);
@@ -152,9 +155,9 @@ async function flushPending(state: WriterState): Promise<void> {
     const { documents, rest } = takeBatch(state.pending);
     state.pending = rest;
     // Callers may be waiting for the remaining documents too, so their promises resolve only with the last batch.
-    const served = rest.size === 0 ? state.waiting.splice(0) : [];
+    const waiters = rest.size === 0 ? state.waiting.splice(0) : [];
     await storeBatch(state, documents);
-    for (const resolve of served) resolve();
+    for (const resolve of waiters) resolve();
   }
   state.running = false;
   for (const resolve of state.waiting.splice(0)) resolve();
@@ -182,8 +185,8 @@ async function tryStoreBatch(state: WriterState, ops: readonly WriteOp[], mark: 
     return true;
   } catch (error) {
     // A request whose reply was lost may have been applied, even after it was repeated.
-    const uncertain = client.isUncertain(error);
-    if (uncertain) {
+    const isOutcomeUnknown = client.isUncertain(error);
+    if (isOutcomeUnknown) {
       log.warn('writing the state was interrupted', { error });
       await client.connected();
     }
@@ -192,10 +195,11 @@ async function tryStoreBatch(state: WriterState, ops: readonly WriteOp[], mark: 
       throw readError;
     });
     if (node === 'unknown') return false;
+    // The mark is unique to this batch, so finding it in the writer's node proves that the batch was applied.
     if (node?.data.equals(mark)) return true;
-    const replaced = node?.version !== state.version;
-    if (replaced) markLost(state, 'another leader writes the state');
-    else if (!uncertain) markLost(state, `writing the state failed: ${(error as Error).message}`);
+    const hasOtherWriter = node?.version !== state.version;
+    if (hasOtherWriter) markLost(state, 'another leader writes the state');
+    else if (!isOutcomeUnknown) markLost(state, `writing the state failed: ${(error as Error).message}`);
     return false;
   }
 }
@@ -239,10 +243,11 @@ function takeBatch(pending: Map<string, Buffer | undefined>) {
   const rest = new Map<string, Buffer | undefined>();
   let bytes = 0;
   for (const [path, document] of pending) {
+    // The 100 bytes are an allowance for the other fields of an operation.
     bytes += path.length + (document?.length ?? 0) + 100;
-    const full = documents.size > 0 && (documents.size >= maxBatchOps || bytes > maxBatchBytes);
+    const isBatchFull = documents.size > 0 && (documents.size >= maxBatchOps || bytes > maxBatchBytes);
     // Once one document must wait, all later ones do, to keep the order.
-    if (full || rest.size > 0) rest.set(path, document);
+    if (isBatchFull || rest.size > 0) rest.set(path, document);
     else documents.set(path, document);
   }
   return { documents, rest };
