@@ -49,7 +49,10 @@ const ignoredKeys = new Set([
   'tcpKeepAlive',
 ]);
 
-/** These settings are rejected, because ignoring them would break a promise, such as encryption. */
+/**
+ * These settings are rejected, because ignoring them would break a promise, such as encryption. A rule without a
+ * `value` rejects every value of its key.
+ */
 const unsupportedSettings: readonly { key: RegExp; value?: string; reason: string }[] = [
   { key: /^secureClientPort$/, reason: 'TLS is not supported by the embedded server' },
   { key: /^sslQuorum$/, value: 'true', reason: 'TLS between servers is not supported by the embedded server' },
@@ -87,7 +90,7 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
 
   assertSupported(file.values);
   const config = {
-    /** This server's id; a standalone server has 0 unless there is a `myid`. */
+    /** This server's id. A standalone server has that of its only `server.N` line, or 0 without one. */
     id,
     standalone,
     /** All voting servers, this one included; of length 1 when standalone. */
@@ -134,7 +137,7 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
     maxOutstanding: file.number('globalOutstandingLimit', 1000, 1),
     /** How often to look for empty containers and expired TTL nodes, in milliseconds. */
     containerCheckInterval: file.number('znode.container.checkIntervalMs', 60_000, 1),
-    /** Every `key=value` as in the file, for `conf`. */
+    /** Every `key=value` as in the file. */
     values: file.values,
   };
   // The warnings must come last, because they report the keys that nothing has read.
@@ -166,12 +169,12 @@ class Properties {
     return this.values.get(key) || undefined;
   }
 
-  number(key: string, fallback: number, least = 0): number {
+  number(key: string, fallback: number, minimum = 0): number {
     const value = this.text(key);
     if (value === undefined) return fallback;
     const number = /^-?\d+$/.test(value) ? Number(value) : Number.NaN;
     if (!Number.isSafeInteger(number)) throw new ConfigError(`${key}=${value} is not a whole number`);
-    if (number < least) throw new ConfigError(`${key}=${value} must be at least ${least}`);
+    if (number < minimum) throw new ConfigError(`${key}=${value} must be at least ${minimum}`);
     return number;
   }
 
@@ -230,6 +233,7 @@ function keyWarnings({ values, used }: Properties): string[] {
   );
 }
 
+/** In zoo.cfg, a session timeout of -1 stands for the default. */
 function optionalTimeout(value: number): number | undefined {
   return value === -1 ? undefined : value;
 }

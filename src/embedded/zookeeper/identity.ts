@@ -52,6 +52,7 @@ export function claimDataFolder(config: ZooConfig): DataFolderIdentity {
     if (ensemble && identity.ensemble && ensemble !== identity.ensemble)
       throw new ConfigError(`${folders.join(' and ')} have the data of different ensembles`);
     ensemble ||= identity.ensemble ?? '';
+    // Writing the file again stamps it with this build.
     if (JSON.stringify(identity.writtenBy) !== JSON.stringify(thisBuild())) writeIdentityFile(folder, identity);
   }
   return {

@@ -49,20 +49,22 @@ export const start: StartService = async (context) => {
         lifecycle.markReady();
       },
       onPulse: (lateMs) => onPulse(clientPort, lateMs),
+      // A follower replies to each heartbeat of the leader with the sessions that were active.
       onLeaderBeat: () => reportActiveSessions(clientPort, clientPort.lastReport),
       onLeading: (leading) => onLeading(clientPort, leading),
       onTouched: (sessions, server) => extendSessions(clientPort, sessions, server),
       onFailure: lifecycle.fail,
     });
-    const running = replica;
-    scope.defer(() => stop(running));
-    await listenToPeers(running);
+    // Unlike the variable, a constant keeps its narrowed type inside the callbacks.
+    const createdReplica = replica;
+    scope.defer(() => stop(createdReplica));
+    await listenToPeers(createdReplica);
     if (config.admin.enabled) {
       const admin = createAdminServer(clientPort, log);
       scope.defer(() => admin.close());
       await admin.listen(config.admin.port, config.admin.host ?? config.clientHost ?? '127.0.0.1', network);
     }
-    startReplica(running);
+    startReplica(createdReplica);
   } catch (error) {
     await scope.close().catch(() => {});
     throw error;

@@ -19,35 +19,35 @@ export function createRunningTimeClock(
   pulseMs: number,
   onPulse: (lateMs: number) => void,
 ): RunningTimeClock {
-  const tolerated = pulseMs * 1.5;
-  let last = clock.monotonic();
-  let elapsed = 0;
-  let wake = { time: Number.POSITIVE_INFINITY, fn: () => {} };
+  const maxGapMs = pulseMs * 1.5;
+  let lastPulseAt = clock.monotonic();
+  let runningMsAtLastPulse = 0;
+  let wakeRequest = { time: Number.POSITIVE_INFINITY, fn: () => {} };
   let alarm: { time: number; cancel: Cancel } | undefined;
 
-  /** At most `tolerated` counts of the time between two pulses. For the rest, the server wasn't running. */
-  const now = () => elapsed + Math.min(clock.monotonic() - last, tolerated);
+  /** Of the time between two pulses, at most `maxGapMs` counts. For the rest, the server wasn't running. */
+  const now = () => runningMsAtLastPulse + Math.min(clock.monotonic() - lastPulseAt, maxGapMs);
 
   const cancelPulse = clock.every(pulseMs, () => {
-    const passed = clock.monotonic() - last;
-    last += passed;
-    elapsed += Math.min(passed, tolerated);
-    onPulse(passed > tolerated ? passed - pulseMs : 0);
+    const gapMs = clock.monotonic() - lastPulseAt;
+    lastPulseAt += gapMs;
+    runningMsAtLastPulse += Math.min(gapMs, maxGapMs);
+    onPulse(gapMs > maxGapMs ? gapMs - pulseMs : 0);
   });
 
   const runningClock: RunningTimeClock = {
     now,
     wakeAt(time, fn) {
       // A timer that fires too early checks and waits again: that is cheaper than a new timer for every message.
-      wake = { time, fn };
+      wakeRequest = { time, fn };
       if (alarm && alarm.time <= time) return;
       alarm?.cancel();
       alarm = undefined;
       if (time === Number.POSITIVE_INFINITY) return;
       const cancel = clock.after(Math.max(0, Math.ceil(time - now())), () => {
         alarm = undefined;
-        if (now() >= wake.time) wake.fn();
-        else runningClock.wakeAt(wake.time, wake.fn);
+        if (now() >= wakeRequest.time) wakeRequest.fn();
+        else runningClock.wakeAt(wakeRequest.time, wakeRequest.fn);
       });
       alarm = { time, cancel };
     },

@@ -66,14 +66,15 @@ export interface PeerLinks {
 
 interface Link {
   peer: PeerConfig;
+  /** The outgoing connection, on which this server sends. */
   dialled: Socket | undefined;
   /** Whether `dialled` is open. */
   open: boolean;
   /** The connection that is proven to be the peer's. */
   accepted: Socket | undefined;
-  /** All connections that claim to be the peer's, with the number in their hello. */
+  /** All incoming connections that claim to be the peer's, each with the nonce in its hello. */
   claims: Map<Socket, bigint>;
-  /** The number in this server's hello to the peer. */
+  /** The nonce in this server's hello to the peer. */
   nonce: bigint;
   /** How often the peer was dialled since it last proved its identity. The retry delay grows with this number. */
   attempts: number;
@@ -228,9 +229,11 @@ function receive(socket: Socket, log: Logger, onMessage: (message: PeerMessage) 
     try {
       split(chunk);
     } catch (error) {
-      const malformed = error instanceof JuteError || error instanceof FrameError;
-      const what = malformed ? 'malformed bytes on the quorum port' : 'handling a message on the quorum port failed';
-      log.warn(what, { from: socket.remoteAddress, error: messageOf(error) });
+      const isMalformed = error instanceof JuteError || error instanceof FrameError;
+      const summary = isMalformed
+        ? 'malformed bytes on the quorum port'
+        : 'handling a message on the quorum port failed';
+      log.warn(summary, { from: socket.remoteAddress, error: messageOf(error) });
       socket.destroy();
     }
   });
@@ -268,7 +271,7 @@ function echoNonces(link: Link, nonces: Iterable<bigint>): void {
 function accept(connections: Connections, socket: Socket): void {
   const { options, incoming } = connections;
   const { network, clock, log } = options;
-  // Only the other servers may use this port.
+  // Only the other servers may use this port. Unlike outside clients, they are never asked for credentials.
   if (network.credentialsFor(socket)) return void socket.destroy();
   incoming.add(socket);
   socket.setNoDelay(true);
@@ -306,10 +309,13 @@ function onUnknownClient(connections: Connections, caller: Caller, message: Peer
     return;
   }
   if (message.kind !== 'echo' || !link || !hello) return void socket.destroy();
+  // A peer echoes the nonces of all connections that claim to be this server's, so another nonce is no error.
   if (message.nonce !== link.nonce) return;
-  const own = options.cluster();
-  if (own !== '' && hello.cluster !== '' && own !== hello.cluster) {
-    const reason = `the data of server ${link.peer.id} belongs to another ensemble (${hello.cluster}) than that of server ${options.self.id} (${own})`;
+  const ownEnsemble = options.cluster();
+  // A server without data has no ensemble yet, and may join any.
+  const isOfOtherEnsemble = ownEnsemble !== '' && hello.cluster !== '' && ownEnsemble !== hello.cluster;
+  if (isOfOtherEnsemble) {
+    const reason = `the data of server ${link.peer.id} belongs to another ensemble (${hello.cluster}) than that of server ${options.self.id} (${ownEnsemble})`;
     options.onForeign(link.peer.id, reason);
     rejectConnection(socket, reason, true);
   } else {
@@ -333,6 +339,7 @@ function registerClaim(connections: Connections, socket: Socket, hello: Hello): 
   else if (to !== options.self.id) rejectConnection(socket, `this is server ${options.self.id}, not ${to}`);
   else if (!link) rejectConnection(socket, `there is no server.${from} in this server's zoo.cfg`);
   else {
+    // The oldest unproven claims are dropped to make space for this one.
     for (const other of link.claims.keys()) {
       if (link.claims.size < maxClaims) break;
       if (other === link.accepted) continue;
@@ -350,9 +357,10 @@ function registerClaim(connections: Connections, socket: Socket, hello: Hello): 
 
 /** Accepts the connection as the peer's, in place of an earlier one. */
 function trustConnection(connections: Connections, socket: Socket, link: Link): void {
-  const before = link.accepted;
+  // An earlier connection is reported as lost first, since messages on it may be missing.
+  const previousSocket = link.accepted;
   link.accepted = undefined;
-  before?.destroy();
+  previousSocket?.destroy();
   updateConnected(connections, link);
   link.accepted = socket;
   link.attempts = 0;

@@ -41,7 +41,7 @@ export interface Hello {
 export type PeerMessage =
   /** The first message of a connection. A connection that begins with any other is closed. */
   | { kind: 'hello'; hello: Hello }
-  /** The number in the receiver's own hello, which only the server at the sender's configured address can know. */
+  /** Returns the nonce of the receiver's hello, which only the server at the sender's configured address can know. */
   | { kind: 'echo'; nonce: bigint }
   /**
    * The sender rejects the connection, and the receiver logs the reason. `foreign`: their data is of different
@@ -134,7 +134,7 @@ const raftMessage = oneOf<RaftMessage, 'type'>('type', {
 
 const currentHello = record({ from: int, to: int, cluster: string, nonce: long });
 
-/** The rest is only read if the protocol's version is this program's. */
+/** The fields after the protocol's version are read only if that version is this program's. */
 const hello: Codec<Hello> = {
   read(r) {
     const protocol = r.int();

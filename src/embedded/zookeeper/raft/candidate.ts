@@ -7,6 +7,7 @@ import { enterTerm, quickElectionDeadline, setRole, stepDown } from './transitio
 export function startPreVote(raft: Raft, now: number): void {
   setRole(raft, 'preCandidate');
   raft.leader = undefined;
+  // The upper end of the quick timeout's range is added as time for the replies.
   raft.electionDeadline = quickElectionDeadline(raft, now) + raft.quickElectionMs[1];
   raft.attempts++;
   raft.votes.add(raft.id);
@@ -47,11 +48,14 @@ export function onVoteReply(raft: Raft, from: number, m: MessageOf<'voteReply'>,
   else {
     raft.deniedVotes.add(from);
     const voters = raft.others.length + 1;
+    // The candidate gives up as soon as the remaining voters can't be a majority.
     if (voters - raft.deniedVotes.size < raft.majority) stepDown(raft, raft.term, now);
   }
 }
 
-/** A candidate's own vote counts once it is on disk. */
+/**
+ * Counts a vote, and takes the lead with a majority. `noteSaved` counts the candidate's own vote once it is on disk.
+ */
 export function countVote(raft: Raft, from: number, now: number): void {
   raft.votes.add(from);
   if (raft.votes.size >= raft.majority) becomeLeader(raft, now);

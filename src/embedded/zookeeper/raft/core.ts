@@ -50,7 +50,7 @@ export function tick(raft: Raft, now: number): void {
   if (raft.role === 'leader') sendHeartbeats(raft, now);
   // The election timeout was extended since the leader's last message, so the deadline moves.
   else if (hasLiveLeader(raft, now)) raft.electionDeadline = raft.leaderSeenAt + raft.electionMs;
-  // The lost entries may be committed, so only others can lead.
+  // A damaged disk has lost entries of this log that may be committed, so only other servers can lead.
   else if (raft.lost) raft.electionDeadline = slowElectionDeadline(raft, now);
   else if (canElect(raft)) startPreVote(raft, now);
   else {
@@ -75,6 +75,7 @@ export function peerConnected(raft: Raft, peer: number, now: number): void {
     follower.lastSeenAt = now;
     probeAgain(follower);
   } else if (!couldElect && canElect(raft) && raft.electionDeadline === Number.POSITIVE_INFINITY) {
+    // This peer completes a majority, and no election was scheduled without one.
     raft.attempts = 0;
     raft.electionDeadline = quickElectionDeadline(raft, now);
   }
@@ -96,8 +97,10 @@ export function peerDisconnected(raft: Raft, peer: number, now: number): void {
 export function noteSaved(raft: Raft, save: Save, now: number): void {
   // The saved entries may have been replaced in memory meanwhile; a later save covers that.
   if (raft.log.termAt(save.lastIndex) === save.lastTerm) raft.savedIndex = Math.max(raft.savedIndex, save.lastIndex);
+  // The log reaches as far again as it did before a damaged disk lost a part of it.
   if (raft.lost && isAtLeastAsUpToDate(save, raft.lost)) raft.lost = undefined;
   if (save.term !== raft.term) return;
+  // A candidate's vote for itself counts only now that it is on disk.
   if (raft.role === 'candidate') countVote(raft, raft.id, now);
   if (raft.role === 'leader') advanceCommit(raft);
 }
@@ -124,17 +127,19 @@ export function takeOutput(raft: Raft): RaftOutput | undefined {
 }
 
 function takeSave({ log, unsaved, term, votedFor }: Raft): Save | undefined {
-  const { state, snapshot, from } = unsaved;
+  const { state: hasTermOrVoteChanged, snapshot, from } = unsaved;
   const { lastIndex, lastTerm } = log;
-  const fresh = lastIndex >= from;
-  if (!state && !snapshot && !fresh) return undefined;
+  const hasUnsavedEntries = lastIndex >= from;
+  if (!hasTermOrVoteChanged && !snapshot && !hasUnsavedEntries) return undefined;
   unsaved.state = false;
   unsaved.snapshot = undefined;
   unsaved.from = lastIndex + 1;
   return {
-    state: state ? { term, votedFor } : undefined,
+    state: hasTermOrVoteChanged ? { term, votedFor } : undefined,
     snapshot,
-    entries: fresh ? { from, list: log.slice(from, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY) } : undefined,
+    entries: hasUnsavedEntries
+      ? { from, list: log.slice(from, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY) }
+      : undefined,
     lastIndex,
     lastTerm,
     term,

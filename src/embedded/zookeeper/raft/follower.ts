@@ -28,9 +28,9 @@ export function onAppend(raft: Raft, from: number, m: MessageOf<'append'>, now: 
     return;
   }
   appendEntries(raft, m);
-  const last = m.prevIndex + m.entries.length;
-  raft.commit = Math.max(raft.commit, Math.min(m.commit, last));
-  acknowledge(raft, from, Math.max(last, raft.commit));
+  const lastSentIndex = m.prevIndex + m.entries.length;
+  raft.commit = Math.max(raft.commit, Math.min(m.commit, lastSentIndex));
+  acknowledge(raft, from, Math.max(lastSentIndex, raft.commit));
 }
 
 /**
@@ -41,9 +41,10 @@ function findConflictHint({ log, commit }: Raft, { prevIndex, prevTerm }: Messag
   if (prevIndex > log.lastIndex) return log.lastIndex;
   // Committed entries are always the same as the leader's, even if they aren't in memory any more.
   if (prevIndex <= commit || log.termAt(prevIndex) === prevTerm) return undefined;
-  const conflicting = log.termAt(prevIndex);
+  const conflictingTerm = log.termAt(prevIndex);
+  // All uncommitted entries of the conflicting term are skipped at once.
   let index = prevIndex - 1;
-  while (index > commit && log.termAt(index) === conflicting) index--;
+  while (index > commit && log.termAt(index) === conflictingTerm) index--;
   return index;
 }
 
@@ -70,8 +71,9 @@ function reject({ output, term }: Raft, to: number, rejected: number, hint: numb
  * Acknowledges all entries up to `match` once they are on disk. A later acknowledgement replaces one that still waits.
  */
 function acknowledge({ output: { afterSave }, term }: Raft, to: number, match: number): void {
-  const waiting = afterSave.at(-1);
-  if (waiting?.to === to && waiting.message.type === 'appendReply' && waiting.message.term === term) afterSave.pop();
+  const lastQueued = afterSave.at(-1);
+  if (lastQueued?.to === to && lastQueued.message.type === 'appendReply' && lastQueued.message.term === term)
+    afterSave.pop();
   afterSave.push({ to, message: { type: 'appendReply', term, ok: true, match } });
 }
 
@@ -112,16 +114,16 @@ export function onPreVote(raft: Raft, from: number, m: MessageOf<'preVote'>, now
   const { favourite, log } = raft;
   // Servers that start or lose their leader at the same time would all become candidates at once. So a server grants
   // its pre-vote to only one candidate at a time, and of two pre-candidates with equal logs, the lower id wins.
-  const favours = favourite === undefined || favourite.candidate === from || favourite.until <= now;
-  const equal = m.lastIndex === log.lastIndex && m.lastTerm === log.lastTerm;
-  const hasPriority = raft.role === 'preCandidate' && raft.id < from && equal;
+  const isPreVoteFree = favourite === undefined || favourite.candidate === from || favourite.until <= now;
+  const haveEqualLogs = m.lastIndex === log.lastIndex && m.lastTerm === log.lastTerm;
+  const hasPriority = raft.role === 'preCandidate' && raft.id < from && haveEqualLogs;
   const granted =
-    m.term > raft.term && !hasLiveLeader(raft, now) && isCandidateUpToDate(raft, m) && favours && !hasPriority;
+    m.term > raft.term && !hasLiveLeader(raft, now) && isCandidateUpToDate(raft, m) && isPreVoteFree && !hasPriority;
   if (granted) {
-    const [, pause] = raft.quickElectionMs;
-    raft.favourite = { candidate: from, until: now + pause };
+    const [, pauseMs] = raft.quickElectionMs;
+    raft.favourite = { candidate: from, until: now + pauseMs };
     if (raft.role === 'preCandidate') setRole(raft, 'follower');
-    raft.electionDeadline = Math.max(raft.electionDeadline, quickElectionDeadline(raft, now) + pause);
+    raft.electionDeadline = Math.max(raft.electionDeadline, quickElectionDeadline(raft, now) + pauseMs);
   }
   const term = granted ? m.term : raft.term;
   raft.output.send.push({ to: from, message: { type: 'preVoteReply', term, granted } });
@@ -129,8 +131,8 @@ export function onPreVote(raft: Raft, from: number, m: MessageOf<'preVote'>, now
 
 export function onVote(raft: Raft, from: number, m: MessageOf<'vote'>, now: number): void {
   if (m.term > raft.term) stepDown(raft, m.term, now);
-  const free = raft.votedFor === undefined || raft.votedFor === from;
-  const granted = m.term === raft.term && free && isCandidateUpToDate(raft, m);
+  const isVoteFree = raft.votedFor === undefined || raft.votedFor === from;
+  const granted = m.term === raft.term && isVoteFree && isCandidateUpToDate(raft, m);
   if (granted) {
     if (raft.votedFor === undefined) {
       raft.votedFor = from;
@@ -148,7 +150,7 @@ export function hasLiveLeader({ role, leader, leaderSeenAt, connected, electionM
   return role === 'leader' || (leader !== undefined && connected.has(leader) && now - leaderSeenAt < electionMs);
 }
 
-/** Whether a candidate's log has everything that this server's has or had. */
+/** Whether a candidate's log has all entries of this server's log, including any that a damaged disk has lost. */
 function isCandidateUpToDate({ log, lost }: Raft, candidate: LogPosition): boolean {
   return isAtLeastAsUpToDate(candidate, log) && (lost === undefined || isAtLeastAsUpToDate(candidate, lost));
 }

@@ -27,6 +27,7 @@ export function becomeLeader(raft: Raft, now: number): void {
   for (const peer of raft.others)
     raft.followers.set(peer, createFollowerProgress(log.lastIndex, now, raft.connected.has(peer)));
   raft.termStart = log.lastIndex + 1;
+  // A new leader appends an empty entry, since entries of earlier terms are committed only with one of its own term.
   log.append({ term, data: Buffer.alloc(0) });
 }
 
@@ -45,6 +46,7 @@ export function sendHeartbeats(raft: Raft, now: number): void {
     for (const to of connected) output.send.push({ to, message: { type: 'resign', term } });
     stepDown(raft, term, now);
   }
+  // After stepping down there are no followers, so nothing more is sent.
   for (const [to, follower] of raft.followers) {
     if (!connected.has(to)) continue;
     const commit = Math.min(raft.commit, follower.match);
@@ -59,13 +61,14 @@ function lastSentIndex({ mode, next, snapshotIndex }: FollowerProgress): number 
 }
 
 function hasLostMajority(raft: Raft, now: number): boolean {
-  let active = 1;
+  // The leader counts itself.
+  let activeServers = 1;
   for (const { lastSeenAt, disconnectedAt } of raft.followers.values()) {
     const isUnresponsive = now - lastSeenAt > raft.electionMs;
-    const cutOff = disconnectedAt !== undefined && now - disconnectedAt > raft.heartbeatMs;
-    if (!isUnresponsive && !cutOff) active++;
+    const isDisconnected = disconnectedAt !== undefined && now - disconnectedAt > raft.heartbeatMs;
+    if (!isUnresponsive && !isDisconnected) activeServers++;
   }
-  return active < raft.majority;
+  return activeServers < raft.majority;
 }
 
 export function onAppendReply(raft: Raft, from: number, m: MessageOf<'appendReply'>, now: number): void {
@@ -84,8 +87,11 @@ export function onHeartbeatReply(raft: Raft, from: number, m: MessageOf<'heartbe
   if (m.term > raft.term) stepDown(raft, m.term, now);
   const follower = raft.followers.get(from);
   if (!follower || m.term < raft.term) return;
+  // The follower's log ends before the last entry that was sent to it, so a message was lost.
   if (m.last < m.sent) probeAgain(follower);
+  // The follower responds, so a probe that has no reply yet may be repeated.
   else if (follower.mode === 'probe') follower.probing = false;
+  // The entries have arrived, but their acknowledgement is overdue.
   else if (follower.match < m.sent && ++follower.waits >= maxUnacknowledgedHeartbeats)
     probeAgain(follower, follower.mode === 'snapshot' ? follower.snapshotIndex + 1 : undefined);
 }
@@ -111,6 +117,7 @@ export function replicate(raft: Raft, peer: number, follower: FollowerProgress):
   while (follower.mode !== 'snapshot') {
     const prevIndex = follower.next - 1;
     const prevTerm = log.termAt(prevIndex);
+    // The entry before the follower's next one is no longer in memory.
     if (prevTerm === undefined) {
       follower.mode = 'snapshot';
       follower.snapshotIndex = 0;
@@ -136,7 +143,7 @@ function shouldSendAppend(follower: FollowerProgress, hasUnsentEntries: boolean,
   return hasUnsentEntries ? follower.inFlight.length < maxInFlight : follower.commitSent < commit;
 }
 
-/** Sends a follower the snapshot that it needs, see `RaftOutput`. */
+/** Sends a follower the snapshot that `RaftOutput.snapshotFor` has requested for it. */
 export function provideSnapshot(
   raft: Raft,
   peer: number,
@@ -150,10 +157,10 @@ export function provideSnapshot(
 
 /** The number of followers whose logs are known to match this server's. */
 export function countSyncedFollowers({ followers }: Raft): number {
-  let synced = 0;
+  let syncedCount = 0;
   for (const { disconnectedAt, mode } of followers.values())
-    if (disconnectedAt === undefined && mode === 'replicate') synced++;
-  return synced;
+    if (disconnectedAt === undefined && mode === 'replicate') syncedCount++;
+  return syncedCount;
 }
 
 /** The last entry that every connected follower has; without followers, Infinity. */

@@ -32,7 +32,7 @@ export function createRaftLog(base: { index: number; term: number }, initial: re
   let entries = [...initial];
   let baseIndex = base.index;
   let baseTerm = base.term;
-  let bytes = sum(entries);
+  let bytes = sumSizes(entries);
   const pack = createPacker();
 
   const log: RaftLog = {
@@ -66,15 +66,15 @@ export function createRaftLog(base: { index: number; term: number }, initial: re
       return entry;
     },
     slice(from, maxEntries, maxBytes) {
-      const taken: Entry[] = [];
+      const selectedEntries: Entry[] = [];
       let size = 0;
-      for (let i = from - baseIndex - 1; i < entries.length && taken.length < maxEntries; i++) {
+      for (let i = from - baseIndex - 1; i < entries.length && selectedEntries.length < maxEntries; i++) {
         const entry = entries[i]!;
-        taken.push(entry);
+        selectedEntries.push(entry);
         size += entry.data.length;
         if (size > maxBytes) break;
       }
-      return taken;
+      return selectedEntries;
     },
     append(entry) {
       entries.push({ term: entry.term, data: pack(entry.data) });
@@ -82,13 +82,13 @@ export function createRaftLog(base: { index: number; term: number }, initial: re
     },
     truncateAfter(index) {
       if (index < baseIndex) throw new RangeError(`can't truncate to ${index}, the log starts after ${baseIndex}`);
-      bytes -= sum(entries.splice(index - baseIndex));
+      bytes -= sumSizes(entries.splice(index - baseIndex));
     },
     compact(index) {
       if (index <= baseIndex) return;
       const term = log.termAt(index);
       if (term === undefined) throw new RangeError(`can't compact to ${index}, the log ends at ${log.lastIndex}`);
-      bytes -= sum(entries.slice(0, index - baseIndex));
+      bytes -= sumSizes(entries.slice(0, index - baseIndex));
       entries = entries.slice(index - baseIndex);
       baseIndex = index;
       baseTerm = term;
@@ -110,7 +110,7 @@ function sizeOf(entry: Entry): number {
   return entry.data.length + overheadBytes;
 }
 
-function sum(entries: readonly Entry[]): number {
+function sumSizes(entries: readonly Entry[]): number {
   let bytes = 0;
   for (const entry of entries) bytes += sizeOf(entry);
   return bytes;

@@ -55,9 +55,10 @@ export function recordAcknowledgement(progress: FollowerProgress, match: number)
   progress.match = Math.max(progress.match, match);
   progress.waits = 0;
   progress.next = Math.max(progress.next, progress.match + 1);
-  let settled = 0;
-  while (settled < progress.inFlight.length && progress.inFlight[settled]! <= match) settled++;
-  if (settled > 0) progress.inFlight.splice(0, settled);
+  let acknowledgedCount = 0;
+  while (acknowledgedCount < progress.inFlight.length && progress.inFlight[acknowledgedCount]! <= match)
+    acknowledgedCount++;
+  if (acknowledgedCount > 0) progress.inFlight.splice(0, acknowledgedCount);
   if (progress.mode === 'probe' || (progress.mode === 'snapshot' && match >= progress.snapshotIndex)) {
     progress.mode = 'replicate';
     progress.next = progress.match + 1;
@@ -69,7 +70,9 @@ export function recordAcknowledgement(progress: FollowerProgress, match: number)
 /** Records that the follower's log doesn't match at `rejected`. Replies to outdated messages are ignored. */
 export function recordRejection(progress: FollowerProgress, rejected: number, hint: number): void {
   if (progress.mode === 'snapshot') return;
-  if (progress.mode === 'probe' ? rejected !== progress.next - 1 : rejected <= progress.match) return;
+  // In probe mode, only the reply to the latest probe counts. Otherwise only entries beyond `match` can be rejected.
+  const isOutdated = progress.mode === 'probe' ? rejected !== progress.next - 1 : rejected <= progress.match;
+  if (isOutdated) return;
   // The follower has restarted with a damaged disk, and lacks entries that it had acknowledged.
   if (rejected <= progress.match) progress.match = Math.min(progress.match, hint);
   probeAgain(progress, Math.min(rejected, hint + 1));

@@ -19,6 +19,7 @@ export interface Raft {
    * It can be changed at any time.
    */
   electionMs: number;
+  /** The range of the first election timeout if there can't be a leader. The timeout doubles with each attempt. */
   readonly quickElectionMs: readonly [number, number];
   readonly random: () => number;
 
@@ -47,8 +48,9 @@ export interface Raft {
   /** The candidate that last got this server's pre-vote, and until when no other candidate gets it. */
   favourite: { candidate: number; until: number } | undefined;
 
-  /** The servers that have granted the current vote or pre-vote, and those that have denied it. */
+  /** The servers that have granted the current vote or pre-vote. */
   readonly votes: Set<number>;
+  /** The servers that have denied the current vote. */
   readonly deniedVotes: Set<number>;
 
   /** The progress of each follower. Only the leader has entries here. */
@@ -118,6 +120,7 @@ export function createRaft({ voters, ...options }: RaftOptions): Raft {
     connected: new Set(),
     leader: undefined,
     leaderSeenAt: 0,
+    // A standalone server elects itself at once. Any other waits until a majority is connected.
     electionDeadline: others.length === 0 ? 0 : Number.POSITIVE_INFINITY,
     attempts: 0,
     favourite: undefined,

@@ -42,9 +42,9 @@ export function isAtLeastAsUpToDate({ lastIndex, lastTerm }: LogPosition, other:
 
 /** When to start an election if there is no known leader. */
 export function quickElectionDeadline(raft: Raft, now: number): number {
-  const [least, most] = raft.quickElectionMs;
-  const quick = randomBetween(raft, least, most) * 2 ** Math.min(raft.attempts, 10);
-  return now + Math.min(quick, randomBetween(raft, 1, 2) * raft.electionMs);
+  const [minimum, maximum] = raft.quickElectionMs;
+  const backoffMs = randomBetween(raft, minimum, maximum) * 2 ** Math.min(raft.attempts, 10);
+  return now + Math.min(backoffMs, randomBetween(raft, 1, 2) * raft.electionMs);
 }
 
 /** When to start an election if the leader, whose message has just arrived, sends nothing more. */
@@ -52,6 +52,6 @@ export function slowElectionDeadline(raft: Raft, now: number): number {
   return now + randomBetween(raft, 1, 1.2) * raft.electionMs;
 }
 
-function randomBetween(raft: Raft, least: number, most: number): number {
-  return least + raft.random() * (most - least);
+function randomBetween(raft: Raft, minimum: number, maximum: number): number {
+  return minimum + raft.random() * (maximum - minimum);
 }

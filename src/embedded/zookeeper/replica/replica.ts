@@ -101,12 +101,12 @@ export async function stop(replica: Replica): Promise<void> {
 }
 
 function oncePerTurn(work: () => void): () => void {
-  let due = false;
+  let isScheduled = false;
   return () => {
-    if (due) return;
-    due = true;
+    if (isScheduled) return;
+    isScheduled = true;
     setImmediate(() => {
-      due = false;
+      isScheduled = false;
       work();
     });
   };
@@ -127,9 +127,10 @@ function onSaved(replica: Replica, save: Save): void {
   const afterSave = replica.afterSaves.shift()!;
   if (replica.stopped) return;
   sendAll(replica, afterSave);
-  const lacked = replica.raft.lost;
+  // `raft.lost` is set while entries are missing because of a damaged disk. `noteSaved` clears it when they are back.
+  const lossBeforeSave = replica.raft.lost;
   noteSaved(replica.raft, save, replica.runningClock.now());
-  if (lacked && !replica.raft.lost) {
+  if (lossBeforeSave && !replica.raft.lost) {
     replica.storage.forgetLoss();
     replica.options.log.info('the log is complete again');
   }
@@ -160,6 +161,7 @@ function onDisconnected(replica: Replica, peer: number): void {
 
 function onMessage(replica: Replica, peer: number, message: PeerMessage): void {
   const { options, raft, runningClock } = replica;
+  // This is outside of `runGuarded`, so that an invalid snapshot closes the connection instead of failing the replica.
   if (message.kind === 'raft' && message.message.type === 'snapshot') receiveSnapshot(replica, message.message.data);
   runGuarded(replica, () => {
     if (message.kind === 'raft') {
@@ -175,6 +177,7 @@ function onMessage(replica: Replica, peer: number, message: PeerMessage): void {
   });
 }
 
+/** Handles a peer with the data of another ensemble. If such peers are a majority, this server has the wrong data. */
 function onForeign(replica: Replica, peer: number, reason: string): void {
   const { options, raft, foreignPeers } = replica;
   if (foreignPeers.has(peer)) return;

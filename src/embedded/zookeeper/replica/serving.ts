@@ -9,25 +9,28 @@ const startUpMs = 500;
 
 export function updateRole(replica: Replica): void {
   const { options, raft, machine } = replica;
-  const leads = raft.role === 'leader';
+  const isLeader = raft.role === 'leader';
   updateFollowing(replica);
-  if (leads !== replica.leading) {
-    replica.leading = leads;
-    options.log.info(leads ? 'leading' : 'not leading any more', { term: raft.term });
-    options.onLeading(leads);
-    if (leads && machine.state.ensemble === '') proposeCommand(replica, { kind: 'nameEnsemble', name: randomUUID() });
+  if (isLeader !== replica.leading) {
+    replica.leading = isLeader;
+    options.log.info(isLeader ? 'leading' : 'not leading any more', { term: raft.term });
+    options.onLeading(isLeader);
+    // The first leader of a new ensemble gives it its name.
+    if (isLeader && machine.state.ensemble === '')
+      proposeCommand(replica, { kind: 'nameEnsemble', name: randomUUID() });
   }
-  if (!leads && !replica.following) setServing(replica, false);
+  if (!isLeader && !replica.following) setServing(replica, false);
 }
 
 export function updateFollowing(replica: Replica): void {
   const { raft, links, following } = replica;
   const { leader, term } = raft;
   if (following?.leader === leader && following?.term === term) return;
-  const follows = raft.role === 'follower' && leader !== undefined && links.connected(leader);
-  if (!follows && !following) return;
-  replica.following = follows ? { leader, term } : undefined;
-  if (follows) replica.options.log.info('following', { leader, term });
+  const hasConnectedLeader = raft.role === 'follower' && leader !== undefined && links.connected(leader);
+  if (!hasConnectedLeader && !following) return;
+  replica.following = hasConnectedLeader ? { leader, term } : undefined;
+  if (hasConnectedLeader) replica.options.log.info('following', { leader, term });
+  // Under another leader or term, this server must catch up before it serves clients again.
   setServing(replica, false);
 }
 
@@ -40,13 +43,16 @@ export function updateCatchUpTarget({ following, raft }: Replica, peer: number, 
   if (showsCommit && m.term === following.term && raft.log.termAt(m.commit) === m.term) following.target = m.commit;
 }
 
+/**
+ * Starts serving clients once this server has applied everything that was committed before it began to lead or follow.
+ */
 export function updateServing(replica: Replica): void {
   const { machine, leading, raft, following, appliedIndex } = replica;
   // An ensemble without a name has no data yet. It gets its name before any data, so that servers can tell whose data
   // they have.
   if (machine.state.ensemble === '') return;
-  const needed = leading ? raft.termStart : following?.target;
-  if (needed !== undefined && appliedIndex >= needed) setServing(replica, true);
+  const requiredIndex = leading ? raft.termStart : following?.target;
+  if (requiredIndex !== undefined && appliedIndex >= requiredIndex) setServing(replica, true);
 }
 
 export function setServing(replica: Replica, serving: boolean): void {
@@ -60,6 +66,6 @@ export function setServing(replica: Replica, serving: boolean): void {
  * soon.
  */
 export function isElecting({ serving, links, raft, runningClock }: Replica): boolean {
-  const reached = raft.others.filter((peer) => links.connected(peer)).length;
-  return !serving && (reached + 1 >= raft.majority || runningClock.now() < startUpMs);
+  const connectedPeers = raft.others.filter((peer) => links.connected(peer)).length;
+  return !serving && (connectedPeers + 1 >= raft.majority || runningClock.now() < startUpMs);
 }

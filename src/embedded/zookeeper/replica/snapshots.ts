@@ -29,10 +29,11 @@ function drawThresholdFactor(random: () => number): number {
 
 export function isSnapshotDue({ options, appliedIndex, snapshots }: Replica): boolean {
   const { index, size, bytesSince, writing, thresholdFactor } = snapshots;
-  const entries = appliedIndex - index;
-  if (writing || entries <= 0) return false;
+  const entriesSinceSnapshot = appliedIndex - index;
+  if (writing || entriesSinceSnapshot <= 0) return false;
   return (
-    entries >= options.config.snapCount * thresholdFactor || bytesSince > Math.max(dueBytes, size) * thresholdFactor
+    entriesSinceSnapshot >= options.config.snapCount * thresholdFactor ||
+    bytesSince > Math.max(dueBytes, size) * thresholdFactor
   );
 }
 
@@ -41,11 +42,12 @@ export async function takeSnapshot(replica: Replica): Promise<void> {
   const lastTerm = raft.log.termAt(index);
   if (lastTerm === undefined) return;
   snapshots.writing = true;
-  const state = createStateEncoder(machine.state);
+  const encoder = createStateEncoder(machine.state);
   try {
     snapshots.bytesSince = 0;
     snapshots.thresholdFactor = drawThresholdFactor(options.random);
-    const bytes = await storage.saveSnapshot({ index, lastTerm, chunks: state });
+    const bytes = await storage.saveSnapshot({ index, lastTerm, chunks: encoder });
+    // A newer snapshot from the leader may have been installed meanwhile.
     if (replica.stopped || index < snapshots.index) return;
     snapshots.index = index;
     snapshots.size = bytes;
@@ -53,7 +55,7 @@ export async function takeSnapshot(replica: Replica): Promise<void> {
   } catch (error) {
     failReplica(replica, `a snapshot can't be written: ${messageOf(error)}`);
   } finally {
-    state.end();
+    encoder.end();
     snapshots.writing = false;
   }
 }
@@ -63,15 +65,15 @@ export async function sendSnapshot(replica: Replica, peer: number): Promise<void
   const { sending } = snapshots;
   const lastTerm = raft.log.termAt(index);
   if (lastTerm === undefined) return;
-  const state = createStateEncoder(machine.state);
-  sending.set(peer, state);
+  const encoder = createStateEncoder(machine.state);
+  sending.set(peer, encoder);
   try {
     const chunks: Buffer[] = [];
-    for (const chunk of state) {
+    for (const chunk of encoder) {
       chunks.push(chunk);
       await immediate();
       // The snapshot was requested again meanwhile, or isn't needed any more.
-      if (replica.stopped || !replica.leading || sending.get(peer) !== state) return;
+      if (replica.stopped || !replica.leading || sending.get(peer) !== encoder) return;
     }
     options.log.info('sending a snapshot', { peer, index });
     provideSnapshot(raft, peer, { index, lastTerm, data: Buffer.concat(chunks) });
@@ -79,8 +81,8 @@ export async function sendSnapshot(replica: Replica, peer: number): Promise<void
   } catch (error) {
     failReplica(replica, `a snapshot can't be sent: ${messageOf(error)}`);
   } finally {
-    state.end();
-    if (sending.get(peer) === state) sending.delete(peer);
+    encoder.end();
+    if (sending.get(peer) === encoder) sending.delete(peer);
   }
 }
 

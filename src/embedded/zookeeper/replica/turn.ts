@@ -38,6 +38,7 @@ export function processTurn(replica: Replica): void {
 
 function executeOutput(replica: Replica, { save, send, afterSave, snapshotFor }: RaftOutput): void {
   sendAll(replica, send);
+  // The `afterSave` messages wait for this save or, without one, for the last save that is still being written.
   if (save) {
     if (save.snapshot) installSnapshot(replica, save.snapshot);
     replica.afterSaves.push(afterSave);
@@ -54,6 +55,7 @@ export function sendAll({ links }: Replica, envelopes: readonly Envelope[]): voi
 function applyCommitted(replica: Replica): void {
   const { options, raft, machine, snapshots } = replica;
   const last = lastApplicableIndex(raft);
+  // The next entry is no longer in memory, so only a snapshot can advance the state.
   if (raft.log.firstIndex > replica.appliedIndex + 1) return;
   while (replica.appliedIndex < last) {
     const index = ++replica.appliedIndex;

@@ -91,7 +91,7 @@ const commands: readonly AdminCommand[] = [
 
 function serverStats(context: AdminContext): Record<string, unknown> {
   const { stats, replica, connections } = context;
-  const responses = { last_buffer_size: -1, min_buffer_size: -1, max_buffer_size: -1 };
+  const responseBufferSizes = { last_buffer_size: -1, min_buffer_size: -1, max_buffer_size: -1 };
   return {
     version: versionText,
     read_only: false,
@@ -99,7 +99,7 @@ function serverStats(context: AdminContext): Record<string, unknown> {
       packets_sent: stats.counters.sent,
       packets_received: stats.counters.received,
       fsync_threshold_exceed_count: 0,
-      client_response_stats: responses,
+      client_response_stats: responseBufferSizes,
       data_dir_size: replica.storage.logBytes,
       log_dir_size: replica.storage.logBytes,
       provider_null: false,
@@ -112,7 +112,7 @@ function serverStats(context: AdminContext): Record<string, unknown> {
       num_alive_client_connections: connections.size,
       uptime: Math.round(replica.runningClock.now()),
     },
-    client_response: responses,
+    client_response: responseBufferSizes,
     node_count: nodeCount(replica),
   };
 }

@@ -93,8 +93,8 @@ function accept(port: ClientPort, socket: Socket): void {
   detectProtocol(connection);
   socket.once('close', () => {
     removeConnection(connection);
-    const left = (perAddress.get(address) ?? 1) - 1;
-    if (left > 0) perAddress.set(address, left);
+    const remainingCount = (perAddress.get(address) ?? 1) - 1;
+    if (remainingCount > 0) perAddress.set(address, remainingCount);
     else perAddress.delete(address);
   });
 }
@@ -123,13 +123,14 @@ function removeConnection(connection: ClientConnection): void {
 function detectProtocol(connection: ClientConnection): void {
   const { socket, port } = connection;
   let head: Buffer = Buffer.alloc(0);
-  const onFirst = (chunk: Buffer) => {
+  const onFirstBytes = (chunk: Buffer) => {
     head = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
     if (head.length < 4) return;
-    const length = lengthOfWord(head.toString('latin1', 0, 4));
-    if (length !== undefined && head.length < length) return;
-    socket.removeListener('data', onFirst);
-    if (length !== undefined) {
+    const commandLength = lengthOfWord(head.toString('latin1', 0, 4));
+    // `stmk` has more than four bytes, and the rest may not have arrived yet.
+    if (commandLength !== undefined && head.length < commandLength) return;
+    socket.removeListener('data', onFirstBytes);
+    if (commandLength !== undefined) {
       socket.end(runFourLetterWord(head, port));
       return;
     }
@@ -137,28 +138,31 @@ function detectProtocol(connection: ClientConnection): void {
     socket.on('data', receive);
     receive(head);
   };
-  socket.on('data', onFirst);
+  socket.on('data', onFirstBytes);
 }
 
 /** Handles an applied entry of the log. */
 export function onApplied(port: ClientPort, applied: AppliedEntry): void {
   const { watches, sessionDeadlines, replica, bySession } = port;
-  const { changes, opened, attached, ended } = applied;
+  const { changes, opened, attached, ended: endedSessionId } = applied;
   for (const change of changes) watches.trigger(change);
-  const started = opened ?? attached;
-  if (started && replica.raft.role === 'leader') sessionDeadlines.touch(started.id, started.timeoutMs, now(port));
+  // A session's timeout starts when the session is opened, and again when its client reconnects.
+  const activeSession = opened ?? attached;
+  if (activeSession && replica.raft.role === 'leader')
+    sessionDeadlines.touch(activeSession.id, activeSession.timeoutMs, now(port));
   settleSubmission(port, applied);
-  if (ended === undefined) return;
-  sessionDeadlines.end(ended);
-  const connection = bySession.get(ended);
+  if (endedSessionId === undefined) return;
+  sessionDeadlines.end(endedSessionId);
+  const connection = bySession.get(endedSessionId);
   if (connection) endConnection(connection);
 }
 
-export function onServing({ connections, waiting }: ClientPort, serving: boolean): void {
+/** Resumes the connections that waited for an election or, when serving ends, closes all but the new ones. */
+export function onServing({ connections, waiting: commandCallbacks }: ClientPort, serving: boolean): void {
   for (const connection of [...connections])
     if (serving) resumeAfterElection(connection);
     else if (connection.phase !== 'new') destroyConnection(connection);
-  if (!serving) waiting.clear();
+  if (!serving) commandCallbacks.clear();
 }
 
 export function onLeading(port: ClientPort, leading: boolean): void {

@@ -16,8 +16,8 @@ import { type ClientConnection, type ClientPort, now } from './state.ts';
 import { submitCommand } from './submissions.ts';
 
 /**
- * ZooKeeper clients wait for the response to their first frame. For a client that doesn't, at most this many are
- * stored.
+ * ZooKeeper clients wait for the response to their first frame. For a client that doesn't wait, at most this many
+ * frames are stored.
  */
 const maxEarlyFrames = 100;
 
@@ -36,6 +36,7 @@ export function createConnection(port: ClientPort, socket: Socket): ClientConnec
     sessionId: 0n,
     timeoutMs: 0,
     identities: [{ scheme: 'ip', id: remote }],
+    // If the cluster demands credentials of this client, the client must prove their digest before its first request.
     required: credentials && digestOf(`${credentials.user}:${credentials.password}`),
     pending: [],
     outstanding: 0,
@@ -109,11 +110,12 @@ function onConnectRequest(connection: ClientConnection, frame: Buffer): void {
   // A client that has seen a later state than this server's is disconnected, so that it tries another server.
   const isServed = replica.serving && request.lastZxidSeen <= BigInt(replica.machine.lastZxid);
   // This runs while the log is applied: a client's input may end its connection, never the replica.
-  const done = ({ outcome }: AppliedEntry) =>
+  const onApplied = ({ outcome }: AppliedEntry) =>
     runOrDisconnect(connection, () =>
       sendConnectResponse(connection, request, outcome.kind === 'session' ? outcome.session : undefined),
     );
-  if (!isServed || !submitCommand(port, buildSessionCommand(connection, request), done)) destroyConnection(connection);
+  if (!isServed || !submitCommand(port, buildSessionCommand(connection, request), onApplied))
+    destroyConnection(connection);
 }
 
 function buildSessionCommand(connection: ClientConnection, request: ConnectRequest): Command {
@@ -123,8 +125,9 @@ function buildSessionCommand(connection: ClientConnection, request: ConnectReque
   if (request.sessionId === 0n)
     return { kind: 'openSession', sessionId: port.nextSession++, timeoutMs, password: randomBytes(16) };
   const { sessionId } = request;
-  const other = port.bySession.get(sessionId);
-  if (other && other !== connection) destroyConnection(other);
+  // A session has one connection at a time.
+  const previousConnection = port.bySession.get(sessionId);
+  if (previousConnection && previousConnection !== connection) destroyConnection(previousConnection);
   return { kind: 'attachSession', sessionId, timeoutMs, password: Buffer.from(request.password) };
 }
 
@@ -137,6 +140,7 @@ function sendConnectResponse(
   connection.isInProcess = connection.port.inProcessClients.includes(connection.remote, connection.remotePort);
   const response: ConnectResponse = {
     protocolVersion: 0,
+    // A timeout of 0 tells the client that its session has expired.
     timeoutMs: session ? announcedTimeoutMs(connection.isInProcess, session.timeoutMs) : 0,
     sessionId: session?.id ?? 0n,
     password: session?.password ?? Buffer.alloc(16),

@@ -27,9 +27,9 @@ export function writeToClient(connection: ClientConnection, bytes: Buffer): void
 }
 
 function flushAll({ dirty }: ClientPort): void {
-  const written = [...dirty];
+  const connectionsWithOutput = [...dirty];
   dirty.clear();
-  for (const connection of written) flush(connection);
+  for (const connection of connectionsWithOutput) flush(connection);
 }
 
 function flush(connection: ClientConnection): void {
@@ -43,10 +43,14 @@ function flush(connection: ClientConnection): void {
     return;
   }
   socket.write(out.length === 1 ? out[0]! : Buffer.concat(out));
-  // The socket doesn't emit this event if the system has taken everything at once.
+  // The socket doesn't emit `drain` by itself if the system has taken everything at once.
   if (connection.congested && !socket.writableNeedDrain) socket.emit('drain');
 }
 
+/**
+ * Stops reading from a client while the server has too many requests (`held`) or the client leaves too much unread
+ * (`congested`).
+ */
 export function updateFlow({ held, congested, socket }: ClientConnection): void {
   if (held || congested) socket.pause();
   else socket.resume();
@@ -65,15 +69,18 @@ export function beginRequest(connection: ClientConnection): void {
   setHeld(connection, true);
 }
 
-export function endRequests(connection: ClientConnection, requests = 1): void {
+/**
+ * Counts requests as finished. When the server is down to half of its limit, it reads from the paused clients again.
+ */
+export function endRequests(connection: ClientConnection, count = 1): void {
   const { port } = connection;
   const { paused, config } = port;
-  connection.outstanding -= requests;
-  port.outstanding -= requests;
+  connection.outstanding -= count;
+  port.outstanding -= count;
   if (paused.size === 0 || port.outstanding > config.maxOutstanding / 2) return;
-  const waiters = [...paused];
+  const pausedConnections = [...paused];
   paused.clear();
-  for (const other of waiters) setHeld(other, false);
+  for (const other of pausedConnections) setHeld(other, false);
 }
 
 function setHeld(connection: ClientConnection, held: boolean): void {

@@ -90,16 +90,18 @@ export function lengthOfWord(text: string): number | undefined {
 }
 
 /**
- * Runs a four-letter command, and returns its output. @param command all bytes of the command
- * @param command all of its bytes
+ * Runs a four-letter command, and returns its output.
+ * @param command all bytes of the command
  */
 export function runFourLetterWord(command: Buffer, context: AdminContext): string {
   const word = command.toString('latin1', 0, 4);
-  const allowed = context.config.fourLetterWords;
-  if (allowed !== 'all' && !allowed.has(word)) return `${word} is not executed because it is not in the whitelist.\n`;
+  const whitelist = context.config.fourLetterWords;
+  if (whitelist !== 'all' && !whitelist.has(word))
+    return `${word} is not executed because it is not in the whitelist.\n`;
   if (word === setTraceMask) context.stats.traceMask = command.readBigInt64BE(4);
-  const any = alwaysAvailable[word === setTraceMask ? 'gtmk' : word];
-  if (any) return any(context);
+  // `stmk` responds like `gtmk`, with the mask.
+  const runAlwaysAvailable = alwaysAvailable[word === setTraceMask ? 'gtmk' : word];
+  if (runAlwaysAvailable) return runAlwaysAvailable(context);
   return context.replica.serving ? whenServing[word]!(context) : `${notServingMessage}\n${formatDataProblems(context)}`;
 }
 
@@ -167,9 +169,9 @@ export function collectMetrics(context: AdminContext): Map<string, string | numb
     ['zk_uptime', Math.round(replica.runningClock.now())],
   ]);
   if (getServerMode(context) === 'leader') {
-    const synced = countSyncedFollowers(replica.raft);
-    values.set('zk_learners', synced);
-    values.set('zk_synced_followers', synced);
+    const syncedFollowers = countSyncedFollowers(replica.raft);
+    values.set('zk_learners', syncedFollowers);
+    values.set('zk_synced_followers', syncedFollowers);
     values.set('zk_synced_non_voting_followers', 0);
     values.set('zk_synced_observers', 0);
     values.set('zk_pending_syncs', 0);
@@ -198,9 +200,9 @@ function formatConnectionDetails(connection: ClientConnection, { runningClock }:
   const text = formatConnection(connection);
   if (connection.phase !== 'established') return text;
   const { stats, sessionId, timeoutMs, openedAt } = connection;
-  const since = Math.round(runningClock.now() - openedAt);
+  const ageMs = Math.round(runningClock.now() - openedAt);
   return (
-    `${text.slice(0, -1)},sid=${formatSessionId(sessionId)},lop=${stats.lastOp},est=${Date.now() - since},to=${timeoutMs},` +
+    `${text.slice(0, -1)},sid=${formatSessionId(sessionId)},lop=${stats.lastOp},est=${Date.now() - ageMs},to=${timeoutMs},` +
     `lcxid=0x${stats.lastXid.toString(16)},lzxid=0x${stats.lastZxid.toString(16)},lresp=0,llat=0,minlat=0,avglat=0,maxlat=0)`
   );
 }

@@ -14,19 +14,19 @@ export interface InProcessClients {
 export const noInProcessClients: InProcessClients = { includes: () => false, close: () => {} };
 
 export function trackInProcessClients(): InProcessClients {
-  const opened = new Set<string>();
-  const note = (message: unknown) => {
+  const ownEndpoints = new Set<string>();
+  const onClientSocket = (message: unknown) => {
     const { socket } = message as { socket: Socket };
     socket.once('connect', () => {
-      const end = `${socket.localAddress}:${socket.localPort}`;
-      opened.add(end);
-      socket.once('close', () => opened.delete(end));
+      const endpoint = `${socket.localAddress}:${socket.localPort}`;
+      ownEndpoints.add(endpoint);
+      socket.once('close', () => ownEndpoints.delete(endpoint));
     });
   };
-  subscribe('net.client.socket', note);
+  subscribe('net.client.socket', onClientSocket);
   return {
-    includes: (address, port) => opened.has(`${address}:${port}`),
-    close: () => void unsubscribe('net.client.socket', note),
+    includes: (address, port) => ownEndpoints.has(`${address}:${port}`),
+    close: () => void unsubscribe('net.client.socket', onClientSocket),
   };
 }
 

@@ -15,12 +15,12 @@ const electionWaitMs = 250;
 
 export function onPulse(port: ClientPort, lateMs: number): void {
   const { replica } = port;
-  const leads = replica.raft.role === 'leader';
+  const isLeader = replica.raft.role === 'leader';
   // While this server was suspended it couldn't receive anything, so all its clients count as active.
   if (lateMs > 0) reportActiveSessions(port, Number.NEGATIVE_INFINITY);
-  else if (leads) reportActiveSessions(port, port.lastReport);
+  else if (isLeader) reportActiveSessions(port, port.lastReport);
   closeIdleConnections(port);
-  if (!leads || !replica.serving) return;
+  if (!isLeader || !replica.serving) return;
   expireSessions(port);
   scheduleNextExpiry(port);
   removeContainersAndTtlNodes(port);
@@ -72,6 +72,7 @@ function expireSessions(port: ClientPort): void {
   const { replica, sessionDeadlines, clock, log } = port;
   if (replica.raft.role !== 'leader' || !replica.serving) return;
   const gracePeriodMs = clock.lagAllowanceMs();
+  // A connected server's report may only be late, so its sessions get the grace period.
   const gracePeriodFor = (server?: number) =>
     server !== undefined && replica.links.connected(server) ? gracePeriodMs : 0;
   for (const id of sessionDeadlines.takeExpired(now(port), gracePeriodFor)) {
@@ -88,10 +89,10 @@ function expireSessions(port: ClientPort): void {
  */
 function scheduleNextExpiry(port: ClientPort): void {
   const { sessionDeadlines, config, clock } = port;
-  const next = Math.min(...sessionDeadlines.deadlines.values()) - now(port);
-  if (next <= 0 || next >= config.tickTime / 2) return;
+  const untilExpiryMs = Math.min(...sessionDeadlines.deadlines.values()) - now(port);
+  if (untilExpiryMs <= 0 || untilExpiryMs >= config.tickTime / 2) return;
   port.cancelExpiry();
-  port.cancelExpiry = clock.after(next, () => expireSessions(port));
+  port.cancelExpiry = clock.after(untilExpiryMs, () => expireSessions(port));
 }
 
 function removeContainersAndTtlNodes(port: ClientPort): void {

@@ -26,7 +26,11 @@ export interface ReadContext<C> {
 /** A reply's operation and body. */
 export type ReadReply = { [N in OperationName]: { op: N; reply: ReplyOf<N> } }[OperationName];
 
-/** @throws Refusal; returns undefined for a request that isn't a read */
+/**
+ * Serves a request from this server's own state.
+ * @returns undefined for a request that isn't a read
+ * @throws OperationFailure
+ */
 export function handleRead<C>(context: ReadContext<C>, request: Request): ReadReply | undefined {
   const { state, watches, connection } = context;
   switch (request.op) {
@@ -65,6 +69,7 @@ export function handleRead<C>(context: ReadContext<C>, request: Request): ReadRe
       return { op: 'getEphemerals', reply: { ephemerals: paths.filter((path) => path.startsWith(prefix)) } };
     }
     case 'getAllChildrenNumber': {
+      // This call only checks that the node exists and may be read.
       getReadableNode(context, request.path);
       return { op: 'getAllChildrenNumber', reply: { totalNumber: countDescendants(state, request.path) } };
     }

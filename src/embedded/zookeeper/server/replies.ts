@@ -10,20 +10,20 @@ import type { AppliedEntry, Outcome } from '../state/machine.ts';
  */
 export function encodeOutcome(xid: number, applied: AppliedEntry, path: string | undefined): Buffer | undefined {
   const { outcome, zxid } = applied;
-  const id = BigInt(zxid);
+  const headerZxid = BigInt(zxid);
   switch (outcome.kind) {
     case 'error':
       // The client is connected to another server by now. Upstream closes this connection without a reply.
       if (outcome.err === errorCodes.sessionMoved) return undefined;
-      return encodeReplyHeader(xid, id, outcome.err);
+      return encodeReplyHeader(xid, headerZxid, outcome.err);
     case 'multi':
-      return encodeReply(xid, id, 'multi', { results: outcome.results });
+      return encodeReply(xid, headerZxid, 'multi', { results: outcome.results });
     case 'result':
-      return encodeResult(xid, id, outcome);
+      return encodeResult(xid, headerZxid, outcome);
     case 'closed':
-      return encodeReplyHeader(xid, id, errorCodes.ok);
+      return encodeReplyHeader(xid, headerZxid, errorCodes.ok);
     default:
-      return encodeReply(xid, id, 'sync', { path: path ?? '' });
+      return encodeReply(xid, headerZxid, 'sync', { path: path ?? '' });
   }
 }
 

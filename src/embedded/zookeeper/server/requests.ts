@@ -36,17 +36,18 @@ const loggedOps: ReadonlySet<number> = new Set([
 
 /** @throws JuteError if the frame isn't a request */
 export function onRequest(connection: ClientConnection, frame: Buffer): void {
-  const { port, stats, required, identities, sessionId, pending } = connection;
+  const { port, stats, required: requiredDigest, identities, sessionId, pending } = connection;
   const header = new JuteReader(frame);
   const xid = header.int();
   const type = header.int();
   stats.received++;
   port.stats.counters.received++;
   stats.lastOp = opLabels.get(type) ?? 'NA';
+  const lacksRequiredIdentity = () =>
+    requiredDigest !== undefined && !identities.some(({ id }) => id === requiredDigest);
   if (type === opCodes.auth) onAuth(connection, xid, header);
   else if (type === opCodes.sasl) writeToClient(connection, encodeReply(xid, 0n, 'sasl', { token: null }));
-  else if (required !== undefined && type !== opCodes.ping && !identities.some(({ id }) => id === required))
-    failAuthentication(connection, xid);
+  else if (type !== opCodes.ping && lacksRequiredIdentity()) failAuthentication(connection, xid);
   else {
     beginRequest(connection);
     const item: PendingReply = { xid, type, startedAt: now(port), frame: undefined, reply: undefined, last: false };
@@ -54,9 +55,11 @@ export function onRequest(connection: ClientConnection, frame: Buffer): void {
       const { path } = operations.sync.request.read(header);
       submitRequestToLog(connection, item, { kind: 'sync' }, path);
     } else if (loggedOps.has(type)) {
+      // The connection closes after the reply to a closeSession.
       item.last = type === opCodes.closeSession;
       submitRequestToLog(connection, item, { kind: 'request', sessionId, identities, ...toLoggedRequest(type, frame) });
     } else if (pending.length > 0) {
+      // The read waits until the requests before it have their replies.
       item.frame = Buffer.from(frame);
       pending.push(item);
     } else sendReply(connection, item, buildReadReply(connection, item, frame));
@@ -66,15 +69,15 @@ export function onRequest(connection: ClientConnection, frame: Buffer): void {
 function onAuth(connection: ClientConnection, xid: number, reader: JuteReader): void {
   const { port, identities } = connection;
   const { scheme, credentials } = operations.auth.request.read(reader);
-  const proved = authenticate(scheme, credentials ?? Buffer.alloc(0), port.config.superDigest);
+  const provenIdentities = authenticate(scheme, credentials ?? Buffer.alloc(0), port.config.superDigest);
   const isKnown = (identity: Identity) =>
     identities.some((other) => other.scheme === identity.scheme && other.id === identity.id);
-  const all = [...identities, ...(proved ?? []).filter((identity) => !isKnown(identity))];
-  if (!proved || all.reduce((bytes, { id }) => bytes + id.length, 0) > maxIdentityBytes) {
+  const allIdentities = [...identities, ...(provenIdentities ?? []).filter((identity) => !isKnown(identity))];
+  if (!provenIdentities || allIdentities.reduce((bytes, { id }) => bytes + id.length, 0) > maxIdentityBytes) {
     failAuthentication(connection, xid);
     return;
   }
-  connection.identities = all;
+  connection.identities = allIdentities;
   writeToClient(connection, encodeReplyHeader(xid, 0n, errorCodes.ok));
 }
 
@@ -103,6 +106,7 @@ function submitRequestToLog(connection: ClientConnection, item: PendingReply, co
  */
 function toLoggedRequest(type: number, frame: Buffer): { type: number; body: Buffer } {
   try {
+    // This only validates the body, which follows the eight bytes of the header.
     readRequest(type, new JuteChecker(frame, 8));
     return { type, body: frame.subarray(8) };
   } catch (error) {
@@ -138,6 +142,7 @@ function buildReadReply(connection: ClientConnection, item: PendingReply, frame:
     if (error instanceof JuteError) return encodeReplyHeader(item.xid, zxid(), errorCodes.marshallingError);
     throw error;
   }
+  // The operation is unknown, so the connection closes after this reply.
   item.last = true;
   return encodeReplyHeader(item.xid, -1n, errorCodes.unimplemented);
 }

@@ -21,6 +21,7 @@ export interface SessionDeadlines {
 
 export function createSessionDeadlines(): SessionDeadlines {
   const deadlines = new Map<bigint, number>();
+  // This has the server at which each session's client was last active.
   const servers = new Map<bigint, number>();
   return {
     touch(id, timeoutMs, now, server) {

@@ -69,7 +69,7 @@ export interface ClientConnection {
   sessionId: bigint;
   timeoutMs: number;
   identities: readonly Identity[];
-  /** The identity that the client must prove before its first request. */
+  /** The digest identity that the client must prove before its first request, if the cluster demands credentials. */
   readonly required: string | undefined;
   /** The requests that wait for their replies, in order. */
   readonly pending: PendingReply[];
@@ -100,6 +100,7 @@ export interface PendingReply {
   last: boolean;
 }
 
+/** The server's running time, in milliseconds. */
 export function now({ replica }: ClientPort): number {
   return replica.runningClock.now();
 }

@@ -48,18 +48,18 @@ export class Watches<C> {
     if (!watchers) this.byPath[kind].set(path, (watchers = new Set()));
     if (watchers.has(connection)) return;
     watchers.add(connection);
-    let owned = this.byConnection.get(connection);
-    if (!owned) this.byConnection.set(connection, (owned = new Map()));
-    let paths = owned.get(kind);
-    if (!paths) owned.set(kind, (paths = new Set()));
+    let pathsByKind = this.byConnection.get(connection);
+    if (!pathsByKind) this.byConnection.set(connection, (pathsByKind = new Map()));
+    let paths = pathsByKind.get(kind);
+    if (!paths) pathsByKind.set(kind, (paths = new Set()));
     paths.add(path);
     this.size++;
   }
 
   /** Whether the connection has a watch of this type, as defined for `checkWatches` and `removeWatches`. */
   has(type: number, path: string, connection: C): boolean {
-    const owned = this.byConnection.get(connection);
-    return kindsOf(type).some((kind) => owned?.get(kind)?.has(path));
+    const pathsByKind = this.byConnection.get(connection);
+    return kindsOf(type).some((kind) => pathsByKind?.get(kind)?.has(path));
   }
 
   /** Removes the watches that `has` would find. */
@@ -82,11 +82,11 @@ export class Watches<C> {
     this.collectRecursive(watchers, path);
     this.send(watchers, eventTypes[type], path);
     if (type === 'dataChanged') return;
-    const parents = new Set<C>();
+    const parentWatchers = new Set<C>();
     const parent = parentOf(path);
-    this.collect(parents, 'child', parent);
-    this.collect(parents, 'persistent', parent);
-    this.send(parents, eventTypes.childrenChanged, parent);
+    this.collect(parentWatchers, 'child', parent);
+    this.collect(parentWatchers, 'persistent', parent);
+    this.send(parentWatchers, eventTypes.childrenChanged, parent);
   }
 
   /** Sets a client's watches again, or sends the events at once for changes after `relativeZxid`. */
@@ -117,11 +117,11 @@ export class Watches<C> {
     const watchers = this.byPath[kind].get(path);
     if (!watchers?.delete(connection)) return;
     if (watchers.size === 0) this.byPath[kind].delete(path);
-    const owned = this.byConnection.get(connection);
-    const paths = owned?.get(kind);
+    const pathsByKind = this.byConnection.get(connection);
+    const paths = pathsByKind?.get(kind);
     paths?.delete(path);
-    if (paths?.size === 0) owned?.delete(kind);
-    if (owned?.size === 0) this.byConnection.delete(connection);
+    if (paths?.size === 0) pathsByKind?.delete(kind);
+    if (pathsByKind?.size === 0) this.byConnection.delete(connection);
     this.size--;
   }
 

@@ -33,20 +33,26 @@ export function authenticate(
   return identities;
 }
 
-/** The list in its stored form: `auth` is replaced by the caller's identities. @throws Refusal invalidACL */
+/** The list in its stored form: `auth` is replaced by the caller's identities. @throws OperationFailure */
 export function resolveAcl(acl: readonly Acl[], identities: readonly Identity[]): readonly Acl[] {
-  const [only] = acl;
-  if (acl.length === 1 && only?.perms === perms.all && only.scheme === 'world' && only.id === 'anyone') return openAcl;
-  const stored: Acl[] = [];
+  const [firstEntry] = acl;
+  if (
+    acl.length === 1 &&
+    firstEntry?.perms === perms.all &&
+    firstEntry.scheme === 'world' &&
+    firstEntry.id === 'anyone'
+  )
+    return openAcl;
+  const resolvedAcl: Acl[] = [];
   const seen = new Set<string>();
   for (const entry of acl) {
     const key = `${entry.perms} ${entry.scheme} ${entry.id}`;
     if (seen.has(key)) continue;
     seen.add(key);
-    stored.push(...resolveAclEntry(entry, identities));
+    resolvedAcl.push(...resolveAclEntry(entry, identities));
   }
-  if (stored.length === 0) throw new OperationFailure(errorCodes.invalidACL);
-  return stored;
+  if (resolvedAcl.length === 0) throw new OperationFailure(errorCodes.invalidACL);
+  return resolvedAcl;
 }
 
 /** Validates one entry. An `auth` entry becomes one entry for each digest identity of the caller. */
@@ -81,6 +87,7 @@ export function computePermissions(acl: readonly Acl[], identities: readonly Ide
   if (acl.length === 0 || identities.some((identity) => identity.scheme === 'super')) return perms.all;
   let rights = 0;
   for (const { perms: bits, scheme, id } of acl) {
+    // An entry that would add no permission needn't be matched.
     if ((bits & ~rights) === 0) continue;
     const applies =
       (scheme === 'world' && id === 'anyone') ||

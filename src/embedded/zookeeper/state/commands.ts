@@ -38,12 +38,12 @@ export type Command =
   /** Gives a new ensemble its name, which identifies its data. */
   | { kind: 'nameEnsemble'; name: string };
 
-const client = record({ sessionId: long, timeoutMs: int, password: bytes });
+const sessionFields = record({ sessionId: long, timeoutMs: int, password: bytes });
 
 /** New kinds come last, since the position is the kind's number. */
 const bodies: Bodies<Command, 'kind'> = {
-  openSession: client,
-  attachSession: client,
+  openSession: sessionFields,
+  attachSession: sessionFields,
   expireSession: record({ sessionId: long, attachments: int }),
   request: record({
     sessionId: long,
@@ -57,11 +57,13 @@ const bodies: Bodies<Command, 'kind'> = {
 };
 const kinds = Object.keys(bodies) as Command['kind'][];
 const originCodec = record<Origin>({ server: int, run: int, sequence: int });
+/** An encoded command has its kind (four bytes), the time, the origin, and then the body. */
 const timeOffset = 4;
 
 export function encodeCommand(origin: Origin, command: Command): Buffer {
   const w = new JuteWriter(command.kind === 'request' ? 96 + command.body.length : 96);
   w.int(kinds.indexOf(command.kind));
+  // This is a placeholder for the time, which `stampCommand` writes on the leader.
   w.longAsNumber(0);
   originCodec.write(w, origin);
   (bodies[command.kind] as Codec<object>).write(w, command);

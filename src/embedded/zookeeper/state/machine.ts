@@ -33,7 +33,7 @@ export interface ReplicatedState {
   sessions: Map<bigint, Session>;
   /** The ensemble's name, '' until its first leader has chosen one. */
   ensemble: string;
-  /** The epoch is the term of the last leader; the counter counts the transactions since. */
+  /** The two halves of the zxid. The epoch is the term of the last leader, and the counter counts its transactions. */
   epoch: number;
   counter: number;
 }
@@ -53,7 +53,7 @@ export interface AppliedEntry {
   outcome: Outcome;
   /** In the order in which they happened. */
   changes: readonly Change[];
-  /** Sessions that were opened, connected to another server, or closed. */
+  /** The session that the entry has opened, attached to a new connection, or ended. */
   opened?: Session;
   attached?: Session;
   ended?: bigint;
@@ -150,11 +150,13 @@ export class StateMachine {
   expiredNodes(now: number): string[] {
     const paths: string[] = [];
     for (const [path, node] of this.state.tree.nodes) {
+      // The special owners of containers and TTL nodes are negative.
       if (node.owner >= 0n || node.children) continue;
       const kind = ownerKind(node.owner, this.options.extendedTypes);
       // A container that never had a child is kept: its creator is about to add one.
-      if (kind === 'container' ? node.creations > 0 : kind === 'ttl' && now - node.mtime >= ttlOf(node.owner))
-        paths.push(path);
+      const isExpired =
+        kind === 'container' ? node.creations > 0 : kind === 'ttl' && now - node.mtime >= ttlOf(node.owner);
+      if (isExpired) paths.push(path);
     }
     return paths;
   }
@@ -221,6 +223,7 @@ export class StateMachine {
         : { outcome: { kind: 'closed' } };
     if (!session) return failWith(errorCodes.sessionExpired);
     if (session.owner !== server) return failWith(errorCodes.sessionMoved);
+    // The client's server logs a malformed request with this type.
     if (command.type === errorOpCode) return failWith(errorCodes.marshallingError);
 
     let request: ReturnType<typeof readRequest>;
@@ -276,15 +279,15 @@ export class StateMachine {
   }
 
   /**
-   * Reuses the object of an equal list, since most nodes have one of a few lists. Long ones are rare, and not worth
-   * remembering.
+   * Reuses the object of an equal ACL, since most nodes have one of a few ACLs. Long ones are rare, and not worth
+   * caching.
    */
   private intern(acl: readonly Acl[]): readonly Acl[] {
     if (acl === openAcl || acl.length > 8) return acl;
     const key = acl.map(({ perms, scheme, id }) => `${perms}:${scheme}:${id}`).join('\n');
     if (key.length > 1000) return acl;
-    const equal = this.aclCache.get(key);
-    if (equal) return equal;
+    const cachedAcl = this.aclCache.get(key);
+    if (cachedAcl) return cachedAcl;
     if (this.aclCache.size >= 10_000) this.aclCache = new Map();
     this.aclCache.set(key, acl);
     return acl;

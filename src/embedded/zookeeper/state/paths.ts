@@ -14,6 +14,7 @@ export function isValidPath(path: string): boolean {
     )
       return false;
   }
+  // No segment may be empty, `.` or `..`.
   return !/\/(?:\.{0,2})(?=\/|$)/.test(path);
 }
 

@@ -6,7 +6,7 @@ import { type ReplicatedState, type Session, zxidOf } from './machine.ts';
 import { parentOf } from './paths.ts';
 import type { Tree, Znode } from './tree.ts';
 
-const version = 2;
+const formatVersion = 2;
 const defaultChunkBytes = 1 << 17;
 
 class SnapshotError extends Error {}
@@ -29,7 +29,7 @@ export function createStateEncoder(state: ReplicatedState, chunkBytes = defaultC
   const zxid = zxidOf(state);
   const nodes = tree.nodes.entries();
   const alreadyWritten = new Set<Znode>();
-  const lists = new Map<readonly Acl[], number>();
+  const aclNumbers = new Map<readonly Acl[], number>();
   let w = new JuteWriter(chunkBytes + 4096);
   let done = false;
 
@@ -38,10 +38,11 @@ export function createStateEncoder(state: ReplicatedState, chunkBytes = defaultC
     w.string(path);
     w.bool(node.data !== null);
     w.string(node.data ?? '');
-    const list = lists.get(node.acl) ?? lists.size;
-    w.int(list);
-    if (list === lists.size) {
-      lists.set(node.acl, list);
+    // Each ACL gets a number, and is written in full only at its first use.
+    const aclNumber = aclNumbers.get(node.acl) ?? aclNumbers.size;
+    w.int(aclNumber);
+    if (aclNumber === aclNumbers.size) {
+      aclNumbers.set(node.acl, aclNumber);
       w.vector(node.acl, Acl.write);
     }
     w.longAsNumber(node.czxid);
@@ -67,6 +68,7 @@ export function createStateEncoder(state: ReplicatedState, chunkBytes = defaultC
       while (w.size < chunkBytes) {
         const { value } = nodes.next();
         if (!value) {
+          // An empty path marks the end of the nodes.
           w.string('');
           encoder.end();
           break;
@@ -89,7 +91,7 @@ export function createStateEncoder(state: ReplicatedState, chunkBytes = defaultC
 }
 
 function writeHead(w: JuteWriter, state: ReplicatedState): void {
-  w.int(version);
+  w.int(formatVersion);
   w.string(state.ensemble);
   w.longAsNumber(state.epoch);
   w.longAsNumber(state.counter);
@@ -114,10 +116,10 @@ export function encodeState(state: ReplicatedState): Buffer {
 /** @throws NewerDataError, SnapshotError, JuteError */
 export function decodeState(bytes: Buffer): ReplicatedState {
   const r = new JuteReader(bytes);
-  const written = r.int();
-  if (written !== version) {
-    const ErrorClass = written > version ? NewerDataError : SnapshotError;
-    throw new ErrorClass(`the snapshot has version ${written}, but this program reads ${version}`);
+  const snapshotVersion = r.int();
+  if (snapshotVersion !== formatVersion) {
+    const ErrorClass = snapshotVersion > formatVersion ? NewerDataError : SnapshotError;
+    throw new ErrorClass(`the snapshot has version ${snapshotVersion}, but this program reads ${formatVersion}`);
   }
   const ensemble = r.string();
   const epoch = r.longAsNumber();
@@ -138,12 +140,12 @@ export function decodeState(bytes: Buffer): ReplicatedState {
 }
 
 function readTree(r: JuteReader): Tree {
-  const lists: Acl[][] = [];
+  const acls: Acl[][] = [];
   const tree: Tree = { nodes: new Map(), dataSize: 0, observers: new Set() };
   for (let path = r.string(); path !== ''; path = r.string()) {
     const node: Znode = {
       data: readData(r),
-      acl: readAcl(r, lists),
+      acl: readAcl(r, acls),
       czxid: r.longAsNumber(),
       mzxid: r.longAsNumber(),
       pzxid: r.longAsNumber(),
@@ -155,6 +157,7 @@ function readTree(r: JuteReader): Tree {
       owner: r.long(),
       children: undefined,
     };
+    // A node may be encoded twice, and the first copy counts.
     if (tree.nodes.has(path)) continue;
     tree.nodes.set(path, node);
     tree.dataSize += path.length + (node.data?.length ?? 0);
@@ -171,16 +174,16 @@ function readTree(r: JuteReader): Tree {
 }
 
 function readData(r: JuteReader): string | null {
-  const present = r.bool();
+  const hasData = r.bool();
   const data = r.string();
-  return present ? data : null;
+  return hasData ? data : null;
 }
 
 /** Reads the number of a list; the list itself follows the first use of its number. */
-function readAcl(r: JuteReader, lists: Acl[][]): readonly Acl[] {
+function readAcl(r: JuteReader, acls: Acl[][]): readonly Acl[] {
   const number = r.int();
-  if (number === lists.length) lists.push(r.vector(Acl.read));
-  const list = lists[number];
-  if (!list) throw new SnapshotError(`the access control list ${number} is not in the snapshot`);
-  return list;
+  if (number === acls.length) acls.push(r.vector(Acl.read));
+  const acl = acls[number];
+  if (!acl) throw new SnapshotError(`the access control list ${number} is not in the snapshot`);
+  return acl;
 }

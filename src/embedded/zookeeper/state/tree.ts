@@ -37,11 +37,11 @@ export const specialOwners = {
   maxTtlMs: 0xff_ffff_ffff,
 };
 
-/** @param extended whether owners whose first byte is 0xff mean a TTL (`extendedTypesEnabled`) */
-export function ownerKind(owner: bigint, extended: boolean): 'none' | 'session' | 'container' | 'ttl' {
+/** @param hasExtendedTypes whether owners whose first byte is 0xff mean a TTL (`extendedTypesEnabled`) */
+export function ownerKind(owner: bigint, hasExtendedTypes: boolean): 'none' | 'session' | 'container' | 'ttl' {
   if (owner === noOwner) return 'none';
   if (owner === containerOwner) return 'container';
-  return extended && (BigInt.asUintN(64, owner) & ttlMask) === ttlMask ? 'ttl' : 'session';
+  return hasExtendedTypes && (BigInt.asUintN(64, owner) & ttlMask) === ttlMask ? 'ttl' : 'session';
 }
 
 /** The TTL of a TTL node in milliseconds, from its owner. */
@@ -113,7 +113,7 @@ export function detachNode(tree: Tree, path: string): void {
 }
 
 /** The node's Stat. Only sessions appear as owners, not the special values of containers and TTL nodes. */
-export function statOf(node: Znode, extended: boolean): Stat {
+export function statOf(node: Znode, hasExtendedTypes: boolean): Stat {
   const numChildren = node.children?.size ?? 0;
   return {
     czxid: BigInt(node.czxid),
@@ -124,7 +124,7 @@ export function statOf(node: Znode, extended: boolean): Stat {
     // Upstream stores only the number of creations, and derives the deletions from the number of children.
     cversion: (node.creations * 2 - numChildren) | 0,
     aversion: node.aversion,
-    ephemeralOwner: ownerKind(node.owner, extended) === 'session' ? node.owner : noOwner,
+    ephemeralOwner: ownerKind(node.owner, hasExtendedTypes) === 'session' ? node.owner : noOwner,
     dataLength: node.data?.length ?? 0,
     numChildren,
     pzxid: BigInt(node.pzxid),

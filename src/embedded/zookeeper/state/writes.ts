@@ -51,7 +51,7 @@ export function rollBack(context: WriteContext): void {
   for (let undo = context.undo.pop(); undo; undo = context.undo.pop()) undo();
 }
 
-/** @throws Refusal if it isn't allowed; then nothing was changed */
+/** @throws OperationFailure if the operation isn't allowed; then nothing was changed */
 export function applyWrite(context: WriteContext, op: WriteOp): MultiResult {
   switch (op.op) {
     case 'create':
@@ -85,7 +85,7 @@ interface CreateMode {
   ttlMs: number | undefined;
 }
 
-/** @throws Refusal if the flags are unknown, or don't agree with the TTL */
+/** @throws OperationFailure if the flags are unknown, or don't agree with the TTL */
 function parseCreateMode(op: CreateOp, extendedTypes: boolean): CreateMode {
   const { flags } = op;
   if (!knownFlags.has(flags)) throw new OperationFailure(errorCodes.badArguments);
@@ -136,7 +136,7 @@ function create(context: WriteContext, op: CreateOp): MultiResult {
     mtime: time,
     owner,
   });
-  const before = { creations: parent.creations, pzxid: parent.pzxid };
+  const previousFields = { creations: parent.creations, pzxid: parent.pzxid };
   notifyBeforeChange(tree, parentPath || '/', parent);
   addNode(tree, path, node);
   parent.creations++;
@@ -145,7 +145,7 @@ function create(context: WriteContext, op: CreateOp): MultiResult {
   context.changes.push({ type: 'created', path });
   context.undo.push(() => {
     detachNode(tree, path);
-    Object.assign(parent, before);
+    Object.assign(parent, previousFields);
     if (ephemeral) context.ephemerals(owner)?.delete(path);
   });
   return op.op === 'create' ? { op: 'create', path } : { op: op.op, path, stat: statOf(node, context.extendedTypes) };
@@ -172,18 +172,18 @@ export function removeNode(
   const { tree } = context;
   const parentPath = parentOf(path);
   const parent = tree.nodes.get(parentPath)!;
-  const before = parent.pzxid;
+  const previousPzxid = parent.pzxid;
   notifyBeforeChange(tree, path, node);
   notifyBeforeChange(tree, parentPath, parent);
   detachNode(tree, path);
   parent.pzxid = context.zxid;
-  const owned = ownerKind(node.owner, context.extendedTypes) === 'session';
-  if (owned) context.ephemerals(node.owner)?.delete(path);
+  const isEphemeral = ownerKind(node.owner, context.extendedTypes) === 'session';
+  if (isEphemeral) context.ephemerals(node.owner)?.delete(path);
   context.changes.push({ type: 'deleted', path });
   context.undo.push(() => {
     addNode(tree, path, node);
-    parent.pzxid = before;
-    if (owned) context.ephemerals(node.owner)?.add(path);
+    parent.pzxid = previousPzxid;
+    if (isEphemeral) context.ephemerals(node.owner)?.add(path);
   });
 }
 
@@ -192,8 +192,8 @@ function setData(context: WriteContext, path: string, data: Buffer | null, versi
   authorize(context, node, perms.write);
   checkVersion(node.version, version);
   const { tree } = context;
-  const before = { data: node.data, version: node.version, mzxid: node.mzxid, mtime: node.mtime };
-  const size = tree.dataSize;
+  const previousFields = { data: node.data, version: node.version, mzxid: node.mzxid, mtime: node.mtime };
+  const previousDataSize = tree.dataSize;
   const text = data === null ? null : data.toString('latin1');
   notifyBeforeChange(tree, path, node);
   tree.dataSize += (text?.length ?? 0) - (node.data?.length ?? 0);
@@ -203,8 +203,8 @@ function setData(context: WriteContext, path: string, data: Buffer | null, versi
   node.mtime = context.time;
   context.changes.push({ type: 'dataChanged', path });
   context.undo.push(() => {
-    Object.assign(node, before);
-    tree.dataSize = size;
+    Object.assign(node, previousFields);
+    tree.dataSize = previousDataSize;
   });
   return { op: 'setData', stat: statOf(node, context.extendedTypes) };
 }
@@ -212,12 +212,12 @@ function setData(context: WriteContext, path: string, data: Buffer | null, versi
 /** Returns a setData result, since both replies are only a Stat. A setACL is never a part of a multi. */
 function setAcl(context: WriteContext, path: string, acl: Acl[], version: number): MultiResult {
   if (!isValidPath(path)) throw new OperationFailure(errorCodes.badArguments);
-  const stored = resolveAcl(acl, context.identities);
+  const resolvedAcl = resolveAcl(acl, context.identities);
   const node = getExistingNode(context.tree, path);
   authorize(context, node, perms.admin);
   checkVersion(node.aversion, version);
   notifyBeforeChange(context.tree, path, node);
-  node.acl = context.intern(stored);
+  node.acl = context.intern(resolvedAcl);
   node.aversion = (node.aversion + 1) | 0;
   return { op: 'setData', stat: statOf(node, context.extendedTypes) };
 }

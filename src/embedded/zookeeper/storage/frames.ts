@@ -35,6 +35,7 @@ export function encodeLogFrame(records: readonly LogRecord[]): Buffer {
 }
 
 function sizeOf(record: LogRecord): number {
+  // A kind takes one byte, a term or index six, and a vote, count or length four.
   if (record.kind === 'state') return 11;
   if (record.kind !== 'entries') return 13;
   let size = 11;
@@ -85,14 +86,19 @@ export function readSegment(bytes: Buffer): SegmentContent {
   if (at === bytes.length) return { records, validBytes: at, tail: 'none', behind: [] };
   // A frame is written only after the one before is on disk. So valid frames after an invalid one mean that stored data
   // was damaged, which must not be taken for an incomplete write.
-  const behind: LogRecord[] = [];
+  const recordsAfterDamage: LogRecord[] = [];
   let next = bytes.indexOf(magic, at + 1);
   while (next >= 0) {
     const end = frameEnd(bytes, next);
-    if (end !== undefined) readRecords(bytes.subarray(next + headerBytes, end), behind);
+    if (end !== undefined) readRecords(bytes.subarray(next + headerBytes, end), recordsAfterDamage);
     next = bytes.indexOf(magic, end ?? next + 1);
   }
-  return { records, validBytes: at, tail: behind.length > 0 ? 'damaged' : 'torn', behind };
+  return {
+    records,
+    validBytes: at,
+    tail: recordsAfterDamage.length > 0 ? 'damaged' : 'torn',
+    behind: recordsAfterDamage,
+  };
 }
 
 /** The end of the frame at `at`; undefined if there is no valid one. */

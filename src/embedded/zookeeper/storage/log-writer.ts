@@ -26,11 +26,12 @@ export class LogWriter {
     this.segments = segments;
     this.state = { term, votedFor };
     this.last = { index: log.lastIndex, term: log.lastTerm };
-    const tail = segments.at(-1);
+    const lastSegment = segments.at(-1);
     try {
-      if (tail) {
-        this.open(tail);
+      if (lastSegment) {
+        this.open(lastSegment);
         const records: LogRecord[] = [];
+        // A snapshot has replaced the log, but the files don't say so yet.
         if (resetNeeded) records.push({ kind: 'reset', ...this.last });
         // The damaged part may have contained the record with the term and vote.
         if (loss) records.push({ kind: 'state', ...this.state });
@@ -46,7 +47,10 @@ export class LogWriter {
     return this.segments.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** Writes everything as one frame, with one sync. @returns undefined if it is already done */
+  /**
+   * Writes all saves as one frame, with one sync.
+   * @returns undefined if the write was synchronous
+   */
   append(saves: readonly Save[]): Promise<void> | undefined {
     if (this.segments.at(-1)!.bytes > (this.options.segmentBytes ?? 8 << 20)) this.startSegment();
     const frame = encodeLogFrame(this.recordsOf(saves));
@@ -114,7 +118,9 @@ export class LogWriter {
     this.written(frame, writeSync(this.descriptor, frame));
   }
 
-  /** A short write leaves a torn frame, which is only removed at the next start. */
+  /**
+   * Counts the bytes of a write. A short write throws, and leaves a torn frame that is only removed at the next start.
+   */
   private written(frame: Buffer, bytes: number): void {
     if (bytes !== frame.length)
       throw new Error(`only ${bytes} of ${frame.length} bytes were written; the disk may be full`);

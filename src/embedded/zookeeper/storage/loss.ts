@@ -25,29 +25,30 @@ const asideSuffix = '.damaged';
 
 /**
  * Works out how far the log went, and the server's term and vote, from what can still be read.
- * @param before the end of the log before the damage
- * @param behind the records that can still be read after the damage
+ * @param endBeforeDamage the end of the log before the damage
+ * @param recordsAfterDamage the records that can still be read after the damage
  */
 export function assessLoss(
   reason: string,
-  before: LogPosition & { term: number },
-  behind: readonly LogRecord[],
-  earlier: LogLoss | undefined,
+  endBeforeDamage: LogPosition & { term: number },
+  recordsAfterDamage: readonly LogRecord[],
+  earlierLoss: LogLoss | undefined,
 ): LogLoss {
-  let { lastIndex, lastTerm, term } = before;
+  let { lastIndex, lastTerm, term } = endBeforeDamage;
   let votedFor: number | undefined = unknownCandidate;
-  for (const record of behind) {
+  for (const record of recordsAfterDamage) {
     if (record.kind === 'state') ({ term, votedFor } = record);
     else if (record.kind === 'entries') {
       lastIndex = record.from + record.list.length - 1;
       lastTerm = record.list.at(-1)?.term ?? lastTerm;
     } else ({ index: lastIndex, term: lastTerm } = record);
   }
-  const least = Math.max(lastTerm, earlier?.term ?? 0);
-  if (least > term) [term, votedFor] = [least, unknownCandidate];
+  // The term is at least that of the last entry and of an earlier loss. If it has to be raised, the vote is unknown.
+  const minimumTerm = Math.max(lastTerm, earlierLoss?.term ?? 0);
+  if (minimumTerm > term) [term, votedFor] = [minimumTerm, unknownCandidate];
   // An earlier loss that isn't restored yet reaches further than any later one.
-  const { lastIndex: index, lastTerm: ofTerm } = earlier ?? { lastIndex, lastTerm };
-  return { reason, lastIndex: index, lastTerm: ofTerm, term, votedFor };
+  const { lastIndex: lostIndex, lastTerm: lostTerm } = earlierLoss ?? { lastIndex, lastTerm };
+  return { reason, lastIndex: lostIndex, lastTerm: lostTerm, term, votedFor };
 }
 
 /** @throws system errors; an error that names the file if it is invalid */

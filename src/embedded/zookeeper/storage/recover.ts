@@ -52,14 +52,14 @@ export function recoverFromDisk(logFolder: string, snapshotFolder: string, optio
   const warnings: string[] = [];
   const files = readSegments(logFolder, warnings);
   const snapshot = loadNewestSnapshot(snapshotFolder, useSnapshot, warnings);
-  const start = snapshot?.index ?? 0;
+  const snapshotIndex = snapshot?.index ?? 0;
 
   let { segments, damage } = files;
   let { term, votedFor, log } = replayRecords(files.records, logFolder);
-  if (log.firstIndex - 1 > start) {
+  if (log.firstIndex - 1 > snapshotIndex) {
     const reason =
       `the log in ${logFolder} starts after entry ${log.firstIndex - 1}, but the newest complete snapshot in ` +
-      `${snapshotFolder} ends at ${start}: the entries between them are missing`;
+      `${snapshotFolder} ends at ${snapshotIndex}: the entries between them are missing`;
     if (!hasPeers) throw new DataError(`${reason}. ${restoreHint}`);
     damage = { reason, at: 0, bytes: 0, behind: damage?.behind ?? [] };
   }
@@ -71,13 +71,14 @@ export function recoverFromDisk(logFolder: string, snapshotFolder: string, optio
     loss = assessLoss(damage.reason, { lastIndex, lastTerm, term }, damage.behind, loss);
     writeLoss(logFolder, loss);
     setDamagedSegmentsAside(files.paths, damage);
+    // `damage.at` is the damaged segment's position. That segment stays if a part of it is valid.
     segments = segments.slice(0, damage.at + (damage.bytes > 0 ? 1 : 0));
     if (segments.length === 0) log = createRaftLog({ index: 0, term: 0 });
   }
   if (loss) ({ term, votedFor } = restoreVote({ term, votedFor }, loss));
   // The log ends before the snapshot if the server crashed between storing the leader's snapshot and resetting the log.
-  const resetNeeded = snapshot !== undefined && log.termAt(start) !== snapshot.lastTerm;
-  if (resetNeeded) log = createRaftLog({ index: start, term: snapshot.lastTerm });
+  const resetNeeded = snapshot !== undefined && log.termAt(snapshotIndex) !== snapshot.lastTerm;
+  if (resetNeeded) log = createRaftLog({ index: snapshotIndex, term: snapshot.lastTerm });
   return { term, votedFor, snapshot, log, resetNeeded, loss, segments, warnings };
 }
 
@@ -91,18 +92,20 @@ function setDamagedSegmentsAside(paths: readonly string[], { at, bytes }: Damage
 type Vote = Pick<Recovered, 'term' | 'votedFor'>;
 
 /** The lost part of the log may have held a later term or a vote. The server must not vote twice in one term. */
-function restoreVote(logged: Vote, lost: Vote): Vote {
-  if (lost.term > logged.term) return lost;
-  return lost.term === logged.term ? { term: logged.term, votedFor: logged.votedFor ?? lost.votedFor } : logged;
+function restoreVote(loggedVote: Vote, lostVote: Vote): Vote {
+  if (lostVote.term > loggedVote.term) return lostVote;
+  return lostVote.term === loggedVote.term
+    ? { term: loggedVote.term, votedFor: loggedVote.votedFor ?? lostVote.votedFor }
+    : loggedVote;
 }
 
 /**
  * Builds the hint for a server without peers, whose user must decide whether to give up the entries after the damage.
  */
 function buildRepairHint({ at, bytes }: Damage, paths: readonly string[]): string {
-  const cut = bytes > 0 ? [`truncate -s ${bytes} ${paths[at]}`] : [];
-  const rest = paths.slice(bytes > 0 ? at + 1 : at);
-  const commands = [...cut, ...(rest.length > 0 ? [`rm ${rest.join(' ')}`] : [])];
+  const truncateCommands = bytes > 0 ? [`truncate -s ${bytes} ${paths[at]}`] : [];
+  const pathsToRemove = paths.slice(bytes > 0 ? at + 1 : at);
+  const commands = [...truncateCommands, ...(pathsToRemove.length > 0 ? [`rm ${pathsToRemove.join(' ')}`] : [])];
   return `Restore the file; or continue without the following entries by \`${commands.join(' && ')}\``;
 }
 
@@ -113,7 +116,7 @@ function replayRecords(records: readonly LogRecord[], folder: string) {
   let term = 0;
   let votedFor: number | undefined;
   let log = createRaftLog({ index: 0, term: 0 });
-  let based = false;
+  let hasBase = false;
   for (const record of records) {
     if (record.kind === 'state') {
       term = record.term;
@@ -125,9 +128,10 @@ function replayRecords(records: readonly LogRecord[], folder: string) {
         );
       log.truncateAfter(record.from - 1);
       for (const entry of record.list) log.append(entry);
-    } else if (record.kind === 'reset' || !based) {
+    } else if (record.kind === 'reset' || !hasBase) {
+      // The first `base` record says where the log begins. Later ones must match the end of the segment before.
       log = createRaftLog({ index: record.index, term: record.term });
-      based = true;
+      hasBase = true;
     } else if (record.index !== log.lastIndex || record.term !== log.lastTerm)
       throw new DataError(
         `a segment of the log in ${folder} starts after ${record.index}, not ${log.lastIndex}. ${restoreHint}`,
@@ -137,23 +141,27 @@ function replayRecords(records: readonly LogRecord[], folder: string) {
 }
 
 /** The newest snapshot that is complete and has valid content. */
-function loadNewestSnapshot(folder: string, use: (data: Buffer) => void, warnings: string[]): Snapshot | undefined {
-  let newer: NewerDataError | undefined;
+function loadNewestSnapshot(
+  folder: string,
+  useSnapshot: (data: Buffer) => void,
+  warnings: string[],
+): Snapshot | undefined {
+  let newerDataError: NewerDataError | undefined;
   for (const index of listSnapshots(folder)) {
     const snapshot = readSnapshot(folder, index);
     let reason = 'damaged';
     try {
       if (snapshot) {
-        use(snapshot.data);
+        useSnapshot(snapshot.data);
         return snapshot;
       }
     } catch (error) {
-      if (error instanceof NewerDataError) newer ??= error;
+      if (error instanceof NewerDataError) newerDataError ??= error;
       reason = `invalid (${messageOf(error)})`;
     }
     warnings.push(`${join(folder, snapshotName(index))} is ${reason}: using an older snapshot`);
   }
-  if (newer) throw newer;
+  if (newerDataError) throw newerDataError;
   return undefined;
 }
 
@@ -199,8 +207,8 @@ function readSegments(folder: string, warnings: string[]): SegmentFiles {
       damage.behind.push(...content.records, ...content.behind);
       continue;
     }
-    const last = at === numbers.length - 1;
-    const fault = findSegmentFault(content, last, at === 0 || number === numbers[at - 1]! + 1);
+    const isLastSegment = at === numbers.length - 1;
+    const fault = findSegmentFault(content, isLastSegment, at === 0 || number === numbers[at - 1]! + 1);
     if (fault) damage = describeDamage(path, at, content, fault);
     const isUsable = damage ? damage.bytes > 0 : removeIncompleteWrite(path, content, warnings);
     if (!isUsable) continue;
@@ -240,14 +248,14 @@ function removeIncompleteWrite(path: string, content: SegmentContent, warnings: 
 /** Finds damage in a segment. An incomplete last write of the last segment doesn't count as damage. */
 function findSegmentFault(
   { records, validBytes, tail }: SegmentContent,
-  last: boolean,
-  follows: boolean,
+  isLastSegment: boolean,
+  followsPreviousSegment: boolean,
 ): SegmentFault | undefined {
-  if (!follows) return { reason: 'exists, but not the segment before it', isStartUsable: false };
+  if (!followsPreviousSegment) return { reason: 'exists, but not the segment before it', isStartUsable: false };
   const isSegment = records[0]?.kind === 'base';
-  if (tail === 'damaged' || (tail === 'torn' && !last))
+  if (tail === 'damaged' || (tail === 'torn' && !isLastSegment))
     return { reason: `is damaged at byte ${validBytes}`, isStartUsable: isSegment };
-  return isSegment || (last && records.length === 0)
+  return isSegment || (isLastSegment && records.length === 0)
     ? undefined
     : { reason: "doesn't begin like a segment of the log", isStartUsable: false };
 }

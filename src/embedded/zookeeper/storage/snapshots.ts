@@ -1,3 +1,4 @@
+/** The snapshot files on disk. Each has a header (magic, index and term), the data, and a trailer. */
 import { closeSync, fsyncSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -60,13 +61,13 @@ export async function writeSnapshot(folder: string, snapshot: ChunkedSnapshot, s
     const file = await open(temporary, 'w', 0o600);
     try {
       let crc = 0;
-      let unsynced = 0;
+      let unsyncedBytes = 0;
       const append = async (bytes: Buffer) => {
         crc = crc32(bytes, crc);
         await file.writeFile(bytes);
-        unsynced += bytes.length;
-        if (!sync || unsynced < syncBytes) return;
-        unsynced = 0;
+        unsyncedBytes += bytes.length;
+        if (!sync || unsyncedBytes < syncBytes) return;
+        unsyncedBytes = 0;
         await file.datasync();
       };
       const header = Buffer.alloc(headerBytes);

@@ -42,36 +42,36 @@ export function openStorage(options: StorageOptions): Storage {
   const recovered = recoverFromDisk(logFolder, snapshotFolder, options);
   const log = new LogWriter(options, recovered);
   let queue: Save[] = [];
-  let working: Promise<void> | undefined;
-  let storing: Promise<unknown> | undefined;
+  let currentWrite: Promise<void> | undefined;
+  let currentSnapshot: Promise<unknown> | undefined;
   let scheduled = false;
   let closed = false;
 
-  const work = async () => {
+  const writeQueuedSaves = async () => {
     while (queue.length > 0 && !closed) {
       const saves = queue;
       queue = [];
       for (const { snapshot } of saves)
         if (snapshot) await writeSnapshot(snapshotFolder, { ...snapshot, chunks: [snapshot.data] }, forceSync);
-      const writing = log.append(saves);
-      if (writing) await writing;
+      const pendingAppend = log.append(saves);
+      if (pendingAppend) await pendingAppend;
       if (closed) return;
       for (const save of saves) options.onSaved(save);
     }
   };
 
-  const start = () => {
+  const startWriting = () => {
     scheduled = false;
-    if (closed || working) return;
-    working = work()
+    if (closed || currentWrite) return;
+    currentWrite = writeQueuedSaves()
       .catch((error: unknown) => {
         if (closed) return;
         closed = true;
         options.onFailure(error);
       })
       .finally(() => {
-        working = undefined;
-        if (queue.length > 0) start();
+        currentWrite = undefined;
+        if (queue.length > 0) startWriting();
       });
   };
 
@@ -98,20 +98,20 @@ export function openStorage(options: StorageOptions): Storage {
     write(save) {
       if (closed) return;
       queue.push(save);
-      if (scheduled || working) return;
+      if (scheduled || currentWrite) return;
       scheduled = true;
-      queueMicrotask(start);
+      queueMicrotask(startWriting);
     },
     forgetLoss: () => forgetLoss(logFolder),
     saveSnapshot(snapshot) {
-      const saved = storeSnapshot(snapshot);
-      storing = saved.catch(() => {});
-      return saved;
+      const snapshotWrite = storeSnapshot(snapshot);
+      currentSnapshot = snapshotWrite.catch(() => {});
+      return snapshotWrite;
     },
     async close() {
       closed = true;
-      await working;
-      await storing;
+      await currentWrite;
+      await currentSnapshot;
       log.close();
     },
   };
