@@ -105,10 +105,11 @@ export function answerQuestion({ name: queriedName, type }: Question, zone: Zone
       break;
   }
   shuffle(response.answers, random);
-  if (response.answers.length > 0 || type === recordTypes.SOA || type === recordTypes.NS || type === recordTypes.SRV)
-    return response;
-  const exists = records.A.has(name) || records.AAAA.has(name) || records.SRV.has(name);
-  if (!exists) response.rcode = rcodes.nameError;
+  // Questions of these types never get NXDOMAIN, even for an unknown name.
+  const allowsEmptyAnswer = type === recordTypes.SOA || type === recordTypes.NS || type === recordTypes.SRV;
+  if (response.answers.length > 0 || allowsEmptyAnswer) return response;
+  const nameExists = records.A.has(name) || records.AAAA.has(name) || records.SRV.has(name);
+  if (!nameExists) response.rcode = rcodes.nameError;
   // For ANY, the SOA record is already included, but upstream repeats it too.
   response.authorities.push(soa());
   return response;

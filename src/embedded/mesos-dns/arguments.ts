@@ -6,7 +6,7 @@ export interface Arguments {
 }
 
 /** The upstream program also accepts these flags of Go's logging library. They have no effect here. */
-const ignoredValues = new Set(['v', 'stderrthreshold', 'vmodule', 'log_dir', 'log_backtrace_at']);
+const ignoredValueFlags = new Set(['v', 'stderrthreshold', 'vmodule', 'log_dir', 'log_backtrace_at']);
 const ignoredSwitches = new Set(['logtostderr', 'alsologtostderr', 'vv']);
 
 /** Parses flags like Go's flag package: `-name=value`, `-name value`, one dash or two. @throws ArgumentError */
@@ -33,7 +33,7 @@ function readConfigPath(path: string | undefined): string {
 /** Removes the flag's value from `remaining` if the value is a separate argument. @throws ArgumentError */
 function skipIgnoredFlag(name: string, inlineValue: string | undefined, remaining: string[]): void {
   if (ignoredSwitches.has(name)) return;
-  if (!ignoredValues.has(name)) throw new ArgumentError(`flag provided but not defined: -${name}`);
+  if (!ignoredValueFlags.has(name)) throw new ArgumentError(`flag provided but not defined: -${name}`);
   // The log level of `-v` is optional.
   const takesNextArgument = name !== 'v' || /^\d+$/.test(remaining[0] ?? '');
   if (inlineValue === undefined && takesNextArgument) remaining.shift();

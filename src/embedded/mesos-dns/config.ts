@@ -27,7 +27,7 @@ export const defaults = {
   SOARname: 'root.ns1.mesos.',
   Masters: [] as string[],
   ZoneResolvers: {} as Record<string, string[]>,
-  /** Empty: those of the system. */
+  /** An empty list stands for the system's resolvers. */
   Resolvers: ['8.8.8.8'],
   IPSources: ['netinfo', 'mesos', 'host'] as IpSource[],
   Zk: '',
@@ -55,7 +55,7 @@ export const defaults = {
 /**
  * Parses a `config.json` like Go's decoder: keys in any case, unknown ones ignored.
  * @param file its path, for messages and `/v1/config`
- * @throws ConfigError that names all errors
+ * @throws DnsConfigError that names all errors
  */
 export function parseDnsConfig(text: string, file: string): MesosDnsConfig {
   let json: unknown;
@@ -140,17 +140,17 @@ function validate(config: MesosDnsConfig): string[] {
     `IPSources may contain ${sources.join(', ')}`,
   );
   check(new Set(config.IPSources).size === config.IPSources.length, 'IPSources has duplicates');
-  const lists: [string, string[]][] = [['Resolvers', config.ExternalOn ? config.Resolvers : []]];
+  const resolverLists: [string, string[]][] = [['Resolvers', config.ExternalOn ? config.Resolvers : []]];
   const zones = Object.keys(config.ZoneResolvers);
   for (const zone of zones) {
-    lists.push([`the resolvers of the zone ${zone}`, config.ZoneResolvers[zone]!]);
+    resolverLists.push([`the resolvers of the zone ${zone}`, config.ZoneResolvers[zone]!]);
     const others = [config.Domain, ...zones.filter((other) => other !== zone)];
-    const overlapping = others.find(
+    const overlappingZone = others.find(
       (other) => other === zone || other.endsWith(`.${zone}`) || zone.endsWith(`.${other}`),
     );
-    check(overlapping === undefined, `the zone ${zone} overlaps ${overlapping}`);
+    check(overlappingZone === undefined, `the zone ${zone} overlaps ${overlappingZone}`);
   }
-  for (const [name, list] of lists) {
+  for (const [name, list] of resolverLists) {
     check(
       list.every((resolver) => parseResolver(resolver) !== undefined),
       `${name} must be IP addresses or ip:port`,

@@ -15,6 +15,7 @@ export function listZooKeeperNames(servers: readonly string[]): NameEntry[] {
 
 export function listTaskNames(task: RunningTask): NameEntry[] {
   const prefix = `${mangleRfc1123(task.discovery?.name ?? task.name)}.${mangleRfc1123(task.framework)}`;
+  // `autoip` is the agent's address if the task's ports are mapped to it, and the task's own address otherwise.
   const addresses = {
     agentip: task.agentIp,
     containerip: task.taskIp,
@@ -23,19 +24,24 @@ export function listTaskNames(task: RunningTask): NameEntry[] {
   return Object.entries(addresses).map(([kind, address]) => [`${prefix}.${kind}.dcos.${dcosDomain}`, [address]]);
 }
 
-/** @param balancer the addresses of devcluster's load balancer; undefined if the cluster has none */
-export function listVipNames(tasks: readonly RunningTask[], balancer: readonly string[] | undefined): NameEntry[] {
-  return [...groupBy(tasks, ({ framework }) => framework)].flatMap(([framework, own]) => {
-    const taskOfPort = new Map(own.flatMap((task) => listPorts(task).map((port) => [port, task] as const)));
+/** @param balancerAddresses the addresses of devcluster's load balancer; undefined if the cluster has none */
+export function listVipNames(
+  tasks: readonly RunningTask[],
+  balancerAddresses: readonly string[] | undefined,
+): NameEntry[] {
+  return [...groupBy(tasks, ({ framework }) => framework)].flatMap(([framework, frameworkTasks]) => {
+    const taskOfPort = new Map(frameworkTasks.flatMap((task) => listPorts(task).map((port) => [port, task] as const)));
     // The balancer only knows Marathon's apps.
-    const hasBalancer = balancer !== undefined && framework === 'marathon';
+    const hasBalancer = balancerAddresses !== undefined && framework === 'marathon';
     const vips = planVips([...taskOfPort.keys()], { hasBalancer, framework });
-    return [...groupBy(vips.filter(hasName), ({ host }) => host)].map(([host, sameName]): NameEntry => {
-      const served = sameName.filter(({ route }) => route.via !== 'none');
-      const route = served[0]?.route;
-      if (route?.via === 'balancer') return [host, balancer ?? []];
+    return [...groupBy(vips.filter(hasName), ({ host }) => host)].map(([host, vipsOfName]): NameEntry => {
+      const servedVips = vipsOfName.filter(({ route }) => route.via !== 'none');
+      const route = servedVips[0]?.route;
+      if (route?.via === 'balancer') return [host, balancerAddresses ?? []];
       // A name exists even if none of its ports is served, as the tasks may listen on ports that they don't declare.
-      const backends = (route ? served : sameName).flatMap((vip) => vip.backends.map((port) => taskOfPort.get(port)!));
+      const backends = (route ? servedVips : vipsOfName).flatMap((vip) =>
+        vip.backends.map((port) => taskOfPort.get(port)!),
+      );
       const isAtAgent = route?.via === 'dns' && route.address === 'agent';
       return [host, preferHealthy(backends).map((task) => (isAtAgent ? task.agentIp : task.taskIp))];
     });
@@ -49,6 +55,7 @@ function hasName({ host, port }: Vip): boolean {
 function listPorts({ name, discovery, portMappings }: RunningTask): LabelledPort[] {
   return (discovery?.ports ?? []).map(({ number, protocol, labels }, index) => {
     const port = { owner: discovery?.name ?? name, index, protocol: protocol || 'tcp', labels };
+    // With this label, `number` is a port in the container's network, and there is no host port.
     if (labels['network-scope'] === 'container') return { ...port, taskPort: number, hostPort: undefined };
     const mapping = portMappings.find(({ hostPort }) => hostPort === number);
     return { ...port, taskPort: mapping?.containerPort ?? number, hostPort: number };

@@ -33,10 +33,11 @@ export interface DnsServer {
 export function selectResolvers(name: string, zone: Zone): Resolver[] {
   const { config } = zone;
   if (!config.ExternalOn) return [];
-  const forwarded = Object.keys(config.ZoneResolvers)
+  // Of the zones that contain the name, the most specific one counts.
+  const forwardingZone = Object.keys(config.ZoneResolvers)
     .filter((candidate) => isInZone(name, candidate))
     .sort((a, b) => b.length - a.length)[0];
-  const list = forwarded === undefined ? getActiveResolvers(zone) : config.ZoneResolvers[forwarded]!;
+  const list = forwardingZone === undefined ? getActiveResolvers(zone) : config.ZoneResolvers[forwardingZone]!;
   return list.map(parseResolver).filter((resolver) => resolver !== undefined);
 }
 
@@ -96,11 +97,11 @@ export async function startDnsServer(options: DnsServerOptions): Promise<DnsServ
       });
     });
     udp.on('error', (error) => log.warn('DNS over UDP', { error }));
-    udp.on('message', (message, { address, port: from }) => {
+    udp.on('message', (message, { address, port: clientPort }) => {
       // A datagram from port 0 can't be answered.
-      if (from === 0) return;
+      if (clientPort === 0) return;
       void respondToQuery(message, 'udp', options).then((reply) => {
-        if (reply && !scope.closed) udp.send(reply, from, address, () => {});
+        if (reply && !scope.closed) udp.send(reply, clientPort, address, () => {});
       });
     });
 
@@ -138,16 +139,16 @@ function serveStream(socket: Socket, options: DnsServerOptions): void {
   /**
    * The number of unanswered questions. While there are any, no more is read, so that a client can't use much memory.
    */
-  let open = 0;
+  let pendingQuestions = 0;
   const split = createStreamSplitter((message) => {
-    open++;
+    pendingQuestions++;
     socket.pause();
     void respondToQuery(message, 'tcp', options).then((reply) => {
-      open--;
+      pendingQuestions--;
       if (socket.destroyed) return;
-      const drained = !reply || socket.write(frameMessage(reply));
-      if (open > 0) return;
-      if (drained) socket.resume();
+      const canWriteMore = !reply || socket.write(frameMessage(reply));
+      if (pendingQuestions > 0) return;
+      if (canWriteMore) socket.resume();
       else socket.once('drain', () => socket.resume());
     });
   });

@@ -87,10 +87,17 @@ function resolveAlias(
   const target = parseAliasTarget(text, domain);
   if ('name' in target)
     return { addresses: getAddresses(records, target.name), services: [...(records.SRV.get(`${target.name}.`) ?? [])] };
-  const found = target.ids.map((id) => tasks.filter((task) => belongsTo(task, id))).find(({ length }) => length > 0);
-  if (!found) return { addresses: target.ids.some((id) => balancerIds.includes(id)) ? balancer : [], services: [] };
-  const chosen = preferHealthy(found);
-  return { addresses: chosen.map(({ taskIp }) => taskIp), services: chosen.flatMap((task) => toService(task, domain)) };
+  const targetTasks = target.ids
+    .map((id) => tasks.filter((task) => belongsTo(task, id)))
+    .find(({ length }) => length > 0);
+  // Nothing runs for the alias. If it names marathon-lb, devcluster's own balancer stands in.
+  if (!targetTasks)
+    return { addresses: target.ids.some((id) => balancerIds.includes(id)) ? balancer : [], services: [] };
+  const selectedTasks = preferHealthy(targetTasks);
+  return {
+    addresses: selectedTasks.map(({ taskIp }) => taskIp),
+    services: selectedTasks.flatMap((task) => toService(task, domain)),
+  };
 }
 
 /** Whether Marathon has started the task for this app or pod. The name alone is the same for `/a/b` and `/b.a`. */
@@ -98,7 +105,7 @@ function belongsTo(task: RunningTask, id: string): boolean {
   return task.id.startsWith(`${toSafePath(id)}.`) && task.discovery?.name === hostnameOf(id);
 }
 
-/** As in Consul, an SRV record has the agent and a host port: the task's first one. */
+/** Builds a task's SRV value, `target:port`. As in Consul, it has the agent and the task's first host port. */
 function toService(task: RunningTask, domain: string): string[] {
   const [port] = listHostPorts(task);
   if (port === undefined) return [];
@@ -112,7 +119,7 @@ function getAddresses(records: Records, name: string): string[] {
 
 function addAddresses({ A }: Records, [name, addresses]: NameEntry): void {
   if (addresses.length === 0) return;
-  const known = A.get(`${name}.`) ?? new Set();
-  for (const address of addresses) known.add(address);
-  A.set(`${name}.`, known);
+  const nameAddresses = A.get(`${name}.`) ?? new Set();
+  for (const address of addresses) nameAddresses.add(address);
+  A.set(`${name}.`, nameAddresses);
 }

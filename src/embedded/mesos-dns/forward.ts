@@ -52,16 +52,17 @@ const failureCodes = [2, 4, 5];
  */
 export function createDnsForwarder(options: DnsForwarderOptions): DnsForwarder {
   const pending = new Map<string, Promise<Buffer | undefined>>();
-  let running = 0;
+  let activeQueries = 0;
   return async (message, resolvers, transport) => {
-    if (running >= maxConcurrentQueries || options.signal.aborted) return undefined;
+    if (activeQueries >= maxConcurrentQueries || options.signal.aborted) return undefined;
+    // A message's first two bytes are its id. The key leaves the id out, and each client gets its own id in the reply.
     const key = JSON.stringify([transport, resolvers, message.toString('latin1', 2)]);
     const pendingReply =
       pending.get(key) ?? queryInOrder(options, message, resolvers, transport).finally(() => pending.delete(key));
     pending.set(key, pendingReply);
-    running++;
+    activeQueries++;
     const reply = await pendingReply;
-    running--;
+    activeQueries--;
     return reply && Buffer.concat([message.subarray(0, 2), reply.subarray(2)]);
   };
 }
@@ -74,39 +75,40 @@ function queryInOrder(
   transport: DnsTransport,
 ): Promise<Buffer | undefined> {
   const { clock, log, signal, timeoutMs } = options;
-  const untried = [...resolvers];
-  const ended = new AbortController();
-  let open = 0;
-  let failure: Buffer | undefined;
+  const untriedResolvers = [...resolvers];
+  const abortExchanges = new AbortController();
+  let pendingExchanges = 0;
+  let lastFailureReply: Buffer | undefined;
   let cancelNext = () => {};
   return new Promise((resolve) => {
     const stop = () => finish(undefined);
     const finish = (reply: Buffer | undefined) => {
       cancelNext();
       signal.removeEventListener('abort', stop);
-      ended.abort();
+      abortExchanges.abort();
       resolve(reply);
     };
     const queryResolver = async (resolver: Resolver) => {
-      open++;
-      const reply = await exchange({ ...options, signal: ended.signal }, message, resolver, transport).catch(
+      pendingExchanges++;
+      const reply = await exchange({ ...options, signal: abortExchanges.signal }, message, resolver, transport).catch(
         (error) => {
-          if (!ended.signal.aborted)
+          if (!abortExchanges.signal.aborted)
             log.debug('a resolver did not answer', { resolver: resolver.host, error: messageOf(error) });
           return undefined;
         },
       );
-      open--;
+      pendingExchanges--;
+      // The response code is in the lowest four bits of the fourth byte.
       if (reply && !failureCodes.includes(reply.readUInt8(3) & 0xf)) return finish(reply);
-      failure = reply ?? failure;
-      if (!ended.signal.aborted) queryNextResolver();
+      lastFailureReply = reply ?? lastFailureReply;
+      if (!abortExchanges.signal.aborted) queryNextResolver();
     };
     const queryNextResolver = () => {
       cancelNext();
-      const resolver = untried.shift();
-      if (untried.length > 0) cancelNext = clock.after(timeoutMs * nextResolverFraction, queryNextResolver);
+      const resolver = untriedResolvers.shift();
+      if (untriedResolvers.length > 0) cancelNext = clock.after(timeoutMs * nextResolverFraction, queryNextResolver);
       if (resolver) void queryResolver(resolver);
-      else if (open === 0) finish(failure);
+      else if (pendingExchanges === 0) finish(lastFailureReply);
     };
     signal.addEventListener('abort', stop, { once: true });
     queryNextResolver();
@@ -127,7 +129,7 @@ function exchange(
   return new Promise((resolve, reject) => {
     let close = () => {};
     const settle = (finish: () => void) => {
-      cancel();
+      cancelTimeout();
       signal.removeEventListener('abort', onAbort);
       close();
       finish();
@@ -137,7 +139,7 @@ function exchange(
     const onReply = (reply: Buffer) => {
       if (reply.length >= 12 && reply.readUInt16BE(0) === id) settle(() => resolve(reply));
     };
-    const cancel = clock.after(timeoutMs, () => fail(new Error(`no answer in ${timeoutMs} ms`)));
+    const cancelTimeout = clock.after(timeoutMs, () => fail(new Error(`no answer in ${timeoutMs} ms`)));
     signal.addEventListener('abort', onAbort, { once: true });
     if (transport === 'tcp') {
       const socket = network.connect(resolver.port, resolver.host);
@@ -148,12 +150,13 @@ function exchange(
       socket.on('close', () => fail(new Error('the resolver closed the connection')));
       return;
     }
+    // UDP doesn't go through `network.connect`, so a simulated partition has to be checked here.
     if (network.isCut(resolver.port, resolver.host)) return fail(new Error('cut off'));
     const socket = createSocket(isIP(resolver.host) === 6 ? 'udp6' : 'udp4');
-    let open = true;
+    let isSocketOpen = true;
     close = () => {
-      if (open) socket.close();
-      open = false;
+      if (isSocketOpen) socket.close();
+      isSocketOpen = false;
     };
     socket.on('error', fail);
     socket.on('message', onReply);
@@ -161,7 +164,7 @@ function exchange(
     // Errors of connecting, such as a missing route, go to the callback and not to the listener.
     socket.connect(resolver.port, resolver.host, (error?: Error) => {
       if (error) fail(error);
-      else if (open) socket.send(question, (error) => error && fail(error));
+      else if (isSocketOpen) socket.send(question, (error) => error && fail(error));
     });
   });
 }

@@ -100,19 +100,20 @@ function addFramework(builder: Builder, framework: StateFramework, agents: Reado
     builder.add('A', `${label}${tail}`, ip);
     if (scheduler.port) builder.add('SRV', `_framework._tcp.${label}${tail}`, `${label}${tail}:${scheduler.port}`);
   }
-  const enumerated: EnumeratedFramework = { tasks: [], name: framework.name };
-  records.frameworks.push(enumerated);
+  const enumeratedFramework: EnumeratedFramework = { tasks: [], name: framework.name };
+  records.frameworks.push(enumeratedFramework);
   for (const task of framework.tasks) {
     const agentIps = agents.get(task.agentId);
     if (!agentIps) continue;
     const entry: EnumeratedTask = { name: task.name, id: task.id, records: [] };
-    enumerated.tasks.push(entry);
+    enumeratedFramework.tasks.push(entry);
     // Discovery names are used both unchanged, including dots, and as a valid label.
     const names = task.discovery ? [task.discovery.name, mangle(task.discovery.name)] : [mangle(task.name)];
     for (const name of names) if (name) addTask(builder, { task, name, label, agentIps, entry });
   }
 }
 
+/** Adds a task's records under one of its names. `label` is the framework's name in DNS form. */
 function addTask(
   builder: Builder,
   {
@@ -124,29 +125,29 @@ function addTask(
   }: { task: StateTask; name: string; label: string; agentIps: readonly string[]; entry: EnumeratedTask },
 ) {
   const { tail, mangle } = builder;
-  const canonical = instanceLabel(name, task);
+  const instanceName = instanceLabel(name, task);
   const taskTail = label ? `.${label}${tail}` : tail;
   const agentTaskTail = label ? `.${label}.slave${tail}` : `.slave${tail}`;
   for (const ip of firstOfEachFamily(selectTaskAddresses(task, builder.config.IPSources, agentIps))) {
     builder.addAddress(`${name}${taskTail}`, ip, entry);
-    builder.addAddress(`${canonical}${taskTail}`, ip, entry);
+    builder.addAddress(`${instanceName}${taskTail}`, ip, entry);
   }
   for (const ip of agentIps) {
     builder.addAddress(`${name}${agentTaskTail}`, ip, entry);
-    builder.addAddress(`${canonical}${agentTaskTail}`, ip, entry);
+    builder.addAddress(`${instanceName}${agentTaskTail}`, ip, entry);
   }
-  const onAgent = (port: string) => `${canonical}${agentTaskTail}:${port}`;
-  const bothProtocols = (nameTail: string, target: string) => {
+  const onAgent = (port: string) => `${instanceName}${agentTaskTail}:${port}`;
+  const addTcpAndUdpRecords = (nameTail: string, target: string) => {
     builder.add('SRV', `_${name}._tcp${nameTail}`, target, entry);
     builder.add('SRV', `_${name}._udp${nameTail}`, target, entry);
   };
-  for (const port of task.ports) bothProtocols(agentTaskTail, onAgent(port));
+  for (const port of task.ports) addTcpAndUdpRecords(agentTaskTail, onAgent(port));
   if (!task.discovery) {
-    for (const port of task.ports) bothProtocols(taskTail, onAgent(port));
+    for (const port of task.ports) addTcpAndUdpRecords(taskTail, onAgent(port));
     return;
   }
   for (const port of task.discovery.ports) {
-    const target = `${canonical}${taskTail}:${port.number}`;
+    const target = `${instanceName}${taskTail}:${port.number}`;
     const protocol = mangle(port.protocol);
     const portName = mangle(port.name);
     for (const each of protocol ? [protocol] : ['tcp', 'udp']) {
@@ -176,29 +177,30 @@ function firstOfEachFamily(ips: readonly string[]): string[] {
   return [v4, v6].filter((ip) => ip !== undefined);
 }
 
+/** Adds the addresses of this nameserver, under the name in its SOA record. */
 function addListener(builder: Builder, dependencies: GeneratorDependencies) {
   const { Listener, SOAMname } = builder.config;
-  const everywhere = Listener === '0.0.0.0' || Listener === '::';
-  for (const ip of everywhere ? dependencies.interfaces() : [Listener]) builder.addAddress(SOAMname, ip);
+  const listensOnAllAddresses = Listener === '0.0.0.0' || Listener === '::';
+  for (const ip of listensOnAllAddresses ? dependencies.interfaces() : [Listener]) builder.addAddress(SOAMname, ip);
 }
 
 function addMasters(builder: Builder, leader: string, masters: readonly string[]) {
   const { tail } = builder;
-  const leaderAt = parsePid(leader);
-  if (!leaderAt) return;
-  const addresses = (name: string, host: string) => {
+  const leaderEndpoint = parsePid(leader);
+  if (!leaderEndpoint) return;
+  const addHostAddresses = (name: string, host: string) => {
     for (const ip of firstOfEachFamily(builder.addressesOf(host))) builder.addAddress(name, ip);
   };
-  addresses(`leader${tail}`, leaderAt.host);
+  addHostAddresses(`leader${tail}`, leaderEndpoint.host);
   for (const protocol of ['tcp', 'udp'])
-    builder.add('SRV', `_leader._${protocol}${tail}`, `leader${tail}:${leaderAt.port}`);
-  const leaderAddress = joinHostPort(leaderAt.host, leaderAt.port);
-  const all = [...new Set(masters)];
-  if (!all.includes(leaderAddress)) all.push(leaderAddress);
-  for (const [i, master] of all.entries()) {
+    builder.add('SRV', `_leader._${protocol}${tail}`, `leader${tail}:${leaderEndpoint.port}`);
+  const leaderAddress = joinHostPort(leaderEndpoint.host, leaderEndpoint.port);
+  const masterAddresses = [...new Set(masters)];
+  if (!masterAddresses.includes(leaderAddress)) masterAddresses.push(leaderAddress);
+  for (const [i, master] of masterAddresses.entries()) {
     const host = master.slice(0, master.lastIndexOf(':')).replace(/^\[|\]$/g, '');
-    addresses(`master${tail}`, host);
-    addresses(`master${i}${tail}`, host);
+    addHostAddresses(`master${tail}`, host);
+    addHostAddresses(`master${i}${tail}`, host);
   }
 }
 

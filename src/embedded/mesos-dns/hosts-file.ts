@@ -5,14 +5,14 @@ import { overwriteText } from '../../support/files/file-io.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Records } from './generator.ts';
 
-const machineFile = '/etc/hosts';
+const machineHostsFile = '/etc/hosts';
 
 /** The machine's entries, then an address and a name on each line. Source: hosts(5). */
-export function formatHostsFile(machine: string, { A, AAAA }: Pick<Records, 'A' | 'AAAA'>): string {
+export function formatHostsFile(machineEntries: string, { A, AAAA }: Pick<Records, 'A' | 'AAAA'>): string {
   const lines = [A, AAAA].flatMap((records) =>
     [...records].flatMap(([name, addresses]) => [...addresses].map((address) => `${address} ${name.slice(0, -1)}`)),
   );
-  return [machine.trimEnd(), '# Names of the cluster, by its Mesos-DNS', ...lines, ''].join('\n');
+  return [machineEntries.trimEnd(), '# Names of the cluster, by its Mesos-DNS', ...lines, ''].join('\n');
 }
 
 /**
@@ -20,13 +20,13 @@ export function formatHostsFile(machine: string, { A, AAAA }: Pick<Records, 'A' 
  * @returns a function that updates it; it only writes if something has changed
  */
 export function createHostsFile(path: string, log: Logger): (records: Records) => void {
-  let written: { records: Records; changedMs: number } | undefined;
+  let lastWritten: { records: Records; changedMs: number } | undefined;
   return (records) => {
     try {
-      const changedMs = statSync(machineFile, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-      if (written?.records === records && written.changedMs === changedMs) return;
-      overwriteText(path, formatHostsFile(changedMs === 0 ? '' : readFileSync(machineFile, 'utf8'), records));
-      written = { records, changedMs };
+      const changedMs = statSync(machineHostsFile, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+      if (lastWritten?.records === records && lastWritten.changedMs === changedMs) return;
+      overwriteText(path, formatHostsFile(changedMs === 0 ? '' : readFileSync(machineHostsFile, 'utf8'), records));
+      lastWritten = { records, changedMs };
     } catch (error) {
       log.warn("the names for tasks can't be written", { path, error: messageOf(error) });
     }
@@ -38,12 +38,12 @@ export function createHostsFile(path: string, log: Logger): (records: Records) =
  * file.
  */
 function createFallbackHosts(path: string, log: Logger): (records: Records) => void {
-  let written: Records | undefined;
+  let lastWritten: Records | undefined;
   return (records) => {
-    if (written === records) return;
+    if (lastWritten === records) return;
     try {
       overwriteText(path, formatHostsFile('', records));
-      written = records;
+      lastWritten = records;
     } catch (error) {
       log.warn("the names for tasks can't be written", { path, error: messageOf(error) });
     }
@@ -51,7 +51,7 @@ function createFallbackHosts(path: string, log: Logger): (records: Records) => v
 }
 
 /** @returns a function that updates the hosts file of the node's tasks, if they have one */
-export function createHostsWriter(names: TaskNameResolution | undefined, log: Logger): (records: Records) => void {
-  if (names && 'hostsFile' in names) return createHostsFile(names.hostsFile, log);
-  return names?.fallbackHosts === undefined ? () => {} : createFallbackHosts(names.fallbackHosts, log);
+export function createHostsWriter(resolution: TaskNameResolution | undefined, log: Logger): (records: Records) => void {
+  if (resolution && 'hostsFile' in resolution) return createHostsFile(resolution.hostsFile, log);
+  return resolution?.fallbackHosts === undefined ? () => {} : createFallbackHosts(resolution.fallbackHosts, log);
 }

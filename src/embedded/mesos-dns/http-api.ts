@@ -69,6 +69,7 @@ function formatConfig(zone: Zone): Record<string, unknown> {
   const { config, serial } = zone;
   const formatted: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(config)) {
+    // The serial isn't a setting, but upstream lists it before this key.
     if (key === 'SOARefresh') formatted.SOASerial = serial;
     formatted[key] = value;
   }
@@ -81,6 +82,7 @@ function formatConfig(zone: Zone): Record<string, unknown> {
 function lookUpHost({ records }: Zone, queriedName: string): { host: string; ip: string }[] {
   const host = toRecordName(queriedName);
   const addresses = [...(records.A.get(host) ?? []), ...(records.AAAA.get(host) ?? [])].map((ip) => ({ host, ip }));
+  // For an unknown name, upstream responds with one entry of empty strings. The same holds for services.
   return addresses.length > 0 ? addresses : [{ host: '', ip: '' }];
 }
 

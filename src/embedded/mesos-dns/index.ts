@@ -40,8 +40,8 @@ const sessionTimeoutMs = 10_000;
 // state.
 const firstRetryMs = 20;
 /**
- * After processing a state, the server pauses for this multiple of the time that took, and at least for a moment. This
- * limits its CPU use when many tasks start at once.
+ * After processing a state, the server pauses for this multiple of the processing time, and at least for `minPauseMs`.
+ * This limits its CPU use when many tasks start at once.
  */
 const pauseFactor = 20;
 const minPauseMs = 200;
@@ -49,7 +49,7 @@ const minPauseMs = 200;
 /**
  * Starts the embedded Mesos-DNS, which generates DNS records from the leading master's state. It only listens once it
  * has read that state. It reads the state again whenever another master leads, and also when the state changes
- * (embedded masters) or every `refreshSeconds` (upstream masters). While reading fails, the old records are served.
+ * (embedded masters) or every `RefreshSeconds` (upstream masters). While reading fails, the old records are served.
  */
 export const start: StartService = async (context) => {
   const { version, config: file } = parseDnsArguments(context.argv);
@@ -150,11 +150,12 @@ function startServer(context: ServiceContext, config: MesosDnsConfig): RunningSe
       server.update();
     }),
   );
+  // With ZooKeeper, the first read begins when a leader is found.
   if (!config.Zk) server.update();
   return server.lifecycle.service;
 }
 
-/** Follows the leading master. */
+/** Watches the masters in ZooKeeper, and reads the state again whenever they change. */
 function followLeadingMaster(server: Server): void {
   const { context, config, scope } = server;
   const { clock, log } = context;
@@ -168,7 +169,8 @@ function followLeadingMaster(server: Server): void {
     path: url.path,
     onChange(masters) {
       const leader = masters[0] && addressOf(masters[0]);
-      const leaderChanged = leader !== (server.leaderless ? undefined : server.masters[0]);
+      const previousLeader = server.leaderless ? undefined : server.masters[0];
+      const leaderChanged = leader !== previousLeader;
       server.leaderless = leader === undefined;
       server.masters = server.leaderless ? config.Masters : sortMasters(masters.map(addressOf), config.Masters);
       resetDetectionTimeout(server);
@@ -226,13 +228,15 @@ async function refresh(server: Server): Promise<void> {
 }
 
 async function loadStateAndUpdateZone(server: Server): Promise<void> {
-  const { config, made } = server;
+  const { config, made: recordSources } = server;
   const { clock } = server.context;
   const masters = server.masters.join();
-  const isCurrent = made?.masters === masters && !server.stale;
+  // While the records are current, the request may wait at the master until the state changes (long polling).
+  const isCurrent = recordSources?.masters === masters && !server.stale;
   const { state, receivedAt, canWait } = await server.load(server.masters, isCurrent, server.abortLoad.signal);
   if (server.scope.closed) return;
-  if (!isCurrent || made.state !== state) updateZone(server, state, masters);
+  if (!isCurrent || recordSources.state !== state) updateZone(server, state, masters);
+  // A master without long polling is read again only by the periodic refresh.
   if (!canWait) return;
   const pauseMs = Math.max(minPauseMs, (clock.monotonic() - receivedAt) * pauseFactor);
   server.cancelNext = clock.after(Math.min(pauseMs, config.RefreshSeconds * 1000), server.update);
@@ -245,6 +249,7 @@ function updateZone(server: Server, state: MesosState, masters: string): void {
   const records = generateRecords(state, config, {
     masters: server.masters,
     resolve: hosts.resolve,
+    // Link-local IPv6 addresses are left out.
     interfaces: () => listOwnAddresses().filter((address) => !/^fe80:/i.test(address)),
   });
   const { extraNames } = readServerSettings(context.env);
@@ -306,11 +311,11 @@ function addressOf(master: Parameters<typeof masterAddress>[0]): string {
 }
 
 /** The leader first, then the others in the order of the configuration, then those that aren't in it. */
-function sortMasters(masters: readonly string[], configured: readonly string[]): string[] {
+function sortMasters(masters: readonly string[], configuredMasters: readonly string[]): string[] {
   const [leader, ...others] = masters;
   const rank = (address: string) => {
-    const i = configured.indexOf(address);
-    return i < 0 ? configured.length : i;
+    const i = configuredMasters.indexOf(address);
+    return i < 0 ? configuredMasters.length : i;
   };
   return [...(leader === undefined ? [] : [leader]), ...others.sort((a, b) => rank(a) - rank(b))];
 }

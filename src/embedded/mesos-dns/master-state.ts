@@ -34,14 +34,15 @@ export function createStateLoader(
   const headers: Record<string, string> = { Accept: 'application/json' };
   if (config.MesosAuthentication === 'basic')
     headers.Authorization = `Basic ${Buffer.from(`${Principal}:${Secret}`).toString('base64')}`;
-  let last: { digest: string; state: MesosState } | undefined;
-  let tag: string | undefined;
+  let lastResponse: { digest: string; state: MesosState } | undefined;
+  // The tag of the last response. Sending it back makes an embedded master wait until its state changes.
+  let lastTag: string | undefined;
 
   const fetchFrom = async (address: string, wait: boolean, signal: AbortSignal): Promise<LoadedState> => {
     // A master that is paused in the middle of its response must not stop all reloads.
     const abort = new AbortController();
-    const known = wait ? tag : undefined;
-    const seconds = config.StateTimeoutSeconds + (known === undefined ? 0 : longestWaitMs / 1000);
+    const tagToWaitOn = wait ? lastTag : undefined;
+    const seconds = config.StateTimeoutSeconds + (tagToWaitOn === undefined ? 0 : longestWaitMs / 1000);
     const cancel = clock.after(seconds * 1000, () => abort.abort(new Error(`no answer in ${seconds} s`)));
     const onAbort = () => abort.abort(signal.reason);
     signal.addEventListener('abort', onAbort, { once: true });
@@ -50,7 +51,8 @@ export function createStateLoader(
       const url = `http://${address}/master/state`;
       const call = {
         agent: network.httpAgent,
-        headers: { ...headers, [stateTagHeader]: known ?? 'none' },
+        // With any other value than the current tag, the master responds at once.
+        headers: { ...headers, [stateTagHeader]: tagToWaitOn ?? 'none' },
         maxRedirects,
         signal: abort.signal,
       };
@@ -58,13 +60,13 @@ export function createStateLoader(
       if (status !== 200) throw new Error(`the master at ${address} answered ${status}`);
       const receivedAt = clock.monotonic();
       const digest = createHash('sha1').update(body).digest('base64');
-      if (last?.digest !== digest) {
+      if (lastResponse?.digest !== digest) {
         const state = parseMasterState(body.toString('utf8'));
         if (!state) throw new Error(`the master at ${address} knows no leader`);
-        last = { digest, state };
+        lastResponse = { digest, state };
       }
-      tag = responseHeaders[stateTagHeader]?.toString();
-      return { state: last.state, receivedAt, canWait: tag !== undefined };
+      lastTag = responseHeaders[stateTagHeader]?.toString();
+      return { state: lastResponse.state, receivedAt, canWait: lastTag !== undefined };
     } finally {
       cancel();
       signal.removeEventListener('abort', onAbort);

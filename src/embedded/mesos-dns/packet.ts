@@ -1,11 +1,11 @@
-import { isIPv4 } from 'node:net';
-import dnsPacket from 'dns-packet';
-
 /**
  * Parses DNS queries and encodes responses. The dns-packet library only validates queries. Responses are written here,
- * since dns-packet doesn't compress names, which would change how much fits into 512 bytes. Source: RFC 1035, section
- * 4.
+ * since dns-packet doesn't compress names, which would change how much fits into 512 bytes. A message begins with a
+ * header of 12 bytes: id, flags, and the numbers of questions, answers, authorities and additionals. Source: RFC 1035,
+ * section 4.
  */
+import { isIPv4 } from 'node:net';
+import dnsPacket from 'dns-packet';
 
 export const recordTypes = { A: 1, NS: 2, SOA: 6, AAAA: 28, SRV: 33, ANY: 255 } as const;
 
@@ -68,7 +68,8 @@ export function readQuery(message: Buffer): DnsQuery | { rcode: number } | undef
   if (message.length < 12) return undefined;
   const flags = message.readUInt16BE(2);
   if (flags & flagBits.response) return undefined;
-  if (message.readUInt16BE(4) === 0) return { rcode: rcodes.serverFailure };
+  const questionCount = message.readUInt16BE(4);
+  if (questionCount === 0) return { rcode: rcodes.serverFailure };
   const question = readQuestion(message);
   if (!question) return { rcode: rcodes.formatError };
   try {
@@ -94,6 +95,7 @@ function readQuestion(message: Buffer): { labels: string[]; end: number } | unde
   for (let at = 12; at < message.length; ) {
     const length = message[at]!;
     if (length > 63) return undefined;
+    // The name ends with a zero byte. Two bytes for the type and two for the class follow.
     if (length === 0) return at + 5 <= message.length ? { labels, end: at + 5 } : undefined;
     labels.push(message.toString('utf8', at + 1, at + 1 + length));
     at += length + 1;
@@ -133,15 +135,16 @@ export function encodeDnsResponse(
   if (whole.length <= maxBytes) return whole;
   const writeTruncated = (count: number) =>
     writeResponse(query, { ...response, additionals: [], answers: response.answers.slice(0, count) }, markTruncated);
-  const bare = writeTruncated(response.answers.length);
-  if (bare.length < maxBytes) return bare;
-  let fitting = 0;
-  for (let over = response.answers.length; over - fitting > 1; ) {
-    const middle = (fitting + over) >> 1;
-    if (writeTruncated(middle).length < maxBytes) fitting = middle;
-    else over = middle;
+  const withoutAdditionals = writeTruncated(response.answers.length);
+  if (withoutAdditionals.length < maxBytes) return withoutAdditionals;
+  // A binary search finds the most answers that fit.
+  let fittingCount = 0;
+  for (let excessiveCount = response.answers.length; excessiveCount - fittingCount > 1; ) {
+    const middle = (fittingCount + excessiveCount) >> 1;
+    if (writeTruncated(middle).length < maxBytes) fittingCount = middle;
+    else excessiveCount = middle;
   }
-  return writeTruncated(fitting);
+  return writeTruncated(fittingCount);
 }
 
 function writeResponse(query: DnsQuery, response: DnsResponse, truncated: boolean): Buffer {
@@ -177,18 +180,18 @@ function createWriter(query: DnsQuery) {
     return at - count;
   };
   const u8 = (value: number) => {
-    const to = reserve(1);
-    bytes[to] = value;
+    const offsetToWrite = reserve(1);
+    bytes[offsetToWrite] = value;
   };
   const u16 = (value: number) => {
-    const to = reserve(2);
-    bytes.writeUInt16BE(value & 0xffff, to);
+    const offsetToWrite = reserve(2);
+    bytes.writeUInt16BE(value & 0xffff, offsetToWrite);
   };
   const u32 = (value: number) => {
-    const to = reserve(4);
-    bytes.writeUInt32BE(value >>> 0, to);
+    const offsetToWrite = reserve(4);
+    bytes.writeUInt32BE(value >>> 0, offsetToWrite);
   };
-  const name = (text: string, compress: boolean) => {
+  const writeName = (text: string, compress: boolean) => {
     let rest = text.replace(/\.+$/, '');
     while (rest !== '') {
       const offset = nameOffsets.get(rest);
@@ -199,39 +202,40 @@ function createWriter(query: DnsQuery) {
       const label = Buffer.from(dot < 0 ? rest : rest.slice(0, dot));
       if (label.length === 0 || label.length > 63) throw new RangeError(`'${text}' is not a DNS name`);
       u8(label.length);
-      const to = reserve(label.length);
-      label.copy(bytes, to);
+      const offsetToWrite = reserve(label.length);
+      label.copy(bytes, offsetToWrite);
       rest = dot < 0 ? '' : rest.slice(dot + 1);
     }
     u8(0);
   };
-  const data = (record: ResourceRecord) => {
+  const writeRecordData = (record: ResourceRecord) => {
     switch (record.type) {
       case 'A':
       case 'AAAA': {
         const address = packAddress(record.address);
-        const to = reserve(address.length);
-        address.copy(bytes, to);
+        const offsetToWrite = reserve(address.length);
+        address.copy(bytes, offsetToWrite);
         return;
       }
       case 'SRV':
+        // The priority is always 0.
         u16(0);
         u16(record.weight);
         u16(record.port);
         // RFC 2782 forbids compression here.
-        return name(record.target, false);
+        return writeName(record.target, false);
       case 'NS':
-        return name(record.target, true);
+        return writeName(record.target, true);
       case 'SOA':
-        name(record.mname, true);
-        name(record.rname, true);
+        writeName(record.mname, true);
+        writeName(record.rname, true);
         for (const value of [record.serial, record.refresh, record.retry, record.expire, record.minimum]) u32(value);
     }
   };
 
-  const question = reserve(query.questionBytes.length);
-  query.questionBytes.copy(bytes, question);
-  // A label that contains a dot would look like two.
+  const questionOffset = reserve(query.questionBytes.length);
+  query.questionBytes.copy(bytes, questionOffset);
+  // Later names may point into the question's name, unless one of its labels contains a dot and would look like two.
   if (!query.labels.some((label) => label.includes('.')))
     for (let i = 0, offset = 12; i < query.labels.length; i++) {
       nameOffsets.set(query.labels.slice(i).join('.'), offset);
@@ -243,13 +247,14 @@ function createWriter(query: DnsQuery) {
     record(record: ResourceRecord): boolean {
       const start = at;
       try {
-        name(record.name, true);
+        writeName(record.name, true);
         u16(typeCodes[record.type]);
+        // The class is IN (Internet).
         u16(1);
         u32(record.ttl);
-        const length = reserve(2);
-        data(record);
-        bytes.writeUInt16BE(at - length - 2, length);
+        const lengthOffset = reserve(2);
+        writeRecordData(record);
+        bytes.writeUInt16BE(at - lengthOffset - 2, lengthOffset);
         return true;
       } catch (error) {
         if (!(error instanceof RangeError)) throw error;

@@ -75,7 +75,8 @@ function toTask(task: Json): StateTask {
   const mappings = [asObject(container.docker), ...asObjectList(container.network_infos), ...networks].flatMap(
     (holder) => asObjectList(holder.port_mappings),
   );
-  const labelled = (key: string) => labels.filter((label) => label.key === key).map((label) => asString(label.value));
+  const labelValuesOf = (key: string) =>
+    labels.filter((label) => label.key === key).map((label) => asString(label.value));
   return {
     id: asString(task.id),
     name: asString(task.name),
@@ -98,8 +99,8 @@ function toTask(task: Json): StateTask {
       netinfo: networks.flatMap((network) =>
         asObjectList(network.ip_addresses).map((address) => asString(address.ip_address)),
       ),
-      mesos: labelled('MesosContainerizer.NetworkSettings.IPAddress'),
-      docker: labelled('Docker.NetworkSettings.IPAddress'),
+      mesos: labelValuesOf('MesosContainerizer.NetworkSettings.IPAddress'),
+      docker: labelValuesOf('Docker.NetworkSettings.IPAddress'),
     },
     portMappings: mappings.map((each) => ({
       hostPort: Number(each.host_port),

@@ -17,19 +17,19 @@ export function getActiveResolvers(zone: Zone): string[] {
 
 /** The nameservers of a resolv.conf, without the cluster's own, which would send queries back. */
 export function parseSystemResolvers(resolvConf: string, zone: Zone, interfaces: () => Interfaces): string[] {
-  const listed = parseNameservers(resolvConf).filter((address) => isIP(address) !== 0);
+  const nameservers = parseNameservers(resolvConf).filter((address) => isIP(address) !== 0);
   // Without a nameserver, programs query the local machine. Source: resolv.conf(5).
-  const all = listed.length > 0 ? listed.map((address) => withZoneName(address, interfaces)) : ['127.0.0.1'];
-  const own = listClusterDnsServers(zone, interfaces);
-  return [...new Set(all)].filter((address) => !own.includes(address));
+  const all = nameservers.length > 0 ? nameservers.map((address) => withZoneName(address, interfaces)) : ['127.0.0.1'];
+  const clusterServers = listClusterDnsServers(zone, interfaces);
+  return [...new Set(all)].filter((address) => !clusterServers.includes(address));
 }
 
 /** systemd-resolved gives the zone of a link-local address as a number; Node.js only takes an interface's name. */
 function withZoneName(address: string, interfaces: () => Interfaces): string {
-  const [ip, zone = ''] = address.split('%');
-  if (!/^\d+$/.test(zone)) return address;
+  const [ip, zoneIndex = ''] = address.split('%');
+  if (!/^\d+$/.test(zoneIndex)) return address;
   const [name] =
-    Object.entries(interfaces()).find(([, list]) => list?.some(({ scopeid }) => scopeid === Number(zone))) ?? [];
+    Object.entries(interfaces()).find(([, list]) => list?.some(({ scopeid }) => scopeid === Number(zoneIndex))) ?? [];
   return name === undefined ? address : `${ip}%${name}`;
 }
 
@@ -40,7 +40,12 @@ function withZoneName(address: string, interfaces: () => Interfaces): string {
 function listClusterDnsServers({ config, records }: Zone, interfaces: () => Interfaces): string[] {
   if (config.Port !== 53) return [];
   const nodes = ['master', 'slave'].flatMap((name) => [...(records.A.get(`${name}.${config.Domain}.`) ?? [])]);
-  const configured = config.Masters.map((master) => master.slice(0, master.lastIndexOf(':')));
-  const local = () => Object.values(interfaces()).flatMap((list) => list?.map(({ address }) => address) ?? []);
-  return [...(['0.0.0.0', '::'].includes(config.Listener) ? local() : [config.Listener]), ...nodes, ...configured];
+  const configuredMasters = config.Masters.map((master) => master.slice(0, master.lastIndexOf(':')));
+  const listLocalAddresses = () =>
+    Object.values(interfaces()).flatMap((list) => list?.map(({ address }) => address) ?? []);
+  return [
+    ...(['0.0.0.0', '::'].includes(config.Listener) ? listLocalAddresses() : [config.Listener]),
+    ...nodes,
+    ...configuredMasters,
+  ];
 }
