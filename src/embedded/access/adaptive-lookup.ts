@@ -16,8 +16,8 @@ const idleMs = 60_000;
  */
 export function createAdaptiveSocketLookup(perl = 'perl', readTable = readSystemTable): SocketLookup {
   let netlink: Promise<NetlinkLookup> | undefined;
-  let idle: NodeJS.Timeout | undefined;
-  const stop = () => {
+  let idleTimer: NodeJS.Timeout | undefined;
+  const stopNetlinkHelper = () => {
     void netlink?.then(({ close }) => close());
     netlink = undefined;
   };
@@ -27,13 +27,13 @@ export function createAdaptiveSocketLookup(perl = 'perl', readTable = readSystem
       netlink = import('./netlink-lookup.ts').then(({ createNetlinkLookup }) =>
         createNetlinkLookup(perl, lookUpInTable),
       );
-      idle = setTimeout(stop, idleMs).unref();
+      idleTimer = setTimeout(stopNetlinkHelper, idleMs).unref();
     }
     return text;
   });
   return async (local, remote) => {
     if (!netlink) return lookUpInTable(local, remote);
-    idle?.refresh();
+    idleTimer?.refresh();
     return (await netlink).lookup(local, remote);
   };
 }

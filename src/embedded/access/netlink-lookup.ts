@@ -38,7 +38,7 @@ export interface NetlinkLookup {
  * @param lookUpInTable used when the kernel doesn't find a socket
  */
 export function createNetlinkLookup(perl: string, lookUpInTable: SocketLookup): NetlinkLookup {
-  const waiting: PendingLookup[] = [];
+  const pendingLookups: PendingLookup[] = [];
   const fallBackToTable = ({ local, remote, resolve }: PendingLookup) => resolve(lookUpInTable(local, remote));
   let child: ChildProcess | undefined = spawn(perl, ['-e', script], {
     stdio: ['pipe', 'pipe', 'ignore'],
@@ -50,16 +50,16 @@ export function createNetlinkLookup(perl: string, lookUpInTable: SocketLookup): 
   for (const handle of [child, stdin, stdout] as { unref?(): void }[]) handle?.unref?.();
   const onChildExit = () => {
     child = undefined;
-    for (const pending of waiting.splice(0)) fallBackToTable(pending);
+    for (const pending of pendingLookups.splice(0)) fallBackToTable(pending);
   };
   child.once('error', onChildExit).once('exit', onChildExit);
   stdin?.on('error', () => {});
-  let rest = '';
+  let partialLine = '';
   stdout?.setEncoding('latin1').on('data', (text: string) => {
-    const lines = (rest + text).split('\n');
-    rest = lines.pop() ?? '';
+    const lines = (partialLine + text).split('\n');
+    partialLine = lines.pop() ?? '';
     for (const line of lines) {
-      const pending = waiting.shift();
+      const pending = pendingLookups.shift();
       const [uid, inode] = line.split(' ').map(Number);
       if (pending && uid !== undefined && inode !== undefined) pending.resolve({ uid, inode });
       else if (pending) fallBackToTable(pending);
@@ -69,8 +69,9 @@ export function createNetlinkLookup(perl: string, lookUpInTable: SocketLookup): 
     lookup: (local, remote) =>
       new Promise((resolve) => {
         const pending = { local, remote, resolve };
+        // The script only handles IPv4.
         if (!child || local.address.includes(':')) return fallBackToTable(pending);
-        waiting.push(pending);
+        pendingLookups.push(pending);
         stdin?.write(`${remote.address} ${remote.port} ${local.address} ${local.port}\n`);
       }),
     close: () => void child?.kill(),

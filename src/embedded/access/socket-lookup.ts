@@ -18,16 +18,16 @@ interface PendingLookup {
  * @param readTable the text of a table; a rejection counts as an empty one
  */
 export function createSocketLookup(readTable: (table: SocketTable) => Promise<string> = readSystemTable): SocketLookup {
-  let waiting: PendingLookup[] = [];
+  let pendingLookups: PendingLookup[] = [];
   let isProcessing = false;
 
   const processQueue = async () => {
     isProcessing = true;
-    while (waiting.length > 0) {
+    while (pendingLookups.length > 0) {
       // Simultaneous connections are reported one after the other, so wait until all of them are in the batch.
       await setImmediate();
-      const batch = waiting;
-      waiting = [];
+      const batch = pendingLookups;
+      pendingLookups = [];
       await resolveLookups(batch, readTable);
     }
     isProcessing = false;
@@ -35,7 +35,7 @@ export function createSocketLookup(readTable: (table: SocketTable) => Promise<st
 
   return (local, remote) =>
     new Promise((resolve) => {
-      waiting.push({ local, remote, resolve });
+      pendingLookups.push({ local, remote, resolve });
       if (!isProcessing) void processQueue();
     });
 }
@@ -46,11 +46,11 @@ async function resolveLookups(batch: readonly PendingLookup[], readTable: (table
   for (const table of [...socketTables, ...socketTables]) {
     if (unresolved.length === 0) return;
     const keyed = unresolved.map((pending) => ({
-      question: pending,
+      pending,
       key: formatRowKey(table, pending.remote, pending.local),
     }));
     const owners = findSockets(await readTable(table).catch(() => ''), new Set(keyed.map(({ key }) => key)));
-    unresolved = keyed.flatMap(({ question: pending, key }) => {
+    unresolved = keyed.flatMap(({ pending, key }) => {
       const owner = owners.get(key);
       if (!owner) return [pending];
       pending.resolve(owner);

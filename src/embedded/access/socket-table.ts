@@ -19,14 +19,15 @@ export interface SocketOwner {
  * match, since sockets with different peers can share an address and port.
  */
 export function formatRowKey(table: SocketTable, from: Endpoint, to: Endpoint): string {
-  const end = ({ address, port }: Endpoint) =>
+  const formatEndpoint = ({ address, port }: Endpoint) =>
     `${formatAddressKey(table, address)}:${port.toString(16).toUpperCase().padStart(4, '0')}`;
-  return `${end(from)} ${end(to)}`;
+  return `${formatEndpoint(from)} ${formatEndpoint(to)}`;
 }
 
 /** Finds the rows that begin with these keys in the text of a table. */
 export function findSockets(text: string, keys: ReadonlySet<string>): Map<string, SocketOwner> {
   const owners = new Map<string, SocketOwner>();
+  // All keys for one table have the same length.
   const [sampleKey = ''] = keys;
   for (let start = text.indexOf('\n') + 1; start < text.length; ) {
     const colon = text.indexOf(': ', start);

@@ -14,33 +14,35 @@ import { findTreeMembers, listProcesses } from '../../support/processes/process-
  * @returns a function that takes a socket's inode, and never rejects
  */
 export function createTaskSocketCheck(nodesDir: string): (inode: number) => Promise<boolean> {
-  let last: Promise<unknown> = Promise.resolve();
-  let next: Promise<ReadonlySet<string>> | undefined;
+  let latestScan: Promise<unknown> = Promise.resolve();
+  let queuedScan: Promise<ReadonlySet<string>> | undefined;
   const scan = async () => {
-    await last;
+    // A scan that is running may have passed the socket already, so a lookup waits for one that hasn't begun.
+    await latestScan;
     await setImmediate();
-    next = undefined;
+    queuedScan = undefined;
     return listTaskSockets(nodesDir).catch(() => new Set<string>());
   };
   return async (inode) => {
-    if (!next) last = next = scan();
-    return (await next).has(`socket:[${inode}]`);
+    if (!queuedScan) latestScan = queuedScan = scan();
+    return (await queuedScan).has(`socket:[${inode}]`);
   };
 }
 
 /** The open files of the tasks' processes, by their names in /proc. */
 async function listTaskSockets(nodesDir: string): Promise<Set<string>> {
+  // These are the first processes of the tasks that run as other users.
   const leaders = readdirSync(nodesDir).flatMap((node) =>
     listForeignTasks(join(nodesDir, node, 'data', 'mesos-agent', 'meta')),
   );
-  const held = new Set<string>();
-  if (leaders.length === 0) return held;
+  const openFiles = new Set<string>();
+  if (leaders.length === 0) return openFiles;
   for (const process of findTreeMembers(await listProcesses([]), { leaders })) {
     const files = await listOpenFiles(process.pid);
     // The process is checked again, since another one may have its pid by now.
-    if (isAlive(process)) for (const file of files) held.add(file);
+    if (isAlive(process)) for (const file of files) openFiles.add(file);
   }
-  return held;
+  return openFiles;
 }
 
 /** @returns an empty list also for a process that has ended, or that this one may not examine */

@@ -41,11 +41,11 @@ const maxFailedApps = 20;
 
 /** Streams the history and the output of all apps as server-sent events, followed by whatever is added later. */
 export function streamActivity(services: ServiceClient, clock: Clock, response: ServerResponse): typeof handled {
-  const closed = new AbortController();
-  response.once('close', () => closed.abort());
+  const disconnected = new AbortController();
+  response.once('close', () => disconnected.abort());
   response.writeHead(200, { ...commonHeaders, 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' });
   response.flushHeaders();
-  const feed: Feed = { services, clock, signal: closed.signal, response, files: new Map() };
+  const feed: Feed = { services, clock, signal: disconnected.signal, response, files: new Map() };
   followHistory(feed);
   followTasks(feed);
   return handled;
@@ -73,35 +73,38 @@ async function poll(feed: Feed, source: string, step: (onSuccess: () => void) =>
 }
 
 function followHistory(feed: Feed): void {
-  let after: number | undefined;
+  let lastRevision: number | undefined;
+  // A Marathon without the activity route (an upstream one) responds with 4xx. The page is told once, by `partial`, and
+  // the history isn't polled again.
   let partial = false;
   void poll(feed, 'marathon', async () => {
     if (partial) return;
-    const response = await feed.services.marathon(buildActivityPath({ after }), { signal: feed.signal });
+    const response = await feed.services.marathon(buildActivityPath({ after: lastRevision }), { signal: feed.signal });
     const { statusCode = 500 } = response;
     partial = statusCode >= 400 && statusCode < 500;
     if (partial) response.resume();
     const entries = partial ? [] : (await readJsonResponse<Activity>(response)).entries;
-    const isAll = after === undefined;
+    // The first response has the whole history, and later ones only new entries.
+    const isAll = lastRevision === undefined;
     if (isAll || partial || entries.length > 0) send(feed, { type: 'history', entries, isAll, partial });
-    after = Math.max(after ?? 0, ...entries.map(({ revision }) => revision));
+    lastRevision = Math.max(lastRevision ?? 0, ...entries.map(({ revision }) => revision));
   });
 }
 
 /** Follows tasks by the master's events, since polling would miss tasks that end at once. */
 function followTasks(feed: Feed): void {
   void poll(feed, 'mesos', async (onSuccess) => {
-    const failed = new AbortController();
-    let handling = Promise.resolve();
+    const subscription = new AbortController();
+    let eventQueue = Promise.resolve();
     const enqueue = (handle: () => void | Promise<void>) => {
-      handling = handling.then(handle).catch(() => failed.abort());
+      eventQueue = eventQueue.then(handle).catch(() => subscription.abort());
     };
     const onConnected = () => enqueue(() => syncTasks(feed).then(onSuccess));
     const onEvent = (text: string) => enqueue(() => handleMasterEvent(feed, JSON.parse(text)));
-    const abort = () => failed.abort();
+    const abort = () => subscription.abort();
     feed.signal.addEventListener('abort', abort);
     await createMesosEventSource(feed.services, feed.clock)
-      .follow({ onConnected, onEvent }, failed.signal)
+      .follow({ onConnected, onEvent }, subscription.signal)
       .finally(() => feed.signal.removeEventListener('abort', abort));
   });
 }
@@ -125,15 +128,17 @@ async function syncTasks(feed: Feed): Promise<void> {
     body: JSON.stringify({ type: 'GET_TASKS' }),
     signal: feed.signal,
   });
-  const { get_tasks: known } = await readJsonResponse<{ get_tasks: { tasks?: Task[]; completed_tasks?: Task[] } }>(
+  const { get_tasks: allTasks } = await readJsonResponse<{ get_tasks: { tasks?: Task[]; completed_tasks?: Task[] } }>(
     response,
   );
-  const { tasks = [], completed_tasks: completed = [] } = known;
-  const live = new Set(tasks.filter(({ state }) => !terminalState.test(state)).map(({ task_id }) => task_id.value));
-  for (const file of allFiles(feed)) if (!live.has(file.task)) file.endedAt ??= feed.clock.now();
-  const failed = completed.filter(({ state }) => state === 'TASK_FAILED');
-  const lastFailed = new Map(failed.map((task) => [parseTaskId(task.task_id.value)?.app, task]));
-  for (const task of [...tasks, ...[...lastFailed.values()].slice(-maxFailedApps)]) addTask(feed, task);
+  const { tasks = [], completed_tasks: completed = [] } = allTasks;
+  const liveTaskIds = new Set(
+    tasks.filter(({ state }) => !terminalState.test(state)).map(({ task_id }) => task_id.value),
+  );
+  for (const file of allFiles(feed)) if (!liveTaskIds.has(file.task)) file.endedAt ??= feed.clock.now();
+  const failedTasks = completed.filter(({ state }) => state === 'TASK_FAILED');
+  const lastFailedByApp = new Map(failedTasks.map((task) => [parseTaskId(task.task_id.value)?.app, task]));
+  for (const task of [...tasks, ...[...lastFailedByApp.values()].slice(-maxFailedApps)]) addTask(feed, task);
 }
 
 function addTask(feed: Feed, { task_id, framework_id, agent_id, state, statuses = [] }: Task): void {
@@ -142,9 +147,9 @@ function addTask(feed: Feed, { task_id, framework_id, agent_id, state, statuses 
   if (!parsedId) return;
   const files = feed.files.get(agent) ?? followAgent(feed, agent);
   const end = terminalState.test(state) ? { endedAt: toMillisOrNow(feed, statuses.at(-1)?.timestamp) } : {};
-  const followed = [...files].filter((file) => file.task === task);
-  for (const file of followed) file.endedAt = end.endedAt;
-  if (followed.length > 0) return;
+  const followedFiles = [...files].filter((file) => file.task === task);
+  for (const file of followedFiles) file.endedAt = end.endedAt;
+  if (followedFiles.length > 0) return;
   const sandbox = `/frameworks/${framework_id.value}/executors/${parsedId.executor}/runs/latest${parsedId.folder}`;
   const times = {
     emptyAt: toMillisOrNow(feed, statuses[0]?.timestamp),

@@ -8,7 +8,7 @@ import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 
 /** One request to an app, for which several instances may be tried. */
 export interface Visit {
-  /** The app, see {@link AppInstances.of}. */
+  /** The app's name, as {@link AppInstances.findUsable} takes it. */
   readonly name: string;
   /** The addresses of the instances that didn't respond. */
   readonly failed: Set<string>;
@@ -42,18 +42,19 @@ export async function connectToApp(
   dependencies: AppProxyDependencies,
   visit: Visit,
 ): Promise<AppConnection | undefined> {
-  let since: number | undefined;
+  let listedAfter: number | undefined;
   for (;;) {
-    const usable = await dependencies.instances.findUsable(visit.name, since);
+    const usable = await dependencies.instances.findUsable(visit.name, listedAfter);
     if (!usable) return undefined;
     const untried = usable.instances.filter((instance) => !visit.failed.has(addressOf(instance)));
     const connection = await connectToAny(dependencies, visit, untried);
     if (connection) return connection;
     const { failure } = visit;
     if (!failure || usable.instances.length === 0) throw new HttpError(503, usable.emptyReason);
-    if (untried.length === 0 && since === failure.at) throw failure.error;
+    // Even a list from after the last failure has no other instance.
+    if (untried.length === 0 && listedAfter === failure.at) throw failure.error;
     // The instances may have been replaced since Marathon listed them, so fetch a newer list.
-    since = failure.at;
+    listedAfter = failure.at;
   }
 }
 
@@ -73,35 +74,35 @@ export function recordInstanceFailure(
 function connectToAny(
   dependencies: AppProxyDependencies,
   visit: Visit,
-  all: readonly AppInstance[],
+  instances: readonly AppInstance[],
 ): Promise<AppConnection | undefined> {
   const { network, clock } = dependencies;
-  const untried = [...all];
-  const opening = new Map<Socket, AppInstance>();
+  const untried = [...instances];
+  const connectingSockets = new Map<Socket, AppInstance>();
   return new Promise((resolve) => {
-    let cancel = () => {};
+    let cancelTimer = () => {};
     const finish = (connection?: AppConnection) => {
-      cancel();
-      for (const [socket, instance] of opening) {
+      cancelTimer();
+      for (const [socket, instance] of connectingSockets) {
         recordInstanceFailure(dependencies, visit, instance, new Error('it accepts no connection'));
         socket.destroy();
       }
       resolve(connection);
     };
     const tryNext = () => {
-      cancel();
+      cancelTimer();
       const instance = untried.shift();
       if (!instance) return finish();
       const socket = network.connect(instance.port, instance.host);
-      opening.set(socket, instance);
-      cancel = clock.after(untried.length > 0 ? tryNextAfterMs : lastInstanceTimeoutMs, tryNext);
+      connectingSockets.set(socket, instance);
+      cancelTimer = clock.after(untried.length > 0 ? tryNextAfterMs : lastInstanceTimeoutMs, tryNext);
       socket.once('connect', () => {
-        if (opening.delete(socket)) finish({ instance, socket });
+        if (connectingSockets.delete(socket)) finish({ instance, socket });
       });
       socket.on('error', (error) => {
-        if (!opening.delete(socket)) return;
+        if (!connectingSockets.delete(socket)) return;
         recordInstanceFailure(dependencies, visit, instance, error);
-        if (untried.length > 0 || opening.size === 0) tryNext();
+        if (untried.length > 0 || connectingSockets.size === 0) tryNext();
       });
     };
     tryNext();

@@ -70,15 +70,16 @@ export function createAppInstances(
 
   const find = async (name: string, since: number | undefined): Promise<UsableInstances | undefined> => {
     const now = clock.monotonic();
-    const last = results.get(name);
-    if (last && last.at >= (since ?? now - cacheMs)) return last.app;
+    const cached = results.get(name);
+    if (cached && cached.at >= (since ?? now - cacheMs)) return cached.app;
     const pending = pendingLookups.get(name);
     const { at, app } = pending && pending.at >= (since ?? 0) ? pending : startLookup(name);
-    if (since !== undefined || !last?.app || now - last.at > maxStaleMs) return app;
+    // Without a usable cached result, the caller has to wait for Marathon.
+    if (since !== undefined || !cached?.app || now - cached.at > maxStaleMs) return app;
     return new Promise((resolve) => {
-      const useLast = () => resolve(last.app);
-      const cancel = clock.after(Math.max(0, at + waitMs - now), useLast);
-      app.then(resolve, useLast).finally(cancel);
+      const useCached = () => resolve(cached.app);
+      const cancel = clock.after(Math.max(0, at + waitMs - now), useCached);
+      app.then(resolve, useCached).finally(cancel);
     });
   };
 
@@ -86,13 +87,13 @@ export function createAppInstances(
     clock.monotonic() - (failures.get(`${host}:${port}`) ?? Number.NEGATIVE_INFINITY) < avoidMs;
   return {
     async findUsable(name, since) {
-      const found = await find(name, since);
-      if (!found) return undefined;
-      const hosts = [...new Set(found.instances.map(({ host }) => host))];
+      const usable = await find(name, since);
+      if (!usable) return undefined;
+      const hosts = [...new Set(usable.instances.map(({ host }) => host))];
       const unresponsive = await Promise.all(hosts.map((host) => isUnresponsive(host, waitMs)));
       const isLast = (instance: AppInstance) =>
         hasFailed(instance) || unresponsive[hosts.indexOf(instance.host)] === true;
-      return { ...found, instances: moveToEnd(found.instances, isLast) };
+      return { ...usable, instances: moveToEnd(usable.instances, isLast) };
     },
     failed({ host, port }) {
       const now = clock.monotonic();
@@ -102,7 +103,7 @@ export function createAppInstances(
   };
 }
 
-/** Those for which `isLast` is false come first; otherwise the order stays. */
+/** Moves the items for which `isLast` is true to the end, and otherwise keeps the order. */
 function moveToEnd<T>(all: readonly T[], isLast: (one: T) => boolean): T[] {
   return [...all].sort((a, b) => Number(isLast(a)) - Number(isLast(b)));
 }

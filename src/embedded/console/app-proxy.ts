@@ -79,13 +79,13 @@ export function createAppProxy(
       const connection = typeof name === 'string' ? await connect({ name, failed: new Set() }) : name;
       if ('status' in connection) return rejectUpgrade(socket, connection);
       const headers = [...removeForwardedHeaders(request.rawHeaders), ...buildForwardedHeaders(request)];
-      const first = formatRequestHead(request.method ?? 'GET', request.url ?? '/', headers);
-      openTunnel(socket, connection.socket, Buffer.concat([first, head]));
+      const requestHead = formatRequestHead(request.method ?? 'GET', request.url ?? '/', headers);
+      openTunnel(socket, connection.socket, Buffer.concat([requestHead, head]));
     },
   };
 }
 
-/** The name of the app that a request is for. */
+/** Returns the name of the app that a request is for, or the reply if its host names no app. */
 function readAppName({ headers }: IncomingMessage, { domain, console }: { domain: string; console: string }) {
   const host = (headers.host ?? '').replace(/:\d+$/, '').toLowerCase();
   if (host === domain) return { status: 302, text: `The console is at ${console}`, location: console };

@@ -40,8 +40,8 @@ export function findOriginViolation({
   const fetchSite = headers['sec-fetch-site'];
   if (fetchSite !== undefined && fetchSite !== 'same-origin' && fetchSite !== 'none')
     return "Other web pages can't use the console of a cluster";
-  const reads = ['GET', 'HEAD'].includes(method) && headers.upgrade === undefined;
-  if (reads || isSameOrigin(headers.origin, headers.host)) return undefined;
+  const isReadOnly = ['GET', 'HEAD'].includes(method) && headers.upgrade === undefined;
+  if (isReadOnly || isSameOrigin(headers.origin, headers.host)) return undefined;
   return "Only the console's own page may make changes; programs can use the services directly";
 }
 

@@ -17,21 +17,21 @@ export function createClusterInfo(
   services: ServiceClient,
   probeNodes: ProbeNodes,
 ): () => Promise<ConsoleCluster> {
-  let agents: readonly RegisteredAgent[] = [];
+  let lastKnownAgents: readonly RegisteredAgent[] = [];
   return async () => {
-    const known = await services.agents(AbortSignal.timeout(masterTimeoutMs)).catch(() => []);
-    if (known.length > 0) agents = known;
-    const nodes = [...cluster.nodes, ...listAddedNodes(cluster.nodes, agents)];
+    const registeredAgents = await services.agents(AbortSignal.timeout(masterTimeoutMs)).catch(() => []);
+    if (registeredAgents.length > 0) lastKnownAgents = registeredAgents;
+    const nodes = [...cluster.nodes, ...listAddedNodes(cluster.nodes, lastKnownAgents)];
     return { ...cluster, version: componentTable.console.version, nodes: await probeNodes(nodes) };
   };
 }
 
-/** Lists the nodes that were added after the console started: those of agents that aren't in `known`. */
-function listAddedNodes(known: readonly ConsoleNode[], agents: readonly RegisteredAgent[]): ConsoleNode[] {
-  const names = new Set(known.map(({ name }) => name));
+/** Lists the nodes that were added after the console started: each agent that isn't on a planned node means one. */
+function listAddedNodes(plannedNodes: readonly ConsoleNode[], agents: readonly RegisteredAgent[]): ConsoleNode[] {
+  const names = new Set(plannedNodes.map(({ name }) => name));
   return agents
     .filter((agent) => !names.has(getNodeName(agent)))
-    .map((agent) => describeAddedNode(agent, known[0]))
+    .map((agent) => describeAddedNode(agent, plannedNodes[0]))
     .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
 }
 
@@ -44,10 +44,12 @@ function getNodeName({ attributes, hostname }: RegisteredAgent): string {
  * An added node runs the components that every node has. Their ports have the same offsets from the agent's port as on
  * a control node.
  */
-function describeAddedNode(agent: RegisteredAgent, model: ConsoleNode | undefined): ConsoleNode {
+function describeAddedNode(agent: RegisteredAgent, controlNode: ConsoleNode | undefined): ConsoleNode {
   const [host, port] = splitAddress(getAgentAddress(agent));
-  const services = model?.services ?? [];
-  const [, modelPort] = splitAddress(services.find(({ component }) => component === 'mesos-agent')?.address ?? '');
+  const services = controlNode?.services ?? [];
+  const [, controlAgentPort] = splitAddress(
+    services.find(({ component }) => component === 'mesos-agent')?.address ?? '',
+  );
   return {
     name: getNodeName(agent),
     address: host,
@@ -56,7 +58,7 @@ function describeAddedNode(agent: RegisteredAgent, model: ConsoleNode | undefine
       .filter(({ component }) => componentTable[component].placement === 'every node')
       .map(({ url: _, ...service }) => ({
         ...service,
-        address: `${host}:${port + splitAddress(service.address)[1] - modelPort}`,
+        address: `${host}:${port + splitAddress(service.address)[1] - controlAgentPort}`,
       })),
   };
 }

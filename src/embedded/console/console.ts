@@ -30,18 +30,20 @@ export function createConsole(settings: ConsoleSettings, context: ServiceContext
   const services = createServiceClient(settings, network);
   const sources = [
     ...(settings.marathon.length > 0 ? [createMarathonEventSource(services, clock)] : []),
+    // For a Marathon outside of devcluster (`target`), no masters are configured, but Marathon names the leading one.
     ...(settings.mesos.length > 0 || settings.cluster.target !== undefined
       ? [createMesosEventSource(services, clock)]
       : []),
   ];
   const probeNodes = createNodeProbe(settings, network, services, clock);
-  const cluster = createClusterInfo(settings, services, probeNodes);
-  const events = createEventHub(sources, { name: 'cluster', document: cluster }, clock, log);
+  const describeCluster = createClusterInfo(settings, services, probeNodes);
+  const events = createEventHub(sources, { name: 'cluster', document: describeCluster }, clock, log);
   const isUnresponsive = createUnresponsiveCheck(settings, network, clock);
+  // The first address in `consoles` is this console's own.
   const policy = buildPagePolicy(settings.cluster.consoles.slice(1));
   const routes = [
     ...createServiceRoutes(settings, services),
-    ...createConsoleRoutes(settings, context, { services, cluster, events }),
+    ...createConsoleRoutes(settings, context, { services, cluster: describeCluster, events }),
   ];
   return {
     async handleRequest(request, response) {

@@ -26,8 +26,8 @@ export async function openContainerLog(
   const engine = createEngineConnection(socketPath);
   const containers = await listContainers(engine, { [dockerLabels.cluster]: cluster, [dockerLabels.node]: node });
   const container = containers.find(({ Labels }) => {
-    const runs = Labels[dockerLabels.component]?.split(',') ?? [];
-    return runs.includes(component) || (component === 'host' && Labels[dockerLabels.kind] === 'node');
+    const containedComponents = Labels[dockerLabels.component]?.split(',') ?? [];
+    return containedComponents.includes(component) || (component === 'host' && Labels[dockerLabels.kind] === 'node');
   });
   if (!container) throw new HttpError(404, { message: `There is no log of ${node}/${component}` });
   // A node's host prefixes lines with the names of its services.
@@ -42,16 +42,16 @@ export async function openContainerLog(
 async function* filterLinesByPrefix(output: AsyncIterable<Buffer>, prefix: string): AsyncGenerator<string> {
   const split = createDemultiplexer(false);
   // Chunks may end in the middle of a character.
-  const text = new StringDecoder('utf8');
-  let rest = '';
+  const decoder = new StringDecoder('utf8');
+  let partialLine = '';
   for await (const chunk of output) {
     const { stdout, stderr } = split(chunk);
-    const lines = `${rest}${text.write(Buffer.concat([...stdout, ...stderr]))}`.split(/(?<=\n)/);
-    rest = lines.at(-1)?.endsWith('\n') ? '' : (lines.pop() ?? '');
+    const lines = `${partialLine}${decoder.write(Buffer.concat([...stdout, ...stderr]))}`.split(/(?<=\n)/);
+    partialLine = lines.at(-1)?.endsWith('\n') ? '' : (lines.pop() ?? '');
     yield filterLines(lines);
   }
   // The program's last line may have no end.
-  yield filterLines([rest]);
+  yield filterLines([partialLine]);
 
   function filterLines(lines: readonly string[]): string {
     return lines.flatMap((line) => (line.startsWith(prefix) ? [line.slice(prefix.length)] : [])).join('');

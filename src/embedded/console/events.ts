@@ -11,7 +11,8 @@ import { commonHeaders } from './browser-security.ts';
 export interface EventSource {
   name: ConsoleConnection['source'];
   /**
-   * Subscribes once; resolves when the stream has ended. @throws if there is none
+   * Subscribes once, and resolves when the stream has ended.
+   * @throws if the subscription fails
    * @param onConnected called with the leader before the first event
    * @param onEvent called with one line of JSON
    */
@@ -47,8 +48,8 @@ export function createEventHub(
 ): EventHub {
   const pages = new Set<ServerResponse>();
   const connections = new Map<ConsoleConnection['source'], ConsoleConnection>();
-  let following: AbortController | undefined;
-  let stopBeats: Cancel = () => {};
+  let subscriptions: AbortController | undefined;
+  let stopHeartbeats: Cancel = () => {};
   /** The document as it was sent last. */
   let lastDocument = '';
 
@@ -96,16 +97,16 @@ export function createEventHub(
     }
   };
 
-  const begin = () => {
-    following = new AbortController();
-    void keepPolling(following.signal);
-    for (const source of sources) void keepFollowing(source, following.signal);
-    stopBeats = clock.every(heartbeatMs, () => send('beat', '{}'));
+  const startSources = () => {
+    subscriptions = new AbortController();
+    void keepPolling(subscriptions.signal);
+    for (const source of sources) void keepFollowing(source, subscriptions.signal);
+    stopHeartbeats = clock.every(heartbeatMs, () => send('beat', '{}'));
   };
-  const end = () => {
-    following?.abort();
-    following = undefined;
-    stopBeats();
+  const stopSources = () => {
+    subscriptions?.abort();
+    subscriptions = undefined;
+    stopHeartbeats();
     connections.clear();
     lastDocument = '';
   };
@@ -124,14 +125,14 @@ export function createEventHub(
       pages.add(response);
       response.once('close', () => {
         pages.delete(response);
-        if (pages.size === 0) end();
+        if (pages.size === 0) stopSources();
       });
-      if (!following) begin();
+      if (!subscriptions) startSources();
       return handled;
     },
     close() {
       for (const page of [...pages]) page.destroy();
-      end();
+      stopSources();
     },
   };
 }

@@ -70,21 +70,21 @@ async function followLogFile(
   const { path } = log;
   let { file } = log;
   try {
-    let at = await findTailStart(file, bytes);
+    let offset = await findTailStart(file, bytes);
     while (!response.destroyed) {
-      at += await copyNewBytes(file, at, response);
-      const next = (await isCurrent(path, await file.stat())) ? undefined : await open(path).catch(() => undefined);
-      if (!next) {
+      offset += await copyNewBytes(file, offset, response);
+      const newFile = (await isCurrent(path, await file.stat())) ? undefined : await open(path).catch(() => undefined);
+      if (!newFile) {
         // During a rotation the file is missing for a moment, but the folder only disappears when the node is removed.
         if (!existsSync(dirname(path))) break;
         await new Promise<void>((resolve) => void clock.after(pollMs, resolve));
         continue;
       }
       // The old file may have new lines from before the rotation.
-      await copyNewBytes(file, at, response);
+      await copyNewBytes(file, offset, response);
       await file.close();
-      file = next;
-      at = 0;
+      file = newFile;
+      offset = 0;
     }
     response.end();
   } catch {
@@ -109,7 +109,10 @@ async function findTailStart(file: FileHandle, bytes: number): Promise<number> {
   return end < 0 ? from : from + end;
 }
 
-/** @returns the number of bytes */
+/**
+ * Copies the file from an offset to its current end. @returns the number of bytes copied
+ * @returns the number of bytes
+ */
 async function copyNewBytes(file: FileHandle, from: number, response: ServerResponse): Promise<number> {
   let copied = 0;
   for (;;) {

@@ -24,17 +24,18 @@ const accepted: HttpResult = { status: 202, headers: commonHeaders, body: {} };
  * @throws HttpError with the command's own message
  */
 export async function runNodeAction(
-  { cluster, nodesDir, node: self }: ConsoleSettings,
+  { cluster, nodesDir, node: ownNode }: ConsoleSettings,
   { node = '', action = '' }: Readonly<Record<string, string>>,
 ): Promise<HttpResult> {
   const command = commands[action];
   if (!command) throw new HttpError(404, { message: `There is no action '${action}' for nodes` });
+  // `faults` is true if this console may inject faults, and otherwise a sentence that says why it may not.
   if (nodesDir === undefined || cluster.faults !== true)
     throw new HttpError(501, {
       message: cluster.faults === true ? "This console doesn't control nodes" : cluster.faults,
     });
-  const missing = describeMissingInstallation();
-  if (missing) throw new HttpError(501, missing);
+  const missingInstallation = describeMissingInstallation();
+  if (missingInstallation) throw new HttpError(501, missingInstallation);
   // A name that begins with a hyphen would be taken for an option.
   const args = ['--json', '--cluster', cluster.name, ...command, '--', node];
   const { PATH, HOME, USER } = process.env;
@@ -43,10 +44,11 @@ export async function runNodeAction(
     // The command must survive if it kills the node of this console.
     detached: true,
     stdio: ['ignore', 'pipe', 'ignore'],
+    // `nodesDir` is $XDG_STATE_HOME/devcluster/<cluster>/nodes.
     env: { PATH, HOME, USER, XDG_STATE_HOME: join(nodesDir, '../../..') },
   });
   await once(child, 'spawn');
-  if (node === self) return accepted;
+  if (node === ownNode) return accepted;
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     output += text;

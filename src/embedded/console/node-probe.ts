@@ -60,19 +60,20 @@ export function createNodeProbe(
     return new Set(results.flatMap((each) => (each.status === 'fulfilled' ? (each.value ?? []) : [])));
   };
   return async (nodes) => {
-    const leading = fetchLeaders();
+    const leaderAddresses = fetchLeaders();
     return Promise.all(
       nodes.map(async (node) => {
         const state = nodesDir === undefined ? undefined : readNodeState(nodesDir, node.name);
-        const runs = state === undefined || state === 'running' || state === 'partitioned';
-        const probed = await Promise.all(
+        const mayRespond = state === undefined || state === 'running' || state === 'partitioned';
+        const probedServices = await Promise.all(
           node.services.map(async (service): Promise<ConsoleService> => {
-            const result = runs ? await probeService(service) : 'down';
-            const leads = result === 'leader' || (result === 'running' && (await leading).has(service.address));
-            return { ...service, state: result === 'down' ? 'down' : 'running', ...(leads ? { leader: true } : {}) };
+            const result = mayRespond ? await probeService(service) : 'down';
+            const isLeader =
+              result === 'leader' || (result === 'running' && (await leaderAddresses).has(service.address));
+            return { ...service, state: result === 'down' ? 'down' : 'running', ...(isLeader ? { leader: true } : {}) };
           }),
         );
-        return { ...node, ...(state === undefined ? {} : { state }), services: probed };
+        return { ...node, ...(state === undefined ? {} : { state }), services: probedServices };
       }),
     );
   };
@@ -84,6 +85,7 @@ function readNodeState(nodesDir: string, name: string): NonNullable<ConsoleNode[
   if (!host) return 'stopped';
   const state = readProcessState(host);
   if (state === undefined) return 'failed';
+  // T is the state of a process that SIGSTOP has stopped.
   if (state === 'T') return 'paused';
   return readJson<string[]>(join(nodesDir, '..', 'partitions.json'))?.includes(name) ? 'partitioned' : 'running';
 }

@@ -50,14 +50,18 @@ const connectErrorCodes = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'
 const mayRetry = (error: unknown, { method = 'GET', signal }: ServiceCall) =>
   !signal?.aborted && (connectErrorCodes.has(systemCode(error) ?? '') || method === 'GET' || method === 'HEAD');
 
+/**
+ * Creates the client. If no masters are configured, as for a Marathon outside of devcluster, the client asks Marathon
+ * for the leading master.
+ */
 export function createServiceClient(settings: ConsoleSettings, network: Network): ServiceClient {
   const { authorization, ca, proxy } = settings;
   /** The last known leader is tried first. */
-  let [master] = settings.mesos;
+  let [lastLeader] = settings.mesos;
   /** The last known addresses of agents. */
-  const addresses = new Map<string, string>();
+  const agentAddresses = new Map<string, string>();
 
-  const open = (url: string, call: ServiceCall, { maxRedirects = 0, timeoutMs = responseTimeoutMs } = {}) =>
+  const send = (url: string, call: ServiceCall, { maxRedirects = 0, timeoutMs = responseTimeoutMs } = {}) =>
     httpStream(url, {
       ...call,
       headers: { ...call.headers, ...(authorization === undefined ? {} : { Authorization: authorization }) },
@@ -76,7 +80,7 @@ export function createServiceClient(settings: ConsoleSettings, network: Network)
     let failure: unknown;
     for (const url of urls) {
       try {
-        return await open(url, call, { maxRedirects: 3 });
+        return await send(url, call, { maxRedirects: 3 });
       } catch (error) {
         failure = error;
         if (!mayRetry(error, call)) break;
@@ -103,11 +107,11 @@ export function createServiceClient(settings: ConsoleSettings, network: Network)
     },
     at: (serviceName, url, call = {}) => requestFromAny(serviceName, [url], call),
     async leadingMaster(signal) {
-      const urls = [...new Set([...(master === undefined ? [] : [master]), ...(await listMasterUrls(signal))])];
+      const urls = [...new Set([...(lastLeader === undefined ? [] : [lastLeader]), ...(await listMasterUrls(signal))])];
       let failure: unknown = 'none of them leads';
       for (const url of urls) {
         try {
-          const response = await open(`${url}/master/redirect`, signal ? { signal } : {}, {
+          const response = await send(`${url}/master/redirect`, signal ? { signal } : {}, {
             timeoutMs: redirectTimeoutMs,
           });
           // Destroying the response would close its connection, which is worth keeping: this runs before each request
@@ -116,7 +120,7 @@ export function createServiceClient(settings: ConsoleSettings, network: Network)
           else response.destroy();
           const location = getRedirectLocation(response);
           if (location !== undefined && keepsCredentials(location, url))
-            return (master = new URL(location, url).origin);
+            return (lastLeader = new URL(location, url).origin);
         } catch (error) {
           if (signal?.aborted) throw error;
           failure = error;
@@ -128,7 +132,7 @@ export function createServiceClient(settings: ConsoleSettings, network: Network)
       for (let attempt = 0; ; attempt++) {
         const url = await services.leadingMaster(call.signal);
         try {
-          const response = await open(url + path, call);
+          const response = await send(url + path, call);
           // The master didn't lead any more, and has done nothing.
           if (getRedirectLocation(response) === undefined || attempt > 0) return response;
           response.destroy();
@@ -141,12 +145,12 @@ export function createServiceClient(settings: ConsoleSettings, network: Network)
       const { slaves } = await readJsonResponse<{ slaves: RegisteredAgent[] }>(
         await services.mesos('/slaves', signal ? { signal } : {}),
       );
-      for (const agent of slaves) addresses.set(agent.id, getAgentAddress(agent));
+      for (const agent of slaves) agentAddresses.set(agent.id, getAgentAddress(agent));
       return slaves;
     },
     async agent(id, path, call = {}) {
-      if (!addresses.has(id)) await services.agents(call.signal);
-      const address = addresses.get(id);
+      if (!agentAddresses.has(id)) await services.agents(call.signal);
+      const address = agentAddresses.get(id);
       if (address === undefined)
         throw new HttpError(404, {
           message: `The node can't be reached: the leading master has no agent '${id}'`,
@@ -156,7 +160,7 @@ export function createServiceClient(settings: ConsoleSettings, network: Network)
         return await services.at('The agent', `http://${address}${path}`, call);
       } catch (error) {
         // The agent may have another address by now.
-        addresses.delete(id);
+        agentAddresses.delete(id);
         throw error;
       }
     },

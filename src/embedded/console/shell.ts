@@ -42,8 +42,8 @@ export function openShell(
     page.once('close', () => disconnected.abort());
     page.on('error', () => {});
     // Messages that come before the shell is ready.
-    const early: Parameters<typeof handleMessage>[] = [];
-    let handleMessage = (data: Buffer, isBinary: boolean): void => void early.push([data, isBinary]);
+    const earlyMessages: Parameters<typeof handleMessage>[] = [];
+    let handleMessage = (data: Buffer, isBinary: boolean): void => void earlyMessages.push([data, isBinary]);
     page.on('message', (data: Buffer, isBinary) => handleMessage(data, isBinary));
     try {
       const { agent, parent } = await findTask(services, taskId, disconnected.signal);
@@ -55,17 +55,17 @@ export function openShell(
         const io = isBinary ? toStdinMessage(data) : parseResizeMessage(data);
         if (io) input.write(encodeRecord(JSON.stringify(toAttachInputCall({ type: 'PROCESS_IO', process_io: io }))));
       };
-      for (const message of early) handleMessage(...message);
+      for (const message of earlyMessages) handleMessage(...message);
       await streamOutput(output, page);
       input.end();
-      const ended = await services.at('The agent', `http://${agent}/api/v1`, {
+      const waitResponse = await services.at('The agent', `http://${agent}/api/v1`, {
         method: 'POST',
         headers: { 'Content-Type': 'application/json', Accept: 'application/json' },
         body: JSON.stringify({ type: 'WAIT_NESTED_CONTAINER', wait_nested_container: { container_id: id } }),
       });
       const { wait_nested_container: end } = await readJsonResponse<{
         wait_nested_container: { exit_status?: number };
-      }>(ended);
+      }>(waitResponse);
       page.send(JSON.stringify({ exit: toExitCode(end.exit_status ?? 0) }));
     } catch (error) {
       const body = error instanceof HttpError ? error.result.body : undefined;

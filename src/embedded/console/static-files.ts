@@ -49,7 +49,7 @@ export async function serveStaticFile({ path, headers }: HttpRequest, policy: st
 
 /**
  * A page that was opened before an upgrade requests assets that this build doesn't have. It gets a script that reloads
- * the page, and empty styles, without which the page of release b77af15 wouldn't run that script.
+ * the page. It also gets empty styles, since a page of version 0.1 only runs that script if its styles load.
  */
 async function readReloadSubstitute(name: string): Promise<Buffer | undefined> {
   if (!/^assets\/.*\.(js|css)$/.test(name)) return undefined;

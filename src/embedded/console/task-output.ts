@@ -43,40 +43,48 @@ const timeoutMs = 5000;
 export async function pollOutputFiles(files: Set<OutputFile>, round: PollRound): Promise<void> {
   const isIdle = (file: OutputFile) => file.endedAt === undefined && round.now() - file.changedAt > idleMs;
   const all = [...files].sort((a, b) => a.checkedAt - b.checkedAt);
-  const changed: { file: OutputFile; isComplete: boolean }[] = [];
+  const changedFiles: { file: OutputFile; isComplete: boolean }[] = [];
   for (const file of [...all.filter((each) => !isIdle(each)), ...all.filter(isIdle).slice(0, idlePerRound)]) {
     const hasEnded = file.endedAt !== undefined;
     if (hasEnded) files.delete(file);
     file.checkedAt = round.now();
+    // For the offset -1, the files API returns the file's size as `offset`.
     const { offset: size } = (await readFileRange(round, file, { offset: '-1' })) ?? {};
     if (!size) file.emptyAt = file.checkedAt;
     if (size === undefined) continue;
     // The task may have truncated it.
     if (size === 0 || size < (file.offset ?? 0)) file.offset = 0;
-    if (size > (file.offset ?? 0)) changed.push({ file, isComplete: hasEnded || size === file.size });
+    // An unfinished last line is only sent once the task has ended, or the file has stopped growing.
+    if (size > (file.offset ?? 0)) changedFiles.push({ file, isComplete: hasEnded || size === file.size });
     if (size !== file.size) file.changedAt = round.now();
     file.size = size;
   }
-  const share = Math.min(maxReadBytes, Math.max(minShareBytes, Math.floor(roundBytes / changed.length)));
-  for (const { file, isComplete } of changed) await sendNewOutput(round, file, share, isComplete);
+  const shareBytes = Math.min(maxReadBytes, Math.max(minShareBytes, Math.floor(roundBytes / changedFiles.length)));
+  for (const { file, isComplete } of changedFiles) await sendNewOutput(round, file, shareBytes, isComplete);
 }
 
 /** @param isComplete whether a last line without a newline is sent too */
-async function sendNewOutput(round: PollRound, file: OutputFile, share: number, isComplete: boolean): Promise<void> {
-  const { agent, task, stream, size, offset: sent = 0 } = file;
-  const from = Math.max(sent, size - share);
+async function sendNewOutput(
+  round: PollRound,
+  file: OutputFile,
+  shareBytes: number,
+  isComplete: boolean,
+): Promise<void> {
+  const { agent, task, stream, size, offset: sentOffset = 0 } = file;
+  const from = Math.max(sentOffset, size - shareBytes);
   const range = { offset: String(from), length: String(size - from) };
   const { offset = from, data = '' } = (await readFileRange(round, file, range)) ?? {};
   // The API replaces invalid UTF-8, which hides the length of the text in bytes.
-  const isExact = !data.includes('\ufffd');
-  const whole = isComplete || !isExact || offset > sent ? data : data.slice(0, data.lastIndexOf('\n') + 1);
-  if (whole === '') return;
-  const lines = whole.split(/(?<=\n)/);
+  const isValidUtf8 = !data.includes('\ufffd');
+  const hasSkipped = offset > sentOffset;
+  const sendable = isComplete || !isValidUtf8 || hasSkipped ? data : data.slice(0, data.lastIndexOf('\n') + 1);
+  if (sendable === '') return;
+  const lines = sendable.split(/(?<=\n)/);
   // After a skip, the first line lacks its beginning.
-  if (offset > sent && lines.length > 1) lines.shift();
-  const text = lines.slice(-Math.floor(share / bytesPerLine)).join('');
-  const next = offset + (isExact ? Buffer.byteLength(whole) : size - from);
-  const start = text === whole ? offset : Math.max(offset, next - Buffer.byteLength(text));
+  if (hasSkipped && lines.length > 1) lines.shift();
+  const text = lines.slice(-Math.floor(shareBytes / bytesPerLine)).join('');
+  const next = offset + (isValidUtf8 ? Buffer.byteLength(sendable) : size - from);
+  const start = text === sendable ? offset : Math.max(offset, next - Buffer.byteLength(text));
   const first = file.offset === undefined ? { since: file.emptyAt } : {};
   file.offset = next;
   round.send({ agent, task, stream, offset: start, next, text, ...first, at: file.endedAt ?? round.now() });

@@ -18,7 +18,7 @@ export async function readZnode(servers: string, path: string, context: ServiceC
   const client = createZooKeeperClient({
     ...context,
     servers,
-    sessionTimeoutMs: sessionTimeoutMs,
+    sessionTimeoutMs,
     replacesExpiredSession: false,
   });
   try {
@@ -44,11 +44,13 @@ export async function readZnode(servers: string, path: string, context: ServiceC
 
 /** Returns the data as text if it is valid UTF-8, and otherwise in base64. */
 function formatData(data: Buffer): { text: string } | { base64: string } {
-  const cut = data.subarray(0, maxDataBytes);
+  const truncated = data.subarray(0, maxDataBytes);
   try {
     // The last character may be incomplete.
-    return { text: new TextDecoder('utf-8', { fatal: true }).decode(cut, { stream: data.length > maxDataBytes }) };
+    return {
+      text: new TextDecoder('utf-8', { fatal: true }).decode(truncated, { stream: data.length > maxDataBytes }),
+    };
   } catch {
-    return { base64: cut.toString('base64') };
+    return { base64: truncated.toString('base64') };
   }
 }

@@ -84,6 +84,7 @@ export async function startForwarder(
 }
 
 function createAdmission({ owner, perl }: ForwarderSpec, log: Logger): { admit: Admission; close(): void } {
+  // A shared cluster has no owner, and admits everybody.
   if (owner === undefined) return { admit: async () => true, close() {} };
   const { lookup, close } = createNetlinkLookup(perl, createSocketLookup());
   return { admit: createOwnerAccess({ uid: owner, lookup })(log), close };
@@ -114,11 +115,12 @@ function createNodeForwarding(
   let connectedHost: Socket | undefined;
   const openServices = () =>
     services.set(spec.services.map(({ protocol, at, port }) => ({ protocol, at, to: () => ({ address, port }) })));
+  // `taskPorts` is only set for an upstream agent, which can't report its tasks' ports. Its whole range stays open.
   const { begin, end } = spec.taskPorts ?? { begin: 0, end: -1 };
-  const alwaysOpen = Array.from({ length: end - begin + 1 }, (_, i) => begin + i);
+  const alwaysOpenPorts = Array.from({ length: end - begin + 1 }, (_, i) => begin + i);
   const openTasks = (ports: readonly number[], servicePorts: readonly number[] = []) =>
     tasks.set([
-      ...(spec.taskPorts ? alwaysOpen : ports).flatMap((port) =>
+      ...(spec.taskPorts ? alwaysOpenPorts : ports).flatMap((port) =>
         (['tcp', 'udp'] as const).map((protocol) => ({
           protocol,
           at: { address: spec.tasksAt, port },
@@ -140,6 +142,7 @@ function createNodeForwarding(
     onHostDisconnected(host) {
       if (host !== connectedHost) return;
       connectedHost = undefined;
+      // `lasting` services have containers of their own, and so outlive the node host.
       if (!spec.lasting) void services.set([]);
       void openTasks([]);
     },
@@ -155,13 +158,17 @@ function listServicePortForwards(
   { nodes }: ForwarderSpec,
   ports: readonly number[],
 ): PortForward[] {
-  const host = node.services[0]?.at.address;
-  const neighbours = nodes.filter(({ services }) => services[0]?.at.address === host);
-  if (host === undefined || neighbours[0] !== node) return [];
-  const taken = neighbours.flatMap(({ services }) => services.map(({ at }) => at.port));
+  const loopbackAddress = node.services[0]?.at.address;
+  const nodesAtSameAddress = nodes.filter(({ services }) => services[0]?.at.address === loopbackAddress);
+  if (loopbackAddress === undefined || nodesAtSameAddress[0] !== node) return [];
+  const takenPorts = nodesAtSameAddress.flatMap(({ services }) => services.map(({ at }) => at.port));
   return ports
-    .filter((port) => !taken.includes(port))
-    .map((port) => ({ protocol: 'tcp', at: { address: host, port }, to: () => ({ address: node.address, port }) }));
+    .filter((port) => !takenPorts.includes(port))
+    .map((port) => ({
+      protocol: 'tcp',
+      at: { address: loopbackAddress, port },
+      to: () => ({ address: node.address, port }),
+    }));
 }
 
 /**

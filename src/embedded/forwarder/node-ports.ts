@@ -34,41 +34,43 @@ export function createNodePorts(
   onChange: (problem: string | undefined) => void,
   isServed: (key: string) => boolean = () => false,
 ): NodePorts {
-  const open = new Map<string, OpenPort>();
+  const openPorts = new Map<string, OpenPort>();
   const problems = () =>
-    [...open].flatMap(([key, { problem }]) => (problem === undefined || isServed(key) ? [] : problem));
+    [...openPorts].flatMap(([key, { problem }]) => (problem === undefined || isServed(key) ? [] : problem));
   return {
     problems,
-    holds: (key) => open.has(key) && open.get(key)?.problem === undefined,
+    holds: (key) => openPorts.has(key) && openPorts.get(key)?.problem === undefined,
     async set(desired) {
-      const keyed = new Map(
+      const desiredByKey = new Map(
         desired.map((forward) => [`${forward.protocol} ${forward.at.address}:${forward.at.port}`, forward]),
       );
-      for (const [key, port] of open) {
-        if (keyed.has(key)) continue;
-        open.delete(key);
+      for (const [key, port] of openPorts) {
+        if (desiredByKey.has(key)) continue;
+        openPorts.delete(key);
         port.close();
       }
-      for (const [key, forward] of keyed) if (!open.has(key)) open.set(key, keepOpen(forward, options, onChange));
-      await Promise.all([...open.values()].map(({ tried }) => tried));
+      for (const [key, forward] of desiredByKey)
+        if (!openPorts.has(key)) openPorts.set(key, keepOpen(forward, options, onChange));
+      await Promise.all([...openPorts.values()].map(({ tried }) => tried));
       return problems();
     },
   };
 }
 
+/** Opens a port, and retries until that works or the port is closed. */
 function keepOpen(forward: PortForward, options: ForwardOptions, onChange: (problem?: string) => void): OpenPort {
-  let closed = false;
-  let undo: Cancel | undefined;
+  let isClosed = false;
+  let closeOrCancelRetry: Cancel | undefined;
   const attempt = async () => {
     let problem: string | undefined;
     try {
-      undo = await openForward(forward, options);
-      if (closed) undo();
+      closeOrCancelRetry = await openForward(forward, options);
+      if (isClosed) closeOrCancelRetry();
     } catch (error) {
       problem = messageOf(error);
-      if (!closed) undo = options.clock.after(retryMs, () => void attempt());
+      if (!isClosed) closeOrCancelRetry = options.clock.after(retryMs, () => void attempt());
     }
-    if (closed || problem === port.problem) return;
+    if (isClosed || problem === port.problem) return;
     port.problem = problem;
     onChange(problem);
   };
@@ -76,8 +78,8 @@ function keepOpen(forward: PortForward, options: ForwardOptions, onChange: (prob
     tried: Promise.resolve(),
     problem: undefined,
     close() {
-      closed = true;
-      undo?.();
+      isClosed = true;
+      closeOrCancelRetry?.();
     },
   };
   port.tried = attempt();

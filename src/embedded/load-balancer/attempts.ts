@@ -31,16 +31,17 @@ export async function tryInstances(
   attempt: Attempt,
 ): Promise<ProxyReply | undefined> {
   const { clock } = balancer.context;
-  const refusing: string[] = [];
+  const refusedAddresses: string[] = [];
   let reply: ProxyReply | undefined;
   let deadline: number | undefined;
   for (let repeats = 0; ; ) {
-    const current = balancer.routes.byKey.get(backend.key);
-    const instance = current && selectInstance(balancer, current, refusing, cookie);
+    const latestBackend = balancer.routes.byKey.get(backend.key);
+    const instance = latestBackend && selectInstance(balancer, latestBackend, refusedAddresses, cookie);
     if (!instance) {
+      // The deadline is set at the first failure. An app that had no instance to begin with isn't waited for.
       if (deadline === undefined || clock.monotonic() > deadline) return reply ?? describeMissingInstances(backend);
       await new Promise<void>((resolve) => clock.after(retry.everyMs, resolve));
-      refusing.length = 0;
+      refusedAddresses.length = 0;
       continue;
     }
     const failure = await attempt(instance, reply === undefined);
@@ -48,23 +49,27 @@ export async function tryInstances(
     reply = describeFailure(backend, instance, failure);
     deadline ??= clock.monotonic() + retry.forMs;
     if (failure.kind === 'unsent') {
-      refusing.push(instance.address);
+      refusedAddresses.push(instance.address);
       balancer.failedAt.set(instance.address, clock.monotonic());
     } else if (failure.kind !== 'repeatable' || ++repeats > maxRepeats) return reply;
   }
 }
 
+/**
+ * Selects the instance that the sticky cookie names, or else the next in turn. Those that failed recently come last.
+ */
 function selectInstance(
   { turns, failedAt }: Balancer,
   { key, instances }: Backend,
-  refusing: readonly string[],
+  refusedAddresses: readonly string[],
   cookie: string | undefined,
 ): BackendInstance | undefined {
-  const untried = refusing.length === 0 ? instances : instances.filter(({ address }) => !refusing.includes(address));
-  const working = failedAt.size === 0 ? untried : untried.filter(({ address }) => !failedAt.has(address));
-  const candidates = working.length > 0 ? working : untried;
-  const named = cookie === undefined ? undefined : candidates.find((instance) => instance.cookie === cookie);
-  if (named || candidates.length === 0) return named;
+  const untried =
+    refusedAddresses.length === 0 ? instances : instances.filter(({ address }) => !refusedAddresses.includes(address));
+  const withoutRecentFailure = failedAt.size === 0 ? untried : untried.filter(({ address }) => !failedAt.has(address));
+  const candidates = withoutRecentFailure.length > 0 ? withoutRecentFailure : untried;
+  const stickyInstance = cookie === undefined ? undefined : candidates.find((instance) => instance.cookie === cookie);
+  if (stickyInstance || candidates.length === 0) return stickyInstance;
   const turn = turns.get(key) ?? 0;
   turns.set(key, turn + 1);
   return candidates[turn % candidates.length];

@@ -31,21 +31,21 @@ const tlsHandshake = 22;
 
 export function createConnections(balancer: Balancer): Connections {
   const clients = new Set<Socket>();
-  const plain = serveHttp(balancer, createServer(serverOptions), 'connection');
-  let secure: Promise<Server> | undefined;
+  const httpServer = serveHttp(balancer, createServer(serverOptions), 'connection');
+  let tlsServer: Promise<Server> | undefined;
   const acceptTls = async (client: Socket) => {
-    secure ??= openTlsServer(balancer);
+    tlsServer ??= openTlsServer(balancer);
     try {
-      const server = await secure;
+      const server = await tlsServer;
       if (!client.destroyed) server.emit('connection', client);
     } catch (error) {
-      secure = undefined;
+      tlsServer = undefined;
       balancer.context.log.error('there is no certificate', { error: messageOf(error) });
       client.destroy();
     }
   };
   const acceptPlain = (client: Socket) => {
-    plain.emit('connection', client);
+    httpServer.emit('connection', client);
     client.resume();
   };
   return {
@@ -54,6 +54,7 @@ export function createConnections(balancer: Balancer): Connections {
       client.on('error', () => {}).once('close', () => clients.delete(client));
       const frontend = findFrontend(balancer, client.localPort);
       const backend = balancer.routes.byPort.get(client.localPort ?? 0);
+      // A service port in TCP mode, or a VIP's port, passes bytes on without reading them as HTTP.
       if (frontend === 'service' && backend && backend.service?.mode !== 'http')
         return void proxyConnection(balancer, backend, client);
       if (frontend !== 'browsers' && frontend !== 'https') return acceptPlain(client);

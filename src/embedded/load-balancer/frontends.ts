@@ -4,7 +4,11 @@ import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
 import type { ProxyReply } from '../../support/http/reverse-proxy.ts';
 import type { Routes, ServiceBackend } from './routes.ts';
 
-/** How a port chooses the backend for a request. */
+/**
+ * The kind of a port, which decides how a request's backend is chosen. `service`: by the port itself. `http` and
+ * `https`: by the virtual host. `appId`: by the header X-Marathon-App-Id. `admin` only serves the health check.
+ * `browsers` is devcluster's own port for names below `<cluster>.localhost`.
+ */
 export type Frontend = 'service' | 'http' | 'https' | 'admin' | 'appId' | 'browsers';
 
 export interface IncomingCall {
@@ -16,6 +20,7 @@ export interface IncomingCall {
   appId: string | undefined;
   /** The name in the TLS handshake, which may be empty; undefined without TLS. */
   serverName: string | undefined;
+  /** Whether the request may come from the host machine, and so from a web page. */
   mayBeBrowser: boolean;
 }
 

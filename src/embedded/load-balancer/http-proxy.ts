@@ -76,9 +76,13 @@ function sendToInstance(
       isSent = true;
       sendBody(forwarding, upstream);
     });
-    upstream.on('response', (from) => {
+    upstream.on('response', (appResponse) => {
       const newInstance = instance.cookie === cookie ? undefined : instance;
-      relayResponse(from, response, buildResponseHeaders(from.rawHeaders, target, balancer.routes, newInstance));
+      relayResponse(
+        appResponse,
+        response,
+        buildResponseHeaders(appResponse.rawHeaders, target, balancer.routes, newInstance),
+      );
       resolve(undefined);
     });
     upstream.on('error', (cause) => (error ??= cause));
@@ -129,6 +133,7 @@ async function classifyFailure(
   if (code === 'ETIMEDOUT') return { error, kind: 'timeout' };
   // Node.js also reports an orderly close as ECONNRESET, but without a system call.
   const isReset = (code === 'ECONNRESET' || code === 'EPIPE') && 'syscall' in error;
+  // A harmless request is repeated if the connection was at fault: reset, closed while idle, or to a lost instance.
   if (isRepeatable(request))
     return { error, kind: isReset || wasReused || code === 'EHOSTUNREACH' ? 'repeatable' : 'final' };
   // When an app closes its listener, the system resets the connections that it hadn't accepted yet.

@@ -62,7 +62,7 @@ function followApps(balancer: Balancer, listeners: Listeners, scope: Scope): voi
       listeners.update();
     }),
   );
-  const watching = watchMarathon({
+  const watchEnded = watchMarathon({
     settings,
     context,
     signal: scope.signal,
@@ -71,5 +71,5 @@ function followApps(balancer: Balancer, listeners: Listeners, scope: Scope): voi
       listeners.update();
     },
   });
-  scope.defer(() => watching);
+  scope.defer(() => watchEnded);
 }

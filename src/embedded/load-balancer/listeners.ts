@@ -30,16 +30,16 @@ export async function listenForClients(
 
 export function createListeners(balancer: Balancer, accept: (client: Socket) => void): Listeners {
   const { settings, context } = balancer;
-  const open = new Map<number, Server>();
+  const servers = new Map<number, Server>();
   const failures = new Map<number, string>();
   let taskPorts: readonly number[] = [];
-  let desired = new Set<number>();
-  let announced = '';
+  let desiredPorts = new Set<number>();
+  let announcedPorts = '';
 
   const openPort = async (port: number) => {
     try {
       const server = await listenForClients(balancer, { host: settings.address, port }, accept);
-      if (desired.has(port)) open.set(port, server);
+      if (desiredPorts.has(port)) servers.set(port, server);
       else server.close();
       failures.delete(port);
     } catch (error) {
@@ -48,16 +48,16 @@ export function createListeners(balancer: Balancer, accept: (client: Socket) => 
     }
   };
   const openMissing = coalesce(async () => {
-    await Promise.all([...desired].filter((port) => !open.has(port)).map(openPort));
-    const servicePorts = [...open.keys()].filter((port) => balancer.routes.byPort.get(port)?.service);
-    if (servicePorts.join() === announced) return;
-    announced = servicePorts.join();
+    await Promise.all([...desiredPorts].filter((port) => !servers.has(port)).map(openPort));
+    const servicePorts = [...servers.keys()].filter((port) => balancer.routes.byPort.get(port)?.service);
+    if (servicePorts.join() === announcedPorts) return;
+    announcedPorts = servicePorts.join();
     void context.openServicePorts?.(servicePorts);
   });
   const setDesiredPorts = (ports: readonly number[]) => {
-    desired = new Set(ports);
-    for (const port of failures.keys()) if (!desired.has(port)) failures.delete(port);
-    for (const [port, server] of open) if (!desired.has(port) && open.delete(port)) server.close();
+    desiredPorts = new Set(ports);
+    for (const port of failures.keys()) if (!desiredPorts.has(port)) failures.delete(port);
+    for (const [port, server] of servers) if (!desiredPorts.has(port) && servers.delete(port)) server.close();
     return openMissing();
   };
   const update = () => void setDesiredPorts(listDesiredPorts(balancer, taskPorts));
@@ -89,13 +89,15 @@ function describeListenError(error: unknown): string {
  * tasks keeps its port, which responds with 503.
  */
 function listDesiredPorts({ settings, routes }: Balancer, taskPorts: readonly number[]): number[] {
+  // If several nodes share an address, only the first of them has `ports`, and listens.
   if (!settings.ports) return [];
-  const served = [...routes.byPort].flatMap(([port, { service, instances, hasTasks }]) => {
+  // `isReplaced` means that the user runs their own marathon-lb, which needs all ports except those of VIPs.
+  const backendPorts = [...routes.byPort].flatMap(([port, { service, instances, hasTasks }]) => {
     const isServed = instances.length > 0 || (hasTasks && service?.mode === 'http');
     return isServed && !(service && routes.isReplaced) ? port : [];
   });
   const isOwn = (port: number) => port === settings.ports?.http || !routes.byPort.has(port);
-  const own = routes.isReplaced ? [] : Object.values(settings.ports).filter(isOwn);
-  const taken = new Set([...settings.reservedPorts, ...taskPorts, ...routes.taskPorts]);
-  return [...own, ...served].filter((port) => !taken.has(port));
+  const frontendPorts = routes.isReplaced ? [] : Object.values(settings.ports).filter(isOwn);
+  const takenPorts = new Set([...settings.reservedPorts, ...taskPorts, ...routes.taskPorts]);
+  return [...frontendPorts, ...backendPorts].filter((port) => !takenPorts.has(port));
 }

@@ -65,29 +65,33 @@ export function buildRoutes(workloads: Workloads, settings: RouteSettings, previ
       return { key: `${appId}:${index}`, name: appId, service, ...listInstances([{ owner: appId, index }], byOwner) };
     });
   const withPorts = services.filter(({ service }) => service.opensPort && service.port > 0);
-  const sharing = groupBy(withPorts, ({ service }) => service.port);
-  const vips = settings.servesVips ? buildVipBackends(workloads, byOwner, [...sharing.keys()]) : [];
+  const servicesByPort = groupBy(withPorts, ({ service }) => service.port);
+  const vips = settings.servesVips ? buildVipBackends(workloads, byOwner, [...servicesByPort.keys()]) : [];
   const vipHosts = vips.flatMap(([port, backend]) => (port === balancerPorts.http ? [asVirtualHost(backend)] : []));
   const vipPorts = vips.filter(([port]) => port !== balancerPorts.http);
   const backends = [...services, ...vips.map(([, backend]) => backend)];
   const heaviestFirst = [...services, ...vipHosts].sort((a, b) => b.service.weight - a.service.weight);
-  const reachable = [...tasks.values()].flatMap(({ phase, endpoints }) => (phase === 'unreachable' ? [] : endpoints));
-  const inUse = backends.flatMap(({ instances }) => instances);
+  const reachableEndpoints = [...tasks.values()].flatMap(({ phase, endpoints }) =>
+    phase === 'unreachable' ? [] : endpoints,
+  );
+  const usedInstances = backends.flatMap(({ instances }) => instances);
   return {
     tasks,
     byKey: new Map(backends.map((backend) => [backend.key, backend])),
-    byPort: new Map([...[...sharing].map(([port, [first]]): [number, Backend] => [port, first!]), ...vipPorts]),
+    byPort: new Map([...[...servicesByPort].map(([port, [first]]): [number, Backend] => [port, first!]), ...vipPorts]),
     byHost: groupByEach(heaviestFirst, ({ service }) => service.virtualHosts),
     // An app's lowest port comes last, and so stays in the map.
     byAppId: new Map(
       services.toReversed().flatMap((each) => (each.service.mode === 'http' ? [[each.name, each]] : [])),
     ),
-    liveAddresses: new Set([...reachable, ...inUse].flatMap((at) => (at ? `${at.host}:${at.port}` : []))),
+    liveAddresses: new Set(
+      [...reachableEndpoints, ...usedInstances].flatMap((at) => (at ? `${at.host}:${at.port}` : [])),
+    ),
     taskPorts: workloads.apps
       .flatMap((app) => app.tasks ?? [])
       .flatMap(({ host, ports = [] }) => (host === settings.address ? ports : [])),
     isReplaced: workloads.apps.some(({ id, instances }) => id === '/marathon-lb' && instances > 0),
-    problems: [...sharing].flatMap(([port, [first, ...others]]) =>
+    problems: [...servicesByPort].flatMap(([port, [first, ...others]]) =>
       others.map(({ name }) => `the load balancer doesn't serve ${name} on port ${port}, which ${first!.name} has too`),
     ),
   };

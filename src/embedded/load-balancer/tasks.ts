@@ -26,12 +26,12 @@ const phases: Readonly<Record<string, BackendTask['phase']>> = {
 
 /**
  * Collects the tasks of all apps and pods, by their ids.
- * @param known the previous result. It is needed because a new leader of Marathon has no results of health checks yet,
+ * @param previousTasks the previous result. It is needed because a new leader of Marathon has no results of health checks yet,
  * and because during an upgrade the app's definition no longer describes the ports of the old tasks.
  */
 export function readTasks(
   { apps, pods }: Workloads,
-  known: ReadonlyMap<string, BackendTask>,
+  previousTasks: ReadonlyMap<string, BackendTask>,
   reachesContainers: boolean,
 ): Map<string, BackendTask> {
   const tasks = new Map<string, BackendTask>();
@@ -39,9 +39,9 @@ export function readTasks(
     for (const task of app.tasks ?? []) {
       const phase = phases[task.state];
       if (!phase) continue;
-      const before = known.get(task.id);
-      const endpoints = before?.endpoints ?? listEndpoints(app, task, reachesContainers);
-      tasks.set(task.id, { owner: app.id, phase, isHealthy: isHealthy(app, task, before), endpoints });
+      const previous = previousTasks.get(task.id);
+      const endpoints = previous?.endpoints ?? listEndpoints(app, task, reachesContainers);
+      tasks.set(task.id, { owner: app.id, phase, isHealthy: isHealthy(app, task, previous), endpoints });
     }
   for (const pod of pods)
     for (const instance of pod.instances.filter(({ status }) => status === 'STABLE' || status === 'DEGRADED')) {
@@ -51,9 +51,9 @@ export function readTasks(
   return tasks;
 }
 
-function isHealthy(app: AppInfo, { healthCheckResults = [] }: Task, before: BackendTask | undefined): boolean {
+function isHealthy(app: AppInfo, { healthCheckResults = [] }: Task, previous: BackendTask | undefined): boolean {
   if (healthCheckResults.length > 0) return healthCheckResults.every(({ alive }) => alive);
-  return before?.isHealthy ?? !app.healthChecks?.length;
+  return previous?.isHealthy ?? !app.healthChecks?.length;
 }
 
 /**
@@ -64,25 +64,26 @@ function listEndpoints(app: AppInfo, task: Task, reachesContainers: boolean): Ba
   const { host, ports = [], version = '' } = task;
   const mappings = app.container?.portMappings ?? [];
   if (mappings.length === 0) return ports.map((port) => ({ host, port }));
-  const own = task.ipAddresses?.[0]?.ipAddress;
+  const containerAddress = task.ipAddresses?.[0]?.ipAddress;
+  // The definition's container ports only describe tasks that were started after its last change.
   const isDirect = reachesContainers && version >= (app.versionInfo?.lastConfigChangeAt ?? '');
   const hostPorts = [...ports];
   return mappings.map(({ containerPort, hostPort }) => {
     const port = hostPort === undefined ? undefined : hostPorts.shift();
-    if (port && !(own && isDirect)) return { host, port };
-    const ownPort = containerPort || port;
-    return own && ownPort ? { host: own, port: ownPort } : undefined;
+    if (port && !(containerAddress && isDirect)) return { host, port };
+    const directPort = containerPort || port;
+    return containerAddress && directPort ? { host: containerAddress, port: directPort } : undefined;
   });
 }
 
 function listPodEndpoints({ spec }: PodStatus, instance: PodInstanceStatus): BackendTask['endpoints'] {
   const allocated = instance.containers.flatMap(({ endpoints }) => endpoints);
-  const own = instance.networks[0]?.addresses[0];
+  const containerAddress = instance.networks[0]?.addresses[0];
   return spec.containers
     .flatMap(({ endpoints = [] }) => endpoints)
     .map(({ name, containerPort }) => {
       const port = allocated.find((each) => each.name === name)?.allocatedHostPort;
       if (port && instance.agentHostname) return { host: instance.agentHostname, port };
-      return own && containerPort ? { host: own, port: containerPort } : undefined;
+      return containerAddress && containerPort ? { host: containerAddress, port: containerPort } : undefined;
     });
 }

@@ -20,7 +20,10 @@ export async function proxyConnection(balancer: Balancer, backend: Backend, clie
   if (reply) client.resetAndDestroy();
 }
 
-/** Passes a request for an upgrade, such as a WebSocket's, and then all bytes. @param head the first of these */
+/**
+ * Passes on a request for an upgrade, such as a WebSocket's, and then all further bytes.
+ * @param head the bytes after the request that Node.js has read already
+ */
 export async function proxyUpgrade(
   balancer: Balancer,
   target: RouteTarget,
@@ -28,10 +31,10 @@ export async function proxyUpgrade(
   head: Buffer,
 ): Promise<void> {
   const { socket: client, method = 'GET', rawHeaders } = request;
-  const first = formatRequestHead(method, target.path, buildRequestHeaders(rawHeaders, request, target));
+  const requestHead = formatRequestHead(method, target.path, buildRequestHeaders(rawHeaders, request, target));
   const reply = await connectClient(balancer, target.backend, client, {
     cookie: readStickyCookie(request, target),
-    join: (upstream) => openTunnel(client, upstream, Buffer.concat([first, head])),
+    join: (upstream) => openTunnel(client, upstream, Buffer.concat([requestHead, head])),
   });
   if (reply) rejectUpgrade(client, reply);
 }
@@ -42,6 +45,7 @@ interface Connecting {
   join(upstream: Socket): void;
 }
 
+/** Connects to one of the backend's instances, and calls `join`. @returns the reply if no instance accepts */
 function connectClient(
   balancer: Balancer,
   backend: Backend,

@@ -12,6 +12,7 @@ export function createControlOperations(host: HostContext): ControlOperations {
       ...record,
       cluster: spec.cluster,
       node: spec.node,
+      // `cut` lists the destinations that a simulated partition blocks.
       cut: host.cut,
       clock: { aheadMs: getAppClockOffsetMs(host) },
       lostMs: Math.round(clock.lostMs()),

@@ -15,7 +15,9 @@ export interface ControlOperations {
   status(): HostStatus;
   /** @returns undefined if the node doesn't have the service */
   act(component: Component, action: ServiceAction): Promise<ServiceStatus> | undefined;
+  /** Simulates a partition, by blocking connections to these destinations. An empty list ends it. */
   cut(destinations: readonly string[]): void;
+  /** Advances the clock of apps. */
   advance(ms: number): Promise<ClockStatus>;
 }
 
@@ -52,9 +54,9 @@ export function createControlServer(node: ControlOperations, log: Logger): Contr
         path: /^\/services\/(?<component>[a-z-]+)\/(?<action>start|stop|restart)$/,
         handler: async ({ params }) => {
           const component = components.find((known) => known === params.component);
-          const done = component && node.act(component, params.action as ServiceAction);
-          if (!done) throw new HttpError(404, `This node has no service '${params.component}'`);
-          return { status: 200, body: await done };
+          const newStatus = component && node.act(component, params.action as ServiceAction);
+          if (!newStatus) throw new HttpError(404, `This node has no service '${params.component}'`);
+          return { status: 200, body: await newStatus };
         },
       },
       {

@@ -30,11 +30,11 @@ export function createSocketReopener(server: HttpServer, socket: string, log: Lo
     await openControlSocket(server, socket);
     log.warn('the control socket was removed, and is open again');
   };
-  let last = Promise.resolve();
+  let queue = Promise.resolve();
   return () => {
-    last = last
+    queue = queue
       .then(reopen)
       .catch((error) => log.error("the control socket can't be opened", { error: messageOf(error) }));
-    return last;
+    return queue;
   };
 }

@@ -1,4 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
+import type { Component } from '../../protocols/components.ts';
 import type { Access, ControlEvent, HostSpec } from '../../protocols/control.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import { type Admission, createNetwork } from '../../support/net/network.ts';
@@ -14,14 +15,19 @@ import { createPortHooks } from './port-hooks.ts';
 import { wrapProgramAsService } from './program.ts';
 import { createStatusReporter } from './status-file.ts';
 import { createLogStream } from './stream-log.ts';
-import { createSupervisor } from './supervisor.ts';
+import { createSupervisor, type Supervisor } from './supervisor.ts';
 
 /**
- * Adds a supervisor for each of the node's services to `host.supervisors`, without starting any. Each service gets its
- * own log, network and random numbers.
+ * Creates a supervisor for each of the node's services, without starting any. Each service gets its own log, network
+ * and random numbers.
  */
-export function createSupervisors(host: HostContext, loaders: ComponentLoaders, control: ControlServer): void {
-  const { spec, supervisors, clock, appClock } = host;
+export function createSupervisors(
+  host: HostContext,
+  loaders: ComponentLoaders,
+  control: ControlServer,
+): Map<Component, Supervisor> {
+  const { spec, clock, appClock } = host;
+  const supervisors = new Map<Component, Supervisor>();
   const seed = spec.seed === undefined ? undefined : `${spec.seed}/${spec.node}/${incrementStartCount(spec)}`;
   const peerKeys = spec.keysDir === undefined ? undefined : createPeerKeys(spec.keysDir);
   const forwarder = openForwarderLink(host);
@@ -33,6 +39,7 @@ export function createSupervisors(host: HostContext, loaders: ComponentLoaders, 
     const { file, log } = host.logs.open(component);
     const supervisor = createSupervisor({
       service,
+      // A service with a `program` runs the upstream program instead of the embedded server.
       load: program ? async () => wrapProgramAsService(program, file.write) : loaders[component],
       log,
       clock,
@@ -45,6 +52,7 @@ export function createSupervisors(host: HostContext, loaders: ComponentLoaders, 
     });
     supervisors.set(component, supervisor);
   }
+  return supervisors;
 }
 
 /** Connects to the cluster's port forwarder. Only a cluster in Docker has one. */

@@ -30,12 +30,12 @@ export function connectForwarder(options: {
   log: Logger;
 }): ForwarderLink {
   const { clock, log, node } = options;
-  const waiting = new Map<number, { text: string; onResponse: (response?: ForwarderResponse) => void }>();
+  const pendingRequests = new Map<number, { text: string; onResponse: (response?: ForwarderResponse) => void }>();
   let taskPorts: readonly number[] = [];
   let servicePorts: readonly number[] = [];
   let lastRequestId = 0;
   let socket: Socket;
-  let cancel: Cancel | undefined;
+  let cancelReconnect: Cancel | undefined;
 
   const sendRequest = (request: Request): Promise<ForwarderResponse | undefined> =>
     new Promise((resolve) => {
@@ -44,10 +44,10 @@ export function connectForwarder(options: {
       const cancelTimeout = clock.after(responseTimeoutMs, () => onResponse());
       const onResponse = (response?: ForwarderResponse) => {
         cancelTimeout();
-        waiting.delete(id);
+        pendingRequests.delete(id);
         resolve(response);
       };
-      waiting.set(id, { text, onResponse });
+      pendingRequests.set(id, { text, onResponse });
       if (!socket.connecting && socket.writable) socket.write(text);
     });
 
@@ -57,23 +57,23 @@ export function connectForwarder(options: {
       log.warn('a port of this node cannot be reached from your machine', { problem });
   };
 
-  const open = () => {
+  const openConnection = () => {
     socket = connect(options.socketPath);
     socket.once('connect', () => {
-      for (const { text } of waiting.values()) socket.write(text);
+      for (const { text } of pendingRequests.values()) socket.write(text);
       // The forwarder may have restarted, and doesn't know the ports then.
       void sendPorts();
     });
     socket.on('error', () => {});
     socket.once('close', () => {
-      cancel = clock.after(reconnectMs, open);
+      cancelReconnect = clock.after(reconnectMs, openConnection);
     });
     onLine(socket, (line) => {
       const response = JSON.parse(line) as ForwarderResponse;
-      waiting.get(response.id)?.onResponse(response);
+      pendingRequests.get(response.id)?.onResponse(response);
     });
   };
-  open();
+  openConnection();
 
   return {
     async openTaskPorts(ports) {
@@ -89,8 +89,8 @@ export function connectForwarder(options: {
     close() {
       socket.removeAllListeners('close');
       socket.destroy();
-      cancel?.();
-      for (const { onResponse } of [...waiting.values()]) onResponse();
+      cancelReconnect?.();
+      for (const { onResponse } of [...pendingRequests.values()]) onResponse();
     },
   };
 }

@@ -24,7 +24,7 @@ export interface HostContext {
   readonly clock: LagAwareClock;
   /** The clock for the delays, checks and time limits of apps. A test may advance it. */
   readonly appClock: MovableClock;
-  /** One supervisor for each service, in the order in which the services start. */
+  /** One supervisor for each service. A service comes after those that it depends on. */
   readonly supervisors: Map<Component, Supervisor>;
   /** The destinations to which the services may not connect. They simulate a network partition. */
   cut: readonly string[];

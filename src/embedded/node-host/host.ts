@@ -31,7 +31,10 @@ export interface Host {
   readonly started: Promise<void>;
   /** Writes all pending log lines. */
   flush(): void;
-  /** Returns what commands have changed in the node. After a crash, the next host restores this state. */
+  /**
+   * Returns what commands have changed in the node: its partition (`cut`), its stopped services, and how far the clock
+   * of apps is ahead. After a crash, the next host restores this state.
+   */
   state(): NodeState;
   /** Opens the control socket again if its file was removed. */
   reopenControl(): Promise<void>;
@@ -56,9 +59,12 @@ export async function runHost(
   mkdirSync(dirname(spec.pidFile), { recursive: true, mode: 0o700 });
   const host = createHostContext(spec, systemClock, handover);
   try {
-    if (handover?.state?.aheadMs) await host.appClock.advance(handover.state.aheadMs);
+    // If a test had advanced the clock of apps before the crash, that clock must not jump back.
+    const appClockOffsetMs = handover?.state?.aheadMs;
+    if (appClockOffsetMs) await host.appClock.advance(appClockOffsetMs);
     const control = createControlServer(createControlOperations(host), host.log);
-    createSupervisors(host, loaders, control);
+    for (const [component, supervisor] of createSupervisors(host, loaders, control))
+      host.supervisors.set(component, supervisor);
     writeServiceFiles(spec);
     await makeReachable(host, control);
     registerShutdownSteps(host);
@@ -95,6 +101,7 @@ function createHostContext(spec: HostSpec, systemClock: Clock, handover: Handove
     clock,
     appClock: createMovableClock(clock),
     supervisors: new Map(),
+    // `cut` lists the destinations that a simulated partition blocks. A partition outlasts a crash.
     cut: handover?.state?.cut ?? spec.cut,
     stopped: new Set(handover?.state?.stopped),
   };
@@ -133,6 +140,7 @@ function removeOwnPidFile({ spec, record }: HostContext): void {
 
 /** The scope runs its steps in reverse order, so tasks are stopped before services. */
 function registerShutdownSteps(host: HostContext): void {
+  // `alone` is set when the node has a container, and so a PID namespace, to itself.
   const hasOwnContainer = host.spec.alone;
   host.scope.defer(() => stopServices(host));
   if (hasOwnContainer) host.scope.defer(() => stopTasksInContainer(host));
@@ -154,14 +162,14 @@ function touchFiles(paths: readonly string[]): void {
   }
 }
 
-/** Starts all services, except those that a command had stopped before the previous host crashed. */
+/** Starts all services at once, except those that a command had stopped before the previous host crashed. */
 async function startServices({ supervisors, stopped, log }: HostContext): Promise<void> {
   const enabled = [...supervisors].filter(([component]) => !stopped.has(component));
   await Promise.all(enabled.map(([, supervisor]) => supervisor.start()));
   log.info('services were started', { afterMs: Math.round(performance.now()) });
 }
 
-/** Stops the services in the reverse order of their start, so that no service loses one that it depends on. */
+/** Stops the services one at a time, from the last to the first, so that none loses a service that it depends on. */
 async function stopServices({ supervisors, log }: HostContext): Promise<void> {
   for (const supervisor of [...supervisors.values()].reverse()) await supervisor.stop();
   log.info('all services were stopped');

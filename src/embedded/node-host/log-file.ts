@@ -18,11 +18,11 @@ export function createLogFile(path: string, options: { maxBytes?: number; keep?:
   const { maxBytes = 10 << 20, keep = 3 } = options;
   let fd = openSync(path, 'a', 0o600);
   let size = fstatSync(fd).size;
-  let pending = '';
+  let pendingText = '';
   let pendingLines = 0;
-  let lost = 0;
+  let lostLines = 0;
   let lossReason = '';
-  let scheduled: NodeJS.Immediate | undefined;
+  let scheduledFlush: NodeJS.Immediate | undefined;
 
   const rotate = () => {
     rmSync(`${path}.${keep}`, { force: true });
@@ -43,31 +43,33 @@ export function createLogFile(path: string, options: { maxBytes?: number; keep?:
   };
 
   const flush = () => {
-    if (scheduled) clearImmediate(scheduled);
-    scheduled = undefined;
+    if (scheduledFlush) clearImmediate(scheduledFlush);
+    scheduledFlush = undefined;
     if (pendingLines === 0) return;
     const notice =
-      lost > 0 ? `${new Date().toISOString()} WARN  log: ${lost} lines could not be written: ${lossReason}\n` : '';
-    const bytes = Buffer.from(notice + pending);
+      lostLines > 0
+        ? `${new Date().toISOString()} WARN  log: ${lostLines} lines could not be written: ${lossReason}\n`
+        : '';
+    const bytes = Buffer.from(notice + pendingText);
     const lines = pendingLines;
-    pending = '';
+    pendingText = '';
     pendingLines = 0;
     try {
       if (size > 0 && size + bytes.length > maxBytes) rotate();
       for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at);
       size += bytes.length;
-      lost = 0;
+      lostLines = 0;
     } catch (error) {
-      lost += lines;
+      lostLines += lines;
       lossReason = messageOf(error);
     }
   };
 
   return {
     write(line) {
-      pending += line;
+      pendingText += line;
       pendingLines++;
-      scheduled ??= setImmediate(flush);
+      scheduledFlush ??= setImmediate(flush);
     },
     flush,
     close() {

@@ -29,7 +29,9 @@ interface HostProcess {
  */
 export async function runHostProcess(spec: HostSpec, loaders: ComponentLoaders, clock: Clock): Promise<void> {
   process.title = `devcluster: ${spec.cluster} ${spec.node}`;
-  const handover = spec.alone ? readHandoverFromPidFile(spec) : takeHandover();
+  // In a container, Docker restarts a crashed host. Elsewhere, the crashing host starts its own successor.
+  const hasOwnContainer = spec.alone;
+  const handover = hasOwnContainer ? readHandoverFromPidFile(spec) : takeHandover();
   const hostProcess: HostProcess = {
     spec,
     handover,
@@ -43,7 +45,7 @@ export async function runHostProcess(spec: HostSpec, loaders: ComponentLoaders, 
   process.on('SIGTERM', (signal) => stopOnSignal(hostProcess, signal));
   process.on('SIGINT', (signal) => stopOnSignal(hostProcess, signal));
   try {
-    if (handover && !spec.alone) {
+    if (handover && !hasOwnContainer) {
       if (!(await waitForConfirmation())) process.exit(0);
       await new Promise<void>((resolve) => void clock.after(getNodeRestartDelay(handover.crash) ?? 0, resolve));
     }
@@ -75,19 +77,20 @@ function stopOnSignal(hostProcess: HostProcess, signal: NodeJS.Signals): void {
  */
 function exitAfterCrash(hostProcess: HostProcess, what: string, error: unknown): never {
   const { spec, host, handover } = hostProcess;
+  const isRestartedByDocker = spec.alone;
   const log = host?.log ?? createLogger((line) => process.stderr.write(line), 'host');
   try {
     hostProcess.freeDescriptors();
     log.error(`${what}: ${error instanceof Error ? (error.stack ?? error.message) : messageOf(error)}`);
     host?.flush();
     const crash = createCrashRecord(handover?.crash, messageOf(error), performance.now(), new Date());
-    const reasonNotRestarted = spec.alone ? undefined : tryStartSuccessor(hostProcess, crash);
-    if (!spec.alone)
+    const reasonNotRestarted = isRestartedByDocker ? undefined : tryStartSuccessor(hostProcess, crash);
+    if (!isRestartedByDocker)
       log.warn(
         reasonNotRestarted === undefined ? 'restarting the node' : `not restarting the node: ${reasonNotRestarted}`,
       );
     host?.flush();
-    if (spec.alone || reasonNotRestarted !== undefined)
+    if (isRestartedByDocker || reasonNotRestarted !== undefined)
       writeHostRecord(spec.pidFile, {
         ...getOwnProcessIdentity(),
         controlSocket: spec.controlSocket,

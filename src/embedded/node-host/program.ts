@@ -31,24 +31,24 @@ export function wrapProgramAsService(program: HostedProgram, write: (line: strin
     // Otherwise the program would outlive a host that ends because of an error.
     const endWithHost = () => void child.kill('SIGKILL');
     process.on('exit', endWithHost);
-    const ended = once(child, 'close').then(
+    const childClosed = once(child, 'close').then(
       () => {},
       () => {},
     );
-    void ended.then(() => process.off('exit', endWithHost));
+    void childClosed.then(() => process.off('exit', endWithHost));
     const recentLines: string[] = [];
-    const keep = (line: string) => {
+    const recordLine = (line: string) => {
       recentLines.push(line);
       if (recentLines.length > keptLineCount) recentLines.shift();
       write(`${addTimestamp(line, clock)}\n`);
     };
-    readLines(child.stdout, keep);
-    readLines(child.stderr, keep);
+    readLines(child.stdout, recordLine);
+    readLines(child.stderr, recordLine);
     await once(child, 'spawn');
     log.info('the program is running', { pid: child.pid, program: file });
 
     const stopProbing = new AbortController();
-    void ended.then(() => stopProbing.abort());
+    void childClosed.then(() => stopProbing.abort());
     const ready = waitUntilServing(program, network, stopProbing.signal);
     // If the program ends before it is ready, nobody may be left to handle the rejection.
     ready.catch(() => {});
@@ -56,13 +56,13 @@ export function wrapProgramAsService(program: HostedProgram, write: (line: strin
     return {
       ready,
       exited: new Promise<ServiceExit>((resolve) => {
-        void ended.then(() => {
+        void childClosed.then(() => {
           if (!stopping) resolve(describeExit(child, recentLines));
         });
       }),
       stop() {
         stopProbing.abort();
-        stopping ??= terminateChild(child, ended, clock);
+        stopping ??= terminateChild(child, childClosed, clock);
         return stopping;
       },
     };
@@ -79,10 +79,10 @@ async function waitUntilServing({ srvr }: HostedProgram, network: Network, signa
   );
 }
 
-async function terminateChild(child: ChildProcess, ended: Promise<void>, clock: Clock): Promise<void> {
+async function terminateChild(child: ChildProcess, childClosed: Promise<void>, clock: Clock): Promise<void> {
   child.kill('SIGTERM');
   const cancel = clock.after(graceMs, () => void child.kill('SIGKILL'));
-  await ended;
+  await childClosed;
   cancel();
 }
 
@@ -109,18 +109,18 @@ function addTimestamp(line: string, clock: Clock): string {
 }
 
 function readLines(stream: Readable, onLine: (line: string) => void): void {
-  let rest = '';
+  let partialLine = '';
   stream.setEncoding('utf8');
   stream.on('data', (chunk: string) => {
-    const lines = (rest + chunk).split(/\r?\n/);
-    rest = lines.pop() ?? '';
+    const lines = (partialLine + chunk).split(/\r?\n/);
+    partialLine = lines.pop() ?? '';
     for (const line of lines) onLine(line);
-    if (rest.length < maxLineLength) return;
-    onLine(rest);
-    rest = '';
+    if (partialLine.length < maxLineLength) return;
+    onLine(partialLine);
+    partialLine = '';
   });
   stream.on('error', () => {});
   stream.on('close', () => {
-    if (rest) onLine(rest);
+    if (partialLine) onLine(partialLine);
   });
 }

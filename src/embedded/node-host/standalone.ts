@@ -17,7 +17,7 @@ export async function runStandalone(loaders: ComponentLoaders): Promise<void> {
   const lines = createInterface({ input: process.stdin });
   lines.once('close', () => process.exit(0));
   const line = await new Promise<string>((resolve) => lines.once('line', resolve));
-  const { component, argv, env, guarded } = JSON.parse(line) as StandaloneService;
+  const { component, argv, env, guarded: isOwnerOnly } = JSON.parse(line) as StandaloneService;
   const log = createLogger((text) => void process.stderr.write(text), component, 'warn');
   try {
     const start = await loaders[component]();
@@ -27,7 +27,7 @@ export async function runStandalone(loaders: ComponentLoaders): Promise<void> {
       log,
       clock: systemClock,
       random: Math.random,
-      network: createNetwork(undefined, guarded ? createOwnerAccess({})(log) : undefined),
+      network: createNetwork(undefined, isOwnerOnly ? createOwnerAccess({})(log) : undefined),
     });
     await service.ready;
     process.stdout.write('\n');

@@ -25,28 +25,29 @@ export function createStatusReporter(
   services: () => readonly ServiceStatus[],
 ): StatusReporter {
   // Later hosts of a node continue with higher numbers, even if the file is lost or the clock was set back.
-  const host = Math.max(Date.now() * 1000, readLastEventNumber(path) + 1);
-  let number = host;
+  const firstNumber = Math.max(Date.now() * 1000, readLastEventNumber(path) + 1);
+  let number = firstNumber;
   const write = () => {
     const status: NumberedStatus = { number, services: services() };
     writeFileAtomicSync(path, JSON.stringify(status));
   };
   write();
-  let retry: NodeJS.Timeout | undefined;
+  let retryTimer: NodeJS.Timeout | undefined;
   const update = () => {
-    clearTimeout(retry);
+    clearTimeout(retryTimer);
     try {
       write();
     } catch {
       // The disk is full, or no file can be opened. A timer retries, since no further event may come to do so.
-      retry = setTimeout(update, retryMs).unref();
+      retryTimer = setTimeout(update, retryMs).unref();
     }
   };
   return {
     report(event) {
       number++;
       update();
-      const numbered: NumberedEvent = { number, host, ...event };
+      // The first number also identifies this host, so that readers can tell its events from those of earlier hosts.
+      const numbered: NumberedEvent = { number, host: firstNumber, ...event };
       events.write(`${JSON.stringify(numbered)}\n`);
     },
   };

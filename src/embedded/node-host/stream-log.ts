@@ -21,48 +21,49 @@ export interface LogStream {
  * and lines beyond the limit are dropped and counted.
  */
 export function createLogStream(fd: number): LogStream {
-  let pending = '';
-  let writing: Buffer | undefined;
-  let lost = 0;
-  let scheduled = false;
+  let pendingText = '';
+  let bytesInFlight: Buffer | undefined;
+  let droppedLines = 0;
+  let isScheduled = false;
 
   const writePending = () => {
-    scheduled = false;
-    if (writing || pending === '') return;
-    writing = Buffer.from(pending);
-    pending = '';
+    isScheduled = false;
+    if (bytesInFlight || pendingText === '') return;
+    bytesInFlight = Buffer.from(pendingText);
+    pendingText = '';
     const writeFrom = (from: number) => {
-      const bytes = writing!;
+      const bytes = bytesInFlight!;
       write(fd, bytes, from, bytes.length - from, null, (error, count) => {
-        if (error && systemCode(error) !== 'EAGAIN') writing = undefined;
+        if (error && systemCode(error) !== 'EAGAIN') bytesInFlight = undefined;
         else if (error) setTimeout(() => writeFrom(from), 10);
         else if (from + count < bytes.length) return writeFrom(from + count);
-        else writing = undefined;
-        if (!writing) writePending();
+        else bytesInFlight = undefined;
+        if (!bytesInFlight) writePending();
       });
     };
     writeFrom(0);
   };
 
   const enqueue = (line: string) => {
-    if (pending.length + line.length > maxPendingLength) {
-      lost++;
+    if (pendingText.length + line.length > maxPendingLength) {
+      droppedLines++;
       return;
     }
-    if (lost > 0) pending += `host | ${new Date().toISOString()} WARN  log: ${lost} lines were dropped\n`;
-    lost = 0;
-    pending += line;
-    if (!scheduled) setImmediate(writePending);
-    scheduled = true;
+    if (droppedLines > 0)
+      pendingText += `host | ${new Date().toISOString()} WARN  log: ${droppedLines} lines were dropped\n`;
+    droppedLines = 0;
+    pendingText += line;
+    if (!isScheduled) setImmediate(writePending);
+    isScheduled = true;
   };
 
   const flush = () => {
     try {
-      for (let bytes = Buffer.from(pending); bytes.length > 0; ) bytes = bytes.subarray(writeSync(fd, bytes));
+      for (let bytes = Buffer.from(pendingText); bytes.length > 0; ) bytes = bytes.subarray(writeSync(fd, bytes));
     } catch {
       // The reader is gone or slow; the process ends anyway.
     }
-    pending = '';
+    pendingText = '';
   };
 
   return {

@@ -10,6 +10,7 @@ import { identifyProcess } from '../../support/processes/process.ts';
 
 /** What commands have changed in a running node. */
 export interface NodeState {
+  /** The destinations that a simulated partition blocks. */
   cut: readonly string[];
   /** Services that were stopped on request. */
   stopped: readonly Component[];
@@ -37,9 +38,11 @@ const reservedDescriptors = 12;
  * @returns a function that frees them
  */
 export function reserveDescriptors(): () => void {
-  const held = Array.from({ length: reservedDescriptors }, () => valueOr(() => openSync('/dev/null', 'r'), [])).flat();
+  const descriptors = Array.from({ length: reservedDescriptors }, () =>
+    valueOr(() => openSync('/dev/null', 'r'), []),
+  ).flat();
   return () => {
-    for (const descriptor of held.splice(0)) closeSync(descriptor);
+    for (const descriptor of descriptors.splice(0)) closeSync(descriptor);
   };
 }
 

@@ -31,6 +31,7 @@ export interface SupervisorOptions {
   /** Creates a new network for each run of the service. */
   createNetwork: () => Network;
   portHooks?: PortHooks;
+  /** The destinations that are blocked from the start. */
   cut: readonly string[];
   onEvent: (event: ControlEvent) => void;
   /** How long to wait for a service to stop before giving it up. */
@@ -52,6 +53,7 @@ interface SupervisorState {
   exits: number;
   /** Whether the last request was to start the service, and not to stop it. */
   shouldRun: boolean;
+  /** The destinations that a simulated partition blocks. */
   destinations: readonly string[];
   /** The current run; events of earlier ones are ignored. */
   run: ServiceRun | undefined;
@@ -131,10 +133,10 @@ async function launch(supervised: SupervisorState): Promise<void> {
 async function loadAndStartService(supervised: SupervisorState, run: ServiceRun): Promise<RunningService | undefined> {
   const { options } = supervised;
   const { component, argv, env } = options.service;
-  let running: RunningService;
+  let runningService: RunningService;
   try {
     const startService = await options.load();
-    running = await startService({
+    runningService = await startService({
       argv,
       env,
       log: options.log,
@@ -149,10 +151,11 @@ async function loadAndStartService(supervised: SupervisorState, run: ServiceRun)
     onEnded(supervised, run, { code, reason: `could not start: ${messageOf(error)}` });
     return undefined;
   }
-  void running.exited.then((exit) => onEnded(supervised, run, exit));
-  if (supervised.run !== run) return running;
+  void runningService.exited.then((exit) => onEnded(supervised, run, exit));
+  // The service was stopped while it was starting. `stopRun` is waiting for this result, and stops it.
+  if (supervised.run !== run) return runningService;
   supervised.state = { state: 'running' };
-  running.ready.then(
+  runningService.ready.then(
     () => {
       if (supervised.run !== run) return;
       supervised.state = { state: 'ready' };
@@ -161,7 +164,7 @@ async function loadAndStartService(supervised: SupervisorState, run: ServiceRun)
     // A service that will never be ready gives the reason when it exits.
     () => {},
   );
-  return running;
+  return runningService;
 }
 
 function onEnded(supervised: SupervisorState, run: ServiceRun, { code, reason }: ServiceExit): void {
