@@ -9,13 +9,15 @@ import { buildNoProxyVariables } from './no-proxy.ts';
 export function nodeEnvironment(plan: ClusterPlan, node: NodePlan): Record<string, string> {
   const { address, ports } = node.allocation;
   const zookeeper = zkHosts(plan.nodes.filter(({ control }) => control).map(({ allocation }) => allocation));
-  const own = servicesOf(node).flatMap((service) =>
+  const addressVariables = servicesOf(node).flatMap((service) =>
     service.ports.flatMap((port) => {
       const { variable, http } = portTable[port];
       return variable ? [[variable, `${http ? 'http://' : ''}${address}:${ports[port]}`]] : [];
     }),
   );
-  const others = componentsIn(plan).map((component) => componentDefinitions[component].variables?.(zookeeper));
+  const componentVariables = componentsIn(plan).map((component) =>
+    componentDefinitions[component].variables?.(zookeeper),
+  );
   const addresses = plan.nodes.map(({ allocation }) => allocation.address);
   return {
     // Outside of Docker a command inherits this process's variables, and with them its proxy.
@@ -23,8 +25,8 @@ export function nodeEnvironment(plan: ClusterPlan, node: NodePlan): Record<strin
     DEVCLUSTER_NAME: plan.name,
     DEVCLUSTER_NODE: node.name,
     DEVCLUSTER_NODE_ADDRESS: address,
-    ...Object.fromEntries(own),
-    ...Object.assign({}, ...others),
+    ...Object.fromEntries(addressVariables),
+    ...Object.assign({}, ...componentVariables),
     ZK_HOSTS: zookeeper,
   };
 }

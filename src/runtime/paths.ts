@@ -93,8 +93,8 @@ function clusterPaths(root: string, cluster: string, env: Variables): ClusterPat
  * named by a hash. /tmp is the last choice, since another user may have created the folder there first.
  */
 function socketPath(root: string, nodeFolder: string, env: Variables): string {
-  const near = join(nodeFolder, 'control.sock');
-  if (Buffer.byteLength(near) <= longestSocketPath) return near;
+  const inNodeFolder = join(nodeFolder, 'control.sock');
+  if (Buffer.byteLength(inNodeFolder) <= longestSocketPath) return inNodeFolder;
   const name = `${createHash('sha256').update(nodeFolder).digest('hex').slice(0, 20)}.sock`;
   const runtimeDir = absolute(env.XDG_RUNTIME_DIR);
   const candidates = [
@@ -103,7 +103,7 @@ function socketPath(root: string, nodeFolder: string, env: Variables): string {
     join(tmpdir(), `devcluster-${process.getuid?.()}`, name),
     join('/tmp', `devcluster-${process.getuid?.()}`, name),
   ];
-  return candidates.find((path) => Buffer.byteLength(path) <= longestSocketPath) ?? near;
+  return candidates.find((path) => Buffer.byteLength(path) <= longestSocketPath) ?? inNodeFolder;
 }
 
 function absolute(path: string | undefined): string | undefined {

@@ -1,3 +1,12 @@
+/**
+ * The pure part of allocation: which addresses, blocks of ports and task ports a cluster tries, in which order.
+ *
+ * Ports are divided for the whole machine:
+ * - below 10000: the standard ports
+ * - 10000 to 19999: standard ports that had to move, and blocks of ports for nodes that share an address
+ * - from 20000 to the system's ephemeral ports: tasks
+ */
+
 import { createHash } from 'node:crypto';
 import type { PortRange } from '../../plan/types.ts';
 import {
@@ -9,15 +18,6 @@ import {
   standardPorts,
 } from '../../protocols/components.ts';
 import type { AllocationRequest } from '../types.ts';
-
-/**
- * The pure part of allocation: which addresses, blocks of ports and task ports a cluster tries, in which order.
- *
- * Ports are divided for the whole machine:
- * - below 10000: the standard ports
- * - 10000 to 19999: standard ports that had to move, and blocks of ports for nodes that share an address
- * - from 20000 to the system's ephemeral ports: tasks
- */
 
 /** How many subnets to try. */
 export const subnetAttempts = 16;
@@ -80,9 +80,11 @@ export function taskPortSpaces(ephemeral: PortRange): PortRange[] {
 
 /** Makes a search begin inside the first range, at a point that depends on the key, so that clusters seldom collide. */
 export function rotateByKey(key: string, spaces: readonly PortRange[]): PortRange[] {
-  const part = createHash('sha256').update(key).digest().readUInt16BE(0) / 0x10000;
-  const latter = spaces.slice(0, 1).map(({ begin, end }) => ({ begin: begin + Math.floor((end - begin) * part), end }));
-  return [...latter, ...spaces];
+  const fraction = createHash('sha256').update(key).digest().readUInt16BE(0) / 0x10000;
+  const restOfFirstRange = spaces
+    .slice(0, 1)
+    .map(({ begin, end }) => ({ begin: begin + Math.floor((end - begin) * fraction), end }));
+  return [...restOfFirstRange, ...spaces];
 }
 
 /**

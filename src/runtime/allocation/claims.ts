@@ -51,15 +51,16 @@ const maxPerUser = { claims: 1000, ports: 6000 };
  * All claims except those of the cluster in `except`. Also removes the claims of this user's clusters that are gone.
  */
 export function readClaims(folder: string, except?: string): Claim[] {
-  const own: Claim[] = [];
-  const others = new Map<number, Claim[]>();
+  const ownClaims: Claim[] = [];
+  const claimsByOtherUser = new Map<number, Claim[]>();
   for (const { path, resource, uid, cluster } of claimFiles(folder)) {
-    if (uid !== ownUid()) others.set(uid, [...(others.get(uid) ?? []), { resource, cluster: undefined }]);
+    if (uid !== ownUid())
+      claimsByOtherUser.set(uid, [...(claimsByOtherUser.get(uid) ?? []), { resource, cluster: undefined }]);
     else if (cluster === undefined || !folderExists(cluster)) rmSync(path, { force: true });
-    else if (cluster !== except) own.push({ resource, cluster });
+    else if (cluster !== except) ownClaims.push({ resource, cluster });
   }
-  own.push(...claimsOfFirstRelease(folder).filter(({ cluster }) => cluster !== except));
-  return [...own, ...[...others.values()].filter(isCredible).flat()];
+  ownClaims.push(...claimsOfFirstRelease(folder).filter(({ cluster }) => cluster !== except));
+  return [...ownClaims, ...[...claimsByOtherUser.values()].filter(isCredible).flat()];
 }
 
 /**
@@ -107,17 +108,17 @@ export function removeClaims(folder: string, cluster: string): void {
   }
 }
 
-/** Release 57d14b0 had one claim file for each cluster, named by a hash of the cluster's folder. */
+/** The first release had one claim file for each cluster, named by a hash of the cluster's folder. */
 function claimOfFirstRelease(cluster: string): string {
   return `${ownUid()}-${createHash('sha256').update(cluster).digest('hex').slice(0, 16)}.json`;
 }
 
-/** The addresses and task ports of this user's clusters that 57d14b0 made. */
+/** Reads the addresses and ports of this user's clusters that the first release created. */
 function claimsOfFirstRelease(folder: string): Claim[] {
   return filesIn(folder).flatMap(({ name, path, uid }): Claim[] => {
     if (uid !== ownUid() || !/^\d+-[0-9a-f]{16}\.json$/.test(name)) return [];
     try {
-      const { folder: cluster, addresses, blocks, taskPorts } = JSON.parse(readOwn(path, 64 << 10) ?? '');
+      const { folder: cluster, addresses, blocks, taskPorts } = JSON.parse(readClaimFile(path, 64 << 10) ?? '');
       if (!folderExists(cluster)) return [];
       return [...new Set<ClaimedResource>(addresses.map(subnetIn)), ...blocks, ...taskPorts].map((resource) => ({
         resource,
@@ -160,7 +161,7 @@ function claimFiles(folder: string): ClaimFile[] {
     const resource = parseClaimName(name);
     return resource === undefined
       ? []
-      : [{ path, resource, uid, cluster: uid === ownUid() ? readOwn(path) : undefined }];
+      : [{ path, resource, uid, cluster: uid === ownUid() ? readClaimFile(path) : undefined }];
   });
 }
 
@@ -202,11 +203,11 @@ function isCredible(claims: readonly Claim[]): boolean {
 }
 
 /** The folder's owner can replace the file at any time, so no link is followed, and opening a pipe doesn't block. */
-function readOwn(path: string, mostBytes = 4096): string | undefined {
+function readClaimFile(path: string, maxBytes = 4096): string | undefined {
   try {
     const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
-      const content = Buffer.alloc(mostBytes);
+      const content = Buffer.alloc(maxBytes);
       return content.toString('utf8', 0, readSync(file, content));
     } finally {
       closeSync(file);

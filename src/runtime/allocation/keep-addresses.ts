@@ -28,32 +28,32 @@ import {
  */
 export async function keepAddresses(
   request: AllocationRequest,
-  known: Allocation,
+  stored: Allocation,
   taken: TakenResources,
   { isRunning, standard }: { isRunning: (node: string) => Promise<boolean>; standard: Ports },
 ): Promise<NodeAddresses> {
-  assertSameFixedPorts(request, known);
-  const [first] = known.nodes;
-  const usesBlocks = sharesOneAddress(known.nodes);
-  const added = await findNewPorts(known, request, { standard, taken, blockOf: usesBlocks ? blockOf : undefined });
+  assertSameFixedPorts(request, stored);
+  const [firstNode] = stored.nodes;
+  const usesBlocks = sharesOneAddress(stored.nodes);
+  const newPorts = await findNewPorts(stored, request, { standard, taken, blockOf: usesBlocks ? blockOf : undefined });
   const candidates = listCandidateBlocks(request.cluster, taken);
-  const occupied = [
+  const occupiedRanges = [
     ...claimedPorts(withoutOthersClaims(taken).claims),
-    ...(usesBlocks ? known.nodes.map(blockOf) : []),
+    ...(usesBlocks ? stored.nodes.map(blockOf) : []),
   ];
-  const usedAddresses = new Set(known.nodes.map((node) => node.address));
+  const usedAddresses = new Set(stored.nodes.map((node) => node.address));
 
   const keepNode = async (node: NodeAllocation, needed: readonly PortName[]): Promise<ClaimedNode> => {
     const { name, address, ports } = node;
     const keptPorts = needed.filter((port) => port in ports);
     if (!(await isRunning(name))) await assertStillFree(node, keptPorts, taken);
     const claim = usesBlocks ? blockOf(node) : subnetIn(address);
-    return { address, ports: { ...ports, ...added.ports.get(name) }, claim };
+    return { address, ports: { ...ports, ...newPorts.ports.get(name) }, claim };
   };
   const addNodeInBlock = async (needed: readonly PortName[]): Promise<ClaimedNode> => {
-    const address = first?.address ?? '127.0.0.1';
-    const { block, ports } = await takeFreeBlock(needed, address, candidates, occupied);
-    occupied.push(block);
+    const address = firstNode?.address ?? '127.0.0.1';
+    const { block, ports } = await takeFreeBlock(needed, address, candidates, occupiedRanges);
+    occupiedRanges.push(block);
     return { address, ports, claim: block };
   };
   const addNodeBeside = async (sibling: NodeAllocation, needed: readonly PortName[]): Promise<ClaimedNode> => {
@@ -63,20 +63,20 @@ export async function keepAddresses(
       const problem = unlessPrivileged(await findPortProblem([address], sibling.ports[port], port), taken);
       if (problem) throw portTakenError(port, problem, taken);
     }
-    return { address, ports: { ...sibling.ports, ...added.ports.get(sibling.name) }, claim: subnetIn(address) };
+    return { address, ports: { ...sibling.ports, ...newPorts.ports.get(sibling.name) }, claim: subnetIn(address) };
   };
 
   const nodes: ClaimedNode[] = [];
   for (const node of request.nodes) {
     const needed = portNamesOf(node, request);
-    const existing = known.nodes.find(({ name }) => name === node.name);
+    const existing = stored.nodes.find(({ name }) => name === node.name);
     if (existing) nodes.push(await keepNode(existing, needed));
-    else if (usesBlocks || !first) nodes.push(await addNodeInBlock(needed));
-    else nodes.push(await addNodeBeside(first, needed));
+    else if (usesBlocks || !firstNode) nodes.push(await addNodeInBlock(needed));
+    else nodes.push(await addNodeBeside(firstNode, needed));
   }
   return {
     nodes: nodes.map(({ address, ports }) => ({ address, ports })),
-    warnings: [...known.warnings, ...added.warnings],
+    warnings: [...stored.warnings, ...newPorts.warnings],
     claim: nodes.map(({ claim }) => claim),
   };
 }
@@ -88,26 +88,30 @@ interface ClaimedNode {
 }
 
 /** @throws DevclusterError conflict if the configuration sets a port to another number than the cluster has */
-function assertSameFixedPorts(request: AllocationRequest, known: Allocation): void {
-  const had: KnownPorts = known.nodes[0]?.ports ?? {};
+function assertSameFixedPorts(request: AllocationRequest, stored: Allocation): void {
+  const storedPorts: KnownPorts = stored.nodes[0]?.ports ?? {};
   for (const name of portNames)
-    if (request.ports[name] !== undefined && had[name] !== undefined && request.ports[name] !== had[name])
+    if (
+      request.ports[name] !== undefined &&
+      storedPorts[name] !== undefined &&
+      request.ports[name] !== storedPorts[name]
+    )
       throw new DevclusterError(
         'conflict',
         'SITE_CHANGED',
-        `The cluster was created with port ${had[name]} for ${name}, but the configuration has ${request.ports[name]} now`,
+        `The cluster was created with port ${storedPorts[name]} for ${name}, but the configuration has ${request.ports[name]} now`,
         {
-          hint: adaptCommands`Set it to ${had[name]} again, or leave it out. 'devcluster down --keep-data' and 'devcluster up' use the new port, and keep the cluster's data.`,
+          hint: adaptCommands`Set it to ${storedPorts[name]} again, or leave it out. 'devcluster down --keep-data' and 'devcluster up' use the new port, and keep the cluster's data.`,
         },
       );
 }
 
 /** Whether the nodes have blocks of ports at one address, instead of a loopback address each. */
 function sharesOneAddress(nodes: readonly NodeAllocation[]): boolean {
-  const [first] = nodes;
-  if (!first || nodes.some(({ address }) => address !== first.address)) return false;
+  const [firstNode] = nodes;
+  if (!firstNode || nodes.some(({ address }) => address !== firstNode.address)) return false;
   // For a single node, only the kind of address shows which scheme the cluster uses.
-  return nodes.length > 1 || isInBlock(first);
+  return nodes.length > 1 || isInBlock(firstNode);
 }
 
 function isInBlock(allocation: NodeAllocation): boolean {

@@ -68,7 +68,9 @@ export async function findNewAddresses(
  * first attempts depend on the cluster's name, so that it gets the same addresses again; the others are random.
  */
 async function findFreeSubnet(request: AllocationRequest, taken: TakenResources): Promise<string | undefined> {
+  // On a system with only 127.0.0.1, such as macOS, no other loopback address can be bound.
   if ((await findBindError(nodeAddress(subnetOf(request.cluster, 0), 1), 0, 'tcp')) !== undefined) return undefined;
+  // The second pass ignores other users' claims, since anybody could claim everything.
   for (const { claims, listeners } of [taken, withoutOthersClaims(taken)])
     for (let attempt = 0; attempt < 2 * subnetAttempts; attempt++) {
       const subnet = subnetOf(attempt < subnetAttempts ? request.cluster : randomUUID(), attempt);
@@ -90,14 +92,14 @@ async function allocateLoopbackAddresses(
   const warnings: string[] = [];
   const problems = await Promise.all(
     portNames.filter(isAtNode).map(async (name) => {
-      const needed = addresses.filter((_, i) => portNamesOf(request.nodes[i]!, request).includes(name));
-      return { name, needed, problem: unlessPrivileged(await findPortProblem(needed, desired[name], name), taken) };
+      const neededAt = addresses.filter((_, i) => portNamesOf(request.nodes[i]!, request).includes(name));
+      return { name, neededAt, problem: unlessPrivileged(await findPortProblem(neededAt, desired[name], name), taken) };
     }),
   );
-  for (const { name, needed, problem } of problems) {
+  for (const { name, neededAt, problem } of problems) {
     if (!problem) continue;
     if (request.ports[name] !== undefined) throw portTakenError(name, problem, taken);
-    chosen[name] = await findShiftedPort(name, needed, desired[name], [
+    chosen[name] = await findShiftedPort(name, neededAt, desired[name], [
       ...Object.values(desired),
       ...Object.values(chosen),
     ]);
@@ -116,11 +118,11 @@ async function allocatePortBlocks(
 ): Promise<NodeAddresses> {
   const claimed = claimedPorts(withoutOthersClaims(taken).claims);
   const candidates = listCandidateBlocks(request.cluster, taken);
-  const found: PortRange[] = [];
+  const blocks: PortRange[] = [];
   const nodes: NodeAddresses['nodes'] = [];
   for (const node of request.nodes) {
     const next = await takeFreeBlock(portNamesOf(node, request), address, candidates, claimed);
-    found.push(next.block);
+    blocks.push(next.block);
     nodes.push({ address, ports: next.ports });
   }
   const first = nodes[0];
@@ -132,13 +134,13 @@ async function allocatePortBlocks(
       first.ports[name] = request.ports[name]!;
     }
     // Ports at localhost are fixed only for the first node in every cluster, so they need no warning.
-    const expected = fixed.filter(isAtNode);
-    if (expected.length > 0 && nodes.length > 1)
+    const fixedAtNode = fixed.filter(isAtNode);
+    if (fixedAtNode.length > 0 && nodes.length > 1)
       warnings.push(
-        `The nodes share ${address}, so only ${request.nodes[0]!.name} has the fixed ports (${expected.join(', ')}).`,
+        `The nodes share ${address}, so only ${request.nodes[0]!.name} has the fixed ports (${fixedAtNode.join(', ')}).`,
       );
   }
-  return { nodes, warnings, claim: found };
+  return { nodes, warnings, claim: blocks };
 }
 
 /** All blocks in the order in which a cluster tries them; those with claims of other users come last. */

@@ -24,7 +24,7 @@ export interface NewPorts {
  * @throws DevclusterError conflict: a configured port is taken
  */
 export async function findNewPorts(
-  known: Allocation,
+  stored: Allocation,
   request: AllocationRequest,
   {
     standard,
@@ -32,29 +32,33 @@ export async function findNewPorts(
     blockOf,
   }: { standard: Ports; taken: TakenResources; blockOf?: ((allocation: NodeAllocation) => PortRange) | undefined },
 ): Promise<NewPorts> {
-  const found: NewPorts = { ports: new Map(known.nodes.map(({ name }) => [name, {}])), warnings: [] };
-  const had: KnownPorts = known.nodes[0]?.ports ?? {};
-  const missing = portNames.filter((name) => isAtNode(name) && had[name] === undefined);
-  for (const name of missing) {
-    const users = known.nodes.filter((allocation) => needsPort(request, allocation.name, name));
+  const newPorts: NewPorts = { ports: new Map(stored.nodes.map(({ name }) => [name, {}])), warnings: [] };
+  const storedPorts: KnownPorts = stored.nodes[0]?.ports ?? {};
+  const missingNames = portNames.filter((name) => isAtNode(name) && storedPorts[name] === undefined);
+  for (const name of missingNames) {
+    const nodesWithPort = stored.nodes.filter((allocation) => needsPort(request, allocation.name, name));
     if (!blockOf) {
-      const { port, warning } = await findSharedPort(name, users, request.ports[name], { known, standard, taken });
-      for (const allocation of known.nodes) found.ports.get(allocation.name)![name] = port;
-      if (warning) found.warnings.push(warning);
+      const { port, warning } = await findSharedPort(name, nodesWithPort, request.ports[name], {
+        stored,
+        standard,
+        taken,
+      });
+      for (const allocation of stored.nodes) newPorts.ports.get(allocation.name)![name] = port;
+      if (warning) newPorts.warnings.push(warning);
       continue;
     }
-    for (const [i, allocation] of known.nodes.entries()) {
+    for (const [i, allocation] of stored.nodes.entries()) {
       const fixed = i === 0 ? request.ports[name] : undefined;
-      const used = users.includes(allocation);
-      found.ports.get(allocation.name)![name] = await findPortInBlock(name, allocation, {
+      const isNeeded = nodesWithPort.includes(allocation);
+      newPorts.ports.get(allocation.name)![name] = await findPortInBlock(name, allocation, {
         fixed,
-        used,
+        isNeeded,
         block: blockOf(allocation),
         taken,
       });
     }
   }
-  return found;
+  return newPorts;
 }
 
 function needsPort(request: AllocationRequest, node: string, port: PortName): boolean {
@@ -65,11 +69,11 @@ function needsPort(request: AllocationRequest, node: string, port: PortName): bo
 /** The same port at each node's own address. */
 async function findSharedPort(
   name: PortName,
-  users: readonly NodeAllocation[],
+  nodesWithPort: readonly NodeAllocation[],
   fixed: number | undefined,
-  { known, standard, taken }: { known: Allocation; standard: Ports; taken: TakenResources },
+  { stored, standard, taken }: { stored: Allocation; standard: Ports; taken: TakenResources },
 ): Promise<{ port: number; warning?: string }> {
-  const addresses = users.map(({ address }) => address);
+  const addresses = nodesWithPort.map(({ address }) => address);
   const desired = fixed ?? standard[name];
   const problem = unlessPrivileged(await findPortProblem(addresses, desired, name), taken);
   if (!problem) return { port: desired };
@@ -78,7 +82,7 @@ async function findSharedPort(
     name,
     addresses,
     desired,
-    known.nodes.flatMap(({ ports }) => Object.values(ports)),
+    stored.nodes.flatMap(({ ports }) => Object.values(ports)),
   );
   return { port, warning: describePortShift(name, problem, port, taken) };
 }
@@ -87,10 +91,15 @@ async function findSharedPort(
 async function findPortInBlock(
   name: PortName,
   { address, ports }: NodeAllocation,
-  { fixed, used, block, taken }: { fixed: number | undefined; used: boolean; block: PortRange; taken: TakenResources },
+  {
+    fixed,
+    isNeeded,
+    block,
+    taken,
+  }: { fixed: number | undefined; isNeeded: boolean; block: PortRange; taken: TakenResources },
 ): Promise<number> {
   const usual = fixed ?? portInBlock(block.begin, name);
-  const problem = used ? await findPortProblem([address], usual, name) : undefined;
+  const problem = isNeeded ? await findPortProblem([address], usual, name) : undefined;
   if (!problem) return usual;
   const others = new Set<number>(Object.values(ports));
   for (let port = block.begin; fixed === undefined && port <= block.end; port++)

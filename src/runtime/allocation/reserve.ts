@@ -60,11 +60,11 @@ const maxMoves = 8;
  */
 export async function reserveAllocation(
   request: AllocationRequest,
-  known: Allocation | undefined,
+  stored: Allocation | undefined,
   options: ReserveOptions,
 ): Promise<Allocation> {
   const { folder } = options.paths;
-  const shared = options.claimsFolder ?? claimsFolder;
+  const claimsDir = options.claimsFolder ?? claimsFolder;
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
   } catch (error) {
@@ -75,19 +75,22 @@ export async function reserveAllocation(
     // moves.
     for (let move = 0; ; move++) {
       const key = `${folder} ${move}`;
-      // Clusters with the same name start with the same addresses; after a collision, the next attempts depend on their
-      // folders.
+      // Clusters with the same name start with the same addresses. After a collision, the search is seeded with the
+      // cluster's folder instead of its name.
       const attempt = move === 0 ? request : { ...request, cluster: key };
-      const { allocation, claimed, seen } = await findAndClaim(attempt, known, shared, key, options);
-      if (known || move === maxMoves) return allocation;
+      const { allocation, claimed, seen } = await findAndClaim(attempt, stored, claimsDir, key, options);
+      // An existing cluster keeps its addresses, so it never moves.
+      if (stored || move === maxMoves) return allocation;
       // Only claims that appeared during the search count. The search has avoided earlier ones wherever it could.
-      const before = new Set(seen.map(({ resource }) => JSON.stringify(resource)));
-      const others = readClaims(shared, folder).filter(({ resource }) => !before.has(JSON.stringify(resource)));
-      if (!others.some((other) => claimed.some((resource) => resourcesOverlap(resource, other.resource))))
+      const earlierClaims = new Set(seen.map(({ resource }) => JSON.stringify(resource)));
+      const newClaims = readClaims(claimsDir, folder).filter(
+        ({ resource }) => !earlierClaims.has(JSON.stringify(resource)),
+      );
+      if (!newClaims.some((other) => claimed.some((resource) => resourcesOverlap(resource, other.resource))))
         return allocation;
     }
   } catch (error) {
-    if (!known) removeClaims(shared, folder);
+    if (!stored) removeClaims(claimsDir, folder);
     removeIfEmpty(folder);
     removeIfEmpty(dirname(folder));
     throw error;
@@ -96,32 +99,32 @@ export async function reserveAllocation(
 
 async function findAndClaim(
   request: AllocationRequest,
-  known: Allocation | undefined,
-  shared: string,
+  stored: Allocation | undefined,
+  claimsDir: string,
   key: string,
   options: ReserveOptions,
 ): Promise<{ allocation: Allocation; claimed: ClaimedResource[]; seen: readonly Claim[] }> {
   const { paths } = options;
   const taken: TakenResources = {
-    claims: readClaims(shared, paths.folder),
+    claims: readClaims(claimsDir, paths.folder),
     listeners: listListeners(),
     privileged: options.privileged,
   };
   const standard = options.standard ?? standardPorts;
-  const addresses = known
-    ? await keepAddresses(request, known, taken, { isRunning: options.isRunning, standard })
+  const addresses = stored
+    ? await keepAddresses(request, stored, taken, { isRunning: options.isRunning, standard })
     : await findNewAddresses(request, taken, standard);
   const servicePorts = new Set(addresses.nodes.flatMap(({ ports }) => Object.values(ports)));
   const ephemeral = options.ephemeralPorts ?? ephemeralPorts();
-  const localPorts = findLocalPorts(request, known, { taken, servicePorts, ephemeral, key });
+  const localPorts = findLocalPorts(request, stored, { taken, servicePorts, ephemeral, key });
+  const keepsItsPorts = (name: string) => (stored?.nodes ?? request.keptTaskPorts)?.some((node) => node.name === name);
   for (const [i, { name }] of request.nodes.entries())
-    if ((known?.nodes ?? request.keptTaskPorts)?.some((node) => node.name === name) && !(await options.isRunning(name)))
-      assertLocalPortsUnclaimed(name, localPorts[i]!, taken);
+    if (keepsItsPorts(name) && !(await options.isRunning(name))) assertLocalPortsUnclaimed(name, localPorts[i]!, taken);
   const claimed = [...addresses.claim, ...localPorts.flatMap(localClaims)];
   const warnings = [...addresses.warnings];
-  if (!(await writeClaims(shared, paths.folder, claimed)))
+  if (!(await writeClaims(claimsDir, paths.folder, claimed)))
     warnings.unshift(
-      `${shared} can't be written, so other clusters may get the same ports; its owner should make it mode 1777.`,
+      `${claimsDir} can't be written, so other clusters may get the same ports; its owner should make it mode 1777.`,
     );
   return {
     claimed,

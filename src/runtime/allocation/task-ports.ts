@@ -31,10 +31,10 @@ interface LocalPortSearch {
 
 /** Adds the node's ports at 127.0.0.1 to its others. */
 export function withLocalPorts(
-  { taskPorts, names, balancer }: LocalPorts,
+  { taskPorts, names: consolePort, balancer }: LocalPorts,
   { ports, published }: Pick<NodeAllocation, 'ports' | 'published'>,
 ): Pick<NodeAllocation, 'taskPorts' | 'ports' | 'published'> {
-  const own = { 'console-apps': names, 'load-balancer-apps': balancer ?? 0 };
+  const own = { 'console-apps': consolePort, 'load-balancer-apps': balancer ?? 0 };
   const atLocalhost = Object.entries(own).map(([name, port]) => [name, { host: '127.0.0.1', port }]);
   return {
     taskPorts,
@@ -44,8 +44,8 @@ export function withLocalPorts(
 }
 
 /** What a node claims at 127.0.0.1, in as few ranges as possible. */
-export function localClaims({ taskPorts, names, balancer }: LocalPorts): PortRange[] {
-  return mergeRanges([taskPorts, ...[names, balancer].flatMap((port) => (port ? single(port) : []))]);
+export function localClaims({ taskPorts, names: consolePort, balancer }: LocalPorts): PortRange[] {
+  return mergeRanges([taskPorts, ...[consolePort, balancer].flatMap((port) => (port ? single(port) : []))]);
 }
 
 /**
@@ -55,20 +55,20 @@ export function localClaims({ taskPorts, names, balancer }: LocalPorts): PortRan
  */
 export function findLocalPorts(
   request: AllocationRequest,
-  known: Allocation | undefined,
+  stored: Allocation | undefined,
   { taken, servicePorts, ephemeral, key }: LocalPortSearch,
 ): LocalPorts[] {
   const spaces = rotateByKey(key, taskPortSpaces(ephemeral));
-  const own = withoutOthersClaims(taken);
+  const withOwnClaims = withoutOthersClaims(taken);
   const searchPasses = [
     taken,
-    own,
-    { ...own, listeners: own.listeners.filter(({ uid }) => uid === process.getuid?.()) },
+    withOwnClaims,
+    { ...withOwnClaims, listeners: withOwnClaims.listeners.filter(({ uid }) => uid === process.getuid?.()) },
   ];
-  const kept = known?.nodes ?? request.keptTaskPorts ?? [];
+  const keptNodes = stored?.nodes ?? request.keptTaskPorts ?? [];
   const occupied = [
     ...[...servicePorts, ...(request.fixedPorts ?? [])].map(single),
-    ...kept.map((node) => node.taskPorts),
+    ...keptNodes.map((node) => node.taskPorts),
   ];
   const takeFreeRange = (count: number, node: string): PortRange => {
     for (const { claims, listeners } of searchPasses) {
@@ -89,23 +89,24 @@ export function findLocalPorts(
       },
     );
   };
-  const found = request.nodes.map(({ name, taskPorts: count = nodeDefaults.ports }, i) => {
-    const keptNode = kept.find((node) => node.name === name);
-    const had: KnownPorts = known?.nodes.find((node) => node.name === name)?.ports ?? {};
-    const names = had['console-apps'] ?? (i === 0 ? request.ports['console-apps'] : undefined);
-    if (keptNode) return { taskPorts: keptNode.taskPorts, names: names ?? takeFreeRange(1, name).begin };
+  const nodePorts = request.nodes.map(({ name, taskPorts: count = nodeDefaults.ports }, i) => {
+    const keptNode = keptNodes.find((node) => node.name === name);
+    const storedPorts: KnownPorts = stored?.nodes.find((node) => node.name === name)?.ports ?? {};
+    const consolePort = storedPorts['console-apps'] ?? (i === 0 ? request.ports['console-apps'] : undefined);
+    if (keptNode) return { taskPorts: keptNode.taskPorts, names: consolePort ?? takeFreeRange(1, name).begin };
+    // One more port than the tasks need is taken, for the console.
     const { begin, end } = takeFreeRange(count + 1, name);
-    return { taskPorts: { begin, end: end - 1 }, names: names ?? end };
+    return { taskPorts: { begin, end: end - 1 }, names: consolePort ?? end };
   });
   // The balancer's ports come last, so that the others are the same without it.
-  const had = request.nodes.map(
-    ({ name }) => known?.nodes.find((node) => node.name === name)?.ports['load-balancer-apps'],
+  const balancerPorts = request.nodes.map(
+    ({ name }) => stored?.nodes.find((node) => node.name === name)?.ports['load-balancer-apps'],
   );
   const hasBalancer = request.components?.includes('load-balancer');
-  if (hasBalancer) had[0] ||= request.ports['load-balancer-apps'];
-  occupied.push(...found.flatMap((ports, i) => localClaims({ ...ports, balancer: had[i] })));
-  return found.map((ports, i) => {
-    const balancer = had[i] || (hasBalancer ? takeFreeRange(1, request.nodes[i]!.name).begin : undefined);
+  if (hasBalancer) balancerPorts[0] ||= request.ports['load-balancer-apps'];
+  occupied.push(...nodePorts.flatMap((ports, i) => localClaims({ ...ports, balancer: balancerPorts[i] })));
+  return nodePorts.map((ports, i) => {
+    const balancer = balancerPorts[i] || (hasBalancer ? takeFreeRange(1, request.nodes[i]!.name).begin : undefined);
     return balancer ? { ...ports, balancer } : ports;
   });
 }

@@ -4,10 +4,10 @@ import { isMadeBySudo, othersHaveLogins, rootOwnerNote } from '../process/access
 
 /** Lists sentences about who besides its owner can use a cluster, and what that access allows. */
 export function listDockerAccessNotes(plan: ClusterPlan): string[] {
-  return [...engineNoteOf(plan), ...othersNotesOf(plan)];
+  return [...listEngineNotes(plan), ...listOtherUserNotes(plan)];
 }
 
-function engineNoteOf({ nodes }: ClusterPlan): string[] {
+function listEngineNotes({ nodes }: ClusterPlan): string[] {
   const flags = nodes.flatMap(servicesOf).flatMap(({ args }) => args);
   const port = flags.map((flag) => /^--docker_api_port=(\d+)$/.exec(flag)?.[1]).find((found) => found !== undefined);
   return port === undefined
@@ -15,12 +15,13 @@ function engineNoteOf({ nodes }: ClusterPlan): string[] {
     : [`The Docker engine answers at port ${port} of each node: whoever can use it is as good as root on its machine.`];
 }
 
-function othersNotesOf({ nodes, portForwarder }: ClusterPlan): string[] {
+function listOtherUserNotes({ nodes, portForwarder }: ClusterPlan): string[] {
   if (portForwarder && isMadeBySudo()) return [rootOwnerNote];
   if (!othersHaveLogins()) return [];
   if (!portForwarder)
     return ["Docker's published ports answer everybody who is logged in here, so others can use the cluster."];
   const services = nodes.flatMap(servicesOf);
+  // The engine `mesos` stands for upstream programs, which can't check who connects.
   return services.some(({ engine }) => engine === 'mesos')
     ? [
         `The upstream programs answer everybody who is logged in here, at the nodes' own addresses (${portForwarder.subnet}), so others can use the cluster.`,

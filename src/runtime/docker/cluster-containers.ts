@@ -25,9 +25,11 @@ export interface ClusterContainer {
   /** Is only set if the container has exited. */
   exitCode: number | undefined;
   image: string;
+  /** The hash of the specification from which it was created. */
   hash: string | undefined;
+  /** The state folder of its cluster; tasks have none. */
   folder: string | undefined;
-  /** The devcluster that a node runs, if it isn't this one. */
+  /** Describes the build of devcluster that the node runs, if it differs from this one. */
   other: OtherProgram | undefined;
   /** The networks that it is connected to. */
   networks: readonly string[];
@@ -62,6 +64,7 @@ function toClusterContainer(info: ContainerInfo): ClusterContainer {
 
 /** Nodes of the first release got their settings in a file, and those of the second release have no build label. */
 function otherProgram({ Command, Labels }: ContainerInfo): OtherProgram | undefined {
+  // Only node hosts run devcluster's servers.
   if (!Command.includes('/node-host.cjs')) return undefined;
   if (Command.includes('/etc/devcluster/unit.json')) return { age: 'first' };
   const build = Labels[labels.build];

@@ -12,20 +12,20 @@ export async function findClustersInDocker(docker: Docker, root: string): Promis
     docker.listNetworks({ filters }),
     docker.listVolumes({ filters }),
   ]);
-  const found = new Map<string, Map<string, number>>();
-  const count = (what: string, given: Readonly<Record<string, string>> | null | undefined) => {
-    const name = given?.[labels.cluster] ?? '';
+  const countsByCluster = new Map<string, Map<string, number>>();
+  const count = (what: string, objectLabels: Readonly<Record<string, string>> | null | undefined) => {
+    const name = objectLabels?.[labels.cluster] ?? '';
     // Anybody can write labels, and other users or machines of the same engine have their records elsewhere.
-    if (!clusterNamePattern.test(name) || given?.[labels.folder] !== join(root, name)) return;
-    const counts = found.get(name) ?? new Map<string, number>();
+    if (!clusterNamePattern.test(name) || objectLabels?.[labels.folder] !== join(root, name)) return;
+    const counts = countsByCluster.get(name) ?? new Map<string, number>();
     counts.set(what, (counts.get(what) ?? 0) + 1);
-    found.set(name, counts);
+    countsByCluster.set(name, counts);
   };
   for (const { State, Labels } of containers)
     count(State === 'running' ? 'running container' : 'stopped container', Labels);
   for (const { Labels } of networks) count('network', Labels);
   for (const { Labels } of volumes.Volumes ?? []) count('volume', Labels);
-  return [...found].map(([name, counts]) => ({
+  return [...countsByCluster].map(([name, counts]) => ({
     name,
     parts: [...counts].map(([what, n]) => `${n} ${plural(what, n)}`).join(', '),
     hasVolumes: counts.has('volume'),

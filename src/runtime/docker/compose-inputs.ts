@@ -30,7 +30,7 @@ export async function previewAllocation(env: Variables, request: AllocationReque
   const engine = openEngine(env);
   const engineInfo = await engine.version();
   const { rootless, sharesNetwork } = await engine.machine();
-  const perNode = process.platform === 'linux' && !rootless;
+  const hasAddressPerNode = process.platform === 'linux' && !rootless;
   const info = await engine.info();
   const subnet =
     (request.subnet === undefined ? undefined : parseSubnet(request.subnet)) ??
@@ -46,10 +46,10 @@ export async function previewAllocation(env: Variables, request: AllocationReque
     key: request.cluster,
   });
   const nodes = request.nodes.map(({ name }, i): NodeAllocation => {
-    const host = perNode ? loopback(subnetOf(request.cluster, 0), i + 1) : '127.0.0.1';
+    const host = hasAddressPerNode ? loopback(subnetOf(request.cluster, 0), i + 1) : '127.0.0.1';
     const published = portNames.map((port) => {
-      const own = perNode ? standardPorts[port] : portInBlock(blocks[i]!, port);
-      return [port, { host: request.publish ?? host, port: request.ports[port] ?? own }];
+      const defaultPort = hasAddressPerNode ? standardPorts[port] : portInBlock(blocks[i]!, port);
+      return [port, { host: request.publish ?? host, port: request.ports[port] ?? defaultPort }];
     });
     return {
       name,

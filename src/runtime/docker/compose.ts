@@ -1,3 +1,5 @@
+// Converts a cluster's container specifications to a docker-compose file, for `generate compose`.
+
 import { posix } from 'node:path';
 import type { ContainerCreateOptions, Ulimit } from 'dockerode';
 import { labels, networkName, portForwarderName } from '../../components/docker-names.ts';
@@ -131,13 +133,13 @@ function filesBeside(
   spec: ContainerSpec,
   all: ComposeProject['files'][number][],
 ): Record<string, unknown> {
-  const own = spec.files.flatMap((entry) => {
+  const fileMounts = spec.files.flatMap((entry) => {
     if (!('content' in entry)) return [];
     const path = `${plan.name}-files/${name}${entry.path}`;
     all.push({ path, content: entry.content, mode: entry.mode ?? 0o644 });
     return [{ type: 'bind', source: `./${path}`, target: entry.path, read_only: true }];
   });
-  return own.length === 0 ? {} : { volumes: [...mountsOf(spec.options), ...own] };
+  return fileMounts.length === 0 ? {} : { volumes: [...mountsOf(spec.options), ...fileMounts] };
 }
 
 const toUlimit = ({ Name, Soft, Hard }: Ulimit) => [Name, { soft: Soft, hard: Hard }];
@@ -145,7 +147,7 @@ const toUlimit = ({ Name, Soft, Hard }: Ulimit) => [Name, { soft: Soft, hard: Ha
 /** @param joins the node whose holder's network it joins */
 function toService(plan: ClusterPlan, { name, options }: ContainerSpec, joins?: NodePlan): Record<string, unknown> {
   const { HostConfig = {} } = options;
-  const { [labels.folder]: _, ...own } = options.Labels ?? {};
+  const { [labels.folder]: _, ...portableLabels } = options.Labels ?? {};
   const memory = HostConfig.Memory;
   return {
     image: options.Image,
@@ -160,7 +162,7 @@ function toService(plan: ClusterPlan, { name, options }: ContainerSpec, joins?: 
     init: HostConfig.Init === true,
     // With `always`, the engine would restart containers that compose has stopped.
     restart: HostConfig.RestartPolicy?.Name === 'always' ? 'unless-stopped' : 'no',
-    labels: own,
+    labels: portableLabels,
     logging: { driver: HostConfig.LogConfig?.Type, options: HostConfig.LogConfig?.Config },
     ...((HostConfig.Mounts ?? []).length > 0 ? { volumes: mountsOf(options) } : {}),
     ...(HostConfig.IpcMode ? { ipc: HostConfig.IpcMode, shm_size: HostConfig.ShmSize } : {}),

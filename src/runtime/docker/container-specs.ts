@@ -87,15 +87,15 @@ export function containerName(plan: ClusterPlan, unit: UnitPlan): string {
 
 /** Describes the container of a unit. If the node has a holder, the container joins the holder's network. */
 export function unitContainer(context: ContainerContext, node: NodePlan, unit: UnitPlan): ContainerSpec {
-  const joined = hasHolder(node);
+  const joinsHolder = hasHolder(node);
   const base = isHost(unit) ? hostContainer(context, node, unit) : serviceContainer(context, node, unit.services[0]!);
-  const options: ContainerCreateOptions = joined
+  const options: ContainerCreateOptions = joinsHolder
     ? { ...base.options, HostConfig: { ...base.options.HostConfig, ...joinHolderNetwork(context.plan, node) } }
     : withNetwork(context, node, base.options);
   return finishContainerSpec(context, containerName(context.plan, unit), options, base.files, {
     [labels.node]: node.name,
     [labels.component]: unit.services.map(({ component }) => component).join(','),
-    [labels.kind]: joined ? 'service' : 'node',
+    [labels.kind]: joinsHolder ? 'service' : 'node',
     ...(isHost(unit) ? { [labels.build]: JSON.stringify(thisBuild()) } : {}),
   });
 }
@@ -119,7 +119,7 @@ export function finishContainerSpec(
   name: string,
   options: ContainerCreateOptions,
   files: readonly TarEntry[],
-  own: Record<string, string>,
+  extraLabels: Record<string, string>,
 ): ContainerSpec {
   const hash = createHash('sha256');
   hash.update(
@@ -131,7 +131,7 @@ export function finishContainerSpec(
     ]),
   );
   const digest = hash.digest('hex').slice(0, 16);
-  const all = { [labels.cluster]: plan.name, [labels.folder]: folder, ...own, [labels.configHash]: digest };
+  const all = { [labels.cluster]: plan.name, [labels.folder]: folder, ...extraLabels, [labels.configHash]: digest };
   return { name, files, hash: digest, options: { ...options, name, Labels: { ...options.Labels, ...all } } };
 }
 
@@ -150,6 +150,8 @@ function hostContainer(
     controlSocket: containerPaths.controlSocket,
     pidFile: containerPaths.pidFile,
     statusFile: containerPaths.statusFile,
+    // All other processes in the container are the node's tasks. Partitions (`cut`) are made by Docker's network, and
+    // no claim files need refreshing (`keepFresh`).
     alone: true,
     cut: [],
     keepFresh: [],
@@ -204,8 +206,8 @@ const maxOpenFiles = 16_384;
 
 /** Describes the container of an upstream program, set up as its image expects. */
 function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node: NodePlan, service: ServicePlan) {
-  const { container: own } = service;
-  const kept = (own?.volumes ?? []).map((target) => ({
+  const { container: containerPlan } = service;
+  const volumeMounts = (containerPlan?.volumes ?? []).map((target) => ({
     Type: 'volume' as const,
     Source: `${volumeName(plan.name, node.name)}-${service.component}${target.replaceAll('/', '-')}`,
     Target: target,
@@ -217,21 +219,21 @@ function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node
   }));
   const options: ContainerCreateOptions = {
     Image: service.image,
-    platform: own?.platform,
-    Entrypoint: own?.entrypoint && [...own.entrypoint],
+    platform: containerPlan?.platform,
+    Entrypoint: containerPlan?.entrypoint && [...containerPlan.entrypoint],
     // The image's stop signal is for its own entry point: mesos-mini has that of systemd.
-    StopSignal: own?.entrypoint && 'SIGTERM',
-    User: own?.user,
+    StopSignal: containerPlan?.entrypoint && 'SIGTERM',
+    User: containerPlan?.user,
     Cmd: service.args.length > 0 ? [...service.args] : undefined,
     Env: Object.entries(service.env).map(([name, value]) => `${name}=${value}`),
     HostConfig: {
-      Init: own?.init ?? false,
-      ...commonHostConfig(own?.restart ?? true),
+      Init: containerPlan?.init ?? false,
+      ...commonHostConfig(containerPlan?.restart ?? true),
       Mounts: [
         { Type: 'volume', Source: volumeName(plan.name, node.name), Target: node.allocation.dataDir },
-        ...kept,
-        ...programMounts(plan, own),
-        ...(own?.binds ?? []).map(({ source, target, readOnly }) => ({
+        ...volumeMounts,
+        ...programMounts(plan, containerPlan),
+        ...(containerPlan?.binds ?? []).map(({ source, target, readOnly }) => ({
           Type: 'bind' as const,
           Source: source === engineSocket ? socket : source,
           Target: target,
@@ -239,21 +241,21 @@ function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node
         })),
       ],
       // In its own cgroup namespace, the program would see other cgroups as paths that begin with `/../`.
-      ...(own?.hostPid ? { PidMode: 'host', CgroupnsMode: 'host' } : {}),
-      CapAdd: own?.capabilities.add.length ? own.capabilities.add : undefined,
-      CapDrop: own?.capabilities.drop.length ? own.capabilities.drop : undefined,
-      SecurityOpt: own?.mountsFileSystems && ['apparmor=unconfined'],
+      ...(containerPlan?.hostPid ? { PidMode: 'host', CgroupnsMode: 'host' } : {}),
+      CapAdd: containerPlan?.capabilities.add.length ? containerPlan.capabilities.add : undefined,
+      CapDrop: containerPlan?.capabilities.drop.length ? containerPlan.capabilities.drop : undefined,
+      SecurityOpt: containerPlan?.mountsFileSystems && ['apparmor=unconfined'],
       Ulimits: [{ Name: 'nofile', Soft: maxOpenFiles, Hard: maxOpenFiles }],
-      Memory: own?.memory,
+      Memory: containerPlan?.memory,
     },
   };
   return { options, files: filesOf([service]) };
 }
 
 /** The volume with the programs is created and filled beforehand, never by this mount. */
-function programMounts(plan: ClusterPlan, own: ContainerPlan | undefined) {
-  if (!own?.programs) return [];
-  const { volume, target } = own.programs;
+function programMounts(plan: ClusterPlan, containerPlan: ContainerPlan | undefined) {
+  if (!containerPlan?.programs) return [];
+  const { volume, target } = containerPlan.programs;
   const VolumeOptions = { NoCopy: true, Labels: programLabels(plan.name), DriverConfig: localDriver };
   return [{ Type: 'volume' as const, Source: volume, Target: target, ReadOnly: true, VolumeOptions }];
 }
@@ -305,6 +307,7 @@ function withNetwork(
   const publish = (port: number, protocol: string, host: string, hostPort: number) => {
     bindings[`${port}/${protocol}`] = [{ HostIp: host, HostPort: String(hostPort) }];
   };
+  // Without a port forwarder, Docker itself publishes each port.
   if (!plan.portForwarder) {
     for (const { name, protocol } of publishedPorts(node)) {
       const { host, port } = published[name];

@@ -22,7 +22,7 @@ export async function execInContainer(
 ): Promise<number> {
   const { command, env, folder, user, name } = what;
   if (command.length === 0) throw new DevclusterError('usage', 'NO_COMMAND', 'There is no command to run');
-  const terminal = process.stdin.isTTY === true && process.stdout.isTTY === true;
+  const hasTerminal = process.stdin.isTTY === true && process.stdout.isTTY === true;
   const creating = docker.getContainer(container).exec({
     Cmd: [...command],
     // A name without a value unsets the variable.
@@ -32,17 +32,17 @@ export async function execInContainer(
     AttachStdin: true,
     AttachStdout: true,
     AttachStderr: true,
-    Tty: terminal,
+    Tty: hasTerminal,
   });
   const exec = await creating.catch((error: unknown) => {
     throw toNotRunningError(error, name);
   });
-  const stream = await exec.start({ hijack: true, stdin: true, Tty: terminal });
-  const restore = attachTerminal(docker, stream, exec, terminal);
+  const stream = await exec.start({ hijack: true, stdin: true, Tty: hasTerminal });
+  const detachTerminal = attachTerminal(docker, stream, exec, hasTerminal);
   try {
     return await waitForExitCode(exec, stream);
   } finally {
-    restore();
+    detachTerminal();
   }
 }
 
@@ -112,14 +112,14 @@ function attachTerminal(
   docker: Docker,
   stream: NodeJS.ReadWriteStream,
   exec: Docker.Exec,
-  terminal: boolean,
+  hasTerminal: boolean,
 ): () => void {
   const { stdin, stdout, stderr } = process;
-  if (terminal) stream.pipe(stdout, { end: false });
+  if (hasTerminal) stream.pipe(stdout, { end: false });
   else docker.modem.demuxStream(stream, stdout, stderr);
   stdin.pipe(stream);
   const resize = () => void exec.resize({ w: stdout.columns, h: stdout.rows }).catch(() => {});
-  if (terminal) {
+  if (hasTerminal) {
     stdin.setRawMode(true);
     stdout.on('resize', resize);
     resize();
@@ -127,7 +127,7 @@ function attachTerminal(
   return () => {
     stdin.unpipe(stream);
     stdin.pause();
-    if (terminal) stdin.setRawMode(false);
+    if (hasTerminal) stdin.setRawMode(false);
     stdout.off('resize', resize);
   };
 }

@@ -12,32 +12,37 @@ import { createLineReader } from './engine/log-stream.ts';
 const killedCode = 137;
 /** The exit codes of a program that was stopped on request. */
 const stoppedCodes = [0, 143];
-/** V8 prints a stack trace after a fatal error. */
-const readLines = 60;
+/** This many of the last log lines are searched, since V8 prints a stack trace after a fatal error. */
+const logLineCount = 60;
 
 /** Finds out why containers have exited, from the engine's state and from the files and logs of their node hosts. */
 export async function inspectFailures(docker: Docker, plan: ClusterPlan): Promise<UnitFailure[]> {
   const units = plan.nodes.flatMap((node) => node.units);
-  const found = await Promise.all(units.map((unit) => failureOf(docker.getContainer(containerName(plan, unit)), unit)));
-  return found.flatMap((failure) => failure ?? []);
+  const failures = await Promise.all(
+    units.map((unit) => failureOf(docker.getContainer(containerName(plan, unit)), unit)),
+  );
+  return failures.flatMap((failure) => failure ?? []);
 }
 
 async function failureOf(container: Docker.Container, unit: UnitPlan): Promise<UnitFailure | undefined> {
-  const found = await ignoreStatuses(container.inspect(), 404);
-  if (!found) return { unit: unit.id, restart: 'none', cause: 'removed' };
-  const { State, RestartCount, HostConfig } = found;
+  const inspection = await ignoreStatuses(container.inspect(), 404);
+  if (!inspection) return { unit: unit.id, restart: 'none', cause: 'removed' };
+  const { State, RestartCount, HostConfig } = inspection;
   const restart = restartStateOf(State);
   // Upstream programs exit routinely, as when they lose leadership. A start on request resets the restart count.
-  if (restart === 'done' ? !isHost(unit) || !RestartCount : stoppedCodes.includes(State.ExitCode)) return undefined;
-  const known = { unit: unit.id, restart } as const;
-  // Only devcluster takes the restart policy from a host's container.
+  const wasHostRestarted = isHost(unit) && Boolean(RestartCount);
+  const isRunning = restart === 'done';
+  const hasFailed = isRunning ? wasHostRestarted : !stoppedCodes.includes(State.ExitCode);
+  if (!hasFailed) return undefined;
+  const unitAndRestart = { unit: unit.id, restart } as const;
+  // Only devcluster removes the restart policy from a node host's container, so this SIGKILL came from a command.
   if (State.ExitCode === killedCode && HostConfig.RestartPolicy?.Name === 'no' && isHost(unit) && restart === 'none')
-    return { ...known, cause: 'killed' };
-  const crash = isHost(unit) ? await crashOf(container, restart === 'done') : undefined;
-  if (crash) return { ...known, cause: 'internal-error', ...crash };
-  if (restart === 'done') return { ...known, cause: 'unknown' };
+    return { ...unitAndRestart, cause: 'killed' };
+  const crash = isHost(unit) ? await crashOf(container, isRunning) : undefined;
+  if (crash) return { ...unitAndRestart, cause: 'internal-error', ...crash };
+  if (isRunning) return { ...unitAndRestart, cause: 'unknown' };
   const isOutOfMemory = State.OOMKilled && State.ExitCode === killedCode;
-  return { ...known, cause: isOutOfMemory ? 'out-of-memory' : 'unknown', exitCode: State.ExitCode };
+  return { ...unitAndRestart, cause: isOutOfMemory ? 'out-of-memory' : 'unknown', exitCode: State.ExitCode };
 }
 
 function restartStateOf({ Restarting, Running }: Docker.ContainerInspectInfo['State']): UnitFailure['restart'] {
@@ -52,6 +57,6 @@ async function crashOf(container: Docker.Container, isRunning: boolean) {
     .catch(() => undefined);
   const record = file && parseHostRecord(file.toString('utf8'));
   if (isRunning || record?.end === 'crashed') return record?.crash;
-  const log = await container.logs({ stdout: true, stderr: true, timestamps: true, tail: readLines });
+  const log = await container.logs({ stdout: true, stderr: true, timestamps: true, tail: logLineCount });
   return findFinalErrorInLog(createLineReader()(log).map(({ text }) => text.replace(/^[a-z-]+ \| /, '')));
 }

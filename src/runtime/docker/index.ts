@@ -53,29 +53,29 @@ export interface DockerRuntimeOptions {
 export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
   const paths = options.paths ?? statePaths(options.env);
   const engine = openEngine(options.env, busyEngineMs);
-  const units = createRuntimeState(engine, paths, options.progress);
+  const runtimeState = createRuntimeState(engine, paths, options.progress);
   return {
     kind: 'docker',
     // Starting a container is much work for an engine, and the first should not be delayed by the last.
     startsAtOnce: Math.max(3, availableParallelism()),
-    reserve: (request, known) => reserve(units, options, request, known),
+    reserve: (request, stored) => reserve(runtimeState, options, request, stored),
     missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),
     seesFolder: (plan, folder) => engine.with((docker) => canMountFolder(docker, plan, folder)),
     hasNetwork: (name) => engine.with(async (docker) => (await findNetworks(docker, name)).length > 0),
-    samplesImage: () => embeddedImage(units),
-    ensureImages: (request) => pullImages(units, options.env, request),
+    samplesImage: () => embeddedImage(runtimeState),
+    ensureImages: (request) => pullImages(runtimeState, options.env, request),
     async refreshSecrets(plan, removed) {
       const secrets = await readSecrets(paths.cluster(plan.name).secretsDir);
       await engine.with((docker) => putSecrets(docker, plan, secrets, removed));
     },
     async openPorts(plan, limits) {
       if (!plan.portForwarder) return;
-      const spec = forwarderContainer(await createContainerContext(units, plan));
+      const spec = forwarderContainer(await createContainerContext(runtimeState, plan));
       await engine.with((docker) => openPorts(docker, spec, limits));
     },
     inspectPorts: async (plan) =>
       plan.portForwarder ? engine.with((docker) => inspectPorts(docker, plan)) : undefined,
-    start: (plan, unit) => startUnit(units, plan, unit),
+    start: (plan, unit) => startUnit(runtimeState, plan, unit),
     stop: (plan, node, unit) => engine.with((docker) => stop(docker, plan, node, unit)),
     kill: (plan, node) => engine.with((docker) => killNode(docker, plan, node)),
     pause: (plan, node) => engine.with((docker) => pause(docker, plan, node)),
@@ -90,9 +90,12 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
     inspect: (plan, how) => engine.with((docker) => inspectUnits(docker, plan, how)),
     inspectFailures: (plan) => engine.with((docker) => inspectFailures(docker, plan)),
     watch(plan, onEvent, signal) {
-      const ready = engine.with((docker) => watchUnits(docker, plan, units.ending, onEvent, signal)).catch(() => {});
-      units.watching.add(ready);
-      void ready.then(() => units.watching.delete(ready));
+      const subscribed = engine
+        .with((docker) => watchUnits(docker, plan, runtimeState.ending, onEvent, signal))
+        .catch(() => {});
+      // `startUnit` waits for the subscriptions in `watching`, so that no event of a start is missed.
+      runtimeState.watching.add(subscribed);
+      void subscribed.then(() => runtimeState.watching.delete(subscribed));
     },
     async remove(cluster, { keepData }) {
       const { folder } = paths.cluster(cluster);
@@ -114,18 +117,18 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
 }
 
 async function reserve(
-  units: DockerRuntimeState,
+  runtimeState: DockerRuntimeState,
   { claimsFolder, standardPorts }: DockerRuntimeOptions,
   request: AllocationRequest,
-  known: Allocation | undefined,
+  stored: Allocation | undefined,
 ): Promise<Allocation> {
   // Builds the image in parallel with reserving addresses and ports, and always waits for its end, since it would leave
   // files behind.
-  const existing = known && { name: request.cluster, image: known.image };
+  const existing = stored && { name: request.cluster, image: stored.image };
   const { canFallBack, timeoutSeconds } = request;
-  const image = embeddedImage(units, { existing, canFallBack, timeoutSeconds });
-  const paths = units.paths.cluster(request.cluster);
-  const allocation = reserveInDocker(units.engine, request, known, { paths, claimsFolder, standardPorts });
+  const image = embeddedImage(runtimeState, { existing, canFallBack, timeoutSeconds });
+  const paths = runtimeState.paths.cluster(request.cluster);
+  const allocation = reserveInDocker(runtimeState.engine, request, stored, { paths, claimsFolder, standardPorts });
   await settleAll<unknown>([allocation, image]);
   return { ...(await allocation), image: await image };
 }
@@ -169,10 +172,10 @@ async function exec(
   if (container) return execInContainer(docker, container, { command, env: {}, name: task.id });
   const host = hostContainerOf(plan, node);
   const { environment, user } = task ? await readTaskEnvironment(docker, host, node.name, task) : {};
-  const own = task && { MESOS_SANDBOX: task.sandbox, ...environment };
+  const taskEnvironment = task && { MESOS_SANDBOX: task.sandbox, ...environment };
   return execInContainer(docker, host, {
     command,
-    env: { ...nodeEnvironment(plan, node), ...own },
+    env: { ...nodeEnvironment(plan, node), ...taskEnvironment },
     folder: task?.sandbox ?? node.allocation.dataDir,
     user,
     name: node.name,

@@ -84,8 +84,14 @@ export async function findUnitState(
   const state = containerState(container);
   if (!joins || state !== 'running') return state;
   if (containerState(holder) !== 'running' || !container || !holder) return 'failed';
-  const [own, held] = await Promise.all([container, holder].map(({ id }) => inspect(inspections, id)));
-  return own && held && (await hasLostHolderNetwork(inspections.docker, own, held)) ? 'failed' : 'running';
+  const [inspectedUnit, inspectedHolder] = await Promise.all(
+    [container, holder].map(({ id }) => inspect(inspections, id)),
+  );
+  return inspectedUnit &&
+    inspectedHolder &&
+    (await hasLostHolderNetwork(inspections.docker, inspectedUnit, inspectedHolder))
+    ? 'failed'
+    : 'running';
 }
 
 /** A program that was asked to end exits with 0, or by the signal for that; any other end is a failure. */
@@ -121,6 +127,6 @@ async function stoppedBySupervisor(docker: Docker, container: ClusterContainer, 
   const file = service?.container?.supervisor?.stoppedFile;
   if (!service || file === undefined) return [];
   // The file isn't copied out, because before Engine 25 that mounts the container's binds a second time.
-  const held = await succeedsInContainer(docker, container.id, ['/bin/sh', '-c', '[ -e "$0" ]', file]);
-  return held ? [{ component: service.component, reason: stoppedOnRequest }] : [];
+  const isStopped = await succeedsInContainer(docker, container.id, ['/bin/sh', '-c', '[ -e "$0" ]', file]);
+  return isStopped ? [{ component: service.component, reason: stoppedOnRequest }] : [];
 }

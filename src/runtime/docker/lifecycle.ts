@@ -31,48 +31,52 @@ export interface Holder {
 /**
  * Starts a container unless it is running; it is recreated if its specification has changed. A new one is created while
  * its holder starts, which takes long if there are many ports to publish.
- * @param ending names of containers whose end is expected, for the watcher
+ * @param expectedExits names of containers whose end is expected, for the watcher
  * @param options.holder whose network it joins: a container that started before its holder has lost the network
  * @param options.onMade called when a new container exists, before it starts
  */
 export async function startContainer(
   docker: Docker,
   spec: ContainerSpec,
-  ending: Set<string>,
+  expectedExits: Set<string>,
   { holder, onMade }: { holder?: Holder | undefined; onMade?: () => void } = {},
 ): Promise<void> {
   await holder?.made;
   // 409: a container with this name exists.
-  let made = await ignoreStatuses(createContainer(docker, spec.options), 409);
-  if (made) onMade?.();
+  let newContainer = await ignoreStatuses(createContainer(docker, spec.options), 409);
+  if (newContainer) onMade?.();
   else {
     await holder?.started;
-    if (await startExisting(docker, spec, ending, holder?.name)) return;
-    made = await createContainer(docker, spec.options);
+    if (await startExisting(docker, spec, expectedExits, holder?.name)) return;
+    newContainer = await createContainer(docker, spec.options);
   }
-  await putFiles(made, spec);
+  await putFiles(newContainer, spec);
   await holder?.started;
-  await ignoreStatuses(made.start(), 304);
+  await ignoreStatuses(newContainer.start(), 304);
 }
 
-/** @returns whether it is running now; otherwise the container was removed */
+/**
+ * Starts the existing container of that name if it still fits its specification, and otherwise removes it.
+ * @returns whether the container is running now
+ */
 async function startExisting(
   docker: Docker,
   spec: ContainerSpec,
-  ending: Set<string>,
+  expectedExits: Set<string>,
   holder: string | undefined,
 ): Promise<boolean> {
   const existing = await inspectContainer(docker, spec.name);
   if (!existing) return false;
   if (existing.cluster !== spec.options.Labels?.[labels.cluster]) throw nameInUseError(`a container '${spec.name}'`);
-  const running = ['running', 'paused', 'restarting'].includes(existing.state);
-  const held = running && holder !== undefined ? await inspectContainer(docker, holder) : undefined;
-  const lost = held !== undefined && (await hasLostHolderNetwork(docker, existing, held));
-  if (running && !lost) return true;
+  const isAlive = ['running', 'paused', 'restarting'].includes(existing.state);
+  const holderContainer = isAlive && holder !== undefined ? await inspectContainer(docker, holder) : undefined;
+  const hasLostNetwork =
+    holderContainer !== undefined && (await hasLostHolderNetwork(docker, existing, holderContainer));
+  if (isAlive && !hasLostNetwork) return true;
   const container = docker.getContainer(existing.id);
   if (existing.hash === spec.hash) {
-    if (running) {
-      ending.add(spec.name);
+    if (isAlive) {
+      expectedExits.add(spec.name);
       await ignoreStatuses(container.stop({ t: stopSeconds }), 304, 404);
     }
     try {
@@ -88,7 +92,7 @@ async function startExisting(
         throw error;
     }
   }
-  ending.add(spec.name);
+  expectedExits.add(spec.name);
   await ignoreStatuses(removeContainer(container), 404, 409);
   return false;
 }

@@ -30,19 +30,20 @@ export async function* readLogs(
   const units = node.units.filter(
     (unit) => query.component === undefined || unit.services.some(({ component }) => component === query.component),
   );
-  const past: { stamp: string; line: LogLine }[] = [];
-  const last = new Map<string, string>();
+  const pastLines: { stamp: string; line: LogLine }[] = [];
+  const lastStamps = new Map<string, string>();
   for (const unit of units) {
     const name = containerName(plan, unit);
     const toLine = lineReader(node, unit, query);
     const lines = await readPast(docker, name, query, toLine);
-    last.set(name, lines.at(-1)?.stamp ?? '');
-    past.push(...lines);
+    lastStamps.set(name, lines.at(-1)?.stamp ?? '');
+    pastLines.push(...lines);
   }
-  past.sort((a, b) => compareStamps(a.stamp, b.stamp));
-  const chosen = query.tail === undefined ? past : past.slice(Math.max(0, past.length - query.tail));
-  for (const { line } of chosen) yield line;
-  if (query.follow) yield* follow(docker, { plan, node, units }, last, query);
+  pastLines.sort((a, b) => compareStamps(a.stamp, b.stamp));
+  const selectedLines =
+    query.tail === undefined ? pastLines : pastLines.slice(Math.max(0, pastLines.length - query.tail));
+  for (const { line } of selectedLines) yield line;
+  if (query.follow) yield* follow(docker, { plan, node, units }, lastStamps, query);
 }
 
 /**
@@ -84,8 +85,8 @@ function lineReader(node: NodePlan, unit: UnitPlan, query: NodeLogQuery): ToLine
 async function readPast(docker: Docker, name: string, query: NodeLogQuery, toLine: ToLine) {
   const count = query.tail;
   // The engine counts the lines of all components, so read more: usually that includes enough of the wanted one.
-  const fetches = count === undefined ? [undefined] : [count * 20 + 200, undefined];
-  for (const tail of fetches) {
+  const tailSizes = count === undefined ? [undefined] : [count * 20 + 200, undefined];
+  for (const tail of tailSizes) {
     const all = await fetchLines(docker, name, tail);
     const lines = all.flatMap((each) => {
       const line = toLine(each);
@@ -108,11 +109,11 @@ async function fetchLines(docker: Docker, name: string, tail: number | undefined
   return bytes ? createLineReader()(bytes) : [];
 }
 
-/** @param last the stamp of the last line that was already read, by container name */
+/** @param lastStamps the stamp of the last line that was already read, by container name */
 async function* follow(
   docker: Docker,
   { plan, node, units }: { plan: ClusterPlan; node: NodePlan; units: readonly UnitPlan[] },
-  last: ReadonlyMap<string, string>,
+  lastStamps: ReadonlyMap<string, string>,
   query: NodeLogQuery,
 ): AsyncGenerator<LogLine> {
   const { signal } = query;
@@ -122,7 +123,7 @@ async function* follow(
   for (const unit of units) {
     const name = containerName(plan, unit);
     const toLine = lineReader(node, unit, query);
-    void followContainer(docker, name, last.get(name) ?? '', signal, (each) => {
+    void followContainer(docker, name, lastStamps.get(name) ?? '', signal, (each) => {
       const line = toLine(each);
       if (line && !signal.aborted) lines.push(line);
     });
@@ -141,7 +142,7 @@ async function followContainer(
   signal: AbortSignal,
   onLine: (line: ContainerLine) => void,
 ): Promise<void> {
-  let last = after;
+  let lastStamp = after;
   while (!signal.aborted) {
     try {
       const stream = (await docker.getContainer(name).logs({
@@ -149,16 +150,16 @@ async function followContainer(
         stdout: true,
         stderr: true,
         timestamps: true,
-        ...(last === '' ? {} : { since: toSince(last) }),
+        ...(lastStamp === '' ? {} : { since: toSince(lastStamp) }),
         abortSignal: signal,
       } as never)) as unknown as NodeJS.ReadableStream;
       const read = createLineReader();
-      let isKnown = last !== '';
+      let wasAlreadyRead = lastStamp !== '';
       for await (const chunk of stream)
         for (const line of read(chunk as Buffer)) {
-          isKnown &&= line.stamp <= last;
-          if (isKnown) continue;
-          last = line.stamp;
+          wasAlreadyRead &&= line.stamp <= lastStamp;
+          if (wasAlreadyRead) continue;
+          lastStamp = line.stamp;
           onLine(line);
         }
     } catch {

@@ -16,18 +16,22 @@ export async function findMissingParts(docker: Docker, plan: ClusterPlan): Promi
     docker.listNetworks({ filters }),
     docker.listVolumes({ filters }),
   ]);
-  const made = new Set(containers.map(({ name }) => name));
-  const kept = new Set(Volumes?.map(({ Name }) => Name));
-  const incompleteNodes = plan.nodes.filter(({ units }) => units.some((unit) => !made.has(containerName(plan, unit))));
+  const containerNames = new Set(containers.map(({ name }) => name));
+  const volumeNames = new Set(Volumes?.map(({ Name }) => Name));
+  const incompleteNodes = plan.nodes.filter(({ units }) =>
+    units.some((unit) => !containerNames.has(containerName(plan, unit))),
+  );
   const forwarder = portForwarderName(plan.name);
   return {
     parts: [
       ...(networks.some(({ Name }) => Name === networkName(plan.name)) ? [] : ['its network']),
-      ...(plan.portForwarder && !(made.has(forwarder) && kept.has(forwarder)) ? ['its port forwarder'] : []),
+      ...(plan.portForwarder && !(containerNames.has(forwarder) && volumeNames.has(forwarder))
+        ? ['its port forwarder']
+        : []),
       ...(incompleteNodes.length > 0
         ? [`the containers of ${incompleteNodes.map(({ name }) => name).join(', ')}`]
         : []),
     ],
-    dataOf: plan.nodes.map(({ name }) => name).filter((name) => !kept.has(volumeName(plan.name, name))),
+    dataOf: plan.nodes.map(({ name }) => name).filter((name) => !volumeNames.has(volumeName(plan.name, name))),
   };
 }

@@ -15,6 +15,7 @@ export async function canMountFolder(docker: Docker, plan: ClusterPlan, folder: 
     404,
   );
   const [file] = await readdir(folder).catch(() => []);
+  // Without an image or a file, nothing can be checked, so the folder isn't reported as a problem.
   if (!node || file === undefined) return true;
   const container = await createContainer(docker, {
     Image: node.Image,

@@ -23,13 +23,14 @@ export async function removeFromDocker(
     docker.listNetworks({ filters }),
     options.keepData ? undefined : docker.listVolumes({ filters }),
   ]);
-  const foreign = all.some((each) => !isOurs(each));
+  const hasForeignNamesake = all.some((each) => !isOurs(each));
   // Tasks have no folder label; they belong to the cluster with the nodes.
-  const own = all.filter((each) => (each.kind === 'task' ? !foreign : isOurs(each)));
-  await forEachContainer(docker, own, removeContainer);
-  // Containers that an agent started while its node was being removed.
-  const late = own.length === 0 || foreign ? [] : await listClusterContainers(docker, cluster);
-  await forEachContainer(docker, late, removeContainer);
+  const ownContainers = all.filter((each) => (each.kind === 'task' ? !hasForeignNamesake : isOurs(each)));
+  await forEachContainer(docker, ownContainers, removeContainer);
+  // An agent may have started further containers while its node was being removed.
+  const lateContainers =
+    ownContainers.length === 0 || hasForeignNamesake ? [] : await listClusterContainers(docker, cluster);
+  await forEachContainer(docker, lateContainers, removeContainer);
   await releaseNamedNetworks(docker, { cluster, folder: options.folder });
   const folderOf = (given: Record<string, string> | undefined | null) => given?.[labels.folder];
   await settleAll([

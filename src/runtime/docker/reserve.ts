@@ -51,24 +51,24 @@ export interface DockerReserveOptions {
 export async function reserveInDocker(
   engine: DockerEngine,
   request: AllocationRequest,
-  known: Allocation | undefined,
+  stored: Allocation | undefined,
   options: DockerReserveOptions,
 ): Promise<Allocation> {
   const { rootless, sharesNetwork, isThisMachine } = await engine.machine();
   // An existing cluster keeps its way of publishing ports; with the other way, it would find its own ports taken.
-  const forwarded = known ? known.forwarded === true : sharesNetwork;
+  const forwarded = stored ? stored.forwarded === true : sharesNetwork;
   const publishAt = publishAddress(engine, request, { rootless, isThisMachine });
   const containers = await engine.with((docker) =>
-    takeOverName(docker, request.cluster, { folder: options.paths.folder, isKnown: known !== undefined }),
+    takeOverName(docker, request.cluster, { folder: options.paths.folder, isKnown: stored !== undefined }),
   );
-  const alive = containers.filter(isContainerAlive);
-  const running = new Set(alive.map(({ node }) => node));
+  const liveContainers = containers.filter(isContainerAlive);
+  const runningNodes = new Set(liveContainers.map(({ node }) => node));
   // After an interrupted command, the forwarder may still hold the ports of nodes that have ended.
-  const hasPorts = alive.some(({ kind }) => kind === 'port-forwarder');
+  const isForwarderRunning = liveContainers.some(({ kind }) => kind === 'port-forwarder');
   // Volumes are created while the ports are reserved, because the engine's sync of each volume to disk is slow.
   const local = isLocal(engine.endpoint);
-  const making = engine.with((docker) =>
-    createNetworkAndVolumes(docker, request, known, { folder: options.paths.folder, local, forwarded }),
+  const networkAndVolumes = engine.with((docker) =>
+    createNetworkAndVolumes(docker, request, stored, { folder: options.paths.folder, local, forwarded }),
   );
   const reservePorts = () =>
     reserveAllocation(
@@ -77,29 +77,31 @@ export async function reserveInDocker(
         addresses: publishAt.addresses,
         publish: publishAt.address,
       },
-      known && asPublished(known),
+      stored && asPublished(stored),
       {
         paths: options.paths,
         nodeBinary: imagePaths.node,
         samplesDir: imagePaths.samples,
-        isRunning: async (node) => hasPorts || running.has(node),
+        isRunning: async (node) => isForwarderRunning || runningNodes.has(node),
         privileged: !rootless,
         claimsFolder: options.claimsFolder,
         standard: options.standardPorts,
       },
     );
-  const reserving = isThisMachine ? reservePorts() : waitForReleasedPorts(reservePorts);
-  await settleAll<unknown>([reserving, making]);
-  const [hostPorts, { subnet, folders }] = [await reserving, await making];
+  const portReservation = isThisMachine ? reservePorts() : waitForReleasedPorts(reservePorts);
+  await settleAll<unknown>([portReservation, networkAndVolumes]);
+  const [hostPorts, { subnet, folders }] = [await portReservation, await networkAndVolumes];
   const allocation = {
-    ...toDockerAllocation(hostPorts, subnet, folders, known, {
+    ...toDockerAllocation(hostPorts, subnet, folders, stored, {
       ...publishAt,
       local,
       ports: chooseServicePorts(request),
     }),
     forwarded,
   };
-  return request.programs ? { ...allocation, imageSet: known?.imageSet ?? (await chooseImageSet(engine)) } : allocation;
+  return request.programs
+    ? { ...allocation, imageSet: stored?.imageSet ?? (await chooseImageSet(engine)) }
+    : allocation;
 }
 
 /**
@@ -131,7 +133,7 @@ async function takeOverName(
 async function createNetworkAndVolumes(
   docker: Docker,
   { cluster, nodes, subnet: fixed, programs, dockerNetworks = [] }: AllocationRequest,
-  known: Allocation | undefined,
+  stored: Allocation | undefined,
   { folder, local, forwarded }: { folder: string; local: boolean; forwarded: boolean },
 ): Promise<{ subnet: Subnet; folders: string[] }> {
   const network = ensureNetwork(docker, {
@@ -141,7 +143,7 @@ async function createNetworkAndVolumes(
     // An upstream agent only keeps its id at the same address.
     movable: programs === undefined,
     fixed,
-    known: known?.subnet,
+    known: stored?.subnet,
   });
   const volumes = nodes.map(({ name }) =>
     ensureVolume(docker, volumeName(cluster, name), { cluster, folder, node: name }),
@@ -184,28 +186,28 @@ function toDockerAllocation(
   hostPorts: Allocation,
   subnet: Subnet,
   folders: readonly string[],
-  known: Allocation | undefined,
+  stored: Allocation | undefined,
   {
     reach,
     local,
     ports,
   }: { reach?: { host: string; publishedAt: string }; local: boolean; ports: NodeAllocation['ports'] },
 ): Allocation {
-  const kept = known?.subnet === formatSubnet(subnet) ? known.nodes : [];
-  const used = new Set(kept.map(({ address }) => address));
-  const fresh = (): string => {
+  const keptNodes = stored?.subnet === formatSubnet(subnet) ? stored.nodes : [];
+  const usedAddresses = new Set(keptNodes.map(({ address }) => address));
+  const takeFreeAddress = (): string => {
     for (let n = 1; ; n++) {
       const address = nodeAddress(subnet, n);
-      if (used.has(address)) continue;
-      used.add(address);
+      if (usedAddresses.has(address)) continue;
+      usedAddresses.add(address);
       return address;
     }
   };
   const nodes = hostPorts.nodes.map((node, i): NodeAllocation => {
-    const before = kept.find(({ name }) => name === node.name);
+    const keptNode = keptNodes.find(({ name }) => name === node.name);
     return {
       ...node,
-      address: before?.address ?? fresh(),
+      address: keptNode?.address ?? takeFreeAddress(),
       ports,
       ...(reach ? { published: withPublishedHost(node.published, reach.host), publishedAt: reach.publishedAt } : {}),
       dataDir: folders[i]!,
@@ -213,7 +215,7 @@ function toDockerAllocation(
   });
   const current = upstreamResolvers(nodes.map(({ address }) => address));
   // While the machine is offline, the known resolvers stay, since a change would restart the nodes for nothing.
-  const resolvers = current.length > 0 ? current : (known?.resolvers ?? []);
+  const resolvers = current.length > 0 ? current : (stored?.resolvers ?? []);
   return {
     ...hostPorts,
     nodes,
@@ -230,9 +232,9 @@ function toDockerAllocation(
 const subnetNotePrefix = "The cluster's own network in Docker is ";
 
 function describeSubnet(subnet: Subnet, routes: readonly Subnet[]): string {
-  const around = findEnclosingRoute(subnet, routes);
-  const hidden = around
-    ? `. This machine has a route to ${formatSubnet(around)}, perhaps a VPN's: while the cluster exists, it hides hosts there with the same addresses. Another network.subnet avoids that`
+  const enclosingRoute = findEnclosingRoute(subnet, routes);
+  const hidden = enclosingRoute
+    ? `. This machine has a route to ${formatSubnet(enclosingRoute)}, perhaps a VPN's: while the cluster exists, it hides hosts there with the same addresses. Another network.subnet avoids that`
     : '';
   return `${subnetNotePrefix}${formatSubnet(subnet)}${hidden}.`;
 }

@@ -29,10 +29,11 @@ export async function readTaskEnvironment(
   node: string,
   { sandbox }: TaskSandbox,
 ): Promise<{ environment: Record<string, string>; user?: string }> {
-  const read = 'read -r _ pid _ <"$1" && exec cat "/proc/$pid/environ" "/proc/$pid/status"';
-  const command = ['sh', '-c', read, 'sh', join(sandbox, taskRecordFile)];
-  const readAs = async (as?: string) => {
-    const { output } = await runInside(docker, container, node, command, as);
+  // The task's record has the pid of its first process as the second word.
+  const script = 'read -r _ pid _ <"$1" && exec cat "/proc/$pid/environ" "/proc/$pid/status"';
+  const command = ['sh', '-c', script, 'sh', join(sandbox, taskRecordFile)];
+  const readAs = async (user?: string) => {
+    const { output } = await runInside(docker, container, node, command, user);
     const end = output.lastIndexOf('\0') + 1;
     const [uid, gid] = ['Uid', 'Gid'].map(
       (name) => new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(output.slice(end))?.[1],
@@ -40,7 +41,9 @@ export async function readTaskEnvironment(
     const environment = parseEnvironment(output.slice(0, end));
     return uid === undefined ? { environment } : { environment, user: `${uid}:${gid}` };
   };
-  const seen = await readAs();
+  const readAsDefaultUser = await readAs();
   // In containers, root can't read the environment of other users' processes.
-  return seen.user === undefined || seen.user === '0:0' ? seen : readAs(seen.user);
+  return readAsDefaultUser.user === undefined || readAsDefaultUser.user === '0:0'
+    ? readAsDefaultUser
+    : readAs(readAsDefaultUser.user);
 }

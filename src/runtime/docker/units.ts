@@ -44,39 +44,42 @@ export function createRuntimeState(engine: DockerEngine, paths: StatePaths, prog
 }
 
 export function embeddedImage(
-  units: DockerRuntimeState,
+  runtimeState: DockerRuntimeState,
   cluster: Pick<ImageOptions, 'existing' | 'canFallBack' | 'timeoutSeconds'> = {},
 ): Promise<string> {
-  const { engine, paths, progress } = units;
+  const { engine, paths, progress } = runtimeState;
   const options = { ...cluster, paths, progress };
-  units.image ??= engine
+  runtimeState.image ??= engine
     .version()
     .then((engineInfo) => engine.with((docker) => ensureEmbeddedImage(docker, engineInfo, options)));
-  return units.image;
+  return runtimeState.image;
 }
 
-export async function createContainerContext(units: DockerRuntimeState, plan: ClusterPlan): Promise<ContainerContext> {
-  const cluster = units.paths.cluster(plan.name);
+export async function createContainerContext(
+  runtimeState: DockerRuntimeState,
+  plan: ClusterPlan,
+): Promise<ContainerContext> {
+  const cluster = runtimeState.paths.cluster(plan.name);
   return {
     plan,
-    embeddedImage: await embeddedImage(units, { existing: { name: plan.name } }),
-    engineSocket: (await units.engine.machine()).socketPath,
+    embeddedImage: await embeddedImage(runtimeState, { existing: { name: plan.name } }),
+    engineSocket: (await runtimeState.engine.machine()).socketPath,
     folder: cluster.folder,
     secrets: await readSecrets(cluster.secretsDir),
   };
 }
 
 /** @throws DevclusterError naming the unit that can't be started */
-export async function startUnit(units: DockerRuntimeState, plan: ClusterPlan, unit: UnitPlan): Promise<void> {
-  const { engine, ending } = units;
+export async function startUnit(runtimeState: DockerRuntimeState, plan: ClusterPlan, unit: UnitPlan): Promise<void> {
+  const { engine, ending: expectedExits } = runtimeState;
   const node = nodeOf(plan, unit);
-  const context = await createContainerContext(units, plan);
-  await Promise.all(units.watching);
-  const holder = hasHolder(node) ? startHolder(units, context, node) : undefined;
-  await ensureProgramsVolume(units, plan, unit);
+  const context = await createContainerContext(runtimeState, plan);
+  await Promise.all(runtimeState.watching);
+  const holder = hasHolder(node) ? startHolder(runtimeState, context, node) : undefined;
+  await ensureProgramsVolume(runtimeState, plan, unit);
   const spec = unitContainer(context, node, unit);
   try {
-    await engine.with((docker) => startContainer(docker, spec, ending, { holder }));
+    await engine.with((docker) => startContainer(docker, spec, expectedExits, { holder }));
   } catch (error) {
     throw startError(error, `${unit.id} (${spec.options.Image})`);
   }
@@ -84,17 +87,17 @@ export async function startUnit(units: DockerRuntimeState, plan: ClusterPlan, un
 
 /** Starts the node's holder. Units of the node that start at the same time share one such start. */
 function startHolder(
-  { engine, holders, ending }: DockerRuntimeState,
+  { engine, holders, ending: expectedExits }: DockerRuntimeState,
   context: ContainerContext,
   node: NodePlan,
 ): Holder {
   const spec = holderContainer(context, node);
   const { name } = spec;
-  const known = holders.get(name);
-  if (known) return known;
+  const startingHolder = holders.get(name);
+  if (startingHolder) return startingHolder;
   const { promise: made, resolve: onMade } = withResolvers();
   const started = engine
-    .with((docker) => startContainer(docker, spec, ending, { onMade }))
+    .with((docker) => startContainer(docker, spec, expectedExits, { onMade }))
     .finally(() => {
       holders.delete(name);
       // If `onMade` wasn't called yet, the container existed or couldn't be created; `started` reports a failure.
@@ -108,14 +111,14 @@ function startHolder(
 
 /** Fills the volume with the unit's extra programs. Agents that start at the same time share that work. */
 async function ensureProgramsVolume(
-  { engine, brought }: DockerRuntimeState,
+  { engine, brought: volumeFills }: DockerRuntimeState,
   plan: ClusterPlan,
   unit: UnitPlan,
 ): Promise<void> {
   const programs = unit.services[0]?.container?.programs;
   if (!programs) return;
-  const bring = (docker: Docker) => fillProgramsVolume(docker, plan.name, programs);
-  const bringing = brought.get(programs.volume) ?? engine.with(bring);
-  brought.set(programs.volume, bringing);
-  await bringing.finally(() => brought.delete(programs.volume));
+  const fillVolume = (docker: Docker) => fillProgramsVolume(docker, plan.name, programs);
+  const volumeFill = volumeFills.get(programs.volume) ?? engine.with(fillVolume);
+  volumeFills.set(programs.volume, volumeFill);
+  await volumeFill.finally(() => volumeFills.delete(programs.volume));
 }

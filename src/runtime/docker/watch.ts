@@ -45,19 +45,28 @@ interface Watch {
 /**
  * Reports events of the plan's units until the signal aborts: starts and ends of containers by the engine, and those of
  * services by the node hosts' logs. Resolves when no later event can be missed.
- * @param ending names of containers that are being stopped, whose end is no failure
+ * @param expectedExits names of containers that are being stopped, whose end is no failure
  */
 export async function watchUnits(
   docker: Docker,
   plan: ClusterPlan,
-  ending: Set<string>,
+  expectedExits: Set<string>,
   onEvent: (event: UnitEvent) => void,
   signal: AbortSignal,
 ): Promise<void> {
   // There is a listener for every container, and all of them end with the signal.
   setMaxListeners(0, signal);
   const units = new Map(plan.nodes.flatMap((node) => node.units.map((unit) => [containerName(plan, unit), unit])));
-  const watch: Watch = { docker, plan, units, ending, onEvent, signal, running: new Set(), seen: new Map() };
+  const watch: Watch = {
+    docker,
+    plan,
+    units,
+    ending: expectedExits,
+    onEvent,
+    signal,
+    running: new Set(),
+    seen: new Map(),
+  };
   await subscribe(watch);
   await findChanges(watch);
 }
@@ -98,23 +107,28 @@ async function subscribeAgain(watch: Watch): Promise<void> {
 }
 
 function onEngineEvent(watch: Watch, { Action, Actor }: EngineEvent): void {
-  const { units, ending, running, signal } = watch;
+  const { units, ending: expectedExits, running: runningNames, signal } = watch;
   const name = Actor?.Attributes?.name ?? '';
   const unit = units.get(name);
   if (!unit || signal.aborted) return;
   if (Action === 'start') {
-    ending.delete(name);
-    running.add(name);
+    expectedExits.delete(name);
+    runningNames.add(name);
     if (isHost(unit)) void watchHost(watch, Actor?.ID ?? name, unit.id, 'from its start');
   } else if (Action === 'die') {
-    running.delete(name);
+    runningNames.delete(name);
     const { exitCode } = Actor?.Attributes ?? {};
     reportEnd(watch, name, unit, exitCode === undefined ? undefined : Number(exitCode));
   }
 }
 
-function reportEnd({ ending, onEvent }: Watch, name: string, unit: UnitPlan, exitCode: number | undefined): void {
-  if (ending.has(name)) return;
+function reportEnd(
+  { ending: expectedExits, onEvent }: Watch,
+  name: string,
+  unit: UnitPlan,
+  exitCode: number | undefined,
+): void {
+  if (expectedExits.has(name)) return;
   const reason = `its container ended with code ${exitCode ?? '?'}`;
   if (isHost(unit)) onEvent({ type: 'unit-exited', unit: unit.id, reason });
   // The engine restarts upstream programs, which may exit because their dependencies aren't ready yet.
@@ -125,32 +139,33 @@ function reportEnd({ ending, onEvent }: Watch, name: string, unit: UnitPlan, exi
 
 /** Finds out what is running, and what has ended since the last event. */
 async function findChanges(watch: Watch): Promise<void> {
-  const { docker, plan, units, running } = watch;
+  const { docker, plan, units, running: runningNames } = watch;
   const containers = new Map((await listClusterContainers(docker, plan.name)).map((each) => [each.name, each]));
   const inspections = createInspectionCache(docker);
   await Promise.all(
     [...units].map(async ([name, unit]) => {
       const container = containers.get(name);
-      if (container && isContainerAlive(container)) running.add(name);
-      else if (running.delete(name)) reportEnd(watch, name, unit, container?.exitCode);
+      if (container && isContainerAlive(container)) runningNames.add(name);
+      else if (runningNames.delete(name)) reportEnd(watch, name, unit, container?.exitCode);
       if (!container || !isHost(unit)) return;
-      const joins = hasHolder(nodeOf(plan, unit));
+      const joinsHolder = hasHolder(nodeOf(plan, unit));
       const holder = containers.get(nodeContainerName(plan.name, unit.node));
-      const state = await findUnitState(inspections, container, joins, holder);
+      const state = await findUnitState(inspections, container, joinsHolder, holder);
       if (state === 'running') void watchHost(watch, container.id, unit.id, 'from now on');
-      // Errors of a host that has lost its network say nothing about its successor.
+      // A host that is down, or has lost its network, will be replaced. The errors in its log say nothing about the
+      // next host.
       else await markSeen(watch, container);
     }),
   );
 }
 
 /** Marks everything that is in a host's log by now as belonging to earlier hosts. */
-async function markSeen({ docker, seen }: Watch, { id, state }: ClusterContainer): Promise<void> {
+async function markSeen({ docker, seen: lastEventNumbers }: Watch, { id, state }: ClusterContainer): Promise<void> {
   if (state === 'created') return;
   const lines = await docker.getContainer(id).logs({ stdout: false, stderr: true, timestamps: true, tail: lastLines });
   for (const { text } of createLineReader()(lines)) {
     const number = parseNumberedEvent(text)?.number ?? 0;
-    if (number > (seen.get(id) ?? 0)) seen.set(id, number);
+    if (number > (lastEventNumbers.get(id) ?? 0)) lastEventNumbers.set(id, number);
   }
 }
 
@@ -159,12 +174,12 @@ async function markSeen({ docker, seen }: Watch, { id, state }: ClusterContainer
  * with its first event.
  */
 async function watchHost(
-  { docker, seen, onEvent, signal }: Watch,
+  { docker, seen: lastEventNumbers, onEvent, signal }: Watch,
   container: string,
   unit: string,
-  begin: 'from now on' | 'from its start',
+  startingPoint: 'from now on' | 'from its start',
 ): Promise<void> {
-  const before = begin === 'from its start' ? (seen.get(container) ?? 0) : 0;
+  const lastEarlierNumber = startingPoint === 'from its start' ? (lastEventNumbers.get(container) ?? 0) : 0;
   try {
     // Subscribes first, so that nothing is missed; events that appear twice are recognised by their number.
     const stream = (await docker.getContainer(container).logs({
@@ -177,19 +192,25 @@ async function watchHost(
     })) as unknown as NodeJS.ReadableStream;
     stream.pause();
     stream.on('error', () => {});
-    if (begin === 'from now on') {
+    if (startingPoint === 'from now on') {
       const status = await readStatus(docker, container);
       for (const service of status?.services ?? [])
         if (service.state === 'ready') onEvent({ type: 'service-ready', unit, component: service.component });
-      seen.set(container, Math.max(seen.get(container) ?? 0, status?.number ?? 0));
+      lastEventNumbers.set(container, Math.max(lastEventNumbers.get(container) ?? 0, status?.number ?? 0));
     }
     const read = createLineReader();
     stream.on('data', (chunk: Buffer) => {
       for (const { text } of read(chunk)) {
         const numbered = parseNumberedEvent(text);
-        // The log still has the lines of earlier hosts.
-        if (!numbered || numbered.host <= before || numbered.number <= (seen.get(container) ?? 0)) continue;
-        seen.set(container, numbered.number);
+        // The log still has the lines of earlier hosts. An event's `host` is the number at which its host began to
+        // count.
+        if (
+          !numbered ||
+          numbered.host <= lastEarlierNumber ||
+          numbered.number <= (lastEventNumbers.get(container) ?? 0)
+        )
+          continue;
+        lastEventNumbers.set(container, numbered.number);
         const { number: _, host: __, ...event } = numbered;
         if (event.type !== 'service-stopped' && !signal.aborted) onEvent({ ...event, unit });
       }

@@ -24,6 +24,7 @@ export function listProcessAccessNotes({ nodes }: ClusterPlan): string[] {
       "This system doesn't show which user makes a connection, so others who are logged in here can use the cluster.",
     ];
   const services = nodes.flatMap(servicesOf);
+  // The engine `mesos` stands for upstream programs, which can't check who connects.
   return services.some(({ engine }) => engine === 'mesos')
     ? ['The upstream ZooKeeper answers everybody who is logged in here; the other services answer only you.']
     : [];

@@ -12,8 +12,8 @@ const reopenMs = 2_000;
 /** How long a request waits for a host that is starting, as it does after a crash. */
 const startMs = 15_000;
 const pollMs = 20;
-const notSent = ['ENOENT', 'ECONNREFUSED'];
-const interrupted = ['ECONNRESET', 'EPIPE'];
+const notSentCodes = ['ENOENT', 'ECONNREFUSED'];
+const interruptedCodes = ['ECONNRESET', 'EPIPE'];
 
 /**
  * Whether a running host has its control socket. If that was removed, as by a cleaner of temporary files, the host is
@@ -21,6 +21,7 @@ const interrupted = ['ECONNRESET', 'EPIPE'];
  */
 export async function ensureSocket(record: HostRecord): Promise<boolean> {
   if (existsSync(record.controlSocket)) return true;
+  // Only hosts whose record has `program` reopen the socket on SIGHUP. The process state T means paused.
   if (!record.program || readProcessState(record) === 'T' || !signalProcess(record, 'SIGHUP')) return false;
   for (const deadline = performance.now() + reopenMs; performance.now() < deadline; ) {
     await sleep(pollMs);
@@ -34,14 +35,15 @@ export async function ensureSocket(record: HostRecord): Promise<boolean> {
  * @throws DevclusterError conflict: it isn't running; missing: it has no socket; unexpected: it doesn't answer or refuses
  */
 export async function requestHost<T>(
-  own: NodePaths,
+  nodePaths: NodePaths,
   names: { cluster: string; node: string },
   request: (client: ControlClient) => Promise<T>,
   { timeoutMs, idempotent = true }: { timeoutMs?: number; idempotent?: boolean } = {},
 ): Promise<T> {
   for (const deadline = performance.now() + startMs; ; await sleep(pollMs)) {
-    const record = await requireRunningHost(own, names);
+    const record = await requireRunningHost(nodePaths, names);
     const isLate = performance.now() >= deadline;
+    // `starting` marks a host that hasn't written its own pid file yet, and so has no socket either.
     if (record.starting && !isLate) continue;
     if (!record.starting && !(await ensureSocket(record))) throw socketMissingError(names.node, record);
     try {
@@ -49,7 +51,7 @@ export async function requestHost<T>(
     } catch (error) {
       if (!(error instanceof ControlError)) throw error;
       const code = systemCode(error.cause) ?? '';
-      const canRetry = notSent.includes(code) || (idempotent && interrupted.includes(code));
+      const canRetry = notSentCodes.includes(code) || (idempotent && interruptedCodes.includes(code));
       if (isLate || !canRetry) throw controlFailedError(names.node, error);
     }
   }
@@ -57,10 +59,10 @@ export async function requestHost<T>(
 
 /** @throws DevclusterError conflict when the node isn't running */
 export async function requireRunningHost(
-  own: NodePaths,
+  nodePaths: NodePaths,
   { cluster, node }: { cluster: string; node: string },
 ): Promise<HostRecord> {
-  const { state, record } = await findHost(own);
+  const { state, record } = await findHost(nodePaths);
   if (state === 'running' && record) return record;
   throw new DevclusterError('conflict', 'NODE_NOT_RUNNING', `${node} of '${cluster}' is ${state}`, {
     hint:

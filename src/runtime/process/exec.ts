@@ -31,11 +31,11 @@ export async function execOnNode(
   const result = await execa(first, others, { ...spawnOptions, stdio: 'inherit', reject: false });
   if (result.exitCode !== undefined) return result.exitCode;
   if (result.signal) return 128 + constants.signals[result.signal as NodeJS.Signals];
-  const missing = isMissingProgram(result.cause, first, spawnOptions.env.PATH);
+  const isMissing = isMissingProgram(result.cause, first, spawnOptions.env.PATH);
   throw new DevclusterError(
     'missing',
     'COMMAND_NOT_STARTED',
-    missing ? `There is no program '${file}' on the PATH` : `'${file}' can't be run: ${messageOf(result.cause)}`,
+    isMissing ? `There is no program '${file}' on the PATH` : `'${file}' can't be run: ${messageOf(result.cause)}`,
     { hint: 'Nodes that are local processes have the commands of this machine.' },
   );
 }

@@ -15,21 +15,21 @@ export interface HostExits {
 }
 
 export function createExits(): HostExits {
-  const known: HostExit[] = [];
+  const exits: HostExit[] = [];
   const listeners = new Set<() => void>();
-  const changed = () => {
+  const notifyListeners = () => {
     for (const listener of [...listeners]) listener();
   };
   return {
-    find: ({ pid, startTime }) => known.find((exit) => exit.pid === pid && exit.startTime === startTime),
+    find: ({ pid, startTime }) => exits.find((exit) => exit.pid === pid && exit.startTime === startTime),
     onChange(listener) {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
     add(exit) {
-      known.push(exit);
-      changed();
+      exits.push(exit);
+      notifyListeners();
     },
-    changed,
+    changed: notifyListeners,
   };
 }

@@ -35,7 +35,10 @@ export interface HostExit extends ProcessIdentity {
   signal: NodeJS.Signals | null;
 }
 
-/** The variables that a node host inherits; others could contain secrets. The host's services get none of them. */
+/**
+ * The variables that a node host inherits; others could contain secrets. They aren't part of any service's own `env`,
+ * but embedded services run in the host's process, and the agent and the console read some of them there, such as PATH.
+ */
 const inheritedVariables = [
   'PATH',
   'HOME',
@@ -60,6 +63,7 @@ export function readHostState(paths: NodePaths): HostState {
   const record = parseHostRecord(text);
   if (!record) return { state: 'failed' };
   const state = readProcessState(record);
+  // T is the state of a process that SIGSTOP has stopped.
   if (state !== undefined) return { state: state === 'T' ? 'paused' : 'running', record };
   // A crashing host writes its successor into the pid file before it exits, which may have happened after the read.
   const isReplaced = valueOr(() => readFileSync(paths.pidFile, 'utf8'), undefined) !== text;

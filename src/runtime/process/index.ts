@@ -57,7 +57,7 @@ export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runti
   const pathsOf = (plan: ClusterPlan, node: NodePlan) => clusterOf(plan).node(node.name);
   return {
     kind: 'process',
-    reserve: (request, known) => reserve(paths, program.nodeBinary, options, request, known),
+    reserve: (request, stored) => reserve(paths, program.nodeBinary, options, request, stored),
     async start(plan, unit) {
       await startUnit(clusterOf(plan), plan, unit, { program, claimsFolder, onExit: exits.add });
       exits.changed();
@@ -94,12 +94,12 @@ async function reserve(
   nodeBinary: string,
   options: ProcessRuntimeOptions,
   request: AllocationRequest,
-  known: Allocation | undefined,
+  stored: Allocation | undefined,
 ): Promise<Allocation> {
   const cluster = paths.cluster(request.cluster);
-  const programs = findPrograms(request.programs ?? [], known?.programs, options.env ?? process.env);
-  if (known?.programs) await killOrphanedPrograms(known.nodes.map(({ name }) => cluster.node(name)));
-  const allocation = await reserveAllocation(request, known, {
+  const programs = findPrograms(request.programs ?? [], stored?.programs, options.env ?? process.env);
+  if (stored?.programs) await killOrphanedPrograms(stored.nodes.map(({ name }) => cluster.node(name)));
+  const allocation = await reserveAllocation(request, stored, {
     paths: cluster,
     nodeBinary,
     samplesDir: options.samplesDir ?? join(packageRoot(), 'templates', 'samples'),

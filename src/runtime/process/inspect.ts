@@ -14,14 +14,14 @@ const statusTimeoutMs = 2_000;
 
 /** Gets the state of the plan's units from the operating system and the node hosts. */
 export async function inspectUnits(cluster: ClusterPaths, plan: ClusterPlan): Promise<UnitStatus[]> {
-  const partitioned = await readPartitions(cluster.partitionsFile);
+  const partitionedNodes = await readPartitions(cluster.partitionsFile);
   return Promise.all(
     plan.nodes.flatMap((node) =>
       node.units.map(async (unit): Promise<UnitStatus> => {
-        const own = cluster.node(node.name);
-        const { state, record } = await findHost(own);
+        const nodePaths = cluster.node(node.name);
+        const { state, record } = await findHost(nodePaths);
         const isAlive = state === 'running' || state === 'paused';
-        const defects = isAlive && !record.starting ? await findDefects(own, record) : {};
+        const defects = isAlive && !record.starting ? await findDefects(nodePaths, record) : {};
         return {
           id: unit.id,
           node: node.name,
@@ -29,7 +29,7 @@ export async function inspectUnits(cluster: ClusterPaths, plan: ClusterPlan): Pr
           ...(record && state !== 'failed' ? { pid: record.pid } : {}),
           ...(state === 'running' ? await fetchHostStatus(record) : { stoppedServices: [] }),
           ...defects,
-          partitioned: partitioned.has(node.name),
+          partitioned: partitionedNodes.has(node.name),
         };
       }),
     ),
@@ -40,11 +40,11 @@ export async function inspectUnits(cluster: ClusterPaths, plan: ClusterPlan): Pr
  * Checks whether a host has lost its socket or its installation. Without the socket, only the unit file shows whether
  * the host can work with hosts of this version.
  */
-async function findDefects(own: NodePaths, record: HostRecord): Promise<Pick<UnitStatus, 'defect' | 'other'>> {
+async function findDefects(nodePaths: NodePaths, record: HostRecord): Promise<Pick<UnitStatus, 'defect' | 'other'>> {
   if (await ensureSocket(record))
     return record.program?.some((path) => !existsSync(path)) ? { defect: 'no-installation' } : {};
-  const other = valueOr(() => programOfUnitFile(JSON.parse(readFileSync(own.unitFile, 'utf8'))), undefined);
-  return { defect: 'no-control-socket', other };
+  const otherBuild = valueOr(() => programOfUnitFile(JSON.parse(readFileSync(nodePaths.unitFile, 'utf8'))), undefined);
+  return { defect: 'no-control-socket', other: otherBuild };
 }
 
 /** If a host doesn't respond, none of its services is known to have stopped. */
@@ -53,8 +53,8 @@ async function fetchHostStatus(record: HostRecord): Promise<Pick<UnitStatus, 'st
     const status = await createControlClient(record.controlSocket, statusTimeoutMs).status();
     const stoppedServices = listStoppedServices(status.services);
     // Hosts of the first release report less.
-    const other = status.lostMs === undefined ? { age: 'first' as const } : compareProgram(status.build);
-    return { stoppedServices, lostMs: status.lostMs, other };
+    const otherBuild = status.lostMs === undefined ? { age: 'first' as const } : compareProgram(status.build);
+    return { stoppedServices, lostMs: status.lostMs, other: otherBuild };
   } catch {
     return { stoppedServices: [] };
   }

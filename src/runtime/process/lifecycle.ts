@@ -45,6 +45,7 @@ async function stopAgent(nodePaths: NodePaths): Promise<boolean> {
     .act('mesos-agent', 'stop')
     .then(
       () => true,
+      // 404 means that the node has no agent.
       (error: unknown) => error instanceof ControlError && error.status === 404,
     );
 }
@@ -80,10 +81,10 @@ async function killHost(host: HostRecord): Promise<void> {
 }
 
 export async function killNode(nodePaths: NodePaths): Promise<void> {
-  const killed = await endEachHost(nodePaths, killHost);
+  const killedHost = await endEachHost(nodePaths, killHost);
   await killAll(() => findNodeProcesses(nodePaths));
   // Only `status` needs this, so a full disk is no error.
-  if (killed) valueOr(() => writeHostRecord(nodePaths.pidFile, { ...killed, end: 'killed' }), undefined);
+  if (killedHost) valueOr(() => writeHostRecord(nodePaths.pidFile, { ...killedHost, end: 'killed' }), undefined);
 }
 
 export async function pauseNode(nodePaths: NodePaths, plan: ClusterPlan, node: NodePlan): Promise<void> {
@@ -120,14 +121,14 @@ export async function partitionNode(
   cluster: ClusterPaths,
   plan: ClusterPlan,
   node: NodePlan,
-  cut: boolean,
+  isCutOff: boolean,
 ): Promise<void> {
-  if (cut) assertCanPartition(node);
+  if (isCutOff) assertCanPartition(node);
   await Promise.all(plan.nodes.map(({ name }) => requireSocket(cluster.node(name), name)));
-  const partitioned = new Set(await readPartitions(cluster.partitionsFile));
-  if (cut) partitioned.add(node.name);
-  else partitioned.delete(node.name);
-  await writePartitions(cluster.partitionsFile, partitioned).catch((error: unknown) => {
+  const partitionedNodes = new Set(await readPartitions(cluster.partitionsFile));
+  if (isCutOff) partitionedNodes.add(node.name);
+  else partitionedNodes.delete(node.name);
+  await writePartitions(cluster.partitionsFile, partitionedNodes).catch((error: unknown) => {
     throw fileError(error, cluster.partitionsFile);
   });
   await Promise.all(
@@ -135,7 +136,7 @@ export async function partitionNode(
       const { state, record } = await findHost(cluster.node(each.name));
       // A stopped host reads the list at its start; a paused one gets this request when it resumes.
       if (state !== 'running' && state !== 'paused') return;
-      const destinations = listBlockedDestinations(plan, each, partitioned);
+      const destinations = listBlockedDestinations(plan, each, partitionedNodes);
       if (state === 'running')
         await requestHost(cluster.node(each.name), namesOf(plan, each), (host) => host.cut(destinations));
       else

@@ -56,14 +56,14 @@ export async function readTail(
     }
     const bytes = Buffer.concat(chunks);
     // A line that is still being written is left for the next call.
-    const whole = bytes.lastIndexOf(0x0a) + 1;
-    const lines = bytes.toString('utf8', 0, whole).split('\n');
+    const wholeLinesBytes = bytes.lastIndexOf(0x0a) + 1;
+    const lines = bytes.toString('utf8', 0, wholeLinesBytes).split('\n');
     lines.pop();
     // Unless the beginning of the file was reached, the first line may be incomplete.
     if (begin > 0) lines.shift();
     return {
       lines: Number.isFinite(count) ? lines.slice(Math.max(0, lines.length - count)) : lines,
-      end: size - (bytes.length - whole),
+      end: size - (bytes.length - wholeLinesBytes),
       inode: ino,
     };
   } finally {
@@ -89,7 +89,7 @@ export interface LogCursor {
 
 /** @param position where to continue: byte and file, as returned by `readTail`; default: the beginning */
 export function createLogCursor(path: string, position?: { end: number; inode: number }): LogCursor {
-  let at = position?.end ?? 0;
+  let offset = position?.end ?? 0;
   let inode = position?.inode ?? 0;
   return {
     async next() {
@@ -97,13 +97,13 @@ export function createLogCursor(path: string, position?: { end: number; inode: n
       const current = inodeOf(path);
       if (current === undefined) return lines;
       if (inode !== 0 && current !== inode) {
-        const renamed = await renamedTo(path, inode);
-        if (renamed) lines.push(...(await readFrom(renamed, at)).lines);
-        at = 0;
+        const rotatedPath = await findRotatedFile(path, inode);
+        if (rotatedPath) lines.push(...(await readFrom(rotatedPath, offset)).lines);
+        offset = 0;
       }
       inode = current;
-      const read = await readFrom(path, at);
-      at = read.end;
+      const read = await readFrom(path, offset);
+      offset = read.end;
       return [...lines, ...read.lines];
     },
   };
@@ -113,7 +113,7 @@ function inodeOf(path: string): number | undefined {
   return valueOr(() => statSync(path).ino, undefined);
 }
 
-async function renamedTo(path: string, inode: number): Promise<string | undefined> {
+async function findRotatedFile(path: string, inode: number): Promise<string | undefined> {
   const folder = join(path, '..');
   for (const name of await readdir(folder).catch(() => [])) {
     const candidate = join(folder, name);
@@ -131,10 +131,10 @@ async function readFrom(path: string, begin: number): Promise<{ lines: string[];
     const from = size < begin ? 0 : begin;
     const bytes = Buffer.alloc(size - from);
     const { bytesRead } = await file.read(bytes, 0, bytes.length, from);
-    const whole = bytes.subarray(0, bytesRead).lastIndexOf(0x0a) + 1;
-    const lines = bytes.toString('utf8', 0, whole).split('\n');
+    const wholeLinesBytes = bytes.subarray(0, bytesRead).lastIndexOf(0x0a) + 1;
+    const lines = bytes.toString('utf8', 0, wholeLinesBytes).split('\n');
     lines.pop();
-    return { lines, end: from + whole };
+    return { lines, end: from + wholeLinesBytes };
   } finally {
     await file.close();
   }

@@ -21,24 +21,24 @@ export async function* readLogs(query: NodeLogQuery): AsyncGenerator<LogLine> {
   // Watching starts before the first read, so that nothing is missed.
   const changes = query.follow ? watchFolder(query.logsDir, signal) : undefined;
   try {
-    const past: LogLine[] = [];
+    const pastLines: LogLine[] = [];
     for (const set of listSelectedLogs()) {
       const { lines, cursor } = await readPast(set, tail);
-      past.push(...toLogLines(sourceOf(set.name), lines));
+      pastLines.push(...toLogLines(sourceOf(set.name), lines));
       cursors.set(set.name, cursor);
     }
-    const chosen = sortByTime(past).filter((line) => (line.time ?? 0) >= since);
-    yield* tail === undefined ? chosen : chosen.slice(Math.max(0, chosen.length - tail));
+    const selectedLines = sortByTime(pastLines).filter((line) => (line.time ?? 0) >= since);
+    yield* tail === undefined ? selectedLines : selectedLines.slice(Math.max(0, selectedLines.length - tail));
     if (!changes) return;
     for (;;) {
-      const fresh: LogLine[] = [];
+      const newLines: LogLine[] = [];
       for (const set of listSelectedLogs()) {
         const path = set.paths.at(-1) ?? '';
         let cursor = cursors.get(set.name);
         if (!cursor) cursors.set(set.name, (cursor = createLogCursor(path)));
-        fresh.push(...toLogLines(sourceOf(set.name), await cursor.next()));
+        newLines.push(...toLogLines(sourceOf(set.name), await cursor.next()));
       }
-      yield* sortByTime(fresh).filter((line) => (line.time ?? 0) >= since);
+      yield* sortByTime(newLines).filter((line) => (line.time ?? 0) >= since);
       if (signal.aborted) return;
       await changes.wait();
       if (signal.aborted) return;
@@ -64,8 +64,8 @@ async function readPast(set: LogFileSet, tail: number | undefined): Promise<{ li
 function toLogLines(source: string, lines: readonly string[]): LogLine[] {
   let time: number | undefined;
   return lines.map((text) => {
-    const own = /^\d{4}-\d{2}-\d{2}T[\d:.]+Z(?= )/.exec(text)?.[0];
-    if (own) time = Date.parse(own);
+    const timestamp = /^\d{4}-\d{2}-\d{2}T[\d:.]+Z(?= )/.exec(text)?.[0];
+    if (timestamp) time = Date.parse(timestamp);
     return time === undefined ? { source, text } : { source, time, text };
   });
 }

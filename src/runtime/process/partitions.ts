@@ -24,11 +24,11 @@ export async function writePartitions(file: string, names: ReadonlySet<string>):
  */
 export function listBlockedDestinations(plan: ClusterPlan, node: NodePlan, partitioned: ReadonlySet<string>): string[] {
   const others = plan.nodes.filter(({ name }) => name !== node.name);
-  const cut = partitioned.has(node.name) ? others : others.filter(({ name }) => partitioned.has(name));
-  return cut.flatMap((other) => {
+  const blockedNodes = partitioned.has(node.name) ? others : others.filter(({ name }) => partitioned.has(name));
+  return blockedNodes.flatMap((other) => {
     const { address, ports, taskPorts } = other.allocation;
-    const shared = plan.nodes.some((each) => each !== other && each.allocation.address === address);
-    if (!shared) return [address];
+    const sharesAddress = plan.nodes.some((each) => each !== other && each.allocation.address === address);
+    if (!sharesAddress) return [address];
     const tasks = Array.from({ length: taskPorts.end - taskPorts.begin + 1 }, (_, i) => taskPorts.begin + i);
     return [...Object.values(ports), ...tasks].map((port) => `${address}:${port}`);
   });

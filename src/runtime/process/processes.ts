@@ -45,15 +45,17 @@ export async function findNodeProcesses(
     recordedTasks([node.dataDir]),
     listProcesses([hostVariable, sandboxVariable]),
   ]);
-  const [own, inData] = [prefixesOf(node.folder), prefixesOf(node.dataDir)];
-  const tagged = (tag: string) => own.includes(tag) || inData.some((prefix) => tag.startsWith(prefix));
+  const [nodePrefixes, dataPrefixes] = [prefixesOf(node.folder), prefixesOf(node.dataDir)];
+  const tagged = (tag: string) => nodePrefixes.includes(tag) || dataPrefixes.some((prefix) => tag.startsWith(prefix));
   return withoutThisProcess(findTreeMembers(table, { leaders, tagged })).filter(({ pid }) => pid !== host?.pid);
 }
 
 /** Finds the upstream programs of a node's host with their descendants, and the host itself if it is running. */
 export async function findNodePrograms(nodeFolder: string): Promise<TaggedProcess[]> {
-  const own = prefixesOf(nodeFolder);
-  return withoutThisProcess(findTreeMembers(await listProcesses(hostVariable), { tagged: (tag) => own.includes(tag) }));
+  const nodePrefixes = prefixesOf(nodeFolder);
+  return withoutThisProcess(
+    findTreeMembers(await listProcesses(hostVariable), { tagged: (tag) => nodePrefixes.includes(tag) }),
+  );
 }
 
 /** The running processes that belong to a folder: hosts of its nodes, their tasks, and all descendants of these. */
@@ -135,8 +137,8 @@ export async function awaitEnd<P extends ProcessIdentity>(processes: readonly P[
   // Only a parent is notified of a process's end, so poll: often at first, since most end at once.
   const backoff = createBackoff({ firstMs: 1, maxMs: 25 });
   for (;;) {
-    const left = processes.filter(isAlive);
-    if (left.length === 0 || performance.now() >= deadline) return left;
+    const survivors = processes.filter(isAlive);
+    if (survivors.length === 0 || performance.now() >= deadline) return survivors;
     await sleep(backoff.next());
   }
 }

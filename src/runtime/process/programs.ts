@@ -22,7 +22,7 @@ export const systemJars = '/usr/share/java';
  */
 export function findPrograms(
   requests: readonly ProgramRequest[],
-  known: Allocation['programs'],
+  stored: Allocation['programs'],
   env: Variables,
   jarsFolder = systemJars,
 ): Allocation['programs'] {
@@ -30,8 +30,8 @@ export function findPrograms(
   return Object.fromEntries(
     requests.map(({ component, version }) => {
       if (!localPrograms.includes(component)) throw needsDockerError(component);
-      const before = known?.zookeeper;
-      const program = before && isStillInstalled(before) ? before : findZooKeeper(env, jarsFolder);
+      const storedProgram = stored?.zookeeper;
+      const program = storedProgram && isStillInstalled(storedProgram) ? storedProgram : findZooKeeper(env, jarsFolder);
       if (version !== undefined && version !== program.version) throw wrongVersionError(version, program);
       return [component, program];
     }),

@@ -24,7 +24,7 @@ export async function removeCluster(
   const records = nodes.flatMap((node) => readHostState(node).record ?? []);
   // All hosts are killed first and at once, so that none restarts what another loses.
   for (const record of records) signalProcess(record, 'SIGKILL');
-  const left = await killAll(
+  const survivors = await killAll(
     async (round) => {
       // Processes that can only be found by their records are rare; search for them when the others have ended.
       const tasks = round === 0 ? [] : await recordedTasks(nodes.map((node) => node.dataDir));
@@ -32,8 +32,8 @@ export async function removeCluster(
     },
     { leastRounds: 2 },
   );
-  if (left.length > 0) {
-    const pids = left.map(({ pid }) => pid);
+  if (survivors.length > 0) {
+    const pids = survivors.map(({ pid }) => pid);
     throw new DevclusterError('unexpected', 'PROCESSES_LEFT', `These processes can't be ended: ${pids.join(', ')}`, {
       hint: 'Stop them as the user they belong to, then run the same command again.',
       details: { pids },

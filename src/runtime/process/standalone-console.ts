@@ -31,6 +31,7 @@ export async function startStandaloneConsole(
     component: 'console',
     argv: [],
     env: encodeConsoleSettings({ ...settingsAt(url), listen: { host, port } }),
+    // A guarded console only admits its owner's processes.
     guarded: canIdentifyPeers(),
   };
   const child = spawn(process.execPath, [join(packageRoot(), 'dist', 'node-host.cjs'), '--alone'], {

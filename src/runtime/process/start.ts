@@ -27,7 +27,7 @@ export async function startUnit(
   { program, claimsFolder, onExit }: StartOptions,
 ): Promise<void> {
   const node = nodeOf(plan, unit);
-  const own = cluster.node(node.name);
+  const nodePaths = cluster.node(node.name);
   const spec: HostSpec = {
     cluster: plan.name,
     node: node.name,
@@ -35,19 +35,20 @@ export async function startUnit(
     access: accessTo(unit, cluster),
     keysDir: cluster.keysDir,
     credentials: unit.credentials,
-    services: unit.services.map((service) => hostedService(service, node.allocation, own.folder)),
-    controlSocket: own.controlSocket,
-    pidFile: own.pidFile,
-    logsDir: own.logsDir,
+    services: unit.services.map((service) => hostedService(service, node.allocation, nodePaths.folder)),
+    controlSocket: nodePaths.controlSocket,
+    pidFile: nodePaths.pidFile,
+    logsDir: nodePaths.logsDir,
     cut: listBlockedDestinations(plan, node, await readPartitions(cluster.partitionsFile)),
     seed: plan.seed,
+    // The host touches these files daily, so that cleaners of /tmp don't remove the cluster's claims.
     keepFresh: claimFilesOf(cluster, claimsFolder),
   };
   const prepare = async () => {
-    if (spec.services.some((service) => service.program)) await killOrphanedPrograms([own]);
+    if (spec.services.some((service) => service.program)) await killOrphanedPrograms([nodePaths]);
     await writeServiceFiles(unit);
   };
-  await startHost(own, spec, program, prepare, onExit);
+  await startHost(nodePaths, spec, program, prepare, onExit);
 }
 
 /** @throws DevclusterError missing for a service that can only run in a container */

@@ -20,18 +20,20 @@ export async function watchUnit(
   onEvent: (event: UnitEvent) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const before = readHostState(paths);
+  const initialState = readHostState(paths);
   /** The hosts whose end was reported already. */
-  const ended = new Set(before.state === 'failed' && before.record ? [keyOf(before.record)] : []);
+  const reportedHosts = new Set(
+    initialState.state === 'failed' && initialState.record ? [keyOf(initialState.record)] : [],
+  );
   const backoff = createBackoff({ firstMs: 5, maxMs: 250 });
   while (!signal.aborted) {
     const { record } = readHostState(paths);
-    if (!record || ended.has(keyOf(record))) {
+    if (!record || reportedHosts.has(keyOf(record))) {
       await waitForChange(paths.folder, exits, 500, signal);
       backoff.reset();
       continue;
     }
-    const connected = await createControlClient(record.controlSocket)
+    const wasConnected = await createControlClient(record.controlSocket)
       .events((event) => {
         if (event.type !== 'service-stopped') onEvent({ ...event, unit });
       }, signal)
@@ -40,10 +42,10 @@ export async function watchUnit(
         () => false,
       );
     if (signal.aborted) return;
-    if (connected) backoff.reset();
+    if (wasConnected) backoff.reset();
     // A killed process still exists for a moment after its sockets are closed.
-    if (await endsSoon(record, connected ? 50 : 0)) {
-      ended.add(keyOf(record));
+    if (await endsSoon(record, wasConnected ? 50 : 0)) {
+      reportedHosts.add(keyOf(record));
       // After a crash the node goes on with another host.
       if (readHostState(paths).state === 'running') continue;
       onEvent({ type: 'unit-exited', unit, reason: await describeHostExit(record, paths, exits) });

@@ -89,7 +89,7 @@ interface Connecting {
   createConnection: (options: object, done?: unknown) => unknown;
 }
 
-/** Connects to a host instead of the socket that the client is told of; see `settingsFor`. */
+/** Connects to the engine's TCP address instead of the dummy socket path that `settingsFor` gives dockerode. */
 function connectTo(agent: Connecting, { host, port }: { host: string; port: number }): Connecting['createConnection'] {
   const connect = agent.createConnection;
   return (options, done) => connect.call(agent, { ...options, path: undefined, host, port }, done);

@@ -34,7 +34,7 @@ export function readDockerConfig(folder: string, hint: string): DockerConfig {
     return (JSON.parse(text) ?? {}) as DockerConfig;
   } catch (error) {
     throw new DevclusterError('usage', 'BAD_DOCKER_CONFIG', `${path} can't be read: ${messageOf(error)}`, {
-      hint: hint,
+      hint,
     });
   }
 }

@@ -61,8 +61,9 @@ export function openEngine(env: Readonly<Record<string, string | undefined>>, ti
    */
   const explainFailure = async (failure: unknown): Promise<unknown> => {
     const error = engineError(failure, endpoint);
-    const clear = error instanceof DevclusterError && (error.code === 'NO_DOCKER' || error.kind === 'interrupted');
-    return clear || (await ping(busyEngineMs)) ? error : engineUnresponsiveError(endpoint);
+    const isConclusive =
+      error instanceof DevclusterError && (error.code === 'NO_DOCKER' || error.kind === 'interrupted');
+    return isConclusive || (await ping(busyEngineMs)) ? error : engineUnresponsiveError(endpoint);
   };
 
   const engine: DockerEngine = {

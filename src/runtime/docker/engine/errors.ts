@@ -123,10 +123,10 @@ function transportError(error: unknown, endpoint: EngineEndpoint): unknown {
 
 function responseError(error: unknown, status: number): unknown {
   const text = engineMessage(error);
-  const make = (kind: 'missing' | 'conflict', code: ErrorCode, message: string, hint: string) =>
+  const createError = (kind: 'missing' | 'conflict', code: ErrorCode, message: string, hint: string) =>
     new DevclusterError(kind, code, message, { hint, cause: error });
   if (/no space left on device|disk quota exceeded/i.test(text))
-    return make(
+    return createError(
       'missing',
       'DISK_FULL',
       `Docker's disk is full: ${text}`,
@@ -135,7 +135,7 @@ function responseError(error: unknown, status: number): unknown {
       ),
     );
   if (/port is already allocated|address already in use|failed to bind host port/i.test(text))
-    return make(
+    return createError(
       'conflict',
       'PORT_IN_USE',
       `A port is in use: ${text}`,
@@ -148,7 +148,7 @@ function responseError(error: unknown, status: number): unknown {
       text,
     )
   )
-    return make(
+    return createError(
       'missing',
       'NO_SUCH_PROGRAM',
       `The image doesn't have the program that it should start: ${programOf(text)}`,
@@ -157,7 +157,7 @@ function responseError(error: unknown, status: number): unknown {
       ),
     );
   if (/unable to find user|no matching entries in passwd/i.test(text))
-    return make(
+    return createError(
       'missing',
       'NO_SUCH_USER',
       `The image doesn't have the user that its program should run as: ${text}`,
@@ -166,28 +166,28 @@ function responseError(error: unknown, status: number): unknown {
       ),
     );
   if (/exec format error|does not match the (specified|detected) (host )?platform|no matching manifest/i.test(text))
-    return make(
+    return createError(
       'missing',
       'WRONG_PLATFORM',
       `The image is for another architecture: ${text}`,
       'Use an image for this platform, or --engine embedded.',
     );
   if (/volume is in use/i.test(text))
-    return make(
+    return createError(
       'conflict',
       'VOLUME_IN_USE',
       `Another container uses the cluster's data: ${text}`,
       'Remove that container (`docker rm --force` with its id), then run the command again.',
     );
   if (/No such image/i.test(text))
-    return make(
+    return createError(
       'missing',
       'NO_SUCH_IMAGE',
       text,
       adaptCommands('Fetch it with `devcluster images pull`, or use --engine embedded.'),
     );
   if (status === 500 && /cannot connect|connection refused|shutting down/i.test(text))
-    return make(
+    return createError(
       'missing',
       'NO_DOCKER',
       `The Docker engine is not working: ${text}`,
@@ -207,8 +207,8 @@ function programOf(text: string): string {
 
 /** The same error, with a message that names what couldn't be started. */
 export function startError(error: unknown, what: string): unknown {
-  const about = ['NO_SUCH_PROGRAM', 'NO_SUCH_USER', 'WRONG_PLATFORM', 'NO_SUCH_IMAGE', 'DOCKER_REFUSED'];
-  if (!(error instanceof DevclusterError) || !about.includes(error.code)) return error;
+  const startFailureCodes = ['NO_SUCH_PROGRAM', 'NO_SUCH_USER', 'WRONG_PLATFORM', 'NO_SUCH_IMAGE', 'DOCKER_REFUSED'];
+  if (!(error instanceof DevclusterError) || !startFailureCodes.includes(error.code)) return error;
   const { kind, code, message, hint, details, cause } = error;
   return new DevclusterError(kind, code, `${what} can't be started. ${message}`, { hint, details, cause });
 }

@@ -36,20 +36,21 @@ export function describeEngineMachine(
 ): EngineMachine {
   // The response isn't validated, so the options are searched as text.
   const options = JSON.stringify(info.SecurityOptions ?? []);
-  const has = (name: string) => options.includes(`name=${name}`);
-  const rootless = has('rootless');
-  const same = info.KernelVersion === here.kernel && (info.Name === here.hostname || rootless);
-  const socketPath = endpoint.kind === 'unix' && same ? resolved(endpoint.socketPath) : engineSocket;
+  const hasSecurityOption = (name: string) => options.includes(`name=${name}`);
+  const rootless = hasSecurityOption('rootless');
+  // The engine counts as being on this machine if its kernel matches and, unless it is rootless, its host name too.
+  const isSameMachine = info.KernelVersion === here.kernel && (info.Name === here.hostname || rootless);
+  const socketPath = endpoint.kind === 'unix' && isSameMachine ? resolveLinks(endpoint.socketPath) : engineSocket;
   return {
-    socketPath: socketPath === resolved(engineSocket) ? engineSocket : socketPath,
+    socketPath: socketPath === resolveLinks(engineSocket) ? engineSocket : socketPath,
     rootless,
-    isThisMachine: isLocal(endpoint) && same,
+    isThisMachine: isLocal(endpoint) && isSameMachine,
     // With user namespaces, no container can be root in the network of the engine's machine.
-    sharesNetwork: isLocal(endpoint) && same && !rootless && !has('userns'),
+    sharesNetwork: isLocal(endpoint) && isSameMachine && !rootless && !hasSecurityOption('userns'),
   };
 }
 
 /** Resolves symbolic links, which may lead elsewhere for the engine. */
-function resolved(path: string): string {
+function resolveLinks(path: string): string {
   return valueOr(() => realpathSync(path), path);
 }

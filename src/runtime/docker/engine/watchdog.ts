@@ -31,15 +31,15 @@ const maxFailedPings = 3;
 const retryPingMs = 1_000;
 
 export function createEngineWatchdog(options: EngineWatchdogOptions): EngineWatchdog {
-  const { ping, cut, error, everyMs = 2_000, timeoutMs = 3_000 } = options;
-  const waiting = new Set<(reason: unknown) => void>();
-  let watch: AbortController | undefined;
-  let lost = false;
+  const { ping, cut: abortRequests, error: createError, everyMs = 2_000, timeoutMs = 3_000 } = options;
+  const pendingRejects = new Set<(reason: unknown) => void>();
+  let pingLoop: AbortController | undefined;
+  let isEngineLost = false;
 
   const failPendingRequests = () => {
-    lost = true;
-    for (const reject of waiting) reject(error());
-    cut();
+    isEngineLost = true;
+    for (const reject of pendingRejects) reject(createError());
+    abortRequests();
   };
   const pingUntilLost = async (signal: AbortSignal) => {
     let failedPings = 0;
@@ -55,21 +55,21 @@ export function createEngineWatchdog(options: EngineWatchdogOptions): EngineWatc
   return {
     async during(work) {
       // Don't wait for a second timeout.
-      if (lost && !(await ping(timeoutMs))) throw error();
-      lost = false;
+      if (isEngineLost && !(await ping(timeoutMs))) throw createError();
+      isEngineLost = false;
       const engineLost = withResolvers<never>();
-      waiting.add(engineLost.reject);
-      if (!watch) {
-        watch = new AbortController();
-        pingUntilLost(watch.signal).catch(() => {});
+      pendingRejects.add(engineLost.reject);
+      if (!pingLoop) {
+        pingLoop = new AbortController();
+        pingUntilLost(pingLoop.signal).catch(() => {});
       }
       try {
         return await Promise.race([work(), engineLost.promise]);
       } finally {
-        waiting.delete(engineLost.reject);
-        if (waiting.size === 0) {
-          watch?.abort();
-          watch = undefined;
+        pendingRejects.delete(engineLost.reject);
+        if (pendingRejects.size === 0) {
+          pingLoop?.abort();
+          pingLoop = undefined;
         }
       }
     },

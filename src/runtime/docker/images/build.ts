@@ -10,17 +10,21 @@ import { collectMachineFiles } from './machine-files.ts';
  * Builds an image of the nodes, without checking it.
  * @throws DevclusterError missing when this machine lacks what the image needs; the engine's errors
  */
-export async function buildImage(docker: Docker, name: string, { source, own, files }: NodeImage): Promise<void> {
+export async function buildImage(
+  docker: Docker,
+  name: string,
+  { source, own: ownFiles, files: filesHash }: NodeImage,
+): Promise<void> {
   if (source.kind === 'machine') {
     const [repo = '', tag = ''] = name.split(':');
-    const archive = packArchive([...(await collectMachineFiles(imagePaths)), ...own]);
-    const changes = `LABEL ${imageLabel} ${filesLabel}=${files}`;
+    const archive = packArchive([...(await collectMachineFiles(imagePaths)), ...ownFiles]);
+    const changes = `LABEL ${imageLabel} ${filesLabel}=${filesHash}`;
     return waitForBuild(docker, await docker.importImage(archive as never, { repo, tag, changes }));
   }
   const context: TarEntry[] = [
-    { path: '/Dockerfile', content: Buffer.from(`${dockerfileOf(source)}LABEL ${filesLabel}=${files}\n`) },
+    { path: '/Dockerfile', content: Buffer.from(`${dockerfileOf(source)}LABEL ${filesLabel}=${filesHash}\n`) },
     // Code caches only fit this machine's Node.js.
-    ...own.filter(({ path }) => !path.endsWith('.cache')),
+    ...ownFiles.filter(({ path }) => !path.endsWith('.cache')),
   ];
   await waitForBuild(docker, await docker.buildImage(packArchive(context) as never, { t: name, forcerm: true }));
 }

@@ -30,7 +30,7 @@ const command = `sleep 0 && "$0" ${imagePaths.host} --write-cache /dev/null && e
 const minTimeoutSeconds = 120;
 
 /** The exit code after SIGKILL, which the kernel sends when memory runs out. */
-const killed = 137;
+const killedExitCode = 137;
 
 /**
  * Runs the shell, Node.js and devcluster's code in a container of the image, without a network.
@@ -60,7 +60,7 @@ async function run(container: Docker.Container, timeoutSeconds: number): Promise
     if (code === 0) return undefined;
     const output = await container.logs({ stdout: true, stderr: true, timestamps: true });
     const lines = createLineReader()(output).map(({ text }) => text.trim());
-    return { reason: causeIn(lines) ?? `it exits with code ${code}`, permanent: code !== killed };
+    return { reason: causeIn(lines) ?? `it exits with code ${code}`, permanent: code !== killedExitCode };
   } catch (error) {
     if (timeout.aborted)
       return { reason: `its check timed out after ${timeoutSeconds} s (timeouts.up allows more)`, permanent: false };

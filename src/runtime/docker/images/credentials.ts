@@ -16,8 +16,8 @@ const hubKey = 'https://index.docker.io/v1/';
  */
 export async function credentialsFor(registry: string, env: Variables): Promise<AuthConfig | undefined> {
   const key = registry === 'docker.io' ? hubKey : registry;
-  const given = findAuthEntry(readAuthVariable(env), key);
-  if (given) return given;
+  const fromVariable = findAuthEntry(readAuthVariable(env), key);
+  if (fromVariable) return fromVariable;
   const config = readDockerConfig(dockerConfigFolder(env), "Repair it: it is what 'docker login' writes.");
   const helper = config.credHelpers?.[registry] ?? config.credHelpers?.[key] ?? config.credsStore;
   return (helper && (await runCredentialHelper(helper, key, env))) || findAuthEntry(config, key);

@@ -64,8 +64,8 @@ export interface ImageOptions {
  */
 export function preferredImage({ arch }: EngineInfo): NodeImage {
   const own = readOwnFiles();
-  const native = process.platform === 'linux' && architectures[process.arch] === arch;
-  return imageFrom(native ? { kind: 'machine' } : officialSource, { own, files: hashOfFiles(own) });
+  const canRunOwnPrograms = process.platform === 'linux' && architectures[process.arch] === arch;
+  return imageFrom(canRunOwnPrograms ? { kind: 'machine' } : officialSource, { own, files: hashOfFiles(own) });
 }
 
 /**

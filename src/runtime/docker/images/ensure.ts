@@ -50,20 +50,20 @@ const maxParallelPulls = 3;
 export async function ensureImages(docker: Docker, options: EnsureOptions): Promise<EnsuredImage[]> {
   const { policy, pinsFile } = options;
   const images = [...new Map(options.images.map((image) => [image.reference, image])).values()];
-  const present = await Promise.all(images.map(({ reference }) => findImage(docker, reference)));
-  const missing = images.filter((_, i) => present[i] === undefined);
+  const localImages = await Promise.all(images.map(({ reference }) => findImage(docker, reference)));
+  const missing = images.filter((_, i) => localImages[i] === undefined);
   if (policy === 'never' && missing.length > 0) throw imagesMissingError(missing);
   const pins = policy === 'never' ? {} : await readPins(pinsFile);
   const job = { ...options, docker, pins };
 
   let toPull: readonly RequiredImage[] = [];
   if (policy === 'always') toPull = images;
-  if (policy === 'missing') toPull = [...missing, ...(await findOutdated(job, images, present))];
+  if (policy === 'missing') toPull = [...missing, ...(await findOutdated(job, images, localImages))];
 
   const results = await pullAll(job, toPull);
   return images.map(({ reference }, i) => {
     const pulled = results.get(reference);
-    return { reference, pulled: pulled !== undefined, ...(pulled ?? present[i]!) };
+    return { reference, pulled: pulled !== undefined, ...(pulled ?? localImages[i]!) };
   });
 }
 
@@ -112,7 +112,7 @@ async function pullAll(job: PullJob, images: readonly RequiredImage[]): Promise<
 async function findOutdated(
   { docker, pins, env, progress }: PullJob,
   images: readonly RequiredImage[],
-  present: readonly (PulledImage | undefined)[],
+  localImages: readonly (PulledImage | undefined)[],
 ): Promise<RequiredImage[]> {
   const isOutdated = async ({ reference }: RequiredImage, image: PulledImage | undefined) => {
     const pinned = pins[reference];
@@ -120,12 +120,12 @@ async function findOutdated(
     // With containerd's store, the default from Engine 29 on, images that were built here have a digest, too.
     if (image.id !== image.digest) return true;
     const authconfig = await credentialsFor(parseReference(reference).registry, env);
-    const published = docker.getImage(`${nameOf(reference)}@${image.digest}`).distribution({ authconfig });
-    if (await published.catch(() => undefined)) return true;
+    const registryEntry = docker.getImage(`${nameOf(reference)}@${image.digest}`).distribution({ authconfig });
+    if (await registryEntry.catch(() => undefined)) return true;
     progress.note(`${reference} is kept, though devcluster.lock has another one: its registry doesn't know this one`);
     return false;
   };
-  const outdatedFlags = await Promise.all(images.map((image, i) => isOutdated(image, present[i])));
+  const outdatedFlags = await Promise.all(images.map((image, i) => isOutdated(image, localImages[i])));
   return images.filter((_, i) => outdatedFlags[i]);
 }
 

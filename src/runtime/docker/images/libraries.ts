@@ -11,7 +11,7 @@ export interface ImageFile {
 }
 
 /** Libraries that the C library loads at runtime. */
-const extras = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2'];
+const runtimeLibraries = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2'];
 
 /** How many programs to pass to each `ldd`, which examines them one by one; several in parallel use all cores. */
 const programsPerLdd = 32;
@@ -28,20 +28,24 @@ export async function findSharedLibraries(
   const groups = Array.from({ length: Math.ceil(sources.length / programsPerLdd) }, (_, i) =>
     sources.slice(i * programsPerLdd, (i + 1) * programsPerLdd),
   );
-  const needs = new Map((await Promise.all(groups.map(runLdd))).flatMap((group) => [...group]));
+  const librariesByProgram = new Map((await Promise.all(groups.map(runLdd))).flatMap((group) => [...group]));
   const libraries = programs
-    .flatMap((program) => (needs.get(program.source) ?? []).flatMap((library) => listImagePaths(library, program)))
+    .flatMap((program) =>
+      (librariesByProgram.get(program.source) ?? []).flatMap((library) => listImagePaths(library, program)),
+    )
     .filter(({ source }) => existsSync(source));
   if (libraries.length === 0)
     throw new DevclusterError('missing', 'NO_LDD', "`ldd` can't list the libraries that Node.js needs", {
       hint: 'Use --runtime process.',
     });
   const libc = libraries.find(({ source }) => basename(source).startsWith('libc.so'));
-  const loaded = (libc ? extras.map((name) => join(dirname(libc.source), name)) : []).filter(existsSync);
+  const runtimeLibraryPaths = (libc ? runtimeLibraries.map((name) => join(dirname(libc.source), name)) : []).filter(
+    existsSync,
+  );
   return {
     files: [
       ...libraries.map(({ source, path }) => ({ source, path: normalize(path) })),
-      ...loaded.map((source) => ({ source, path: source })),
+      ...runtimeLibraryPaths.map((source) => ({ source, path: source })),
     ],
     folders: libraries.flatMap(({ path }) =>
       [...path.matchAll(/(?<=[^/])\/\.\.(?=\/)/g)].map(({ index }) => normalize(path.slice(0, index))),
@@ -69,13 +73,13 @@ async function runLdd(programs: readonly string[]): Promise<Map<string, string[]
   const { stdout } = await promisify(execFile)('ldd', programs, { env, maxBuffer: 16 << 20 }).catch(
     (error: { stdout?: string }) => ({ stdout: error.stdout ?? '' }),
   );
-  const needs = new Map(programs.map((program): [string, string[]] => [program, []]));
+  const librariesByProgram = new Map(programs.map((program): [string, string[]] => [program, []]));
   // A single program has no heading.
-  let current = needs.get(programs[0] ?? '');
+  let current = librariesByProgram.get(programs[0] ?? '');
   for (const line of stdout.split('\n')) {
-    if (line.endsWith(':')) current = needs.get(line.slice(0, -1));
+    if (line.endsWith(':')) current = librariesByProgram.get(line.slice(0, -1));
     const path = /^\s+(?:.+? => )?(\/.+) \(0x/.exec(line)?.[1];
     if (path) current?.push(path);
   }
-  return needs;
+  return librariesByProgram;
 }

@@ -27,7 +27,7 @@ const tools = `sh bash dash
 /** The trusted certificates, and the loader's index of libraries, by which it finds those outside of its own folders. */
 const systemFiles = ['/etc/ssl/certs/ca-certificates.crt', '/etc/ld.so.cache'];
 
-const texts: Readonly<Record<string, string>> = {
+const generatedFiles: Readonly<Record<string, string>> = {
   '/etc/passwd':
     'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/nonexistent:/bin/sh\ndaemon:x:1:1:daemon:/usr/sbin:/bin/sh\n',
   '/etc/group': 'root:x:0:\ndaemon:x:1:\nnogroup:x:65534:\n',
@@ -82,7 +82,7 @@ export async function collectMachineFiles(
     { path: '/root', folder: true, mode: 0o711 },
     { path: '/run', folder: true },
     { path: '/usr/sbin', folder: true },
-    ...Object.entries(texts).map(([path, text]): TarEntry => ({ path, content: Buffer.from(text) })),
+    ...Object.entries(generatedFiles).map(([path, text]): TarEntry => ({ path, content: Buffer.from(text) })),
     ...libraries.folders.map((path): TarEntry => ({ path, folder: true })),
     ...data.map((path) => file(path, path, 0o644)),
     ...[...libraries.files, ...others].map(({ path, source }) => file(path, source, 0o755)),
@@ -95,14 +95,14 @@ function file(path: string, source: string, mode: number): TarEntry {
 }
 
 /** A smaller Node.js binary has its code in a shared library, so stripping the binary gains little. */
-const worthStripping = 32 << 20;
+const minBytesToStrip = 32 << 20;
 
 /**
  * Removes the debug symbols, an eighth of Node.js. Returns bytes, since a killed process would leave a file behind.
  * @returns undefined where there is no `strip`, or little to remove
  */
 async function withoutSymbols(program: string): Promise<Buffer | undefined> {
-  if (statSync(program).size < worthStripping) return undefined;
+  if (statSync(program).size < minBytesToStrip) return undefined;
   const scratch = await mkdtemp(join(tmpdir(), 'devcluster-image-'));
   try {
     const copy = join(scratch, 'program');
@@ -121,16 +121,16 @@ async function withoutSymbols(program: string): Promise<Buffer | undefined> {
  */
 function withoutCopies(entries: readonly TarEntry[]): TarEntry[] {
   const paths = new Set<string>();
-  const stored = new Map<string, string>();
+  const pathsByInode = new Map<string, string>();
   return entries.flatMap((entry): TarEntry[] => {
     if (paths.has(entry.path)) return [];
     paths.add(entry.path);
     if (!('source' in entry)) return [entry];
     const { dev, ino } = statSync(entry.source, { bigint: true });
-    const first = stored.get(`${dev} ${ino}`);
+    const first = pathsByInode.get(`${dev} ${ino}`);
     // Unpacking a link sets the mode of the file.
     if (first !== undefined) return [{ path: entry.path, hardLinkTo: first, mode: entry.mode ?? 0o644 }];
-    stored.set(`${dev} ${ino}`, entry.path);
+    pathsByInode.set(`${dev} ${ino}`, entry.path);
     return [entry];
   });
 }

@@ -37,18 +37,18 @@ export async function provideImage(
 ): Promise<string> {
   const builder = { ...options, docker, engineInfo };
   if (preferred.source.kind !== 'machine') return provideOfficial(builder, preferred);
-  const reason = await buildOnce(builder, preferred);
-  if (reason === undefined) return preferred.reference;
-  const problem = describeUnusable(reason);
+  const failureReason = await buildOnce(builder, preferred);
+  if (failureReason === undefined) return preferred.reference;
+  const problem = describeUnusable(failureReason);
   if (options.canFallBack)
     throw new DevclusterError('missing', 'IMAGE_UNUSABLE', problem, {
       hint: `With --runtime docker, nodes are based on ${officialSource.base}.`,
     });
-  const last = await lastWorkingImage(builder, preferred);
+  const lastImage = await lastWorkingImage(builder, preferred);
   options.progress.warn(
-    `${problem}; ${last ? 'the cluster keeps its last working one' : `using ${officialSource.base}`}`,
+    `${problem}; ${lastImage ? 'the cluster keeps its last working one' : `using ${officialSource.base}`}`,
   );
-  return last ?? provideOfficial(builder, imageFrom(officialSource, preferred));
+  return lastImage ?? provideOfficial(builder, imageFrom(officialSource, preferred));
 }
 
 /** A sentence about the image of this machine's programs, which has failed its check for this reason. */
@@ -57,13 +57,18 @@ export function describeUnusable(reason: string): string {
 }
 
 async function provideOfficial(builder: Builder, image: NodeImage): Promise<string> {
-  const reason = await buildOnce(builder, image);
-  if (reason === undefined) return image.reference;
+  const failureReason = await buildOnce(builder, image);
+  if (failureReason === undefined) return image.reference;
   const file = failureFile(builder.paths, builder.engineInfo, image.reference);
   const { base } = officialSource;
-  throw new DevclusterError('missing', 'IMAGE_UNUSABLE', `An image based on ${base} can't run devcluster: ${reason}`, {
-    hint: `Update it with 'docker pull ${base}', remove ${file} if it exists, and try again${processRuntimeHint(builder)}.`,
-  });
+  throw new DevclusterError(
+    'missing',
+    'IMAGE_UNUSABLE',
+    `An image based on ${base} can't run devcluster: ${failureReason}`,
+    {
+      hint: `Update it with 'docker pull ${base}', remove ${file} if it exists, and try again${processRuntimeHint(builder)}.`,
+    },
+  );
 }
 
 function processRuntimeHint({ existing }: Builder): string {
@@ -75,10 +80,10 @@ async function lastWorkingImage(builder: Builder, preferred: NodeImage): Promise
   const { docker, existing } = builder;
   if (!existing) return undefined;
   const reference = (await imageOfContainers(builder, existing.name)) ?? existing.image;
-  const found = reference && (await ignoreStatuses(docker.getImage(reference).inspect(), 404));
-  if (!found) return undefined;
-  if (found.Config.Labels?.[filesLabel] === preferred.files) return reference;
-  const updated = imageFrom({ kind: 'earlier', base: found.Id }, preferred);
+  const lastImageInfo = reference && (await ignoreStatuses(docker.getImage(reference).inspect(), 404));
+  if (!lastImageInfo) return undefined;
+  if (lastImageInfo.Config.Labels?.[filesLabel] === preferred.files) return reference;
+  const updated = imageFrom({ kind: 'earlier', base: lastImageInfo.Id }, preferred);
   return (await buildOnce(builder, updated)) === undefined ? updated.reference : undefined;
 }
 
@@ -97,8 +102,8 @@ function buildOnce(builder: Builder, image: NodeImage): Promise<string | undefin
   const file = failureFile(paths, engineInfo, image.reference);
   const build = async () => {
     if (await hasImage(docker, image.reference)) return undefined;
-    const known = await readFailure(file);
-    if (known !== undefined) return known;
+    const earlierFailure = await readFailure(file);
+    if (earlierFailure !== undefined) return earlierFailure;
     const failure = await buildAndCheck(builder, image);
     if (failure?.permanent) await writeFailure(file, failure.reason);
     return failure?.reason;

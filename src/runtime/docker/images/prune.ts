@@ -62,9 +62,9 @@ export async function pruneImages(docker: Docker, kinds: readonly OwnImages[]): 
   let freed = 0;
   for (const tag of old) {
     try {
-      const what = (await docker.getImage(tag.reference).remove()) as { Deleted?: string }[];
+      const removals = (await docker.getImage(tag.reference).remove()) as { Deleted?: string }[];
       removed.push(tag);
-      if (what.some(({ Deleted }) => Deleted === tag.id)) freed += tag.bytes;
+      if (removals.some(({ Deleted }) => Deleted === tag.id)) freed += tag.bytes;
     } catch (error) {
       if (statusOf(error) === undefined) throw error;
       if (statusOf(error) !== 404) refused.push({ tag, reason: engineMessage(error) });

@@ -60,8 +60,8 @@ export async function pullImage(docker: Docker, options: PullOptions): Promise<P
     const { failure, received, isStalled } = await attemptPull(docker, pullReference, options);
     if (failure === undefined) break;
     const isFruitless = !received && performance.now() - startedMs > maxFruitlessMs;
-    const mayHelp = !isFruitless && (isStalled || isTransient(failure));
-    if (attempt === maxAttempts || !mayHelp) throw createPullError(failure, { ...request, isStalled });
+    const isWorthRetrying = !isFruitless && (isStalled || isTransient(failure));
+    if (attempt === maxAttempts || !isWorthRetrying) throw createPullError(failure, { ...request, isStalled });
     await sleep(computeBackoffDelay({ firstMs: options.retryDelayMs ?? 1000 }, attempt - 1), signal);
   }
   if (digest !== undefined) {
@@ -100,7 +100,7 @@ async function attemptPull(docker: Docker, pullReference: string, options: PullO
     // Unpacking a layer may take long.
     if (!layers.unpacking) timer = setTimeout(() => stall.abort(), silenceMs);
   };
-  const ended = (failure: string | undefined): Attempt => ({ failure, received: layers.state.received > 0 });
+  const toAttempt = (failure: string | undefined): Attempt => ({ failure, received: layers.state.received > 0 });
   try {
     const stream = await docker.pull(pullReference, {
       ...(platform === undefined ? {} : { platform }),
@@ -110,19 +110,19 @@ async function attemptPull(docker: Docker, pullReference: string, options: PullO
     for await (const message of parseJsonLines<PullMessage>(stream)) {
       // The response's status is sent before the pull begins, so later errors are in the stream.
       if (message.error !== undefined || message.errorDetail)
-        return ended(message.errorDetail?.message ?? message.error ?? 'unknown');
+        return toAttempt(message.errorDetail?.message ?? message.error ?? 'unknown');
       const state = layers.add(message);
       if (state) onProgress(state);
       resetStallTimer();
     }
-    return ended(undefined);
+    return toAttempt(undefined);
   } catch (error) {
     signal.throwIfAborted();
     if (stall.signal.aborted)
-      return { ...ended(`it has sent nothing for ${silenceMs / 1000} s (timeout)`), isStalled: true };
+      return { ...toAttempt(`it has sent nothing for ${silenceMs / 1000} s (timeout)`), isStalled: true };
     // A broken stream has no status: the engine is gone.
     if (statusOf(error) === undefined) throw error;
-    return ended(engineMessage(error));
+    return toAttempt(engineMessage(error));
   } finally {
     clearTimeout(timer);
   }
@@ -144,8 +144,8 @@ export async function findImage(
     const { registry, repository } = parseReference(text);
     return `${registry}/${repository}`.replace(/\/library(?=\/[^/]+$)/, '');
   };
-  const same = (found.RepoDigests ?? []).find((each) => repositoryOf(each) === repositoryOf(reference));
-  const digest = same && !wasBuilt(found) ? parseReference(same).digest : undefined;
+  const repoDigest = (found.RepoDigests ?? []).find((each) => repositoryOf(each) === repositoryOf(reference));
+  const digest = repoDigest && !wasBuilt(found) ? parseReference(repoDigest).digest : undefined;
   const variant = (found as { Variant?: string }).Variant;
   return {
     id: found.Id,

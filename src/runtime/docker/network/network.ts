@@ -44,8 +44,8 @@ export interface NetworkRequest {
  */
 export async function ensureNetwork(docker: Docker, request: NetworkRequest): Promise<Subnet> {
   const existing = await inspectNetwork(docker, networkName(request.cluster));
-  const had = existing?.IPAM?.Config?.[0]?.Subnet;
-  const subnet = had === undefined ? undefined : parseSubnet(had);
+  const existingSubnet = existing?.IPAM?.Config?.[0]?.Subnet;
+  const subnet = existingSubnet === undefined ? undefined : parseSubnet(existingSubnet);
   if (subnet) return subnet;
   const desired = request.fixed ?? request.known;
   if (desired !== undefined) {
@@ -76,14 +76,16 @@ async function subnetInUseError(
   subnet: Subnet,
   failure: string,
 ): Promise<DevclusterError> {
-  const holder = (await docker.listNetworks()).find(({ IPAM }) =>
+  const conflictingNetwork = (await docker.listNetworks()).find(({ IPAM }) =>
     (IPAM?.Config ?? []).some((each) => {
       const other = parseSubnet(each.Subnet ?? '');
       return other !== undefined && overlap(other, subnet);
     }),
   );
-  const why = holder ? `the network '${holder.Name}' has it` : failure;
-  const leave = holder ? `Remove that network ('docker network rm ${holder.Name}')` : 'Free it';
+  const why = conflictingNetwork ? `the network '${conflictingNetwork.Name}' has it` : failure;
+  const remedy = conflictingNetwork
+    ? `Remove that network ('docker network rm ${conflictingNetwork.Name}')`
+    : 'Free it';
   return new DevclusterError(
     'conflict',
     'SUBNET_IN_USE',
@@ -91,8 +93,8 @@ async function subnetInUseError(
     {
       hint:
         fixed === undefined
-          ? `${leave}, and run this again. The cluster '${cluster}' needs that subnet to keep its apps and their data.`
-          : `${leave}, set network.subnet to another one, or leave it out to let devcluster choose.`,
+          ? `${remedy}, and run this again. The cluster '${cluster}' needs that subnet to keep its apps and their data.`
+          : `${remedy}, set network.subnet to another one, or leave it out to let devcluster choose.`,
     },
   );
 }

@@ -69,6 +69,7 @@ function forwardedNode(node: NodePlan): ForwardedNode {
       return { protocol, at: { address: host, port }, port: ports[name] };
     }),
     tasksAt: publishedTaskHost(node.allocation),
+    // Services in containers of their own outlast the node host, so their ports stay open without it.
     lasting: hasHolder(node),
     // Upstream agents don't report the ports of their tasks.
     ...(hasUpstreamAgent(node) ? { taskPorts } : {}),
@@ -92,16 +93,16 @@ export async function openPorts(
 ): Promise<void> {
   const existing = await inspectContainer(docker, spec.name);
   const isOwn = existing?.cluster === spec.options.Labels?.[labels.cluster];
-  const outdated = existing && isOwn && existing.hash !== spec.hash;
-  if (outdated) await removeContainer(docker.getContainer(existing.id));
+  const isOutdated = existing && isOwn && existing.hash !== spec.hash;
+  if (isOutdated) await removeContainer(docker.getContainer(existing.id));
   // A running forwarder has reported its ports before; the report of an earlier run doesn't count.
-  const before =
-    !existing || outdated || existing.state === 'running' ? undefined : await readForwarder(docker, spec.name);
+  const staleReport =
+    !existing || isOutdated || existing.state === 'running' ? undefined : await readForwarder(docker, spec.name);
   await startContainer(docker, spec, new Set());
   const notReady = new Error('the port forwarder has not reported yet');
   const readNewStatus = async () => {
     const latest = await readForwarder(docker, spec.name);
-    if (!latest || latest.stamp === before?.stamp) throw notReady;
+    if (!latest || latest.stamp === staleReport?.stamp) throw notReady;
     return latest.status;
   };
   const { services } = await retry(readNewStatus, { maxDelayMs: 50, ...limits }).catch(async (error: unknown) => {

@@ -45,8 +45,10 @@ export function rankSubnets(candidates: readonly Subnet[], { routes, needed }: H
   const hosts = needed.map((address) => ({ base: toNumber(address) ?? 0, bits: 32 }));
   const isTaken = (candidate: Subnet) =>
     [...hosts, ...routes.filter(({ bits }) => bits >= candidate.bits)].some((other) => overlap(other, candidate));
-  const width = (candidate: Subnet) => findEnclosingRoute(candidate, routes)?.bits ?? 0;
-  return candidates.filter((candidate) => !isTaken(candidate)).sort((a, b) => width(a) - width(b));
+  const enclosingPrefixLength = (candidate: Subnet) => findEnclosingRoute(candidate, routes)?.bits ?? 0;
+  return candidates
+    .filter((candidate) => !isTaken(candidate))
+    .sort((a, b) => enclosingPrefixLength(a) - enclosingPrefixLength(b));
 }
 
 /** The narrowest route that includes the subnet, except for the parts of a default route. */
@@ -91,9 +93,9 @@ export function poolOf({ base, bits }: Subnet): Subnet | undefined {
  * small.
  */
 export function addressOf(subnet: Subnet, n: number): string | undefined {
-  const first = subnet.bits <= 27 ? 10 : 1;
-  const most = poolOf(subnet) ? sizeOf(subnet.bits) / 2 : sizeOf(subnet.bits) - 1;
-  return first + n < most ? toText(subnet.base + first + n) : undefined;
+  const startOffset = subnet.bits <= 27 ? 10 : 1;
+  const endOffset = poolOf(subnet) ? sizeOf(subnet.bits) / 2 : sizeOf(subnet.bits) - 1;
+  return startOffset + n < endOffset ? toText(subnet.base + startOffset + n) : undefined;
 }
 
 /**
