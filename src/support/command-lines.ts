@@ -4,6 +4,7 @@ export type TemplateTag = (literals: readonly string[], ...values: unknown[]) =>
 /** Joins the parts as an untagged template literal would. */
 export const joinTemplate: TemplateTag = (literals, ...values) => String.raw({ raw: literals }, ...values);
 
+/** Rewrites the command lines in a text. It is set once for the whole process, by `setCommandAdapter`. */
 let adapter = joinTemplate;
 
 /** The command line installs its adapter here. Without one, as in the library, texts stay as they are written. */

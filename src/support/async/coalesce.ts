@@ -4,18 +4,18 @@
  * @returns a function that resolves when no further run is due
  */
 export function coalesce(task: () => Promise<void>): () => Promise<void> {
-  let running: Promise<void> | undefined;
-  let again = false;
+  let currentRun: Promise<void> | undefined;
+  let isRerunDue = false;
   const run = async () => {
     do {
-      again = false;
+      isRerunDue = false;
       await task();
-    } while (again);
-    running = undefined;
+    } while (isRerunDue);
+    currentRun = undefined;
   };
   return () => {
-    if (running) again = true;
-    else running = run();
-    return running ?? Promise.resolve();
+    if (currentRun) isRerunDue = true;
+    else currentRun = run();
+    return currentRun ?? Promise.resolve();
   };
 }

@@ -12,31 +12,32 @@ export type Limiter = <T>(job: () => Promise<T>, queueTimeout?: QueueTimeout) =>
 
 /** Creates a limiter that runs at most `concurrency` jobs at a time, in order. */
 export function createLimiter(concurrency: number): Limiter {
-  const waiting = new Set<() => void>();
-  let running = 0;
+  const queue = new Set<() => void>();
+  let runningCount = 0;
   const waitForTurn = (queueTimeout: QueueTimeout | undefined) =>
     new Promise<void>((resolve, reject) => {
       const cancel = queueTimeout?.clock.after(queueTimeout.ms, () => {
-        waiting.delete(start);
+        queue.delete(start);
         reject(queueTimeout.error());
       });
       const start = () => {
         cancel?.();
         resolve();
       };
-      waiting.add(start);
+      queue.add(start);
     });
   return async (job, queueTimeout) => {
-    if (running >= concurrency) await waitForTurn(queueTimeout);
-    else running++;
+    if (runningCount >= concurrency) await waitForTurn(queueTimeout);
+    else runningCount++;
     try {
       return await job();
     } finally {
-      const [next] = waiting;
+      // The next job takes over this job's slot, so the count stays the same.
+      const [next] = queue;
       if (next) {
-        waiting.delete(next);
+        queue.delete(next);
         next();
-      } else running--;
+      } else runningCount--;
     }
   };
 }

@@ -87,9 +87,9 @@ export async function makeFolder(path: string, mode = 0o700, triesLeft = maxTrie
   } catch (error) {
     let code = systemCode(error);
     if (code === 'EEXIST') {
-      const found = await stat(path).catch((gone: unknown) => systemCode(gone));
-      if (typeof found === 'object' && found.isDirectory()) return;
-      if (found === 'ENOENT') code = found;
+      const statsOrCode = await stat(path).catch((gone: unknown) => systemCode(gone));
+      if (typeof statsOrCode === 'object' && statsOrCode.isDirectory()) return;
+      if (statsOrCode === 'ENOENT') code = statsOrCode;
     }
     if (code !== 'ENOENT' || dirname(path) === path || triesLeft === 0) throw error;
     if (!existsSync(dirname(path))) await makeFolder(dirname(path), mode, triesLeft);

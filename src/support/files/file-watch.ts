@@ -25,13 +25,13 @@ const maxDebounceMs = 1000;
  */
 export function watchFiles(paths: readonly string[], ignored: string, warn: (text: string) => void): FileWatch {
   const trees = new Map<string, { tree: WatchedTree; touched: Set<string> }>();
-  const saved = new Set<string>();
-  const warned = new Set<string>();
+  const changedFiles = new Set<string>();
+  const reportedWarnings = new Set<string>();
   const hasChanges = createAutoResetEvent();
   let debounce: { timer: NodeJS.Timeout; until: number } | undefined;
   const report = (files: readonly string[]) => {
-    for (const file of files) saved.add(file);
-    if (saved.size > 0) hasChanges.set();
+    for (const file of files) changedFiles.add(file);
+    if (changedFiles.size > 0) hasChanges.set();
   };
   const flushEvents = () => {
     debounce = undefined;
@@ -41,8 +41,8 @@ export function watchFiles(paths: readonly string[], ignored: string, warn: (tex
     }
   };
   const warnOnce = (text: string) => {
-    if (!warned.has(text)) warn(text);
-    warned.add(text);
+    if (!reportedWarnings.has(text)) warn(text);
+    reportedWarnings.add(text);
   };
   const add: FileWatch['add'] = (roots, since) => {
     for (const root of roots) {
@@ -63,8 +63,8 @@ export function watchFiles(paths: readonly string[], ignored: string, warn: (tex
     add,
     async next() {
       await hasChanges.wait();
-      const files = [...saved];
-      saved.clear();
+      const files = [...changedFiles];
+      changedFiles.clear();
       return files;
     },
     close() {

@@ -65,7 +65,7 @@ interface Ticket {
  */
 async function drawTicket(folder: string, name: string, { holder = '', signal }: LockOptions): Promise<Ticket> {
   const lock = createHash('sha256').update(name).digest('hex').slice(0, 12);
-  const tickets = () =>
+  const listTickets = () =>
     readdirSync(folder)
       .filter((entry) => entry.startsWith(`${lock}.`))
       .sort();
@@ -74,26 +74,26 @@ async function drawTicket(folder: string, name: string, { holder = '', signal }:
     const id = `${process.pid}.${randomBytes(4).toString('hex')}`;
     const listener = await listen(folder, `new.${id}`, holder);
     // A socket only gets a ticket's name once it listens: if a ticket refuses connections, its owner has ended.
-    const number = Number(tickets().at(-1)?.split('.')[1] ?? 0) + 1;
-    const own = `${lock}.${String(number).padStart(9, '0')}.${id}`;
-    renameSync(join(folder, `new.${id}`), join(folder, own));
-    const all = tickets();
+    const number = Number(listTickets().at(-1)?.split('.')[1] ?? 0) + 1;
+    const ownTicket = `${lock}.${String(number).padStart(9, '0')}.${id}`;
+    renameSync(join(folder, `new.${id}`), join(folder, ownTicket));
+    const all = listTickets();
     const release = () => {
-      rmSync(join(folder, own), { force: true });
+      rmSync(join(folder, ownTicket), { force: true });
       listener.close();
       removeEmptyFolders(folder);
     };
-    if (all.at(-1) === own) return { before: all.slice(0, -1), release };
+    if (all.at(-1) === ownTicket) return { before: all.slice(0, -1), release };
     release();
   }
 }
 
 async function listen(folder: string, name: string, greeting: string): Promise<{ close(): void }> {
-  const waiting = new Set<Socket>();
+  const waiterSockets = new Set<Socket>();
   const server: Server = createServer((socket) => {
-    waiting.add(socket);
+    waiterSockets.add(socket);
     socket.on('error', () => {});
-    socket.once('close', () => waiting.delete(socket));
+    socket.once('close', () => waiterSockets.delete(socket));
     socket.write(`${greeting}\n`);
   });
   for (let triesLeft = maxTries; ; triesLeft--)
@@ -111,7 +111,7 @@ async function listen(folder: string, name: string, greeting: string): Promise<{
   return {
     close() {
       server.close();
-      for (const socket of waiting) socket.destroy();
+      for (const socket of waiterSockets) socket.destroy();
     },
   };
 }
@@ -196,7 +196,7 @@ function withShortSocketPath<T>(folder: string, name: string, use: (path: string
 export async function removeAbandonedTickets(folder: string): Promise<void> {
   const tickets = await readdir(folder).catch(() => []);
   const abandoned = tickets.filter((ticket) => !isRunning(Number(ticket.split('.').at(-2))));
-  // A process that isn't visible here may run in a container.
+  // A process that isn't visible here may run in a container, so a ticket is only removed if it refuses a connection.
   for (const ticket of abandoned) await waitForRelease(folder, ticket, { timeoutMs: 0 }).catch(() => {});
   removeEmptyFolders(folder);
 }

@@ -56,13 +56,14 @@ export function refreshPath(tree: WatchedTree, path: string): string[] {
   const parent = tree.folders.get(dirname(path));
   if (!parent && path !== tree.root) return [];
   const scan: Scan = { files: [], links: [], maxFiles: Number.POSITIVE_INFINITY };
-  const before = !parent || parent.names.delete(basename(path)) ? unwatchPath(tree, path) : [];
+  // Only the root has no parent. A path that its parent didn't list has nothing to unwatch.
+  const previousFiles = !parent || parent.names.delete(basename(path)) ? unwatchPath(tree, path) : [];
   const stats = valueOr(() => lstatSync(path), undefined);
   if (!parent) followLink(tree, path, scan);
   else if (stats) addEntry(tree, path, stats, scan);
   for (const link of scan.links) followLink(tree, link, scan);
   // A folder that is still there, or was, is only reported by its files.
-  return [...new Set([...before, ...scan.files])].filter((file) => !tree.folders.has(file));
+  return [...new Set([...previousFiles, ...scan.files])].filter((file) => !tree.folders.has(file));
 }
 
 /** Stops watching a path. @returns the files that were there */
@@ -127,11 +128,11 @@ function followLink(tree: WatchedTree, path: string, scan: Scan): void {
 
 /**
  * Returns the reason not to follow a link, if there is one.
- * @param way the links on the way, followed by the final target
+ * @param hops the links on the way, followed by the final target
  */
-function findReasonNotToFollow(tree: WatchedTree, way: readonly string[], isNewFolder: boolean): string | undefined {
-  const end = way.at(-1) ?? '/';
-  if (way.some((path) => /^\/(proc|sys|dev(?!\/shm))\//.test(`${path}/`))) return 'it leads to a file of the system';
+function findReasonNotToFollow(tree: WatchedTree, hops: readonly string[], isNewFolder: boolean): string | undefined {
+  const end = hops.at(-1) ?? '/';
+  if (hops.some((path) => /^\/(proc|sys|dev(?!\/shm))\//.test(`${path}/`))) return 'it leads to a file of the system';
   if (isWithin(tree.ignored, end)) return "it leads into the clusters' state";
   const top = tree.folders.get(tree.root)?.realPath ?? tree.root;
   return isNewFolder && isWithin(end, top) ? 'it leads to a folder above the watched one' : undefined;

@@ -131,19 +131,20 @@ function parseJsonBody<T>(text: string): T | undefined {
 async function requestWithRedirects(url: string, call: HttpCall): Promise<{ response: IncomingMessage; url: string }> {
   let current = url;
   let { headers = {} } = call;
-  for (let left = call.maxRedirects ?? 0; ; left--) {
+  for (let redirectsLeft = call.maxRedirects ?? 0; ; redirectsLeft--) {
     const route = call.proxy ? await routeThroughProxy(new URL(current), new URL(call.proxy), call) : {};
     const response = await sendRequest(current, { ...call, headers }, route);
     const location = getRedirectLocation(response, call.method);
-    if (left <= 0 || location === undefined) return { response, url: current };
+    if (redirectsLeft <= 0 || location === undefined) return { response, url: current };
     // The body isn't needed, and may be endless.
     response.destroy();
     const next = new URL(location, current);
-    const others = Object.entries(headers).filter(([name]) => name.toLowerCase() !== 'authorization');
-    if (others.length < Object.keys(headers).length && !keepsCredentials(location, current)) {
+    const headersWithoutAuth = Object.entries(headers).filter(([name]) => name.toLowerCase() !== 'authorization');
+    const hasAuthorization = headersWithoutAuth.length < Object.keys(headers).length;
+    if (hasAuthorization && !keepsCredentials(location, current)) {
       const leader = await call.findLeader?.(current, { ...call, headers });
       if (leader === undefined || next.host !== new URL(`${next.protocol}//${leader}`).host)
-        headers = Object.fromEntries(others);
+        headers = Object.fromEntries(headersWithoutAuth);
     }
     current = next.href;
   }
@@ -176,8 +177,9 @@ function sendRequest(url: string, call: HttpCall, route: RequestOptions): Promis
   return new Promise((resolve, reject) => {
     const target = new URL(url);
     const body = call.body === undefined ? undefined : Buffer.from(call.body as Buffer);
-    const known = findKnownServer(target.host);
-    if (known?.key() === 'closed') throw createConnectError('ECONNREFUSED', target.host);
+    const knownServer = findKnownServer(target.host);
+    // `closed` means that the server has stopped. Another program may have its port now, and must not get this call.
+    if (knownServer?.key() === 'closed') throw createConnectError('ECONNREFUSED', target.host);
     const agent = [call.agent, knownServersAgent].find((each) => each && protocolOf(each) === target.protocol);
     const options = {
       agent,
@@ -185,7 +187,7 @@ function sendRequest(url: string, call: HttpCall, route: RequestOptions): Promis
       method: call.method ?? 'GET',
       headers: {
         ...route.headers,
-        ...(known?.credentials ? { Authorization: basicAuthorization(known.credentials) } : {}),
+        ...(knownServer?.credentials ? { Authorization: basicAuthorization(knownServer.credentials) } : {}),
         ...call.headers,
         ...(body ? { 'Content-Length': String(body.length) } : {}),
       },

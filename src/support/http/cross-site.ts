@@ -32,8 +32,8 @@ export function checkCrossSiteRequest(request: BrowserRequest, rules: PageRules)
   const fetchSite = headers['sec-fetch-site'];
   const isCrossSite = fetchSite !== undefined && fetchSite !== 'same-origin' && fetchSite !== 'none';
   if (!['GET', 'HEAD', 'OPTIONS'].includes(method)) {
-    const foreign = headers.origin === undefined ? isCrossSite : !hasHost(headers.origin, headers.host);
-    return foreign ? 'State-changing requests from another origin are refused' : undefined;
+    const isForeign = headers.origin === undefined ? isCrossSite : !hasHost(headers.origin, headers.host);
+    return isForeign ? 'State-changing requests from another origin are refused' : undefined;
   }
   // Browsers send Sec-Fetch-* only to loopback addresses and over HTTPS, so JSONP is also recognised by its parameter.
   const isSubresource = isCrossSite && headers['sec-fetch-mode'] === 'no-cors';

@@ -30,14 +30,17 @@ export function mapHeaders(
 
 /** Removes the headers that concern only one connection. */
 export function removeHopByHop(raw: readonly string[]): string[] {
-  let named: string[] = [];
+  let listedInConnection: string[] = [];
   const headers = mapHeaders(raw, (name, value) => {
-    if (name === 'connection' && value !== 'keep-alive') named = named.concat(value.toLowerCase().split(/\s*,\s*/));
+    if (name === 'connection' && value !== 'keep-alive')
+      listedInConnection = listedInConnection.concat(value.toLowerCase().split(/\s*,\s*/));
     return hopByHopHeaders.has(name) ? undefined : value;
   });
-  if (named.length === 0) return headers;
+  if (listedInConnection.length === 0) return headers;
   // Without its length, a body would be parsed as the next request.
-  return mapHeaders(headers, (name, value) => (named.includes(name) && name !== 'content-length' ? undefined : value));
+  return mapHeaders(headers, (name, value) =>
+    listedInConnection.includes(name) && name !== 'content-length' ? undefined : value,
+  );
 }
 
 /**

@@ -121,15 +121,15 @@ export interface HttpServer {
  */
 export function createHttpServer(options: HttpServerOptions): HttpServer {
   const sockets = new Set<Socket>();
-  const times = { keepAliveTimeout: 75_000, requestTimeout: 0 };
+  const timeouts = { keepAliveTimeout: 75_000, requestTimeout: 0 };
   let network: Network | undefined;
   const listener = (raw: IncomingMessage, response: ServerResponse) => {
     const credentials = options.basicAuth ?? network?.credentialsFor(raw.socket);
     void handleRequest(options, credentials, raw, response);
   };
   const server: Server = options.tls
-    ? createTlsServer({ ...times, ...options.tls }, listener)
-    : createServer(times, listener);
+    ? createTlsServer({ ...timeouts, ...options.tls }, listener)
+    : createServer(timeouts, listener);
   server.on('connection', (socket) => {
     sockets.add(socket);
     socket.setNoDelay(true);
@@ -331,8 +331,8 @@ function checkAccess(
   request: HttpRequest,
 ): HttpResult | undefined {
   const { allowedHosts, jsonpPages } = options;
-  const foreign = allowedHosts && checkCrossSiteRequest(request, { allowedHosts, jsonpPages });
-  if (foreign !== undefined) return { status: 403, body: foreign };
+  const crossSiteReason = allowedHosts && checkCrossSiteRequest(request, { allowedHosts, jsonpPages });
+  if (crossSiteReason !== undefined) return { status: 403, body: crossSiteReason };
   if (credentials && !options.openPaths?.test(request.path)) {
     const { user, password, realm = 'devcluster' } = credentials;
     const expected = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;

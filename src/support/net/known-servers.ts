@@ -28,7 +28,7 @@ export function findKnownServer(host: string): KnownServer | undefined {
   return knownServers.get(host);
 }
 
-/** Opens a TCP connection, and sends the server's key first if it is known. */
+/** Opens a TCP connection, and sends the server's peer key first if it is known. */
 export function connectToServer(options: TcpNetConnectOpts): Socket {
   // The key is read first: if that throws, no socket is left whose errors nobody handles.
   const key = knownServers.get(`${options.host}:${options.port}`)?.key();

@@ -60,15 +60,17 @@ export interface Network {
     server: Server,
     at: { port: number; host?: string | undefined; backlog?: number; forApps?: true },
   ): Promise<void>;
-  /** The credentials to require of a client; undefined for the cluster's own, which have sent the key. */
+  /** The credentials to require of a client; undefined for the cluster's own clients, which have sent the peer key. */
   credentialsFor(client: Socket): Credentials | undefined;
   close(): void;
 }
 
 /**
+ * Creates the network of one embedded server.
  * @param localAddress the node's own address, from which it connects
- * @param admit who may connect to its servers besides those with their key; default: everybody
- * @param credentials that clients need in addition
+ * @param admit decides about clients that send no peer key; default: everybody may connect
+ * @param keys where the peer keys of the cluster's servers are stored
+ * @param credentials what clients without a peer key must present in addition
  */
 export function createNetwork(
   localAddress?: string,
@@ -76,11 +78,12 @@ export function createNetwork(
   keys?: PeerKeys,
   credentials?: Credentials,
 ): Network {
-  let forbidden = new Set<string>();
-  const open = new Map<Socket, string>();
-  /** Clients that have sent the key. */
+  let blockedDestinations = new Set<string>();
+  const destinationsBySocket = new Map<Socket, string>();
+  /** The clients that have sent the peer key. */
   const peers = new WeakSet<Socket>();
-  const isCut = (port: number, host: string) => forbidden.has(host) || forbidden.has(`${host}:${port}`);
+  const isCut = (port: number, host: string) =>
+    blockedDestinations.has(host) || blockedDestinations.has(`${host}:${port}`);
 
   const connectTo: Network['connect'] = (port, host, options) => {
     if (isCut(port, host)) return createFailingSocket(createConnectError('EHOSTUNREACH', `${host}:${port} (cut off)`));
@@ -93,8 +96,8 @@ export function createNetwork(
     if (key === 'closed') return createFailingSocket(createConnectError('ECONNREFUSED', `${host}:${port}`));
     const from = localAddress && isLoopbackIp(host) ? { localAddress } : {};
     const socket = connect({ ...options, port, host, noDelay: true, ...from });
-    open.set(socket, `${host}:${port}`);
-    socket.once('close', () => open.delete(socket));
+    destinationsBySocket.set(socket, `${host}:${port}`);
+    socket.once('close', () => destinationsBySocket.delete(socket));
     if (key) socket.write(key);
     return socket;
   };
@@ -109,10 +112,10 @@ export function createNetwork(
     httpAgent,
     isCut,
     cut(destinations) {
-      forbidden = new Set(destinations);
-      for (const [socket, destination] of open) {
+      blockedDestinations = new Set(destinations);
+      for (const [socket, destination] of destinationsBySocket) {
         const host = destination.slice(0, destination.lastIndexOf(':'));
-        if (forbidden.has(destination) || forbidden.has(host))
+        if (blockedDestinations.has(destination) || blockedDestinations.has(host))
           socket.destroy(createConnectError('EHOSTUNREACH', `${destination} (cut off)`));
       }
     },
@@ -135,7 +138,7 @@ export function createNetwork(
     credentialsFor: (client) => (peers.has(client) ? undefined : credentials),
     close() {
       httpAgent.destroy();
-      for (const socket of open.keys()) socket.destroy();
+      for (const socket of destinationsBySocket.keys()) socket.destroy();
     },
   };
 }
@@ -182,18 +185,18 @@ function guardConnections(
   onPeer: (socket: Socket) => void = () => {},
 ): void {
   const listeners = server.listeners('connection');
-  const waiting = new Set<Socket>();
+  const unadmittedSockets = new Set<Socket>();
   // The server doesn't know these connections yet, and would wait for their end without closing them.
   const close = server.close.bind(server);
   server.close = (done) => {
-    for (const socket of waiting) socket.destroy();
+    for (const socket of unadmittedSockets) socket.destroy();
     return close(done);
   };
   server.removeAllListeners('connection');
   server.on('connection', async (socket: Socket) => {
     const ignore = () => {};
     socket.on('error', ignore);
-    waiting.add(socket);
+    unadmittedSockets.add(socket);
     admissionQueue.enter(socket);
     const local = { address: socket.localAddress ?? '', port: socket.localPort ?? 0 };
     const remote = { address: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 };
@@ -203,7 +206,7 @@ function guardConnections(
     const isPeer = key !== undefined && (await consumePeerKey(socket, key, checkAdmission));
     if (isPeer) onPeer(socket);
     const admitted = isPeer || (!socket.destroyed && (await checkAdmission()));
-    waiting.delete(socket);
+    unadmittedSockets.delete(socket);
     admissionQueue.leave(socket);
     // Reset the connection: after an ordinary close it would stay for a minute in the system's table of sockets, which
     // is read for each new client.
@@ -211,7 +214,7 @@ function guardConnections(
     if (socket.destroyed) return;
     for (const listener of listeners) listener.call(server, socket);
     socket.off('error', ignore);
-    // Looking for the key has paused the socket. Without one, a listener may begin to read later and lose nothing.
+    // Looking for the peer key has paused the socket. A socket that was never read needs no resuming.
     if (key) socket.resume();
   });
 }
@@ -237,13 +240,13 @@ const firstDataTimeoutMs = 1000;
 function consumePeerKey(socket: Socket, key: Buffer, checkAdmission: () => Promise<boolean>): Promise<boolean> {
   return new Promise((resolve) => {
     let received: Buffer = Buffer.alloc(0);
-    const settle = (found: boolean) => {
+    const settle = (isPeerKey: boolean) => {
       clearTimeout(timer);
       socket.pause();
       socket.off('data', onData).off('close', onClose);
-      const rest = found ? received.subarray(key.length) : received;
+      const rest = isPeerKey ? received.subarray(key.length) : received;
       if (rest.length > 0 && !socket.destroyed) socket.unshift(rest);
-      resolve(found);
+      resolve(isPeerKey);
     };
     const onData = (chunk: Buffer) => {
       received = Buffer.concat([received, chunk]);

@@ -9,7 +9,7 @@ import { identifyProcess, type ProcessIdentity, readProcessState } from '../proc
 import type { PeerKeys } from './network.ts';
 
 /** The content of a server's file while it listens; after that the file is empty. */
-interface Listening extends ProcessIdentity {
+interface KeyFile extends ProcessIdentity {
   /** Base64. */
   key: string;
 }
@@ -21,8 +21,8 @@ export function createPeerKeys(folder: string): PeerKeys {
     open(port, host, key) {
       const identity = identifyProcess(process.pid) ?? { pid: process.pid, startTime: '' };
       mkdirSync(folder, { recursive: true, mode: 0o700 });
-      const listening: Listening = { ...identity, key: key.toString('base64') };
-      writeFileAtomicSync(fileOf(port, host), JSON.stringify(listening));
+      const keyFile: KeyFile = { ...identity, key: key.toString('base64') };
+      writeFileAtomicSync(fileOf(port, host), JSON.stringify(keyFile));
     },
     close(port, host) {
       try {
@@ -38,9 +38,9 @@ export function createPeerKeys(folder: string): PeerKeys {
       if (isIP(host) === 0 || !existsSync(file)) return undefined;
       const text = readTextIfExistsSync(file);
       // A power failure may have left a part of the file.
-      const listening = text && valueOr(() => JSON.parse(text) as Listening, undefined);
-      if (!listening) return 'closed';
-      const { key, ...identity } = listening;
+      const keyFile = text && valueOr(() => JSON.parse(text) as KeyFile, undefined);
+      if (!keyFile) return 'closed';
+      const { key, ...identity } = keyFile;
       return readProcessState(identity, 1_000) ? Buffer.from(key, 'base64') : 'closed';
     },
   };

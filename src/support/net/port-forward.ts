@@ -56,7 +56,7 @@ export async function openForward(forward: PortForward, options: ForwardOptions)
 }
 
 async function openTcp({ at, to }: PortForward, { network, onFailure }: ForwardOptions): Promise<() => void> {
-  const open = new Set<Socket>();
+  const openSockets = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
     const target = to();
     const upstream: Socket = network.connect(target.port, target.address, {
@@ -67,15 +67,15 @@ async function openTcp({ at, to }: PortForward, { network, onFailure }: ForwardO
     upstream.once('error', fail).once('connect', () => upstream.off('error', fail));
     joinSockets(client, upstream);
     for (const socket of [client, upstream]) {
-      open.add(socket);
-      socket.once('close', () => open.delete(socket));
+      openSockets.add(socket);
+      socket.once('close', () => openSockets.delete(socket));
     }
   });
   await network.listen(server, { port: at.port, host: at.address, backlog });
   server.on('error', () => {});
   return () => {
     server.close();
-    for (const socket of open) socket.destroy();
+    for (const socket of openSockets) socket.destroy();
   };
 }
 
@@ -103,20 +103,20 @@ export function joinSockets(client: Socket, upstream: Socket): void {
  */
 export function readInto(receiver: Socket, resume: () => void): OnReadOpts {
   let buffer = Buffer.allocUnsafeSlow(bufferBytes.small);
-  let waiting = false;
-  const written = () => {
-    if (!waiting || receiver.writableLength > 0) return;
-    waiting = false;
+  let isPaused = false;
+  const onWritten = () => {
+    if (!isPaused || receiver.writableLength > 0) return;
+    isPaused = false;
     resume();
   };
   return {
     buffer: () => buffer,
     callback(count: number, bytes: Uint8Array): boolean {
-      receiver.write(bytes.subarray(0, count), written);
+      receiver.write(bytes.subarray(0, count), onWritten);
       if (count === bufferBytes.small && buffer.length === count) buffer = Buffer.allocUnsafeSlow(bufferBytes.large);
       // The buffer must not be overwritten before the system has taken all of it.
-      waiting = receiver.writableLength > 0;
-      return !waiting;
+      isPaused = receiver.writableLength > 0;
+      return !isPaused;
     },
   };
 }

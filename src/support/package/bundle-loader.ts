@@ -19,23 +19,24 @@ declare const bundleFile: string;
 declare const cacheFile: string;
 
 const bundle = `${dirname(__filename)}/${bundleFile}`;
-const writing = process.argv[1] === __filename && process.argv[2] === '--write-cache';
+const isWritingCache = process.argv[1] === __filename && process.argv[2] === '--write-cache';
 
-const cachedData = writing ? undefined : readCache(`${dirname(__filename)}/${cacheFile}`);
+const cachedData = isWritingCache ? undefined : readCache(`${dirname(__filename)}/${cacheFile}`);
 // The build leaves only ASCII in the bundle, so the faster decoding has the same result.
 const source = readFileSync(bundle, 'latin1');
 // The cache keeps this name, which stack traces show: it must not be that of a folder where the cache was made.
 const script = new Script(nodeModule.wrap(source), { filename: bundleFile, ...(cachedData ? { cachedData } : {}) });
-if (!writing && script.cachedDataRejected !== false)
+if (!isWritingCache && script.cachedDataRejected !== false)
   // Newer versions of Node.js can cache further modules by themselves.
   (nodeModule as { enableCompileCache?: () => void }).enableCompileCache?.();
 
 const main = { exports: {} as { loadAll?: () => Promise<void> } };
 script.runInThisContext()(main.exports, createRequire(bundle), main, bundle, dirname(bundle));
-const folder = process.env.DEVCLUSTER_WRITE_CACHES;
-if (folder)
-  process.once('exit', () => writeFileSync(`${folder}/${cacheFile}.${process.pid}`, script.createCachedData()));
-if (writing) void main.exports.loadAll?.().then(() => writeFileSync(process.argv[3]!, script.createCachedData()));
+const cacheFolder = process.env.DEVCLUSTER_WRITE_CACHES;
+if (cacheFolder)
+  process.once('exit', () => writeFileSync(`${cacheFolder}/${cacheFile}.${process.pid}`, script.createCachedData()));
+if (isWritingCache)
+  void main.exports.loadAll?.().then(() => writeFileSync(process.argv[3]!, script.createCachedData()));
 
 function readCache(path: string): Buffer | undefined {
   return valueOr(() => readFileSync(path), undefined);

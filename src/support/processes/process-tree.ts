@@ -20,36 +20,39 @@ export type KnownTags = Map<number, { startTime: string; tag: string | undefined
  * Lists all running processes except zombies. Each is tagged with the value of `variable`, or of the first of several
  * variables that it has. Processes of other users, and those that wipe their environment, have no tag, but can be found
  * by their group, session and parents.
- * @param known a cache that halves the cost of repeated calls; it is updated
+ * @param knownTags a cache that halves the cost of repeated calls; it is updated
  */
 export async function listProcesses(
   variable: string | readonly string[],
-  known: KnownTags = new Map(),
+  knownTags: KnownTags = new Map(),
 ): Promise<TaggedProcess[]> {
   const variables = typeof variable === 'string' ? [variable] : variable;
-  return process.platform === 'linux' ? listLinux(variables, known) : listByPs(variables, known);
+  return process.platform === 'linux' ? listLinux(variables, knownTags) : listByPs(variables, knownTags);
 }
 
-function listLinux(variables: readonly string[], known: KnownTags): TaggedProcess[] {
+function listLinux(variables: readonly string[], knownTags: KnownTags): TaggedProcess[] {
   const needles = variables.map((variable) => Buffer.from(`${variable}=`));
   const processes: TaggedProcess[] = [];
-  const tagged = new Set<number>();
+  const taggedPids = new Set<number>();
   for (const entry of readdirSync('/proc')) {
+    // Only entries that begin with a digit are processes.
     if (entry.charCodeAt(0) > 0x39 || entry.charCodeAt(0) < 0x30) continue;
     const stat = parseStat(readProcFile(`/proc/${entry}/stat`).toString('latin1'));
+    // Z (zombie) and X (dead) are processes that have ended.
     if (!stat || stat.state === 'Z' || stat.state === 'X') continue;
     const { pid, startTime } = stat;
-    const before = known.get(pid);
-    const tag = before?.startTime === startTime ? before.tag : readTag(entry, needles);
+    const cached = knownTags.get(pid);
+    const tag = cached?.startTime === startTime ? cached.tag : readTag(entry, needles);
     processes.push(tag === undefined ? stat : { ...stat, tag });
     if (tag === undefined) continue;
-    tagged.add(pid);
-    if (before?.startTime !== startTime) known.set(pid, { startTime, tag });
+    taggedPids.add(pid);
+    if (cached?.startTime !== startTime) knownTags.set(pid, { startTime, tag });
   }
-  for (const pid of known.keys()) if (!tagged.has(pid)) known.delete(pid);
+  for (const pid of knownTags.keys()) if (!taggedPids.has(pid)) knownTags.delete(pid);
   return processes;
 }
 
+/** `readProcFile` reuses this buffer for every file, and replaces it with a larger one when needed. */
 let readBuffer = Buffer.allocUnsafe(64 << 10);
 
 /**
@@ -93,14 +96,14 @@ function readTag(pid: string, needles: readonly Buffer[]): string | undefined {
  * Lists processes without /proc, by two runs of ps. The second prints the environment after each command, which macOS
  * only does for the user's own processes.
  */
-async function listByPs(variables: readonly string[], known: KnownTags): Promise<TaggedProcess[]> {
+async function listByPs(variables: readonly string[], knownTags: KnownTags): Promise<TaggedProcess[]> {
   const [plain, wide] = await Promise.all([
     ps(psTableArguments),
     // This run uses the caller's locale, since in the C locale ps would escape non-ASCII letters in paths.
     ps(['-axEwwo', 'pid=,command='], {}),
   ]);
   const processes = parsePsRuns(plain, wide, variables);
-  await tagDaemons(processes, known);
+  await tagDaemons(processes, knownTags);
   return processes;
 }
 
@@ -124,18 +127,18 @@ export function parsePsRuns(plain: string, wide: string, variables: readonly str
  * found, but usually still writes to its task's `stdout` or `stderr`: the folder of these becomes its tag. Each one
  * is looked up once, when it is first seen.
  */
-async function tagDaemons(processes: readonly TaggedProcess[], known: KnownTags): Promise<void> {
+async function tagDaemons(processes: readonly TaggedProcess[], knownTags: KnownTags): Promise<void> {
   const daemons = processes.filter(({ parent, tag }) => parent === 1 && tag === undefined);
-  const unseen = daemons.filter(({ pid, startTime }) => known.get(pid)?.startTime !== startTime);
+  const unseen = daemons.filter(({ pid, startTime }) => knownTags.get(pid)?.startTime !== startTime);
   const folders = readOutputFolders(await lsof(unseen.map(({ pid }) => pid)));
-  for (const { pid, startTime } of unseen) known.set(pid, { startTime, tag: folders.get(pid) });
-  const left = new Set(known.keys());
+  for (const { pid, startTime } of unseen) knownTags.set(pid, { startTime, tag: folders.get(pid) });
+  const endedPids = new Set(knownTags.keys());
   for (const daemon of daemons) {
-    left.delete(daemon.pid);
-    const tag = known.get(daemon.pid)?.tag;
+    endedPids.delete(daemon.pid);
+    const tag = knownTags.get(daemon.pid)?.tag;
     if (tag !== undefined) daemon.tag = tag;
   }
-  for (const pid of left) known.delete(pid);
+  for (const pid of endedPids) knownTags.delete(pid);
 }
 
 /** Parses the output of lsof into the folder of each process's `stdout` or `stderr` file. @internal */
@@ -191,6 +194,7 @@ function findLeaderPids(table: readonly TaggedProcess[], leaders: readonly Leade
   for (const leader of leaders) {
     const { pid, endedAt } = leader;
     const current = byPid.get(pid);
+    // A different start time means another process. Only records from systems without /proc have `utc`.
     if (current && (current.utc ?? current.startTime) !== (leader.utc ?? leader.startTime)) continue;
     const startedBeforeEnd = ({ group, utc }: TaggedProcess) =>
       group === pid && Date.parse(`${utc} UTC`) <= (endedAt ?? 0);

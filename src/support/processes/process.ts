@@ -49,13 +49,13 @@ export function readProcessState(identity: ProcessIdentity, maxAgeMs = 0): strin
   if (process.platform === 'linux') return readStateFromProc(identity);
   const { pid, startTime, utc } = identity;
   if (startTime === '') return undefined;
-  const isSame = (seen: ListedProcess | undefined) =>
-    seen && (utc === undefined ? startTimeByPs(pid, {}) === startTime : seen.utc === utc);
+  const isSame = (listed: ListedProcess | undefined) =>
+    listed && (utc === undefined ? startTimeByPs(pid, {}) === startTime : listed.utc === utc);
   if (!psCache || (psCache.earlier && performance.now() - psCache.at > maxAgeMs)) refreshPsCache();
   // A process may be younger than the list.
   if (psCache?.earlier && !isSame(psCache.processes.get(pid))) refreshPsCache();
-  const seen = psCache?.processes.get(pid);
-  return isSame(seen) ? seen?.state : undefined;
+  const listed = psCache?.processes.get(pid);
+  return isSame(listed) ? listed?.state : undefined;
 }
 
 /** The last state that was read for each process. It is used while no file can be opened. */
@@ -88,10 +88,10 @@ let psCache: { processes: ReadonlyMap<number, ListedProcess>; at: number; earlie
 
 function refreshPsCache(): void {
   const processes = new Map(parsePsTable(psSync(psTableArguments)).map((entry) => [entry.pid, entry]));
-  const now = { processes, at: performance.now(), earlier: false };
-  psCache = now;
+  const snapshot = { processes, at: performance.now(), earlier: false };
+  psCache = snapshot;
   setImmediate(() => {
-    now.earlier = true;
+    snapshot.earlier = true;
   }).unref();
 }
 

@@ -42,9 +42,12 @@ export function parseFlags(
   return values;
 }
 
-function readFlagVariables(env: Readonly<Record<string, string>>, { prefix, known }: FlagOptions): FlagValues {
+function readFlagVariables(
+  env: Readonly<Record<string, string>>,
+  { prefix, known: knownFlags }: FlagOptions,
+): FlagValues {
   const values: FlagValues = {};
-  for (const [name, kind] of Object.entries(known)) {
+  for (const [name, kind] of Object.entries(knownFlags)) {
     const value = env[`${prefix}${name.toUpperCase()}`];
     if (value !== undefined) values[name] = kind === 'switch' ? parseSwitch(value) : value;
   }
@@ -54,12 +57,12 @@ function readFlagVariables(env: Readonly<Record<string, string>>, { prefix, know
 /** Mesos turns a switch off with `--no-name`, and Marathon with `--disable_name`. */
 const negationPrefix = /^(no-|disable_)/;
 
-function parseArgument(argument: string, known: FlagKinds) {
+function parseArgument(argument: string, knownFlags: FlagKinds) {
   const [, givenName, inlineValue] = /^--([^=]+)(?:=(.*))?$/s.exec(argument) ?? [];
   if (!givenName) throw new FlagError(`Unexpected argument '${argument}'`);
-  const isNegated = !(givenName in known) && negationPrefix.test(givenName);
+  const isNegated = !(givenName in knownFlags) && negationPrefix.test(givenName);
   const name = isNegated ? givenName.replace(negationPrefix, '') : givenName.replaceAll('-', '_');
-  const kind = known[name];
+  const kind = knownFlags[name];
   if (!kind) throw new FlagError(`Failed to load unknown flag '${givenName}'`);
   return { name, kind, isNegated, inlineValue };
 }

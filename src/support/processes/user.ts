@@ -1,7 +1,8 @@
+// Reads the user's name and home folder, with fallbacks. Containers may run as a user who isn't in the password file,
+// for whom Node.js' own functions throw.
+
 import { homedir, userInfo } from 'node:os';
 import { valueOr } from '../errors.ts';
-
-// Containers may run as a user who isn't in the password file, for whom Node.js' own functions throw.
 
 /** The name of this process's user, or else the number. */
 export function ownUserName(): string {

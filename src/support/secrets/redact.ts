@@ -1,7 +1,7 @@
 // Removes secrets from logs and JSON documents before they are shown, stored or shared.
 import { userInfoPatterns } from './uri-credentials.ts';
 
-const removed = '(removed)';
+const placeholder = '(removed)';
 
 /**
  * Parts of names that mark a value as secret. The short ones also occur inside other words, so their neighbours are
@@ -90,9 +90,9 @@ function encodeForm(value: string): string {
 
 function redactOne(content: unknown, known: readonly string[], onSecret: (value: string) => void): unknown {
   const hide = (secret: string): string => {
-    if (secret === removed) return secret;
+    if (secret === placeholder) return secret;
     onSecret(secret.replace(/^(["'])(.*)\1$/s, '$2'));
-    return removed;
+    return placeholder;
   };
   const redactText = (text: string): string => {
     let rest = known.reduce((left, value) => left.replaceAll(value, hide), text);
@@ -103,17 +103,17 @@ function redactOne(content: unknown, known: readonly string[], onSecret: (value:
       });
     return rest;
   };
-  const visit = (value: unknown, name: string, before: unknown): unknown => {
+  const visit = (value: unknown, name: string, previousArgument: unknown): unknown => {
     if (typeof value === 'string') {
       if (value === '') return value;
-      if (secretName.test(name) || isSecretOption.test(String(before))) return hide(value);
-      return isUserOption.test(String(before)) ? value.replace(/(?<=:).+$/s, hide) : redactText(value);
+      if (secretName.test(name) || secretOptionPattern.test(String(previousArgument))) return hide(value);
+      return userOptionPattern.test(String(previousArgument)) ? value.replace(/(?<=:).+$/s, hide) : redactText(value);
     }
     if (typeof value === 'number' && secretName.test(name)) return hide(String(value));
     if (Array.isArray(value)) return value.map((element, i) => visit(element, name, value[i - 1]));
     if (value === null || typeof value !== 'object') return value;
     // Mesos has variables and labels as lists of {name, value} and {key, value}.
-    const { name: called, key = called } = value as { name?: unknown; key?: unknown };
+    const { name: entryName, key = entryName } = value as { name?: unknown; key?: unknown };
     return Object.fromEntries(
       Object.entries(value).map(([member, inner]) => [
         redactText(member),
@@ -125,5 +125,5 @@ function redactOne(content: unknown, known: readonly string[], onSecret: (value:
 }
 
 /** Arguments after which a secret follows. */
-const isSecretOption = new RegExp(`^(?:-p|--?[\\w-]*(?:${secretWord})[\\w-]*)$`, 'i');
-const isUserOption = new RegExp(`^${userOption}$`);
+const secretOptionPattern = new RegExp(`^(?:-p|--?[\\w-]*(?:${secretWord})[\\w-]*)$`, 'i');
+const userOptionPattern = new RegExp(`^${userOption}$`);

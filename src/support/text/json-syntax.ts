@@ -62,7 +62,7 @@ export function findJsonSyntaxError(text: string): JsonSyntaxError | undefined {
     }
     at++;
   };
-  /** Parses members up to the closing bracket, each by `member`. */
+  /** Parses the members of an object or array up to its closing bracket. */
   const parseMembers = (close: string, parseMember: () => void) => {
     const start = at++;
     skipSpace();
@@ -78,23 +78,23 @@ export function findJsonSyntaxError(text: string): JsonSyntaxError | undefined {
       if (text[at] === close) fail(`there is a comma before '${close}'`, comma);
     }
   };
-  const parseName = (known: Set<string>) => {
+  const parseName = (seenNames: Set<string>) => {
     rejectWrongQuote();
     if (text[at] !== '"') fail(`a name in double quotes is expected, not ${describeNextChar()}`);
     const start = at;
     parseString();
     const key = JSON.parse(text.slice(start, at)) as string;
-    if (known.has(key)) fail(`duplicate key '${key}'`, start);
-    known.add(key);
+    if (seenNames.has(key)) fail(`duplicate key '${key}'`, start);
+    seenNames.add(key);
   };
   const parseValue = (depth: number) => {
     skipSpace();
     if (depth > maxJsonDepth) fail(jsonTooDeep);
     const char = text[at];
     if (char === '{') {
-      const known = new Set<string>();
+      const seenNames = new Set<string>();
       return parseMembers('}', () => {
-        parseName(known);
+        parseName(seenNames);
         skipSpace();
         if (text[at] !== ':') fail(`a colon is missing before ${describeNextChar()}`);
         at++;

@@ -33,8 +33,11 @@ export const systemClock: Clock = {
   monotonic: () => processOriginMs + performance.now(),
   after(ms, fn) {
     let timer: NodeJS.Timeout;
-    const arm = (left: number) => {
-      timer = left > maxTimerMs ? setTimeout(() => arm(left - maxTimerMs), maxTimerMs) : setTimeout(fn, left);
+    const arm = (remainingMs: number) => {
+      timer =
+        remainingMs > maxTimerMs
+          ? setTimeout(() => arm(remainingMs - maxTimerMs), maxTimerMs)
+          : setTimeout(fn, remainingMs);
     };
     arm(ms);
     return () => clearTimeout(timer);
@@ -63,10 +66,10 @@ interface MovableTimer {
 
 /** A clock that runs like `base`, ahead of it by the time it was advanced. */
 export function createMovableClock(base: Clock): MovableClock {
-  let ahead = 0;
-  let moving: Promise<void> = Promise.resolve();
+  let offsetMs = 0;
+  let advanceQueue: Promise<void> = Promise.resolve();
   const timers = new Set<MovableTimer>();
-  const monotonic = () => base.monotonic() + ahead;
+  const monotonic = () => base.monotonic() + offsetMs;
 
   const arm = (timer: MovableTimer) => {
     timer.cancel = base.after(Math.max(0, timer.due - monotonic()), () => fire(timer));
@@ -103,25 +106,25 @@ export function createMovableClock(base: Clock): MovableClock {
   const move = async (ms: number) => {
     const end = monotonic() + ms;
     for (let next = findFirstDueTimer(end); next; next = findFirstDueTimer(end)) {
-      ahead = Math.max(ahead, next.due - base.monotonic());
+      offsetMs = Math.max(offsetMs, next.due - base.monotonic());
       fire(next);
       await new Promise((resolve) => setImmediate(resolve));
     }
-    ahead = Math.max(ahead, end - base.monotonic());
+    offsetMs = Math.max(offsetMs, end - base.monotonic());
     for (const timer of timers) {
       timer.cancel();
       arm(timer);
     }
   };
   return {
-    now: () => base.now() + ahead,
+    now: () => base.now() + offsetMs,
     monotonic,
     after,
     every,
     lagAllowanceMs: base.lagAllowanceMs,
     advance(ms) {
-      moving = moving.then(() => move(ms));
-      return moving;
+      advanceQueue = advanceQueue.then(() => move(ms));
+      return advanceQueue;
     },
   };
 }

@@ -33,9 +33,11 @@ export function describeOverload(who: string, lostMs: number): string | undefine
 }
 
 /**
- * Peer timeouts are extended by three times the worst event-loop lag of the last minute: a peer on the same machine may
- * lag as long before it reads a request, again before it responds, and may be less lucky. In case this process was
- * lucky, the expected lag counts too: if n processes compete for each core, a turn takes n times as long.
+ * Creates a clock whose `lagAllowanceMs` is three times the worst event-loop lag of the last minute. A peer on the same
+ * machine may lag that long before it reads a request, and again before it responds; the third time is a safety margin.
+ *
+ * This process may happen to run on time while its peers don't, so the lag to be expected from the machine's load
+ * counts too: if n processes compete for each core, a turn of the event loop takes n times as long.
  * @param onOverload called once when much time is being lost, and again only after a minute without any loss
  * @param perCore how many processes currently compete for each core
  */
@@ -44,9 +46,10 @@ export function createLagAwareClock(
   onOverload: (description: string) => void,
   perCore = readCpuContention,
 ): LagAwareClock {
+  // `ms` is how late a timer fired, or the lag expected from the load. `lostMs` is the part that counts as lost time.
   let lags: { at: number; ms: number; lostMs: number }[] = [];
   let countedUntil = 0;
-  let reported = false;
+  let hasReportedOverload = false;
   let nextLoadSampleAt = Number.NEGATIVE_INFINITY;
 
   const recentLags = () => {
@@ -60,13 +63,13 @@ export function createLagAwareClock(
     const at = base.monotonic();
     const ms = at - due;
     if (ms <= lateTimerMs || ms > maxLagMs) return;
-    if (lostMs() === 0) reported = false;
+    if (lostMs() === 0) hasReportedOverload = false;
     // Timers that were due during the same delay don't count it twice.
     lags.push({ at, ms, lostMs: at - Math.max(due, countedUntil) });
     countedUntil = at;
-    const description = reported ? undefined : describeOverload('this node', lostMs());
+    const description = hasReportedOverload ? undefined : describeOverload('this node', lostMs());
     if (description === undefined) return;
-    reported = true;
+    hasReportedOverload = true;
     onOverload(description);
   };
 
@@ -99,6 +102,8 @@ export function createLagAwareClock(
       const at = base.monotonic();
       if (at >= nextLoadSampleAt) {
         nextLoadSampleAt = at + loadSampleIntervalMs;
+        // While this process needs one long turn, each competitor for its core takes one too. That estimate raises the
+        // allowance, but isn't time that was really lost.
         const expectedMs = (perCore() - 1) * longTurnMs;
         if (expectedMs > lateTimerMs) lags.push({ at, ms: expectedMs, lostMs: 0 });
       }

@@ -20,18 +20,18 @@ export interface Watchdog {
 export function createWatchdog(clock: Clock, ms: number, onSilence: () => void): Watchdog {
   let lastSeen = clock.monotonic();
   let cancel: Cancel;
-  const arm = (wait: number) => {
-    const end = clock.monotonic() + wait;
+  const arm = (waitMs: number) => {
+    const end = clock.monotonic() + waitMs;
     const lastBeat = Math.floor(end / beatMs) * beatMs;
     const due = lastBeat > clock.monotonic() + 1 ? lastBeat : end;
     cancel = clock.after(due - clock.monotonic(), () => {
       const now = clock.monotonic();
-      const late = now - due;
-      if (late > lateTimerMs) lastSeen = Math.min(now, lastSeen + late);
-      const left = lastSeen + ms + clock.lagAllowanceMs() - now;
+      const lagMs = now - due;
+      if (lagMs > lateTimerMs) lastSeen = Math.min(now, lastSeen + lagMs);
+      const remainingMs = lastSeen + ms + clock.lagAllowanceMs() - now;
       // Timers may fire a fraction of a millisecond early.
-      if (left < 1 && late <= lateTimerMs) onSilence();
-      else arm(Math.max(left, lateTimerMs));
+      if (remainingMs < 1 && lagMs <= lateTimerMs) onSilence();
+      else arm(Math.max(remainingMs, lateTimerMs));
     });
   };
   arm(ms);
@@ -48,15 +48,15 @@ export function createWatchdog(clock: Clock, ms: number, onSilence: () => void):
  * more, so that pending messages are read first.
  */
 export function startLagAwareTimer(clock: Clock, ms: number, graceMs: number, fn: () => void): Cancel {
-  const started = clock.monotonic();
+  const startedAt = clock.monotonic();
   let cancel: Cancel;
-  const arm = (wait: number) => {
-    const due = clock.monotonic() + wait;
-    cancel = clock.after(wait, () => {
+  const arm = (waitMs: number) => {
+    const due = clock.monotonic() + waitMs;
+    cancel = clock.after(waitMs, () => {
       const now = clock.monotonic();
-      const left = started + ms + clock.lagAllowanceMs() - now;
-      if (now - due > lateTimerMs) arm(Math.max(left, graceMs));
-      else if (left >= 1) arm(left);
+      const remainingMs = startedAt + ms + clock.lagAllowanceMs() - now;
+      if (now - due > lateTimerMs) arm(Math.max(remainingMs, graceMs));
+      else if (remainingMs >= 1) arm(remainingMs);
       else fn();
     });
   };
