@@ -30,15 +30,17 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
 
 function buildSettings(context: ComponentContext): ConsoleSettings {
   const { nodeAllocation, config, control, runtime, allocation } = context;
-  const present = listEnabledComponents(config);
+  const enabledComponents = listEnabledComponents(config);
   const appsAt = nodeAllocation.published['console-apps'];
-  const balancerAt = present.includes('load-balancer') && formatBalancerAddress(config.name, nodeAllocation);
+  const balancerAt = enabledComponents.includes('load-balancer') && formatBalancerAddress(config.name, nodeAllocation);
   // In a node's container, the Docker socket is already there for the agent.
   const sharesSocket =
-    runtime === 'docker' && present.includes('mesos-agent') && context.engines['mesos-agent'] === 'embedded';
+    runtime === 'docker' && enabledComponents.includes('mesos-agent') && context.engines['mesos-agent'] === 'embedded';
   const nearestFirst = [nodeAllocation, ...control.filter((other) => other !== nodeAllocation)];
   const inCluster = (port: 'marathon' | 'mesos-master') =>
-    present.includes(port) ? nearestFirst.map(({ address, ports }) => `http://${address}:${ports[port]}`) : [];
+    enabledComponents.includes(port)
+      ? nearestFirst.map(({ address, ports }) => `http://${address}:${ports[port]}`)
+      : [];
   return {
     node: nodeAllocation.name,
     listen: { host: nodeAllocation.address, port: nodeAllocation.ports.console },
@@ -51,16 +53,18 @@ function buildSettings(context: ComponentContext): ConsoleSettings {
       runtime,
       engine: clusterEngine(config, context.engines),
       nodes: control.map((node) => describeNode(context, node)),
+      // Names that end in .localhost only work if the port is published on this machine.
       ...(appsAt.host === '127.0.0.1' ? { appsAt: `${config.name}.localhost:${appsAt.port}` } : {}),
       ...(balancerAt ? { balancerAt } : {}),
       consoles: nearestFirst.map((node) => publishedAddress(node, 'console')),
+      // The value is true if the console may inject faults, and otherwise the reason why it may not.
       faults:
         runtime === 'process' ||
         verbatim('Nodes that are containers are killed, paused and cut off by `devcluster node` only.'),
     },
     marathon: inCluster('marathon'),
     mesos: inCluster('mesos-master'),
-    ...(present.includes('zookeeper') ? { zookeeper: zkHosts(nearestFirst) } : {}),
+    ...(enabledComponents.includes('zookeeper') ? { zookeeper: zkHosts(nearestFirst) } : {}),
     ...(sharesSocket ? { engineSocket } : {}),
     ...(runtime === 'process' ? { nodesDir: posix.resolve(allocation.nodes[0]?.dataDir ?? '', '../..') } : {}),
   };

@@ -23,6 +23,7 @@ export interface ComponentContext {
 
 /** Returns the engine of the cluster's components, or `mixed`. Components without an upstream program don't count. */
 export function clusterEngine(config: ClusterConfig, engines: ComponentContext['engines']): Engine | 'mixed' {
+  // The table marks a component as `own` if only devcluster implements it, as for the console.
   const all = listEnabledComponents(config).filter((component) => !componentTable[component].own);
   const [first = 'embedded', ...others] = new Set(all.map((component) => engines[component]));
   return others.length === 0 ? first : 'mixed';
@@ -119,7 +120,7 @@ export function chooseUpstreamImage({ config, allocation }: ComponentContext, co
 }
 
 /** The default container, with what the image and the component need in addition. */
-function buildContainerPlan(image: ChosenImage, own: Partial<ContainerPlan> = {}): ContainerPlan {
+function buildContainerPlan(image: ChosenImage, overrides: Partial<ContainerPlan> = {}): ContainerPlan {
   const [platform, ...others] = image.platforms;
   return {
     entrypoint: image.entrypoint,
@@ -132,7 +133,7 @@ function buildContainerPlan(image: ChosenImage, own: Partial<ContainerPlan> = {}
     capabilities: { add: [], drop: [] },
     binds: [],
     volumes: [],
-    ...own,
+    ...overrides,
   };
 }
 

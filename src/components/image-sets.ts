@@ -34,18 +34,18 @@ export interface ImageSet {
 }
 
 const amd64 = ['linux/amd64'] as const;
-const both = ['linux/amd64', 'linux/arm64'] as const;
+const amd64AndArm64 = ['linux/amd64', 'linux/arm64'] as const;
 
 const zookeeper: ComponentImage = {
   reference: 'zookeeper:3.9',
-  platforms: both,
+  platforms: amd64AndArm64,
   fallbacks: ['zookeeper:3.8'],
 };
 
 /** This image's Dockerfile has no entrypoint, only a command that starts all of Mesos. */
 const clusterd = (program: 'mesos-master' | 'mesos-agent'): ComponentImage => ({
   reference: 'avhost/mesos-mini:latest',
-  platforms: both,
+  platforms: amd64AndArm64,
   entrypoint: [program],
   user: 'root',
   fallbacks: [],
@@ -76,7 +76,7 @@ const mesosDns: ComponentImage = {
 /** The fork's program is in its working folder. `mesosphere/mesos-dns` can't read masters since Mesos 1.8. */
 const mesosDnsFork: ComponentImage = {
   reference: 'avhost/mesos-dns:latest',
-  platforms: both,
+  platforms: amd64AndArm64,
   entrypoint: ['/app/main'],
   fallbacks: [],
 };
@@ -87,7 +87,7 @@ const oldJvm =
 /** This image's docker command is statically linked, so it runs in every other image. */
 const dockerCli: ComponentImage = {
   reference: 'docker:28-cli',
-  platforms: both,
+  platforms: amd64AndArm64,
   fallbacks: ['docker:27-cli', 'docker:cli'],
 };
 
@@ -200,10 +200,12 @@ export function chooseComponentEngine(
   component: Component,
   suitable?: ImageSetName,
 ): Engine {
+  // Only devcluster implements this component, so it has no upstream program.
   if (componentTable[component].own) return 'embedded';
-  const { engine: own, image } = config.components[component];
-  if (own) return own;
+  const { engine: configuredEngine, image } = config.components[component];
+  if (configuredEngine) return configuredEngine;
   if (engine === 'embedded' || image !== undefined) return engine;
+  // A component for which the set has no image stays embedded. With `auto` and no engine yet, the set isn't known.
   const name = suitable ?? (config.images.set === 'auto' ? undefined : config.images.set);
   return name && imageSets[imageSetOf(config, name)].images[component] === undefined ? 'embedded' : engine;
 }
@@ -285,12 +287,12 @@ export interface NeededImage extends Omit<ChosenImage, 'component'> {
 
 /** The images of all components that run as upstream programs, and the one with the agents' docker command. */
 export function listNeededImages(config: ImageSettings, engine: Engine, suitable: ImageSetName): NeededImage[] {
-  const upstream = listEnabledComponents(config).filter(
+  const upstreamComponents = listEnabledComponents(config).filter(
     (component) => chooseComponentEngine(config, engine, component, suitable) === 'mesos',
   );
-  const cli = upstream.includes('mesos-agent') ? chooseDockerCliImage(config, suitable) : undefined;
+  const cli = upstreamComponents.includes('mesos-agent') ? chooseDockerCliImage(config, suitable) : undefined;
   return [
-    ...upstream.map((component) => chooseImage(config, component, suitable)),
+    ...upstreamComponents.map((component) => chooseImage(config, component, suitable)),
     ...(cli ? [{ ...cli, component: 'docker-cli' as const }] : []),
   ];
 }

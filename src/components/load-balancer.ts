@@ -29,10 +29,10 @@ function buildSettings({
 }: ComponentContext): BalancerSettings {
   const { domain, aliases = {}, fixedPorts = [] } = config.network;
   const isProcess = runtime === 'process';
-  const neighbours = allocation.nodes.filter(({ address }) => address === nodeAllocation.address);
+  const nodesAtSameAddress = allocation.nodes.filter(({ address }) => address === nodeAllocation.address);
   const ownPorts = listEnabledComponents(config).flatMap(portsOf);
-  const clusterPorts = [nodeAllocation, ...control.filter((node) => neighbours.includes(node))].flatMap(({ ports }) =>
-    ownPorts.map((name) => ports[name]),
+  const clusterPorts = [nodeAllocation, ...control.filter((node) => nodesAtSameAddress.includes(node))].flatMap(
+    ({ ports }) => ownPorts.map((name) => ports[name]),
   );
   const nearestFirst = [...control].sort((a, b) => Number(b === nodeAllocation) - Number(a === nodeAllocation));
   return {
@@ -43,7 +43,8 @@ function buildSettings({
       port: nodeAllocation.ports['load-balancer-apps'],
       domain: `${config.name}.localhost`,
     },
-    ...(neighbours[0] === nodeAllocation ? { ports: balancerPorts } : {}),
+    // If several nodes share an address, only the first of them opens marathon-lb's ports.
+    ...(nodesAtSameAddress[0] === nodeAllocation ? { ports: balancerPorts } : {}),
     // A process that listens on all addresses needs its fixed port to be free on every node.
     reservedPorts: [...new Set([...clusterPorts, ...(isProcess ? fixedPorts : [])])],
     marathon: nearestFirst.map(({ address, ports }) => `http://${address}:${ports.marathon}`),

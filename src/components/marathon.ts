@@ -26,7 +26,8 @@ const marathonPath = '/marathon';
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const { nodeAllocation, config } = context;
   const url = publishedAddress(nodeAllocation, 'marathon');
-  const gpus = config.nodes.some((node) => node.gpus > 0);
+  const hasGpus = config.nodes.some((node) => node.gpus > 0);
+  const isUpstream = context.engine === 'mesos';
   const { fixedPorts } = config.network;
   const options: Settings = {
     master: zkUrl(context, mesosPath),
@@ -35,18 +36,18 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
     http_address: nodeAllocation.address,
     http_port: nodeAllocation.ports.marathon,
     // Upstream agents' containers have no other users for tasks.
-    ...(context.engine === 'mesos' ? { mesos_user: 'root' } : {}),
+    ...(isUpstream ? { mesos_user: 'root' } : {}),
     // Apps on a container network don't have to know the name of the cluster's network.
     ...(context.runtime === 'docker' ? { default_network_name: networkName(config.name) } : {}),
-    enable_features: ['secrets', ...(gpus ? ['gpu_resources'] : [])].join(','),
+    enable_features: ['secrets', ...(hasGpus ? ['gpu_resources'] : [])].join(','),
     ...planMarathonRoles(config),
     ...selectTimingSettings('marathon', context),
     // Upstream Marathon restarts its JVM when it loses its session, so it keeps its default of ten seconds.
-    ...(context.engine === 'mesos' ? { zk_session_timeout: undefined } : {}),
+    ...(isUpstream ? { zk_session_timeout: undefined } : {}),
   };
   const merged = mergeSettings(options, config.components.marathon, 'MARATHON_');
   return buildServicePlan('marathon', context, {
-    ...(context.engine === 'mesos'
+    ...(isUpstream
       ? planUpstreamMarathon(context)
       : {
           env: { ...addressVariables(context), ...consoleVariables(context), ...encodeServerSettings({ fixedPorts }) },
@@ -111,8 +112,8 @@ async function probe({ url }: { url: string }, limits: ProbeLimits, nodeAllocati
   return { ready: true, leader: leader === `${nodeAllocation.address}:${nodeAllocation.ports.marathon}` };
 }
 
-/** The numbers are unknown. */
-const noApps = { apps: null, deployments: null };
+/** The counts while no leader responds. */
+const unknownCounts = { apps: null, deployments: null };
 
 /** Counts the apps and the running deployments. @throws network errors */
 async function countApps(url: string, limits: ProbeLimits): Promise<StatusCounts> {
@@ -126,8 +127,10 @@ async function countApps(url: string, limits: ProbeLimits): Promise<StatusCounts
 export const marathon: ComponentDefinition<{ url: string }> = {
   plan,
   probe,
-  figures: async (leader, limits) => (leader ? countApps(leader.url, limits).catch(() => noApps) : noApps),
+  figures: async (leader, limits) =>
+    leader ? countApps(leader.url, limits).catch(() => unknownCounts) : unknownCounts,
   registration: {
+    // Only the leader registers, for all instances.
     each: false,
     isIn: ({ frameworks }) => frameworks.some(({ active }) => active),
     missing: 'its framework is not registered with the leading master',

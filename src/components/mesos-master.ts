@@ -31,7 +31,7 @@ export const mesosPath = '/mesos';
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const { nodeAllocation, control, config } = context;
   const url = publishedAddress(nodeAllocation, 'mesos-master');
-  const own = config.components['mesos-master'];
+  const userSettings = config.components['mesos-master'];
   const flags = mergeSettings(
     {
       zk: zkUrl(context, mesosPath),
@@ -44,7 +44,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
       cluster: config.name,
       ...selectTimingSettings('mesos-master', context),
     },
-    own,
+    userSettings,
     'MESOS_',
   );
   return buildServicePlan('mesos-master', context, {
