@@ -9,21 +9,22 @@ const maxControlNodes = 5;
 
 /** The largest odd number that is at most `nodes` and 5. */
 function controlCount(nodes: number): number {
-  const most = Math.min(nodes, maxControlNodes);
-  return most % 2 === 1 ? most : most - 1;
+  const limit = Math.min(nodes, maxControlNodes);
+  return limit % 2 === 1 ? limit : limit - 1;
 }
 
 /** Fills in the defaults. `raw` has passed the schema and the rules. */
 export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfig {
-  const filled = settingRows
+  const withDefaults = settingRows
+    // `only` isn't part of the result: it becomes each component's `leftOut`.
     .filter(([path]) => path !== 'only')
     .reduce(
       (config, [path, row]) => withSetting(config, path, valueAt(raw, path.split('.')) ?? row.default),
       {} as ClusterConfig,
     );
-  const { images, network } = filled;
+  const { images, network } = withDefaults;
   return {
-    ...filled,
+    ...withDefaults,
     name: raw.name ?? defaultName,
     nodes: expandNodes(raw.nodes ?? settings.nodes.default).filter((node) =>
       componentsOf(node).some((component) => !isLeftOut(raw, component)),
@@ -35,6 +36,7 @@ export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfi
     network: {
       ...network,
       domain: network.domain.toLowerCase(),
+      // A cluster that is published beyond the loopback addresses is shared by default.
       share: raw.network?.share ?? !(network.publish ?? '127.0.0.1').startsWith('127.'),
     },
     ports: Object.fromEntries(Object.entries(raw.ports ?? {}).filter(([, port]) => port !== undefined)),
@@ -47,11 +49,11 @@ export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfi
  */
 export function expandNodes(nodes: number | readonly RawNode[]): NodeConfig[] {
   const list: readonly RawNode[] = typeof nodes === 'number' ? Array.from({ length: nodes }, () => ({})) : nodes;
-  const chosen = list.some((node) => node.control !== undefined);
-  const control = controlCount(list.length);
+  const marksControlNodes = list.some((node) => node.control !== undefined);
+  const defaultControlCount = controlCount(list.length);
   return list.map((node, i) => ({
     name: node.name ?? `node-${i + 1}`,
-    control: chosen ? node.control === true : i < control,
+    control: marksControlNodes ? node.control === true : i < defaultControlCount,
     cpus: node.cpus ?? nodeDefaults.cpus,
     mem: node.mem ?? nodeDefaults.mem,
     disk: node.disk ?? nodeDefaults.disk,

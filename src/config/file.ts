@@ -64,23 +64,25 @@ export function parseConfigFile(path: string, text: string, cwd: string): Config
  * Restores the spelling of unquoted numbers and booleans where the schema expects text, since the version `1.10` isn't
  * the number 1.1. Where the schema accepts both, a number only becomes text if converting it would change its spelling.
  */
-export function restoreSpelling(schema: unknown, { value, written }: YamlValue): unknown {
-  const spell = (schemas: readonly unknown[], one: unknown, text: unknown): unknown => {
+export function restoreSpelling(schema: unknown, { value, written: asSpelled }: YamlValue): unknown {
+  const spell = (schemas: readonly unknown[], parsedValue: unknown, text: unknown): unknown => {
     const child = (step: string | number) => schemas.flatMap((each) => childSchemas(each, step));
-    if (Array.isArray(one)) return one.map((item, i) => spell(child(i), item, (text as unknown[])[i]));
-    if (one !== null && typeof one === 'object')
+    if (Array.isArray(parsedValue)) return parsedValue.map((item, i) => spell(child(i), item, (text as unknown[])[i]));
+    if (parsedValue !== null && typeof parsedValue === 'object')
       return Object.fromEntries(
-        Object.entries(one).map(([key, member]) => [
+        Object.entries(parsedValue).map(([key, member]) => [
           key,
-          spell(child(key), member, (text as typeof one)[key as never]),
+          spell(child(key), member, (text as typeof parsedValue)[key as never]),
         ]),
       );
     const types = schemas.flatMap(unwrap).map((plain) => getZodDefinition(plain).type);
-    if (types.includes('unknown')) return typeof one === 'number' && String(one) !== text ? text : one;
-    const fits = types.includes(typeof one) && (typeof one === 'boolean' || String(one) === text);
-    return types.includes('string') && !fits ? text : one;
+    if (types.includes('unknown'))
+      return typeof parsedValue === 'number' && String(parsedValue) !== text ? text : parsedValue;
+    const fits =
+      types.includes(typeof parsedValue) && (typeof parsedValue === 'boolean' || String(parsedValue) === text);
+    return types.includes('string') && !fits ? text : parsedValue;
   };
-  return spell([schema], value, written);
+  return spell([schema], value, asSpelled);
 }
 
 export interface SchemaValidationError extends ConfigValidationError {
@@ -115,8 +117,8 @@ function describeIssue(
     case 'unrecognized_keys': {
       const keys = keysAt(checked.schema, path);
       return issue.keys.slice(0, maxValidationErrors).map((key) => {
-        const meant = findClosestWord(key, keys);
-        const advice = meant ? `did you mean '${meant}'?` : `known keys: ${keys.join(', ')}`;
+        const suggestion = findClosestWord(key, keys);
+        const advice = suggestion ? `did you mean '${suggestion}'?` : `known keys: ${keys.join(', ')}`;
         return { path: [...path, key], key: true, message: `unknown key '${key}' (${advice})` };
       });
     }
@@ -128,19 +130,19 @@ function describeIssue(
       if (typeof value === 'string' && issue.values.map(String).includes(value))
         return errorHere(`write ${value} without quotes`);
       const words = issue.values.filter((allowed) => typeof allowed === 'string');
-      const meant = typeof value === 'string' ? findClosestWord(value, words) : undefined;
-      const advice = meant ? `; did you mean '${meant}'?` : '';
+      const suggestion = typeof value === 'string' ? findClosestWord(value, words) : undefined;
+      const advice = suggestion ? `; did you mean '${suggestion}'?` : '';
       return errorHere(`must be ${issue.values.map((allowed) => JSON.stringify(allowed)).join(' or ')}${advice}`);
     }
     case 'invalid_union': {
       // The alternative that matched furthest is probably the one that was meant.
       const alternatives = issue.errors.map((issues) => issues.flatMap((inner) => describeIssue(inner, checked, path)));
       const deepest = (errors: SchemaValidationError[]) => Math.max(0, ...errors.map((each) => each.path.length));
-      const fitting = issue.errors.findIndex((issues) =>
+      const matchingTypeIndex = issue.errors.findIndex((issues) =>
         issues.every((inner) => inner.code !== 'invalid_type' || inner.path.length > 0),
       );
-      const best = alternatives[fitting] ?? alternatives.toSorted?.((a, b) => deepest(b) - deepest(a))[0];
-      if (fitting >= 0 && best?.length) return best;
+      const best = alternatives[matchingTypeIndex] ?? alternatives.toSorted?.((a, b) => deepest(b) - deepest(a))[0];
+      if (matchingTypeIndex >= 0 && best?.length) return best;
       const expected = issue.errors.flatMap((issues) =>
         issues.flatMap((inner) => (inner.code === 'invalid_type' && inner.path.length === 0 ? [inner.expected] : [])),
       );

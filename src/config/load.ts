@@ -148,14 +148,20 @@ async function readName(sources: ConfigSources): Promise<string | undefined> {
   const file = await findFile(sources);
   if (!file) return undefined;
   const { readYaml } = await import('./yaml.ts');
-  const { written, errors } = readYaml(file.text);
-  const fault = errors[0] ? `:${errors[0].line}: ${errors[0].message}` : undefined;
-  const name = (written as RawConfig | null | undefined)?.name;
-  if (!fault && (name === undefined || (typeof name === 'string' && clusterNamePattern.test(name)))) return name;
-  throw new DevclusterError('usage', 'CONFIG_INVALID', `${file.path}${fault ?? `: name: must be ${clusterNameRule}`}`, {
-    hint: 'Correct the file, or name the cluster with -c.',
-    details: errors,
-  });
+  const { written: asSpelled, errors } = readYaml(file.text);
+  const syntaxError = errors[0] ? `:${errors[0].line}: ${errors[0].message}` : undefined;
+  // The original spelling keeps a name such as `true` a text.
+  const name = (asSpelled as RawConfig | null | undefined)?.name;
+  if (!syntaxError && (name === undefined || (typeof name === 'string' && clusterNamePattern.test(name)))) return name;
+  throw new DevclusterError(
+    'usage',
+    'CONFIG_INVALID',
+    `${file.path}${syntaxError ?? `: name: must be ${clusterNameRule}`}`,
+    {
+      hint: 'Correct the file, or name the cluster with -c.',
+      details: errors,
+    },
+  );
 }
 
 function createInvalidConfigError(

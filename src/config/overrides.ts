@@ -68,6 +68,8 @@ function parse(text: string, setting: SettingKind): unknown {
 function oneOf(text: string, allowed: readonly string[]): string {
   const choice = allowed.find((value) => value === text.toLowerCase());
   if (choice) return choice;
-  const meant = findClosestWord(text, allowed);
-  throw new Error(`must be ${allowed.join(' or ')}, not '${text}'${meant ? `; did you mean '${meant}'?` : ''}`);
+  const suggestion = findClosestWord(text, allowed);
+  throw new Error(
+    `must be ${allowed.join(' or ')}, not '${text}'${suggestion ? `; did you mean '${suggestion}'?` : ''}`,
+  );
 }

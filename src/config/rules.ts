@@ -69,6 +69,7 @@ export function findForbiddenEngineMixes(engines: DependentEngines): { component
       component: 'mesos-agent',
       message: `master and agent are a pair from one engine, but the master's is '${master}' and the agent's '${agent}'`,
     });
+  // The engine `mesos` stands for the upstream programs.
   if (marathon === 'mesos' && master === 'embedded')
     mixes.push({
       component: 'marathon',
@@ -95,16 +96,16 @@ const enginePairs: Rule = (raw) => {
 
 /** A component would wait forever for a dependency that is left out. */
 const nothingNeededIsLeftOut: Rule = (raw) => {
-  const present = components.filter((component) => !isLeftOut(raw, component));
+  const enabledComponents = components.filter((component) => !isLeftOut(raw, component));
   const pathTo = (missing: Component) => (raw.only ? ['only'] : ['components', missing]);
-  const unmet = (what: string, needs: readonly Component[]): ConfigValidationError[] =>
+  const findUnmetNeeds = (what: string, needs: readonly Component[]): ConfigValidationError[] =>
     needs
-      .filter((needed) => !present.includes(needed))
+      .filter((needed) => !enabledComponents.includes(needed))
       .map((needed) => ({ path: pathTo(needed), message: `${what} needs ${needed}, which is left out` }));
-  if (present.length === 0) return [{ path: ['components'], message: 'every component is left out' }];
+  if (enabledComponents.length === 0) return [{ path: ['components'], message: 'every component is left out' }];
   return [
-    ...present.flatMap((component) => unmet(component, componentTable[component].needs)),
-    ...(raw.apps?.length ? unmet('what `apps` names', appComponents) : []),
+    ...enabledComponents.flatMap((component) => findUnmetNeeds(component, componentTable[component].needs)),
+    ...(raw.apps?.length ? findUnmetNeeds('what `apps` names', appComponents) : []),
   ];
 };
 

@@ -166,10 +166,10 @@ export function explainParserError(text: string, { code, message, pos: [offset] 
 export function findLikelyCause(text: string, offset: number): YamlError | undefined {
   const start = text.lastIndexOf('\n', offset - 1) + 1;
   const [line = ''] = text.slice(start).split('\n', 1);
-  const foreign = line.indexOf('{%');
-  if (foreign >= 0)
+  const templateTagOffset = line.indexOf('{%');
+  if (templateTagOffset >= 0)
     return {
-      offset: start + foreign,
+      offset: start + templateTagOffset,
       message: '{% … %} is for another program, such as Jinja, which has to fill it in first',
     };
   const odd = lineWithOddSpace.exec(line);
@@ -178,6 +178,9 @@ export function findLikelyCause(text: string, offset: number): YamlError | undef
   if (value === undefined) return undefined;
   // In a map or list on one line, the value ends before the next one.
   const isInBrackets = /[[{][^\]}]*$/.test(before);
-  const [own] = (isInBrackets && /^\{\{(?:\{.*?\})?.*?\}\}[^,\]}]*/.exec(value)) || [value];
-  return { offset: start + before.length, message: `a value that begins with {{ needs quotes: '${own.trimEnd()}'` };
+  const [unquotedValue] = (isInBrackets && /^\{\{(?:\{.*?\})?.*?\}\}[^,\]}]*/.exec(value)) || [value];
+  return {
+    offset: start + before.length,
+    message: `a value that begins with {{ needs quotes: '${unquotedValue.trimEnd()}'`,
+  };
 }

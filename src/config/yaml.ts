@@ -188,11 +188,11 @@ function findErrors(text: string, documents: readonly Document.Parsed[]): YamlEr
 function createNestingCheck(): (token: string) => boolean {
   let brackets = 0;
   let hyphens = 0;
-  let before = '';
+  let previousToken = '';
   return (token) => {
-    // The token after this mark is text, whatever it looks like.
-    const sign = before === '\u001f' ? '' : token;
-    before = token;
+    // The lexer emits U+001F before a scalar. The token after that mark is text, whatever it looks like.
+    const sign = previousToken === '\u001f' ? '' : token;
+    previousToken = token;
     if (sign === '[' || sign === '{') brackets++;
     else if (sign === ']' || sign === '}') brackets--;
     else if (sign === '-' || sign === '?') hyphens++;
