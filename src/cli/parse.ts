@@ -208,7 +208,7 @@ function unknownCommandError(word: string, commands: readonly CommandSpec[]): De
 }
 
 function suggestCommand(word: string, commands: readonly CommandSpec[]): string {
-  const equivalent = listCommandEquivalents()[word];
+  const equivalent = new Map(Object.entries(listCommandEquivalents())).get(word);
   if (equivalent) return adaptCommands`Here that is \`devcluster ${equivalent}\`.`;
   const names = commands.map(({ name }) => name);
   const guess = findClosestWord(word, names);

@@ -27,7 +27,7 @@ export function makePlan({ config, allocation, runtime, engine }: PlanInput): Cl
   const nodeAllocations = new Map(allocation.nodes.map((nodeAllocation) => [nodeAllocation.name, nodeAllocation]));
   const allocationOf = (node: NodeConfig): NodeAllocation => {
     const nodeAllocation = nodeAllocations.get(node.name);
-    if (!nodeAllocation) throw new Error(`the site has no place for ${node.name}`);
+    if (!nodeAllocation) throw new Error(`the allocation has no entry for ${node.name}`);
     return nodeAllocation;
   };
   const controlAllocations = config.nodes.filter((node) => node.control).map(allocationOf);

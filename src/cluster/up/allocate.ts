@@ -33,7 +33,7 @@ export async function allocateAddresses({
     reserved: reservedAllocation,
   } = await reserveWithFallback(context, initialRecord, previous !== undefined);
   const allocation = withCredentials(reservedAllocation, record.allocation, record.config, record.runtime);
-  trace('places reserved');
+  trace('addresses and ports reserved');
 
   if (initialRecord.allocation) reportSubnetChange(progress, initialRecord.allocation, allocation);
   const alreadyReported = previous?.allocation?.warnings ?? [];

@@ -112,7 +112,7 @@ function assertAgentsDoNotShrink(record: ClusterRecord, config: ClusterConfig): 
       record.name,
       `the fixed port ${droppedPort}`,
       '`network.fixedPorts` lacks it, and agents keep their ports',
-      ' To keep the cluster, put the port back.',
+      'To keep the cluster, put the port back.',
     );
   for (const oldNode of record.config.nodes) {
     const node = config.nodes.find(({ name }) => name === oldNode.name);

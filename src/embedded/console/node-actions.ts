@@ -27,7 +27,7 @@ export async function runNodeAction(
   { cluster, nodesDir, node: ownNode }: ConsoleSettings,
   { node = '', action = '' }: Readonly<Record<string, string>>,
 ): Promise<HttpResult> {
-  const command = commands[action];
+  const command = Object.hasOwn(commands, action) ? commands[action] : undefined;
   if (!command) throw new HttpError(404, { message: `There is no action '${action}' for nodes` });
   // `faults` is true if this console may inject faults, and otherwise a sentence that says why it may not.
   if (nodesDir === undefined || cluster.faults !== true)

@@ -62,7 +62,7 @@ function parseArgument(argument: string, knownFlags: FlagKinds) {
   if (!givenName) throw new FlagError(`Unexpected argument '${argument}'`);
   const isNegated = !(givenName in knownFlags) && negationPrefix.test(givenName);
   const name = isNegated ? givenName.replace(negationPrefix, '') : givenName.replaceAll('-', '_');
-  const kind = knownFlags[name];
+  const kind = Object.hasOwn(knownFlags, name) ? knownFlags[name] : undefined;
   if (!kind) throw new FlagError(`Failed to load unknown flag '${givenName}'`);
   return { name, kind, isNegated, inlineValue };
 }

@@ -61,6 +61,7 @@ describe('the command line', () => {
     [['up', '--nodse', '3'], "unknown option '--nodse'", 'Did you mean --nodes?'],
     [['up', '--runtime', 'dokcer'], 'docker', '`devcluster up --help`'],
     [['ps'], "unknown command 'ps'", 'Here that is `devcluster apps`.'],
+    [['constructor'], "unknown command 'constructor'", '`devcluster --help`'],
     [['help', 'nonsense'], "unknown command 'nonsense'", '`devcluster --help`'],
     [['node'], "missing required argument 'action'", 'It is one of kill, pause, resume, partition, heal.'],
     [['node', 'kill'], "missing required argument 'node'", '`devcluster node --help`'],

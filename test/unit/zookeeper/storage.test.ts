@@ -280,6 +280,16 @@ describe('snapshots', () => {
     expect(chunks).toBe(written);
   });
 
+  test('remove abandoned temporary files, but not that of a newer snapshot from the leader', async () => {
+    const { storage, entries } = disk(folder, { segmentBytes: 100 });
+    await entries(1, 3);
+    const [abandoned, fromLeader] = ['snapshot.000000000001.tmp', 'snapshot.000000000100.tmp'];
+    for (const name of [abandoned, fromLeader]) writeFileSync(join(folder, name), 'incomplete');
+    await storage.saveSnapshot({ index: 2, lastTerm: 1, chunks: [Buffer.from('state at 2')] });
+    await storage.close();
+    expect(readdirSync(folder).filter((name) => name.endsWith('.tmp'))).toEqual([fromLeader]);
+  });
+
   test('that are damaged are replaced by the previous one', async () => {
     const { storage, entries } = disk(folder, { segmentBytes: 100 });
     for (let i = 0; i < 4; i++) {

@@ -96,10 +96,12 @@ export async function writeSnapshot(folder: string, snapshot: ChunkedSnapshot, s
   return dataBytes;
 }
 
-/** Removes incomplete snapshots, and all but the newest `keep`. Returns the oldest index kept, 0 for none. */
+/** Removes abandoned snapshots, and all but the newest `keep`. Returns the oldest index kept, 0 for none. */
 export function purgeSnapshots(folder: string, keep: number): number {
-  for (const name of readdirSync(folder)) if (name.endsWith('.tmp')) rmSync(join(folder, name), { force: true });
   const indexes = listSnapshots(folder);
+  // A temporary file with a higher index may be a snapshot from the leader that is being written right now.
+  const isAbandoned = (name: string) => name.endsWith('.tmp') && name < snapshotName(indexes[0] ?? 0);
+  for (const name of readdirSync(folder).filter(isAbandoned)) rmSync(join(folder, name), { force: true });
   for (const index of indexes.slice(keep)) rmSync(join(folder, snapshotName(index)), { force: true });
   return indexes[Math.min(keep, indexes.length) - 1] ?? 0;
 }
