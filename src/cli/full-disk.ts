@@ -11,7 +11,10 @@ import { openCluster } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
 
 /** The full disk that keeps the command's cluster from working, if there is one. */
-export async function findClusterDisk(context: CommandContext, runtime: RuntimeKind): Promise<FullDisk | undefined> {
+export async function findFullClusterDisk(
+  context: CommandContext,
+  runtime: RuntimeKind,
+): Promise<FullDisk | undefined> {
   const disk = await (runtime === 'docker' ? findDockerDisk(context) : findFullDisk(statePaths(context.env).root));
   const trashBytes = disk && (await measureTrash(context));
   return disk && trashBytes ? { ...disk, trashBytes } : disk;

@@ -4,7 +4,7 @@ import type { Outage } from '../protocols/outage.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { findSelectedTarget } from './deploying/destination.ts';
-import { findClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.ts';
+import { findFullClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.ts';
 import { openCluster } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
 
@@ -17,7 +17,7 @@ export async function explainRootCause(thrown: unknown, context: CommandContext)
   try {
     if (await usesTarget(context)) return error;
     const cluster = await openCluster(context).catch(() => undefined);
-    const disk = await findClusterDisk(context, cluster?.plan.runtime ?? 'process');
+    const disk = await findFullClusterDisk(context, cluster?.plan.runtime ?? 'process');
     return disk ? withFullDisk(error, disk) : error;
   } catch {
     return error;

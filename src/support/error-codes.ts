@@ -125,7 +125,7 @@ export const errorCodes = {
     LOCK_FILE_INVALID: "The file that pins the images' digests is damaged, or was written by a newer devcluster.",
   },
   'Upstream programs': {
-    ENGINE_MISSING: "Upstream programs were requested, but Docker isn't available to run them.",
+    ENGINE_MISSING: "Upstream programs were requested, but the cluster doesn't run in Docker, which they need.",
     NEEDS_DOCKER: "This upstream program can't run as a local process.",
     ENGINE_WITHOUT_CGROUPS: "Upstream agents need cgroups, which this Docker engine can't use.",
     AGENT_WITHOUT_CGROUPS:

@@ -41,6 +41,8 @@ export interface RenderedDefinitions extends Definitions {
 export async function renderDefinitions(file: DefinitionFile, sources: RenderSources): Promise<RenderedDefinitions> {
   const { path } = file;
   const folder = resolve(dirname(path));
+  // Before rendering, other programs' Go templates are protected from Handlebars, and `{{folder}}` is quoted where a
+  // shell reads it. Secrets become references, unless their plain values are wanted.
   const template = quoteFolder(escapeGoTemplates(file.document), folder);
   const { document, names: secretLocations } = sources.plainSecret
     ? { document: bracketSecrets(template), names: new Map<string, string>() }
@@ -62,7 +64,7 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     path,
     convertRenderedTypes(document, renderStrings(document, values, path, suggestedNames)),
   );
-  const { folder: sourceFolder, git } = await sourceOf(rendered, folder, sources);
+  const { folder: sourceFolder, git } = await findSourceFolder(rendered, folder, sources);
   const labelled = git ? labelSource(rendered, sourceFolder, git, sources.now) : rendered;
   return {
     ...labelled,
@@ -91,14 +93,16 @@ function convertRenderedTypes(template: Json, rendered: Json): Json {
  * Returns the source folder with its git state. That is the whole working tree if the definitions name files outside
  * their own folder.
  */
-async function sourceOf(
+async function findSourceFolder(
   definitions: Definitions,
   folder: string,
-  { source }: RenderSources,
+  { source: readGitInfo }: RenderSources,
 ): Promise<{ folder: string; git: GitInfo | undefined }> {
-  const git = await source(folder);
-  if (!git || !mentionsFolder(git.root, withoutPathsIn(folder, definitions))) return { folder, git };
-  return { folder: git.root, git: await source(git.root) };
+  const git = await readGitInfo(folder);
+  if (!git) return { folder, git };
+  const namesFilesOutsideFolder = mentionsFolder(git.root, withoutPathsIn(folder, definitions));
+  if (!namesFilesOutsideFolder) return { folder, git };
+  return { folder: git.root, git: await readGitInfo(git.root) };
 }
 
 /** Lists the names in all `{{secret.NAME}}` expressions. */

@@ -4,7 +4,8 @@ import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
 
 /**
- * `rollback APP [--to VERSION|COMMIT]`: restores a version from Marathon's own history, by default the previous one.
+ * `rollback APP [--to VERSION|COMMIT]`: restores a version from Marathon's own history. The default is the last
+ * earlier version that didn't fail.
  */
 export async function run(context: Context<'rollback'>): Promise<number> {
   const id = toAbsoluteAppId(context.arguments.app);

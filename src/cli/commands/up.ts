@@ -17,7 +17,8 @@ import { formatUpSummary } from '../status/up-summary.ts';
 
 /**
  * `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it.
- * @param labelledFile the definition that `onboard` passes to `deploy` next
+ * @param labelledFile a definition whose apps get the labels with their commit, so that `onboard`'s following `deploy`
+ *   doesn't restart them to add these
  */
 export async function run(context: Context<'up'>, labelledFile?: string): Promise<number> {
   trace('up begins');

@@ -1,6 +1,6 @@
 import type { FullDisk } from '../../cluster/state/full-disk.ts';
 import type { StatusDocument } from '../../cluster/status.ts';
-import { findClusterDisk } from '../full-disk.ts';
+import { findFullClusterDisk } from '../full-disk.ts';
 import type { CommandContext } from '../spec.ts';
 
 /** What `status` shows, once or with --watch. */
@@ -11,5 +11,5 @@ export async function withDisk(context: CommandContext, status: StatusDocument):
   const { runtime, state, troubles: diagnoses = [] } = status;
   // Finding Docker's disk takes a slow request, so it is skipped for a healthy cluster.
   if (runtime === undefined || (runtime === 'docker' && state === 'running' && diagnoses.length === 0)) return status;
-  return { ...status, fullDisk: await findClusterDisk(context, runtime) };
+  return { ...status, fullDisk: await findFullClusterDisk(context, runtime) };
 }

@@ -2,7 +2,7 @@ import { nodeOfTask } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { createClusterClients } from '../access/clients.ts';
 
-/** The timeout is short, because the result only adds detail to a warning. */
+/** The timeout is short, so that `down` stays quick on a broken cluster. After it, these apps are left out of the warning. */
 const timeoutMs = 2000;
 
 /** Finds the ids of apps and pods with persistent volumes on any of these nodes; none if Marathon doesn't respond. */

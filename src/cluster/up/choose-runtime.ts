@@ -68,10 +68,10 @@ function assertEnginesAreCompatible(config: ChoiceSettings, engine: Engine, imag
 
 function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {
   const usableDocker = docker?.available ? docker : undefined;
-  const missingImages = usableDocker ? findMissingImages(config, usableDocker) : ['the images'];
+  const hasAllImages = usableDocker !== undefined && findMissingImages(config, usableDocker).length === 0;
   const lacksCgroups = usableDocker?.traits.cgroups === 'none';
   // `auto` only chooses the upstream programs (the engine `mesos`) if they can run without a download.
-  const bestEngine = missingImages.length === 0 && !lacksCgroups ? 'mesos' : 'embedded';
+  const bestEngine = hasAllImages && !lacksCgroups ? 'mesos' : 'embedded';
   const engine = config.engine === 'auto' ? bestEngine : config.engine;
   if (
     lacksCgroups &&

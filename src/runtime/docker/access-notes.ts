@@ -2,7 +2,7 @@ import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { isMadeBySudo, othersHaveLogins, rootOwnerNote } from '../process/access.ts';
 
-/** Lists sentences about who besides its owner can use a cluster, and what that access allows. */
+/** Lists warnings about a Docker cluster's access: who else can use it, or that its user is locked out. */
 export function listDockerAccessNotes(plan: ClusterPlan): string[] {
   return [...listEngineNotes(plan), ...listOtherUserNotes(plan)];
 }
@@ -16,6 +16,8 @@ function listEngineNotes({ nodes }: ClusterPlan): string[] {
 }
 
 function listOtherUserNotes({ nodes, portForwarder }: ClusterPlan): string[] {
+  // The port forwarder admits only the cluster's owner, which after sudo is root. Without a forwarder, Docker publishes
+  // the ports to every local user.
   if (portForwarder && isMadeBySudo()) return [rootOwnerNote];
   if (!othersHaveLogins()) return [];
   if (!portForwarder)

@@ -56,10 +56,11 @@ export function refreshPath(tree: WatchedTree, path: string): string[] {
   const parent = tree.folders.get(dirname(path));
   if (!parent && path !== tree.root) return [];
   const scan: Scan = { files: [], links: [], maxFiles: Number.POSITIVE_INFINITY };
-  // Only the root has no parent. A path that its parent didn't list has nothing to unwatch.
-  const previousFiles = !parent || parent.names.delete(basename(path)) ? unwatchPath(tree, path) : [];
+  const isRoot = !parent;
+  const wasListed = parent?.names.delete(basename(path));
+  const previousFiles = isRoot || wasListed ? unwatchPath(tree, path) : [];
   const stats = valueOr(() => lstatSync(path), undefined);
-  if (!parent) followLink(tree, path, scan);
+  if (isRoot) followLink(tree, path, scan);
   else if (stats) addEntry(tree, path, stats, scan);
   for (const link of scan.links) followLink(tree, link, scan);
   // A folder that is still there, or was, is only reported by its files.
@@ -102,9 +103,11 @@ function followLink(tree: WatchedTree, path: string, scan: Scan): void {
   const parent = tree.folders.get(dirname(path));
   const { links, end } = resolveLinks(parent ? join(parent.realPath, basename(path)) : path);
   const isFolder = valueOr(() => statSync(path).isDirectory(), false);
-  const isNew = isFolder && !tree.seen.has(end);
-  if (!isNew) scan.files.push(path);
-  const reason = parent && findReasonNotToFollow(tree, [...links, end], isNew);
+  const isUnwatchedFolder = isFolder && !tree.seen.has(end);
+  // A link to a folder that is already watched counts as a file, so that cycles of links end.
+  if (!isUnwatchedFolder) scan.files.push(path);
+  // The root, which has no parent, is always followed.
+  const reason = parent && findReasonNotToFollow(tree, [...links, end], isUnwatchedFolder);
   if (reason) {
     tree.warn(`The link ${path} is not followed, so changes behind it are missed: ${reason}`);
     return;
@@ -117,7 +120,7 @@ function followLink(tree: WatchedTree, path: string, scan: Scan): void {
       { folder: dirname(each), recursive: false },
       (name) => name === basename(each) && tree.onEvent(path),
     );
-  if (!isNew) return;
+  if (!isUnwatchedFolder) return;
   const maxFiles = parent ? scan.files.length + maxFilesBehindLink : Number.POSITIVE_INFINITY;
   if (watchesRecursively()) watchFolder(tree, path, end);
   // The copy shares the scan's lists, and has a limit of its own.
