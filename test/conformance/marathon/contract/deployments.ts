@@ -254,12 +254,12 @@ export const deployments: Area = {
     {
       fact: 'victims: the sentenced first',
       file: 'unit/marathon-model/constraints.test.ts',
-      title: 'begin with those that were named, even if more than asked for',
+      title: 'begin with the named ones, even if fewer than the target remain',
     },
     {
       fact: 'victims: GROUP_BY stays even',
       file: 'unit/marathon-model/constraints.test.ts',
-      title: 'keep groups even whatever the groups, and are as many as asked for',
+      title: 'keep any groups even, and are as many as requested',
     },
     {
       fact: 'victims: by condition, Unreachable, Staging, Starting, Running',

@@ -57,7 +57,11 @@ export const events: Area = {
       title: 'a subscriber sees its own arrival first, in the framing of server-sent events',
     },
     { fact: '`event_type` filters, and may be repeated', file: eventsTest, title: 'only the asked for types' },
-    { fact: 'an empty line every 10 s', file: 'unit/marathon/events.test.ts', title: 'a silent stream is kept alive' },
+    {
+      fact: 'an empty line every 10 s',
+      file: 'unit/marathon/events.test.ts',
+      title: 'an idle stream gets keep-alives',
+    },
     {
       fact: 'who is more than 1024 events behind is dropped; others go on',
       file: eventsTest,

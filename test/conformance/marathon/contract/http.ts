@@ -22,7 +22,7 @@ export const http: Area = {
     {
       fact: 'ports 8080 and 8443, and every other default',
       file: 'unit/marathon/options.test.ts',
-      title: 'have the defaults of the original',
+      title: "have upstream Marathon's defaults",
     },
     {
       fact: 'options come as arguments and as `MARATHON_*` variables',

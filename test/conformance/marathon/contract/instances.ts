@@ -177,7 +177,7 @@ export const instances: Area = {
     {
       fact: 'kill: what is unreachable and keeps data is left alone',
       file: 'unit/marathon/reservations.test.ts',
-      title: 'keep their instance known while its agent is away, and its next task waits for it',
+      title: 'keep their instance while its agent is unreachable, and its next task waits for that agent',
     },
     {
       fact: 'unreachable: replaced when inactive; ended when it comes back',
@@ -427,7 +427,7 @@ export const instances: Area = {
     {
       fact: 'health: 200–399 is healthy, redirects are not followed, HTTPS without verification',
       file: 'unit/marathon/health.test.ts',
-      title: 'the answer to a check',
+      title: 'the result of a health check',
     },
     {
       fact: 'health: failures in the grace period don’t count until the first success',

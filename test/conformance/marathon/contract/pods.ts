@@ -126,7 +126,7 @@ export const podsAndData: Area = {
     {
       fact: 'reservations that are not made in `--task_reservation_timeout` are given up',
       file: 'unit/marathon/reservations.test.ts',
-      title: 'are given up when no offer shows them in time',
+      title: "time out if they don't appear in an offer",
     },
     {
       fact: 'containers of pods with images, where there is a Docker engine',
