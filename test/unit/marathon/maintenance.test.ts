@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { addDeployment } from '../../../src/embedded/marathon/core/deployments.ts';
 import { putInstance } from '../../../src/embedded/marathon/core/instances.ts';
+import { decommissionInstances } from '../../../src/embedded/marathon/core/kills.ts';
 import { planDeployment } from '../../../src/embedded/marathon/model/deployment-plan.ts';
 import type { Condition, Instance } from '../../../src/embedded/marathon/model/instance.ts';
 import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
-import { makeApp, makeInstance, makeRoot, t0 } from '../marathon-model/make.ts';
+import { at, makeApp, makeInstance, makeRoot, t0 } from '../marathon-model/make.ts';
 import { lead } from './leading.ts';
 
 const minute = 60_000;
@@ -69,6 +70,26 @@ describe('unreachable agents', () => {
     pass(minute);
     expect(get(0)?.condition).toBe('Running');
     expect([started(), killed()]).toEqual([0, []]);
+  });
+
+  test('an instance that becomes unreachable a second time gets the whole time again', () => {
+    const { pass, get, act } = keep({ unreachableStrategy }, ['Unreachable']);
+    const { unreachableSince: _, ...instance } = get(0)!;
+    act((marathon) => putInstance(marathon, { ...instance, condition: 'Running' }));
+    pass(50_000);
+    act((marathon) => putInstance(marathon, { ...instance, unreachableSince: at(50) }));
+    pass(minute - 1);
+    expect(get(0)?.condition).toBe('Unreachable');
+    pass(1);
+    expect(get(0)?.condition).toBe('UnreachableInactive');
+  });
+
+  test('a decommissioned instance is expunged at once if its agent is lost during the kill', () => {
+    const { get, act, killed } = keep({ unreachableStrategy }, ['Running']);
+    act((marathon) => decommissionInstances(marathon, [get(0)!.id]));
+    expect(killed()).toEqual(['task-0']);
+    act((marathon) => putInstance(marathon, { ...get(0)!, condition: 'Unreachable' }));
+    expect(get(0)).toBeUndefined();
   });
 
   test('an inactive instance is expunged after a time', () => {
