@@ -260,6 +260,24 @@ describe('custom executors', () => {
     });
   });
 
+  it('free their resources when their framework is removed', () => {
+    const { world, agent, framework, offer } = begin();
+    world.accept(framework, [offer], launch(withExecutor('a', agent, executor('e'))));
+    world.call(framework, { type: 'TEARDOWN' });
+    const [next] = world.offers(world.subscribe());
+    expect(resourcesToState(next!.resources).cpus).toBe(4);
+  });
+
+  it('free their resources when their agent registers again without them', () => {
+    const { world, agent, framework, offer } = begin();
+    world.accept(framework, [offer], launch(withExecutor('a', agent, executor('e'))), 0);
+    world.acknowledge(framework, agent, world.report(agent, framework, 'a', 'TASK_FINISHED'));
+    world.events(framework);
+    world.subscribeAgent({ agent: agent.info, pid: agent.pid });
+    const [next] = world.offers(framework);
+    expect(resourcesToState(next!.resources).cpus).toBe(4);
+  });
+
   it('must be the same in every task that names them', () => {
     const { world, agent, framework, offer } = begin();
     world.accept(
@@ -345,6 +363,25 @@ describe('reservations', () => {
       { update_operation_status: { status: { operation_id: { value: 'good' }, state: 'OPERATION_FINISHED' } } },
       { update_operation_status: { status: { operation_id: { value: 'bad' }, state: 'OPERATION_ERROR' } } },
     ]);
+  });
+
+  it("can't be undone while they hold a persistent volume", () => {
+    const { world, agent, framework, offer } = begin({ roles: ['web'] });
+    const disk = { ...half, name: 'disk', scalar: { value: 10 } };
+    const volume = {
+      ...disk,
+      disk: { persistence: { id: 'v' }, volume: { container_path: 'data', mode: 'RW' as const } },
+    };
+    world.accept(
+      framework,
+      [offer],
+      [
+        { type: 'RESERVE', reserve: { resources: [disk] } },
+        { type: 'CREATE', create: { volumes: [volume] } },
+        { type: 'UNRESERVE', unreserve: { resources: [volume] } },
+      ],
+    );
+    expect(agent.total).toContainEqual(volume);
   });
 
   it('of more than is offered have no effect', () => {

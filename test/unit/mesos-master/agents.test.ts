@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { disconnectAgent, markGone } from '../../../src/embedded/mesos-master/core/agent-removal.ts';
 import type { Agent, Framework } from '../../../src/embedded/mesos-master/core/model.ts';
-import { createWorld, task, type World } from './cluster.ts';
+import { createWorld, settings, task, type World } from './cluster.ts';
 
 function begin(info: Parameters<World['subscribe']>[0] = {}) {
   const world = createWorld();
@@ -54,6 +54,14 @@ describe('an agent that registers', () => {
     ]);
   });
 
+  it('is told to shut down a framework that was removed meanwhile', () => {
+    const { world, agent, framework } = begin();
+    disconnectAgent(world.cluster, agent);
+    world.call(framework, { type: 'TEARDOWN' });
+    comeBack(world, agent, framework);
+    expect(world.messages(agent)).toContainEqual({ type: 'SHUTDOWN_FRAMEWORK', framework_id: { value: framework.id } });
+  });
+
   it('with an unknown id is accepted with its tasks and their frameworks', () => {
     const world = createWorld();
     const framework = { user: 'me', name: 'old', id: { value: 'OLD-0000' }, checkpoint: true };
@@ -95,6 +103,31 @@ describe('a broken link', () => {
     expect(agent).toMatchObject({ active: true, connected: true });
     expect(framework.tasks.get('a')).toMatchObject({ state: 'TASK_RUNNING' });
     expect(world.offers(framework)).toHaveLength(1);
+  });
+
+  it('has no later effect on an agent that came back in time', () => {
+    const { world, agent, framework } = begin();
+    disconnectAgent(world.cluster, agent);
+    comeBack(world, agent, framework);
+    world.pass(settings.agentReregisterTimeoutMs);
+    expect(world.updates(framework)).toEqual([]);
+  });
+
+  it('leaves the agent time to come back after the master was suspended', () => {
+    const { world, agent, framework } = begin();
+    disconnectAgent(world.cluster, agent);
+    world.stall(3_600_000);
+    expect(world.updates(framework)).toEqual([]);
+  });
+
+  it("doesn't get a running task killed whose id an ended task had before", () => {
+    const { world, agent, framework } = begin();
+    world.acknowledge(framework, agent, world.report(agent, framework, 'a', 'TASK_FINISHED'));
+    world.launch(framework, [task('a', agent)]);
+    disconnectAgent(world.cluster, agent);
+    world.messages(agent);
+    comeBack(world, agent, framework);
+    expect(world.messages(agent).map(({ type }) => type)).toEqual(['SUBSCRIBED', 'UPDATE_FRAMEWORK']);
   });
 
   it("isn't taken for a failure by a master that has no connection to ZooKeeper itself", () => {
@@ -166,6 +199,17 @@ describe('an agent that stops responding', () => {
     expect(world.operatorEvents.at(-1)).toEqual({ type: 'AGENT_REMOVED', agentId: agent.id });
   });
 
+  it("stays registered if it doesn't miss too many pings in a row", () => {
+    const { world, agent, framework } = begin();
+    for (let outage = 0; outage < settings.maxAgentPingTimeouts; outage++) {
+      world.unresponsiveAgents.add(agent.id);
+      world.pass(2 * settings.agentPingTimeoutMs);
+      world.unresponsiveAgents.delete(agent.id);
+      world.pass(settings.agentPingTimeoutMs);
+    }
+    expect(world.updates(framework)).toEqual([]);
+  });
+
   it('misses no pings while the master itself is suspended', () => {
     const { world, agent } = begin();
     world.stall(3_600_000);
@@ -222,6 +266,26 @@ describe('status updates', () => {
     });
     expect(framework.tasks.size).toBe(0);
     expect(framework.completedTasks.map(({ id }) => id)).toEqual(['a']);
+  });
+
+  it("don't complete an ended task when an earlier update is acknowledged again", () => {
+    const { world, agent, framework } = begin();
+    const running = world.report(agent, framework, 'a', 'TASK_RUNNING');
+    world.acknowledge(framework, agent, running);
+    world.report(agent, framework, 'a', 'TASK_FINISHED');
+    world.acknowledge(framework, agent, running);
+    expect([...framework.tasks.keys()]).toEqual(['a']);
+  });
+
+  it("aren't acknowledged to the agent if only the previous leader forwarded them", () => {
+    const previous = begin();
+    const status = previous.world.report(previous.agent, previous.framework, 'a', 'TASK_FINISHED');
+    const world = createWorld();
+    const framework = world.subscribe(previous.framework.info);
+    const agent = comeBack(world, previous.agent, framework);
+    world.messages(agent);
+    world.acknowledge(framework, agent, status);
+    expect(world.messages(agent)).toEqual([]);
   });
 
   it('replace the last one of the same state in the history, without their data', () => {
