@@ -1,11 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import type { Agent } from '../../../src/embedded/mesos-agent/agent.ts';
 import type { Journal } from '../../../src/embedded/mesos-agent/journal.ts';
 import type { RunningCommand } from '../../../src/embedded/mesos-agent/processes/commands.ts';
-import { applyEntry, emptyRecords, findAgentTask } from '../../../src/embedded/mesos-agent/records.ts';
+import { applyEntry, emptyRecords, findAgentTask, getTaskState } from '../../../src/embedded/mesos-agent/records.ts';
 import { superviseTask, type TaskUpdate } from '../../../src/embedded/mesos-agent/tasks/lifecycle.ts';
+import { sendStatusUpdate } from '../../../src/embedded/mesos-agent/tasks/statuses.ts';
 import type { TaskSpec } from '../../../src/embedded/mesos-agent/tasks/task-spec.ts';
 import { startTask } from '../../../src/embedded/mesos-agent/tasks/tasks.ts';
 import { defaultBudgets } from '../../../src/protocols/budgets.ts';
@@ -22,22 +23,35 @@ beforeEach(async () => {
   return () => rm(workDir, { recursive: true, force: true });
 });
 
-/** A task whose process starts and ends when the test says so. */
-function launch(flags = { httpCommandExecutor: true }) {
+const fid = 'framework';
+
+/** An agent with one framework. It starts processes with `launchCommand`, and calls `onExecutorEnd` for each executor. */
+function createAgent(launchCommand: () => Promise<RunningCommand>, onExecutorEnd = () => {}, flags = {}): Agent {
   const records = emptyRecords();
   const journal = { records, record: (entry) => applyEntry(records, entry) } as Journal;
-  const info = { name: 'task', task_id: { value: 'task' }, agent_id: { value: 'agent' }, command: { value: 'run' } };
-  const fid = 'framework';
   journal.record({
     k: 'framework',
     id: fid,
     info: { user: '', name: '', checkpoint: true, capabilities: [{ type: 'TASK_KILLING_STATE' }] },
   });
-  const executor = { executor_id: info.task_id };
-  const directory = `${workDir}/sandbox`;
-  journal.record({ k: 'executor', kind: 'command', info: executor, fid, container: 'container', directory });
-  journal.record({ k: 'task', info, fid, eid: 'task', container: 'container' });
+  const clock = createManualClock();
+  return {
+    context: { appClock: clock, log: noLogger, env: {} },
+    flags: { workDir, advertiseIp: '127.0.0.1', runsProcesses: true, budgets: defaultBudgets, ...flags },
+    journal,
+    tools: { clock, workDir, commands: { launch: launchCommand }, userIds: async () => undefined },
+    updates: { added: () => {} },
+    outputBudget: { watch() {}, finish() {} },
+    gc: { add: onExecutorEnd },
+    runs: new Map(),
+    endListeners: new Map(),
+    terminatingFrameworks: new Set(),
+    counters: {},
+  } as unknown as Agent;
+}
 
+/** A task whose process starts and ends when the test says so. */
+function launch(flags = { httpCommandExecutor: true }, journalFailure?: string) {
   const asked = withResolvers();
   const started = withResolvers<RunningCommand>();
   const exited = withResolvers<CommandEnd | undefined>();
@@ -48,33 +62,22 @@ function launch(flags = { httpCommandExecutor: true }) {
     kill: (graceMs) => did.push(`kill ${graceMs}`),
     release: () => did.push('release'),
   };
-  const clock = createManualClock();
-  const agent = {
-    context: { appClock: clock, log: noLogger, env: {} },
-    flags: { workDir, advertiseIp: '127.0.0.1', runsProcesses: true, budgets: defaultBudgets, ...flags },
-    journal,
-    tools: {
-      clock,
-      workDir,
-      commands: {
-        launch() {
-          asked.resolve();
-          return started.promise;
-        },
-      },
-      userIds: async () => undefined,
-    },
-    updates: { added: () => {} },
-    outputBudget: { watch() {}, finish() {} },
-    gc: { add: () => did.push('ended') },
-    runs: new Map(),
-    endListeners: new Map(),
-    terminatingFrameworks: new Set(),
-    counters: {},
-  } as unknown as Agent;
+  const launchCommand = () => {
+    asked.resolve();
+    return started.promise;
+  };
+  const agent = createAgent(launchCommand, () => void did.push('ended'), flags);
+  const journal = Object.assign(agent.journal, { failure: journalFailure });
+  const { records } = journal;
+  const info = { name: 'task', task_id: { value: 'task' }, agent_id: { value: 'agent' }, command: { value: 'run' } };
+  const executor = { executor_id: info.task_id };
+  const directory = `${workDir}/sandbox`;
+  journal.record({ k: 'executor', kind: 'command', info: executor, fid, container: 'container', directory });
+  journal.record({ k: 'task', info, fid, eid: 'task', container: 'container' });
   const task = findAgentTask(records, fid, 'task')!;
   startTask(agent, task, records.frameworks.get(fid)!.executors.get('task')!);
   return {
+    agent,
     task,
     run: agent.runs.get(task)!,
     did,
@@ -107,6 +110,67 @@ test('a process that starts while the agent ends is left to the next agent', asy
   start();
   await eventually(() => expect(did).toEqual(['release']));
   expect(states()).toEqual([]);
+});
+
+test("a task fails without being started while the journal can't be written", () => {
+  const { task, run } = launch(undefined, 'the disk is full');
+  expect(task.pending).toMatchObject([
+    { state: 'TASK_FAILED', message: 'Failed to launch container: the disk is full' },
+  ]);
+  expect(run).toBeUndefined();
+});
+
+test("a status that comes after a task's end is dropped", async () => {
+  const { agent, task, did, start, end, states } = launch();
+  start();
+  end({ status: 0 });
+  await eventually(() => expect(did).toContain('ended'));
+  sendStatusUpdate(agent, task, { state: 'TASK_RUNNING', source: 'SOURCE_EXECUTOR' });
+  expect(states()).toEqual(['TASK_STARTING', 'TASK_RUNNING', 'TASK_FINISHED']);
+});
+
+describe('the tasks of a default executor', () => {
+  /**
+   * Starts a task for each of these groups, and ends the first task with this exit status.
+   * @returns the states of the tasks afterwards
+   */
+  async function endFirstTask(groups: readonly string[], status: number) {
+    const exits: ((end: CommandEnd) => void)[] = [];
+    const agent = createAgent(async () => {
+      const exited = new Promise<CommandEnd>((resolve) => exits.push(resolve));
+      return { pid: 4711, exited, kill() {}, release() {} };
+    });
+    const { journal } = agent;
+    const executor = { executor_id: { value: 'pod' } };
+    journal.record({
+      k: 'executor',
+      kind: 'default',
+      info: executor,
+      fid,
+      container: 'pod',
+      directory: `${workDir}/pod`,
+    });
+    const pod = journal.records.frameworks.get(fid)!.executors.get('pod')!;
+    for (const [index, group] of groups.entries()) {
+      const name = `task-${index}`;
+      const info = { name, task_id: { value: name }, agent_id: { value: 'agent' }, command: { value: 'run' } };
+      journal.record({ k: 'task', info, fid, eid: 'pod', container: name, group });
+      const task = pod.tasks.get(name)!;
+      startTask(agent, task, pod);
+      await agent.runs.get(task)!.launched;
+    }
+    exits[0]!({ status });
+    await eventually(() => expect(agent.runs.size).toBeLessThan(groups.length));
+    return [...pod.tasks.values()].map(getTaskState);
+  }
+
+  test('keep running when a task of their group finishes', async () => {
+    expect(await endFirstTask(['a', 'a'], 0)).toEqual(['TASK_FINISHED', 'TASK_RUNNING']);
+  });
+
+  test('are killed only by a failure in their own group', async () => {
+    expect(await endFirstTask(['a', 'a', 'b'], 1)).toEqual(['TASK_FAILED', 'TASK_KILLING', 'TASK_RUNNING']);
+  });
 });
 
 test('a second kill can only shorten the grace period', async () => {

@@ -10,6 +10,7 @@ import {
   buildRegistrationReport,
   emptyRecords,
   findAgentTask,
+  isContainerActive,
   type JournalEntry,
   toJournalEntries,
 } from '../../../src/embedded/mesos-agent/records.ts';
@@ -39,6 +40,14 @@ const status = (fid: string, tid: string, state: TaskState, uuid?: string): Jour
   status: { task_id: { value: tid }, state, ...(uuid ? { uuid } : {}), data: 'eA==' } as TaskStatus,
 });
 const ack = (fid: string, tid: string, uuid: string): JournalEntry => ({ k: 'ack', fid, tid, uuid });
+
+/** The default executor `pod` with the running task `t`, which is in a nested container. */
+const runningPod = [
+  framework('f'),
+  { ...executor('f', 'pod'), kind: 'default' },
+  { ...task('f', 't'), eid: 'pod' },
+  status('f', 't', 'TASK_RUNNING'),
+] as JournalEntry[];
 
 function booksOf(...entries: JournalEntry[]): AgentRecords {
   const records = emptyRecords();
@@ -81,6 +90,18 @@ describe("the agent's records", () => {
       expect(known.completedExecutors[0]!.completedTasks).toHaveLength(1);
       expect(buildRegistrationReport(records).tasks).toEqual([]);
     }
+  });
+
+  test("don't report an ended executor to the master, even if its tasks still wait for acknowledgements", () => {
+    const records = booksOf(...runningPod, status('f', 't', 'TASK_FINISHED', 'u1'));
+    expect(buildRegistrationReport(records).executors).toHaveLength(1);
+    applyEntry(records, { k: 'executor-end', fid: 'f', eid: 'pod', at: 5 });
+    expect(buildRegistrationReport(records)).toMatchObject({ executors: [], tasks: [{ info: { name: 't' } }] });
+  });
+
+  test("count the container of a pod's task as active until the task ends", () => {
+    expect(isContainerActive(booksOf(...runningPod), 'c-t')).toBe(true);
+    expect(isContainerActive(booksOf(...runningPod, status('f', 't', 'TASK_FINISHED', 'u1')), 'c-t')).toBe(false);
   });
 
   test('bring a completed framework back when it launches again', () => {
@@ -176,6 +197,16 @@ describe('the journal', () => {
       expect(buildRegistrationReport(again.records)).toEqual(buildRegistrationReport(booksOf(...entries)));
       again.close();
     }
+  });
+
+  test('keeps unacknowledged updates over two restarts of the agent', () => {
+    const journal = open();
+    journal.recordAll(running);
+    journal.close();
+    open().close();
+    const again = open();
+    again.close();
+    expect(findAgentTask(again.records, 'f', 't')?.pending).toMatchObject([{ state: 'TASK_RUNNING', uuid: 'u1' }]);
   });
 
   test("skips lines that it can't read, and keeps them in a copy", () => {
