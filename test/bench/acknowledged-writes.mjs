@@ -8,7 +8,7 @@ import { build } from 'esbuild';
 import { sleep, until } from './measure.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const { createAttentiveClock, createNetwork, createZooKeeperClient, silentLogger, systemClock } = await load();
+const { createLagAwareClock, createNetwork, createZooKeeperClient, noLogger, systemClock } = await load();
 
 /** @returns connections and sessions that were lost, acknowledged writes and how many of them are missing, the longest gap */
 export async function writeUntil(hosts, ended) {
@@ -54,8 +54,8 @@ function connect(servers) {
     servers,
     sessionTimeoutMs: 2000,
     network: createNetwork(),
-    clock: createAttentiveClock(systemClock, () => {}),
-    log: silentLogger,
+    clock: createLagAwareClock(systemClock, () => {}),
+    log: noLogger,
   });
 }
 
@@ -65,10 +65,10 @@ async function load() {
   const outfile = join(folder, 'client.mjs');
   const files = [
     'protocols/zookeeper/client',
-    'support/attentive-clock',
-    'support/clock',
-    'support/logger',
-    'support/network',
+    'support/time/lag-aware-clock',
+    'support/time/clock',
+    'support/logging/logger',
+    'support/net/network',
   ];
   const contents = files.map((file) => `export * from './src/${file}.ts';`).join('\n');
   try {

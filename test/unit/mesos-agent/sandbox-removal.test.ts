@@ -22,9 +22,9 @@ it.skipIf(none)(
     for (const folder of ['volume', 'mounted/data', 'locked/a/b/c'])
       await mkdir(join(work, folder), { recursive: true });
     await writeFile(join(work, 'volume/treasure'), '');
-    const contents = `import { removeSandboxes } from './ended-sandboxes.ts';
+    const contents = `import { removeFoldersWithoutMounts } from './ended-sandboxes.ts';
     const sandboxes = ['mounted', 'locked'].map((name) => process.cwd() + '/' + name);
-    removeSandboxes(process.cwd(), sandboxes, new AbortController().signal).then((left) => console.log(...left.values()));`;
+    removeFoldersWithoutMounts(process.cwd(), sandboxes, new AbortController().signal).then((left) => console.log(...left.values()));`;
     const resolveDir = fileURLToPath(new URL('../../../src/protocols/mesos', import.meta.url));
     await build({ stdin: { contents, resolveDir }, bundle: true, platform: 'node', outfile: join(work, 'remove.cjs') });
     // Without capabilities, permissions apply to root too.

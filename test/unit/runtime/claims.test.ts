@@ -62,9 +62,9 @@ describe('claims of clusters', () => {
       { resource: { begin: 20_000, end: 20_059 }, cluster: one },
     ];
     expect(readClaims(claims, two)).toEqual(expect.arrayContaining(own));
-    expect(readClaims(claims, one)).toEqual([{ place: '127.3.4', cluster: two }]);
+    expect(readClaims(claims, one)).toEqual([{ resource: '127.3.4', cluster: two }]);
     await rm(one, { recursive: true });
-    expect(readClaims(claims)).toEqual([{ place: '127.3.4', cluster: two }]);
+    expect(readClaims(claims)).toEqual([{ resource: '127.3.4', cluster: two }]);
     expect(readdirSync(claims)).toHaveLength(1);
   });
 
@@ -86,8 +86,8 @@ describe('claims of clusters', () => {
     writeFileSync(join(claims, '0-0123456789abcdef.json'), JSON.stringify({ ...claim, taskPorts }));
     writeFileSync(join(claims, '0-0123456789abcdee.json'), '{');
     writeFileSync(join(claims, '0-0123456789abcde0.json'), '{}');
-    const places = ['127.1.2', ...taskPorts];
-    expect(readClaims(claims)).toEqual(places.map((place) => ({ place, cluster: one })));
+    const resources = ['127.1.2', ...taskPorts];
+    expect(readClaims(claims)).toEqual(resources.map((resource) => ({ resource, cluster: one })));
     expect(readClaims(claims, one)).toEqual([]);
     await rm(one, { recursive: true });
     expect(readClaims(claims)).toEqual([]);

@@ -249,7 +249,7 @@ export const deployments: Area = {
     {
       fact: 'scaling ends with the wanted number, whatever fails',
       file: rolling,
-      title: 'ends with the wanted number',
+      title: 'ends with the desired number of instances',
     },
     {
       fact: 'victims: the sentenced first',
@@ -298,7 +298,7 @@ export const deployments: Area = {
     {
       fact: 'restart: never fewer healthy than the minimum, never more than the maximum, under any failures',
       file: rolling,
-      title: 'never gives up too many, never starts too many, and ends when instances become healthy',
+      title: 'never kills or starts too many, and ends when instances become healthy',
     },
     {
       fact: 'restart: sampled on the running server',
@@ -308,7 +308,7 @@ export const deployments: Area = {
     {
       fact: 'restart: no instances wanted, done at once',
       file: rolling,
-      title: 'and is done at once when no instances are wanted and none are there',
+      title: 'and is done at once when the app is scaled to zero and has no instances',
     },
     {
       fact: 'restart: what fails is launched again with backoff, and the deployment waits',

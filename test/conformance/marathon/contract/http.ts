@@ -182,12 +182,12 @@ export const http: Area = {
     {
       fact: 'a loop is found: 502 `Detected proxying loop.`',
       file: proxy,
-      title: 'refuses to forward a request that has been here before',
+      title: 'rejects a request that is in a proxying loop',
     },
     {
       fact: 'leader out of reach: 502 `Connection to leader refused.`',
       file: proxy,
-      title: 'answers 502 when the leader can not be reached',
+      title: 'responds with 502 when the leader is unreachable',
     },
     {
       fact: 'no leader for 2.75 s: 502 `Could not determine the current leader`',
@@ -197,7 +197,7 @@ export const http: Area = {
     {
       fact: 'a leader that does not answer within `--leader_proxy_read_timeout`',
       file: proxy,
-      title: 'answers 502 when the leader does not answer in time',
+      title: 'responds with 502 when the leader times out',
       partly: 'there is no limit of its own for connecting, nor of the number of connections',
     },
     {

@@ -6,7 +6,7 @@ import { type Area, type Fact, small, type World } from './fact.ts';
 const tasksTest = 'conformance/marathon/tasks.test.ts';
 const builder = 'unit/marathon-model/task-builder.test.ts';
 const backoff = 'unit/marathon-model/backoff.test.ts';
-const housekeeping = 'unit/marathon/housekeeping.test.ts';
+const maintenance = 'unit/marathon/maintenance.test.ts';
 const launching = 'unit/marathon/launching.test.ts';
 const offers = 'unit/marathon-model/offer-match.test.ts';
 
@@ -138,7 +138,7 @@ export const instances: Area = {
     },
     { fact: 'backoff: which conditions add delay; Killed does not', file: backoff, title: 'the launch delay' },
     { fact: 'backoff: is counted from the last launch', file: backoff, title: 'resets it' },
-    { fact: 'backoff: is forgotten after maxLaunchDelay', file: backoff, title: 'is forgotten some time after' },
+    { fact: 'backoff: is forgotten after maxLaunchDelay', file: backoff, title: 'expires after the maximum delay' },
     {
       fact: 'backoff: by app and configuration',
       file: backoff,
@@ -151,12 +151,12 @@ export const instances: Area = {
     },
     {
       fact: 'overdue: `--task_launch_confirm_timeout`',
-      file: housekeeping,
+      file: maintenance,
       title: "kill a task whose launch isn't confirmed",
     },
     {
       fact: 'overdue: `--task_launch_timeout`',
-      file: housekeeping,
+      file: maintenance,
       title: "kill a task that doesn't start running",
     },
     {
@@ -186,22 +186,22 @@ export const instances: Area = {
     },
     {
       fact: 'unreachable: inactive only after `inactiveAfterSeconds`',
-      file: housekeeping,
+      file: maintenance,
       title: 'an unreachable instance is replaced after a time',
     },
     {
       fact: 'unreachable: forgotten after `expungeAfterSeconds`',
-      file: housekeeping,
-      title: 'an inactive instance is forgotten after a time',
+      file: maintenance,
+      title: 'an inactive instance is expunged after a time',
     },
     {
       fact: 'unreachable: `"disabled"` waits for ever',
-      file: housekeeping,
+      file: maintenance,
       title: 'an instance with a disabled strategy is never replaced',
     },
     {
       fact: 'scale check: what is missing is started, what is too much is ended',
-      file: housekeeping,
+      file: maintenance,
       title: 'the number of instances is corrected, except during a deployment',
     },
     {
@@ -361,7 +361,11 @@ export const instances: Area = {
       file: builder,
       title: 'has container ports where a mapping has no host port',
     },
-    { fact: 'environment: over-long labels are left out', file: builder, title: 'has the labels, with names made fit' },
+    {
+      fact: 'environment: over-long labels are left out',
+      file: builder,
+      title: 'has the labels, under names that are valid for variables',
+    },
     {
       fact: 'environment: the app’s own `env` wins',
       async run(world) {
@@ -371,7 +375,7 @@ export const instances: Area = {
     {
       fact: 'environment: `--env_vars_prefix` before those of host and ports',
       file: builder,
-      title: 'lets the app have the last word, and a prefix keep the rest apart',
+      title: "prefers the app's own variables, and applies the configured prefix to generated ones",
     },
     {
       fact: 'environment: secrets are references, never values',

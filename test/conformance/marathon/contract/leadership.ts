@@ -124,7 +124,7 @@ export const leadership: Area = {
     {
       fact: 'state: gzip from `--zk_compression_threshold`, refused above `--zk_max_node_size`',
       file: writer,
-      title: 'large documents are compressed, and refused when that is not enough',
+      title: 'large documents are compressed, and rejected when that is not enough',
     },
     {
       fact: 'state: `--zk_max_versions`',

@@ -74,7 +74,7 @@ export const podsAndData: Area = {
     ),
     ...there(
       model,
-      'off the host network their containers are reached by the ports of their own',
+      "use container ports when they aren't on the host network",
       'container networks, port mappings and discovery of pods',
     ),
     {
