@@ -87,7 +87,10 @@ export interface AgentDockerClient {
   ): Promise<IncomingMessage>;
   /** The container's output from now until its end, see `createDemultiplexer`. It need not have started yet. */
   attach(container: string, signal: AbortSignal): Promise<IncomingMessage>;
-  /** Reports events of containers with these labels; resolves when the stream of events has begun. */
+  /**
+   * Reports events of containers with these labels, starting with the recent ones that the engine still remembers.
+   * Resolves when the stream of events has begun.
+   */
   events(
     labels: Readonly<Record<string, string>>,
     actions: readonly string[],
@@ -156,7 +159,7 @@ export function createAgentDockerClient(socketPath: string): AgentDockerClient {
       }),
     async events(labels, actions, signal) {
       const query = encodeFilters(labels, { type: ['container'], event: actions });
-      return parseJsonLines<EngineEvent>(await streamFromEngine(engine, `/events?filters=${query}`, signal));
+      return parseJsonLines<EngineEvent>(await streamFromEngine(engine, `/events?since=1&filters=${query}`, signal));
     },
     exec: (container, command, signal) => execInTaskContainer(engine, container, command, signal),
     open: (container, command, size) => openExecSession(engine, container, command, size),

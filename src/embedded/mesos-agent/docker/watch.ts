@@ -23,6 +23,8 @@ export function createContainerWatch(
   clock: Clock,
 ): ContainerWatch {
   const watchers = new Map<string, Set<(action: string | undefined) => void>>();
+  /** A container can run out of memory before it is watched, and Docker 20.10 reports that only as an event. */
+  const outOfMemoryIds = new Set<string>();
   let stream: AbortController | undefined;
   let cancelReconnect: Cancel | undefined;
   const backoff = createBackoff(reconnectPolicy);
@@ -31,8 +33,11 @@ export function createContainerWatch(
     const events = await engine.events(labels, actions, signal);
     backoff.reset();
     for (const listeners of [...watchers.values()]) for (const notify of [...listeners]) notify(undefined);
-    for await (const { Action, Actor } of events)
+    for await (const { Action, Actor } of events) {
+      if (Action === 'oom') outOfMemoryIds.add(Actor.ID);
+      if (Action === 'destroy') outOfMemoryIds.delete(Actor.ID);
       for (const notify of [...(watchers.get(Actor.ID) ?? [])]) notify(Action);
+    }
   };
 
   const openStream = () => {
@@ -52,6 +57,7 @@ export function createContainerWatch(
   const close = () => {
     cancelReconnect?.();
     cancelReconnect = undefined;
+    outOfMemoryIds.clear();
     const thisStream = stream;
     stream = undefined;
     thisStream?.abort(new Error('nothing is watched any more'));
@@ -62,6 +68,7 @@ export function createContainerWatch(
       const listeners = watchers.get(container) ?? new Set();
       watchers.set(container, listeners.add(onEvent));
       if (!stream && !cancelReconnect) openStream();
+      if (outOfMemoryIds.has(container)) onEvent('oom');
       return () => {
         listeners.delete(onEvent);
         if (listeners.size === 0 && watchers.get(container) === listeners) watchers.delete(container);
