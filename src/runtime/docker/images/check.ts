@@ -29,6 +29,9 @@ const command = `sleep 0 && "$0" ${imagePaths.host} --write-cache /dev/null && e
 /** A shorter limit would reject a working image on a busy machine, so the user's timeout can only extend it. */
 const minTimeoutSeconds = 120;
 
+/** Node.js' timers take whole numbers up to this one. */
+const longestTimerMs = 2 ** 31 - 1;
+
 /** The exit code after SIGKILL, which the kernel sends when memory runs out. */
 const killedExitCode = 137;
 
@@ -53,7 +56,7 @@ export async function checkImage(docker: Docker, image: string, timeoutSeconds =
 }
 
 async function run(container: Docker.Container, timeoutSeconds: number): Promise<ImageFailure | undefined> {
-  const timeout = AbortSignal.timeout(timeoutSeconds * 1000);
+  const timeout = AbortSignal.timeout(Math.min(Math.ceil(timeoutSeconds * 1000), longestTimerMs));
   try {
     await container.start();
     const { StatusCode: code } = await untilAborted<{ StatusCode: number }>(container.wait(), timeout);
