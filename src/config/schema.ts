@@ -48,7 +48,7 @@ const node = z.strictObject({
   control: z.optional(
     withDescription(
       z.boolean(),
-      'Whether the node also runs ZooKeeper, a Mesos master, Marathon and a console. If any node sets it, only those with `true` do. Default: the first one, three or five nodes, whichever is the most that the cluster has',
+      'Whether the node also runs ZooKeeper, a Mesos master, Marathon and a console. If any node sets it, only those with `true` do. Default: the first node of 1 or 2, the first three of 3 or 4, and the first five of more',
     ),
   ),
   cpus: z.optional(withDescription(positive(), 'CPUs that its agent offers', nodeDefaults.cpus)),

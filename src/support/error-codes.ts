@@ -165,13 +165,13 @@ export const errorCodes = {
   },
   'Deployments, tasks and jobs': {
     DEPLOYMENT_FAILED:
-      "The deployment can't succeed, for example because the app keeps crashing. The message has the reason.",
+      'An app keeps crashing, or needs more resources or other ports than any node has. The message has the reason.',
     DEPLOYMENT_TIMEOUT:
-      "The apps weren't running and healthy in time, or wait for something that this cluster can't give.",
+      "The apps weren't running and healthy in time, or a rule such as a constraint keeps them off every node.",
     ROLLED_BACK: 'A deployment failed, and devcluster has restored the previous version.',
     WOULD_DELETE_DATA:
       "A change found by `deploy --watch` would remove an app with persistent data, so it wasn't deployed.",
-    NO_SUCH_APP: 'There is no app, pod or group with this id.',
+    NO_SUCH_APP: '`remove` found no app, pod or group with this id. Other commands report `MARATHON_NOT_FOUND`.',
     IS_A_POD: "The command changes single fields of an app, but the id names a pod. Deploy the pod's whole definition.",
     NO_EARLIER_VERSION: 'The app has no earlier version to roll back to.',
     NO_SUCH_VERSION: 'The app has no version with this timestamp or commit.',

@@ -29,7 +29,7 @@ export async function storeConfiguredSecrets(
   const problems: string[] = [];
   for (const [name, source] of Object.entries(configured)) {
     const value = await readSource(source, environment).catch(async (error: unknown) => {
-      const kept = (await store.has(name)) ? '; it keeps its value' : '';
+      const kept = (await store.has(name)) ? '; its stored value is used' : '';
       problems.push(`the secret '${name}' can't be read: ${messageOf(error)}${kept}`);
       return undefined;
     });

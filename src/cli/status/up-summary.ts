@@ -51,7 +51,7 @@ function describeEngine({ name, runtime, nodes }: ClusterPlan): string {
   const upstream = [...new Set(services.filter(({ engine }) => engine === 'mesos').map(({ component }) => component))];
   const where = runtime === 'docker' ? 'in Docker' : 'as local processes';
   const suggestEngine = (engine: string) =>
-    adaptCommands`run in a cluster beside it: \`devcluster -c ${name}-${engine} up --engine ${engine}\``;
+    adaptCommands`can run in a second cluster: \`devcluster -c ${name}-${engine} up --engine ${engine}\``;
   if (upstream.length === 0)
     return `These are devcluster's embedded servers ${where}; the upstream programs ${suggestEngine('mesos')}`;
   const isAllUpstream = services.every(({ engine }) => engine === 'mesos');

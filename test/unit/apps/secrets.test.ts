@@ -86,7 +86,9 @@ describe('the store', () => {
       "the secret 'e' can't be read: pipe: it is not a regular file, but a pipe, socket or device",
     ]);
     const later = await storeConfiguredSecrets(store, { b: { env: 'B' } }, { env: {}, folder });
-    expect(later.problems).toEqual(["the secret 'b' can't be read: the variable B is not set; it keeps its value"]);
+    expect(later.problems).toEqual([
+      "the secret 'b' can't be read: the variable B is not set; its stored value is used",
+    ]);
   });
 
   it.each([
