@@ -20,14 +20,14 @@ export async function run(context: Context<'doctor'>): Promise<number> {
     env: context.env,
     network: context.options.network === true,
   });
-  const shown = context.globals.verbose ? checks : selectRelevantChecks(checks, { plan, config });
+  const listedChecks = context.globals.verbose ? checks : selectRelevantChecks(checks, { plan, config });
   const { style } = context.output;
   const mark = { ok: style.green('✔'), note: style.cyan('·'), warning: style.yellow('!'), failure: style.red('✖') };
-  const lines = shown.flatMap(({ state, title, hint }) => [
+  const lines = listedChecks.flatMap(({ state, title, hint }) => [
     `${mark[state]} ${title}`,
     ...(hint && state !== 'ok' ? [`  ${style.dim(hint)}`] : []),
   ]);
-  if (shown.length < checks.length)
+  if (listedChecks.length < checks.length)
     lines.push(style.dim(adaptCommands('`devcluster doctor --verbose` adds the checks for other kinds of cluster.')));
   const healthy = checks.every(({ state }) => state !== 'failure');
   context.output.result({ healthy, checks }, lines.join('\n'));

@@ -1,8 +1,7 @@
+import { maxTimerMs } from '../time/timer-limit.ts';
+
 /** A request that is in flight when a timeout ends gets this much longer, since its response often names the cause. */
 export const graceMs = 2000;
-
-/** Node.js runs timers with a longer delay at once. */
-const maxTimerMs = 2 ** 31 - 1;
 
 /**
  * Waits for a promise, but rejects with a new error at the deadline. The work behind the promise isn't stopped.

@@ -1,4 +1,5 @@
 import { performance } from 'node:perf_hooks';
+import { maxTimerMs } from './timer-limit.ts';
 
 /** Cancels a timer; repeated calls do nothing. */
 export type Cancel = () => void;
@@ -20,8 +21,6 @@ export interface Clock {
   lagAllowanceMs(): number;
 }
 
-/** A timer with a longer delay would fire at once, since Node.js stores the milliseconds in 31 bits. */
-const maxTimerMs = 2 ** 31 - 1;
 /**
  * The offset between the machine's monotonic clock and `performance.now()`. With it, all processes of the machine agree
  * on the monotonic time, so their periodic work can be aligned.

@@ -3,6 +3,7 @@ import { messageOf } from '../../../support/errors.ts';
 import type { Logger } from '../../../support/logging/logger.ts';
 import type { Network } from '../../../support/net/network.ts';
 import type { Cancel, Clock } from '../../../support/time/clock.ts';
+import { maxTimerMs } from '../../../support/time/timer-limit.ts';
 import { type ContainerSummary, retryWhileEngineDown } from '../../docker-engine.ts';
 import type { DockerFlags } from '../flags.ts';
 import type { ContainerStatistics } from '../http/statistics.ts';
@@ -48,9 +49,6 @@ export interface DockerContainerizerOptions {
   network: Network;
   log: Logger;
 }
-
-/** Node.js doesn't support longer timers. */
-const maxTimerMs = 2 ** 31 - 1;
 
 export function createDockerContainerizer(options: DockerContainerizerOptions): DockerContainerizer {
   const { tools, flags, placement, clock, log } = options;

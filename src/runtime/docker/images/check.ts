@@ -1,6 +1,7 @@
 import type Docker from 'dockerode';
 import { labels } from '../../../components/docker-names.ts';
 import { untilAborted } from '../../../support/async/promises.ts';
+import { maxTimerMs } from '../../../support/time/timer-limit.ts';
 import { removeContainer } from '../cluster-containers.ts';
 import { commonHostConfig } from '../container-specs.ts';
 import { createContainer } from '../engine/client.ts';
@@ -29,9 +30,6 @@ const command = `sleep 0 && "$0" ${imagePaths.host} --write-cache /dev/null && e
 /** A shorter limit would reject a working image on a busy machine, so the user's timeout can only extend it. */
 const minTimeoutSeconds = 120;
 
-/** Node.js' timers take whole numbers up to this one. */
-const longestTimerMs = 2 ** 31 - 1;
-
 /** The exit code after SIGKILL, which the kernel sends when memory runs out. */
 const killedExitCode = 137;
 
@@ -56,7 +54,7 @@ export async function checkImage(docker: Docker, image: string, timeoutSeconds =
 }
 
 async function run(container: Docker.Container, timeoutSeconds: number): Promise<ImageFailure | undefined> {
-  const timeout = AbortSignal.timeout(Math.min(Math.ceil(timeoutSeconds * 1000), longestTimerMs));
+  const timeout = AbortSignal.timeout(Math.min(Math.ceil(timeoutSeconds * 1000), maxTimerMs));
   try {
     await container.start();
     const { StatusCode: code } = await untilAborted<{ StatusCode: number }>(container.wait(), timeout);
