@@ -2,8 +2,8 @@ import { chmod, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { TaskStatus } from '../../../src/protocols/mesos/types.ts';
-import { listProcesses } from '../../../src/support/processes/process-tree.ts';
 import { skipped } from '../../support/skipped.ts';
+import { processesBelow } from '../../support/task-processes.ts';
 import { commandTask, type FakeMaster, framework, setScene, type TestAgent, type WorkDir } from './harness.ts';
 
 let master: FakeMaster;
@@ -19,7 +19,7 @@ beforeAll(async () => {
 
 const sandboxOf = (id: string) => join(work.path, 'slaves/latest/frameworks/framework-1/executors', id, 'runs/latest');
 const processesOf = async (id: string) =>
-  (await listProcesses('MESOS_SANDBOX')).filter((process) => process.tag?.includes(`/executors/${id}/`));
+  (await processesBelow(work.path)).filter((process) => process.tag?.includes(`/executors/${id}/`));
 
 describe('a command task', () => {
   test('that exits with 0 is started, running and finished', async () => {
