@@ -152,6 +152,14 @@ const validAliases: Rule = (raw) => {
   });
 };
 
+const maxBlockedNames = 1000;
+
+const fewBlockedNames: Rule = (raw) => {
+  const count = raw.network?.blocked?.length ?? 0;
+  const message = `has ${count} names; at most ${maxBlockedNames} are allowed, so use patterns like *.example.com`;
+  return count > maxBlockedNames ? [{ path: ['network', 'blocked'], message }] : [];
+};
+
 const rules: readonly Rule[] = [
   uniqueNodeNames,
   oddControlNodes,
@@ -162,6 +170,7 @@ const rules: readonly Rule[] = [
   reservedAttribute,
   oneListOfPorts,
   validAliases,
+  fewBlockedNames,
 ];
 
 /** Checks rules that concern more than one key; `raw` has passed the schema. */

@@ -200,6 +200,13 @@ export const settings = {
     kind: 'structure',
     description: "Further DNS names, each for an app's id or the name of a catalog entry",
   },
+  'network.blocked': {
+    kind: 'texts',
+    pattern: /^(?=.{1,253}$)(?![\d.*]*\d[\d.*]*$)[\w*-]+(\.[\w*-]+)*$/,
+    rule: 'a host name, or a pattern like *.prod.example.com, without a port; IP addresses are never looked up',
+    description:
+      "Host names that don't resolve for tasks, such as those of production. `*` stands for any characters, including dots",
+  },
   'network.credentials': {
     kind: 'boolean',
     default: false,

@@ -73,6 +73,8 @@ interface NetworkConfig {
   dockerNetworks?: readonly string[] | undefined;
   /** Further DNS names, each for an app's id or the name of a catalog entry. */
   aliases?: Readonly<Record<string, string>> | undefined;
+  /** Host names that don't resolve for tasks. `*` stands for any characters, including dots. */
+  blocked?: readonly string[] | undefined;
 }
 
 /** Seconds. */
