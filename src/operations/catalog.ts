@@ -9,7 +9,7 @@ import { withEntry } from '../apps/catalog/find.ts';
 import { entryId, findInstalledEntry } from '../apps/catalog/installed.ts';
 import { type EntryChoices, type PreparedEntry, prepareEntry } from '../apps/catalog/prepare.ts';
 import { splitIntoChanges } from '../apps/deployments/defined-changes.ts';
-import { isFailedDeployment } from '../apps/deployments/deployment.ts';
+import { isFailedDeployment } from '../apps/deployments/deployment-error.ts';
 import { isInRepository } from '../config/entry-names.ts';
 import type { AppInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';

@@ -1,5 +1,6 @@
 import { findingToJson } from '../../apps/preflight/findings.ts';
-import { deployPlanned, planDeployment } from '../../operations/deploy/plan.ts';
+import { deployDefinitions } from '../../operations/deploy/deploy-definitions.ts';
+import { planDeployment, pushImages } from '../../operations/deploy/plan.ts';
 import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
@@ -30,5 +31,7 @@ export async function run(context: Context<'deploy'>): Promise<number> {
   const ids = changes.map(({ id }) => id);
   await confirmChange(context, destination, `Deploy ${ids.join(', ')}`);
   const options = await readDeployOptions(context, destination);
-  return reportDeployments(context, await deployPlanned(context, destination, planned, options), undefined, ids);
+  await pushImages(context, destination, planned.images);
+  const deployed = await deployDefinitions(context, destination, planned.definitions, { ...options, verb: 'deploy ' });
+  return reportDeployments(context, deployed, undefined, ids);
 }

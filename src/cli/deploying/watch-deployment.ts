@@ -3,7 +3,8 @@ import { withoutIgnored } from '../../apps/source/ignored.ts';
 import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import { createTaskFinder, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import { readTaskLogs } from '../../apps/tasks/logs.ts';
-import { deployPlanned, type PlannedDeployment, planDeployment } from '../../operations/deploy/plan.ts';
+import { deployDefinitions } from '../../operations/deploy/deploy-definitions.ts';
+import { type PlannedDeployment, planDeployment, pushImages } from '../../operations/deploy/plan.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -124,7 +125,9 @@ async function deployAgain(
       },
     );
   }
-  const outcomes = await deployPlanned(context, destination, planned, await readDeployOptions(context, destination));
+  const options = await readDeployOptions(context, destination);
+  await pushImages(context, destination, planned.images);
+  const outcomes = await deployDefinitions(context, destination, planned.definitions, { ...options, verb: 'deploy ' });
   if (context.output.json) for (const outcome of outcomes) context.output.event({ deployment: outcome }, '');
 }
 

@@ -1,11 +1,13 @@
 import type { Definitions } from '../../apps/definitions/definition.ts';
 import { splitIntoChanges } from '../../apps/deployments/defined-changes.ts';
+import { isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
 import { orderByDependencies } from '../../apps/deployments/deployment-order.ts';
 import { listRemovedByGroup } from '../../apps/deployments/plan-changes.ts';
-import { type DevclusterError, ifFound } from '../../support/errors.ts';
+import type { GroupInput } from '../../clients/marathon.ts';
+import { DevclusterError, ifFound } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
-import { announceLosses, noteEarlierData } from '../trash/notices.ts';
+import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notices.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy.ts';
 
 /**
@@ -21,28 +23,41 @@ export async function deployDefinitions(
   const deployed: Deployed[] = [];
   const changes = orderByDependencies(definitions).flatMap((each) => splitIntoChanges(destination.marathon, each));
   await noteEarlierData(context, destination, definitions);
-  for (const [i, { apps, change, group }] of changes.entries())
+  for (const [i, next] of changes.entries())
     try {
-      const existingGroup = group && (await ifFound(destination.marathon.group(group.id)));
-      const losses = await announceLosses(
-        context,
-        destination,
-        group && existingGroup ? listRemovedByGroup(group, existingGroup) : [],
-      );
-      const title = `${verb}${apps.join(', ')}`;
       const siblings = changes.slice(0, i).flatMap((each) => each.apps);
-      // A rollback brings removed apps back with empty volumes, so their data is restored from the trash.
-      const afterRollback = async (error: DevclusterError) => {
-        if (losses.length === 0) return error;
-        const { withDataRestored } = await import('../trash/restore-after-rollback.ts');
-        return withDataRestored(context, destination, error, { ...options, losses });
-      };
-      const deployment = { title, apps, change, siblings, afterRollback };
-      deployed.push(await runDeployment(context, destination, deployment, options));
+      const deployment = { title: `${verb}${next.apps.join(', ')}`, apps: next.apps, change: next.change, siblings };
+      const losses = await announceLosses(context, destination, await listRemovedApps(destination, next.group));
+      const outcome = await runDeployment(context, destination, deployment, options).catch(async (error: unknown) => {
+        throw await restoreDataAfterRollback(context, destination, error, { ...options, losses });
+      });
+      deployed.push(outcome);
     } catch (error) {
       const undeployedApps = changes.slice(i + 1).flatMap((each) => each.apps);
       if (undeployedApps.length > 0) context.progress.warn(`not deployed: ${undeployedApps.join(', ')}`);
       throw error;
     }
   return deployed;
+}
+
+async function listRemovedApps({ marathon }: Destination, group: GroupInput | undefined): Promise<string[]> {
+  const existingGroup = group && (await ifFound(marathon.group(group.id)));
+  return group && existingGroup ? listRemovedByGroup(group, existingGroup) : [];
+}
+
+/**
+ * A rollback brings removed apps back with empty volumes, so their data is restored from the trash.
+ * @returns the error to throw
+ */
+async function restoreDataAfterRollback(
+  context: OperationContext,
+  destination: Destination,
+  error: unknown,
+  options: DeployOptions & { losses: VolumeLoss[] },
+): Promise<unknown> {
+  if (!options.rollback || options.losses.length === 0 || !(error instanceof DevclusterError)) return error;
+  // The error keeps the deployment's code if the rollback has failed too.
+  if (error.code !== 'ROLLED_BACK' && !isFailedDeployment(error)) return error;
+  const { withDataRestored } = await import('../trash/restore-after-rollback.ts');
+  return withDataRestored(context, destination, error, options);
 }

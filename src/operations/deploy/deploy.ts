@@ -3,13 +3,26 @@
  * and library call that deploys apps ends here.
  */
 
-import { deployCompletely } from '../../apps/deployments/completion.ts';
-import { type DeploymentOutcome, isFailedDeployment } from '../../apps/deployments/deployment.ts';
+import {
+  applyChange,
+  type DeploymentOutcome,
+  openDeploymentWatch,
+  trackDeployment,
+  verifyAppsRun,
+  waitForEnd,
+  withinDeploymentTimeout,
+} from '../../apps/deployments/deployment.ts';
+import { isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
+import type { DeploymentWaitOptions } from '../../apps/deployments/deployment-state.ts';
+import type { DeploymentEnd } from '../../apps/deployments/events.ts';
+import { findInterruptedUpgrades, listCancelledApps } from '../../apps/deployments/interrupted-upgrades.ts';
 import type { DefinitionSnapshot } from '../../apps/deployments/rollback-plan.ts';
 import type { MarathonChange } from '../../apps/deployments/submit-when-unlocked.ts';
-import { createUnconfirmedChangeError } from '../../clients/timeout.ts';
-import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import { isUnreachable } from '../../clients/http.ts';
+import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
+import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
+import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Step } from '../../support/logging/progress.ts';
@@ -30,8 +43,6 @@ export interface Deployment {
   /** The apps and groups that must run in the end, whether or not the change affects them. */
   apps: readonly string[];
   change: MarathonChange;
-  /** Runs after an attempt to roll the deployment back, and returns the error to throw in place of the given one. */
-  afterRollback?: (error: DevclusterError) => Promise<DevclusterError>;
   /** The apps and groups that the same command has deployed before. */
   siblings?: readonly string[];
 }
@@ -74,7 +85,8 @@ interface DeploymentRun {
   interruptMessage: string;
   /** The id of the latest deployment that Marathon has accepted in this run. */
   deploymentId?: string;
-  hasFailed?: boolean;
+  /** Whether the step is marked as done or failed. A response or an event can still arrive after that. */
+  hasEnded?: boolean;
 }
 
 /**
@@ -97,7 +109,7 @@ export async function runDeployment(
   let outcome: DeploymentOutcome;
   try {
     if (options.wait === false) return await submitWithoutWaiting(run);
-    outcome = await submitAndWait(run);
+    outcome = await failIfClusterRemoved(context, destination.cluster, () => runSteps(run));
   } catch (error) {
     markFailed(run);
     throw await handleFailure(run, error, snapshot);
@@ -117,7 +129,7 @@ async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Prom
   run.deploymentId = result.deploymentId;
   ownDeployments.begin(run.deploymentId);
   // The command may have been interrupted, or have timed out, before Marathon responded.
-  if (context.signal.aborted || run.hasFailed) ownDeployments.leave(run.deploymentId);
+  if (context.signal.aborted || run.hasEnded) ownDeployments.leave(run.deploymentId);
   context.interruptMessages?.add(run.interruptMessage);
   return result;
 }
@@ -129,37 +141,72 @@ async function submitWithoutWaiting(run: DeploymentRun): Promise<DeploymentResul
   return result;
 }
 
-async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
+async function runSteps(run: DeploymentRun): Promise<DeploymentOutcome> {
+  const earlierDeployments = await listDeployments(run);
+  const watch = await openDeploymentWatch(run.destination.marathon, createWaitOptions(run, run.deployment.apps));
+  try {
+    const tracked = await trackDeployment(watch, submitAndRecord(run, run.deployment.change));
+    const marathonEnd = await waitForEnd(tracked);
+    const end = await withinDeploymentTimeout(tracked, restartCancelledUpgrades(run, earlierDeployments, marathonEnd));
+    return await verifyAppsRun(tracked, end);
+  } finally {
+    watch.close();
+  }
+}
+
+function listDeployments({ destination, options, deadline }: DeploymentRun): Promise<DeploymentInfo[]> {
+  const createTimeoutError = () => createNoResponseError('Marathon', options.timeoutSeconds * 1000);
+  return withDeadline(destination.marathon.deployments(), deadline + graceMs, createTimeoutError);
+}
+
+/**
+ * Restarts the upgrades that a successful deployment has cancelled.
+ * @returns the deployment's end, with the restarted apps among its own
+ */
+async function restartCancelledUpgrades(
+  run: DeploymentRun,
+  earlierDeployments: readonly DeploymentInfo[],
+  end: DeploymentEnd,
+): Promise<DeploymentEnd> {
+  if (end.state !== 'success') return end;
+  const { marathon } = run.destination;
+  const roots = [...run.deployment.apps, ...listCancelledApps(earlierDeployments, end.apps)];
+  const retryOptions = { timeoutMs: run.deadline - performance.now(), retryable: isUnreachable };
+  const affectedIds = new Set(end.apps);
+  for (const [id, restart] of await retry(() => findInterruptedUpgrades(marathon, roots), retryOptions)) {
+    run.context.progress.note(`  ${id}: its upgrade was cancelled, and begins again`);
+    const submit = () => submitAndRecord(run, restart);
+    const { state, reason = '' } = await applyChange(marathon, submit, createWaitOptions(run, [id]));
+    affectedIds.add(id);
+    if (state === 'failed') return { state, apps: [...affectedIds], reason };
+  }
+  return { ...end, apps: [...affectedIds] };
+}
+
+/** @param verifiedApps the apps and groups that must really run before the deployment counts as a success */
+function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]): DeploymentWaitOptions {
   const { context, destination, step, deadline } = run;
-  const { apps, change, siblings = [] } = run.deployment;
+  const { apps, siblings = [] } = run.deployment;
   const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, logsInstanceChanges } = run.options;
-  let hasEnded = false;
   const findProblems = async () =>
     (await import('../definitions/preflight.ts')).findDeploymentProblems(context, destination, apps, siblings);
-  const options: Parameters<typeof deployCompletely>[3] = {
+  const evidence = createDestinationEvidence(destination);
+  return {
     timeoutMs: timeoutSeconds * 1000,
     deadline,
     timeoutSetting,
     signal: context.signal,
-    // `proof` says which apps must really run before the deployment counts as a success.
-    proof: { apps, stayUpMs, mayEnd, evidence: createDestinationEvidence(destination), findProblems },
+    verification: { apps: verifiedApps, stayUpMs, mayEnd, evidence, findProblems },
     onProgress: (text) => context.progress.note(`  ${text}`),
     onInstance: (text, summary) => {
-      if (!hasEnded) step?.update(summary);
+      if (!run.hasEnded) step?.update(summary);
       if (logsInstanceChanges) context.progress.note(`  ${text}`);
     },
   };
-  try {
-    return await failIfClusterRemoved(context, destination.cluster, () =>
-      deployCompletely(destination.marathon, (next) => submitAndRecord(run, next), change, options),
-    );
-  } finally {
-    hasEnded = true;
-  }
 }
 
 function markFailed(run: DeploymentRun): void {
-  run.hasFailed = true;
+  run.hasEnded = true;
   if (run.deploymentId) run.destination.ownDeployments.leave(run.deploymentId);
   run.step?.fail();
 }
@@ -173,13 +220,12 @@ async function handleFailure(
   error: unknown,
   snapshot: DefinitionSnapshot | undefined,
 ): Promise<unknown> {
-  const { context, destination, deployment, options, deploymentId } = run;
+  const { context, destination, options, deploymentId } = run;
   if (!isFailedDeployment(error)) return deploymentId ? withAcceptedNote(error, deploymentId) : error;
   if (snapshot) {
     destination.timeout?.restart();
     const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
-    const rollbackError = await rollBack(context, destination, error, { before: snapshot, ...limits });
-    return deployment.afterRollback?.(rollbackError) ?? rollbackError;
+    return rollBack(context, destination, error, { before: snapshot, ...limits });
   }
   const { marathon, cluster } = destination;
   if (!cluster || options.isLiteral) return error;
@@ -189,6 +235,7 @@ async function handleFailure(
 /** Ends the step. An outcome other than success means that another deployment has replaced this one. */
 function finishDeployment(run: DeploymentRun, outcome: DeploymentOutcome): DeploymentOutcome {
   const { destination, options, step, deploymentId } = run;
+  run.hasEnded = true;
   if (deploymentId) destination.ownDeployments.end(deploymentId);
   if (outcome.state === 'success') {
     step?.done(`in ${outcome.seconds} s`);

@@ -15,8 +15,6 @@ import { type BuiltImage, type ImageOptions, loadDefinitions } from '../definiti
 import type { Destination } from '../destination.ts';
 import { createPlainSecretReader } from '../secrets.ts';
 import { findLosses } from '../trash/notices.ts';
-import type { Deployed, DeployOptions } from './deploy.ts';
-import { deployDefinitions } from './deploy-definitions.ts';
 
 export interface PlannedChange extends AppChange {
   /** What happens to the data of an app that is removed; absent if it has none. */
@@ -99,17 +97,13 @@ function withData(change: AppChange, losses: readonly DataLoss[]): PlannedChange
   return loss ? { ...change, data: isRestorable(loss) ? 'trash' : 'deleted' } : change;
 }
 
-export async function deployPlanned(
+/** Pushes the built images to their registry for a target. The user's own cluster has them already. */
+export async function pushImages(
   context: OperationContext,
-  destination: Destination,
-  { definitions, images }: PlannedDeployment,
-  options: DeployOptions,
-): Promise<Deployed[]> {
-  if (!destination.cluster) await pushImages(context, images);
-  return deployDefinitions(context, destination, definitions, { ...options, verb: 'deploy ' });
-}
-
-async function pushImages(context: OperationContext, images: readonly BuiltImage[]): Promise<void> {
+  { cluster }: Destination,
+  images: readonly BuiltImage[],
+): Promise<void> {
+  if (cluster) return;
   for (const { name: image } of images) {
     const [step] = context.progress.steps([`push ${image}`]);
     await pushImage(image, { signal: context.signal, onLine: (line) => step?.update(line) });

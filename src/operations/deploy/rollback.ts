@@ -1,4 +1,5 @@
-import { deployAndWait, type FailedDeployment, isFailedDeployment } from '../../apps/deployments/deployment.ts';
+import { applyChange } from '../../apps/deployments/deployment.ts';
+import { type FailedDeployment, isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
 import { planRemoval } from '../../apps/deployments/removal.ts';
 import { planRestore } from '../../apps/deployments/restore-plan.ts';
 import { type DefinitionSnapshot, planUndo } from '../../apps/deployments/rollback-plan.ts';
@@ -97,7 +98,7 @@ async function awaitRestored(
   destination: Destination,
   { apps, change, timeoutMs, stayUpMs, waiting }: Restoring,
 ): Promise<true> {
-  const proof = { apps, stayUpMs, evidence: createDestinationEvidence(destination) };
+  const verification = { apps, stayUpMs, evidence: createDestinationEvidence(destination) };
   // An app that needs an unreachable node can't run until the node returns, so the wait is aborted.
   const stopWaiting = new AbortController();
   const onProgress = (text: string, diagnosis?: Diagnosis) => {
@@ -107,14 +108,17 @@ async function awaitRestored(
     stopWaiting.abort();
   };
   const signal = AbortSignal.any([context.signal, stopWaiting.signal]);
-  const outcome = await deployAndWait(destination.marathon, change, { timeoutMs, signal, proof, onProgress }).catch(
-    (failure: unknown) => {
-      if (isFailedDeployment(failure))
-        for (const diagnosis of failure.details.troubles)
-          onProgress(`${diagnosis.app}: ${diagnosis.sentence}`, diagnosis);
-      if (!stopWaiting.signal.aborted) throw failure;
-    },
-  );
+  const outcome = await applyChange(destination.marathon, change, {
+    timeoutMs,
+    signal,
+    verification,
+    onProgress,
+  }).catch((failure: unknown) => {
+    if (isFailedDeployment(failure))
+      for (const diagnosis of failure.details.troubles)
+        onProgress(`${diagnosis.app}: ${diagnosis.sentence}`, diagnosis);
+    if (!stopWaiting.signal.aborted) throw failure;
+  });
   if (outcome?.state === 'failed') throw new Error(outcome.reason);
   return true;
 }

@@ -1,6 +1,6 @@
 /** Recognises common reasons why an app or a job fails at start-up from its output, and suggests a fix. */
 
-import type { FailedDeployment } from '../../apps/deployments/deployment.ts';
+import type { FailedDeployment } from '../../apps/deployments/deployment-error.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';

@@ -1,7 +1,10 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { deployCompletely } from '../../../src/apps/deployments/completion.ts';
+import type { DeploymentOutcome } from '../../../src/apps/deployments/deployment.ts';
 import type { MarathonChange } from '../../../src/apps/deployments/submit-when-unlocked.ts';
 import { createMarathonClient, type MarathonClient } from '../../../src/clients/marathon.ts';
+import { runDeployment } from '../../../src/operations/deploy/deploy.ts';
+import type { Destination } from '../../../src/operations/destination.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
 import { startEmbeddedMesos } from './embedded-mesos.ts';
 import { startAll } from './harness.ts';
 
@@ -12,12 +15,17 @@ afterEach(() => close());
 
 const small = { cpus: 0.1, mem: 32 };
 
-const deploy = (client: MarathonClient, apps: readonly string[], change: MarathonChange) =>
-  deployCompletely(client, (one) => one({ force: true }), change, {
-    timeoutMs: 50_000,
-    onProgress: () => {},
-    proof: { apps, stayUpMs: 1, evidence: { lines: async () => [], nodes: async () => [] } },
-  });
+const context = { cwd: '/', env: {}, progress: noProgress, signal: new AbortController().signal };
+
+function deploy(marathon: MarathonClient, apps: readonly string[], change: MarathonChange) {
+  const destination = {
+    marathon,
+    mesos: () => Promise.reject(new Error('no Mesos')),
+    ownDeployments: { begin() {}, end() {}, leave() {}, isAbandoned: () => false },
+  } as unknown as Destination;
+  const options = { timeoutSeconds: 50, force: true, stayUpMs: 1 };
+  return runDeployment(context, destination, { title: 'test', apps, change }, options) as Promise<DeploymentOutcome>;
+}
 
 describe('an upgrade that waited for a faulty app is completed after a correction of', () => {
   const shop = (web: string, api: string) => ({

@@ -8,7 +8,8 @@ import { renewedLabels } from '../../../src/apps/source/folder.ts';
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import { formatActivityEntry } from '../../../src/operations/activity.ts';
 import { type Deployment, runDeployment } from '../../../src/operations/deploy/deploy.ts';
-import { deployPlanned, planDeployment } from '../../../src/operations/deploy/plan.ts';
+import { deployDefinitions } from '../../../src/operations/deploy/deploy-definitions.ts';
+import { planDeployment } from '../../../src/operations/deploy/plan.ts';
 import { planRollback } from '../../../src/operations/deploy/restore-version.ts';
 import { openTarget } from '../../../src/operations/destination.ts';
 import type { DevclusterError } from '../../../src/support/errors.ts';
@@ -57,7 +58,7 @@ async function project(id: string) {
     async deploy(options = {}) {
       const paths = [join(cwd, 'app.json')];
       const planned = await planDeployment(context, destination, { paths, image: { build: 'never' } });
-      return deployPlanned(context, destination, planned, { ...limits, ...options });
+      return deployDefinitions(context, destination, planned.definitions, { ...limits, ...options });
     },
     rollback: async (to?: string) => run(await planRollback(context, marathon, id, to)),
     follow: (hint = '') => execSync(/`(git .*?)`/.exec(hint)?.[1] ?? 'false', { stdio: 'ignore' }),

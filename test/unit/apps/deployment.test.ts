@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type DeploymentVerification, deployAndWait } from '../../../src/apps/deployments/deployment.ts';
+import { applyChange } from '../../../src/apps/deployments/deployment.ts';
+import type { DeploymentVerification } from '../../../src/apps/deployments/deployment-state.ts';
 import type { MarathonClient } from '../../../src/clients/marathon.ts';
 import type { MarathonEvent } from '../../../src/protocols/marathon/types.ts';
 
@@ -31,7 +32,7 @@ describe('an interrupted wait for a deployment', () => {
       changed = true;
       return result;
     };
-    const deploying = deployAndWait(busyMarathon(), change, options(AbortSignal.abort(interruption)));
+    const deploying = applyChange(busyMarathon(), change, options(AbortSignal.abort(interruption)));
     await expect(deploying).rejects.toBe(interruption);
     expect(changed).toBe(false);
   });
@@ -42,7 +43,7 @@ describe('an interrupted wait for a deployment', () => {
       controller.abort(interruption);
       return result;
     };
-    await expect(deployAndWait(busyMarathon(), change, options(controller.signal))).rejects.toBe(interruption);
+    await expect(applyChange(busyMarathon(), change, options(controller.signal))).rejects.toBe(interruption);
   });
 
   it('ends with the interruption while it waits', async () => {
@@ -52,7 +53,7 @@ describe('an interrupted wait for a deployment', () => {
       controller.abort(interruption);
       return [];
     };
-    const deploying = deployAndWait({ ...marathon, queue }, async () => result, options(controller.signal));
+    const deploying = applyChange({ ...marathon, queue }, async () => result, options(controller.signal));
     await expect(deploying).rejects.toBe(interruption);
   });
 });
@@ -101,10 +102,10 @@ describe('a deployment that Marathon calls a success', () => {
   }
   const quickMarathon = (...sights: ReturnType<typeof app>[]) => marathonAfter([1], ...sights);
   const deploy = (marathon: MarathonClient, timeoutMs = 60_000, more: Partial<DeploymentVerification> = {}) =>
-    deployAndWait(marathon, async () => result, {
+    applyChange(marathon, async () => result, {
       timeoutMs,
       onProgress: () => {},
-      proof: {
+      verification: {
         apps: ['/a'],
         stayUpMs: 1,
         evidence: { lines: async () => ['no database'], nodes: async () => [] },
@@ -176,7 +177,7 @@ describe('a deployment whose final event was lost in a change of the leader', ()
     ['cancelled when the app that it was to remove is there', 'StopApplication', [older], 'failed'],
   ])('was %s', async (_, action, apps, state) => {
     const options = { timeoutMs: 60_000, onProgress: () => {} };
-    expect(await deployAndWait(changedLeader(action, apps), async () => result, options)).toMatchObject({ state });
+    expect(await applyChange(changedLeader(action, apps), async () => result, options)).toMatchObject({ state });
   });
 });
 
@@ -197,7 +198,7 @@ it('reports why an app waits, unless it only waits for its turn in this deployme
       pods: async () => [],
     } as unknown as MarathonClient;
     const said: string[] = [];
-    await deployAndWait(marathon, async () => result, { timeoutMs: 60_000, onProgress: (text) => said.push(text) });
+    await applyChange(marathon, async () => result, { timeoutMs: 60_000, onProgress: (text) => said.push(text) });
     return said;
   };
   const [own, other] = await Promise.all([heldBy('d1'), heldBy('d2')]);

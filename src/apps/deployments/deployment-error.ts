@@ -1,0 +1,86 @@
+// The error of a deployment that failed or timed out, with its diagnoses and its hint.
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { hintOnFindings } from './dead-end.ts';
+import type { DeploymentState, DeploymentWaitOptions } from './deployment-state.ts';
+import type { FailedTask } from './failed-task.ts';
+
+/** The `details` of the error of a deployment that failed or timed out. */
+export interface FailedDeployment {
+  deployment: string;
+  version: string;
+  apps: readonly string[];
+  troubles: readonly Diagnosis[];
+  /** @deprecated Use `troubles`. */
+  failedTask?: FailedTask | undefined;
+  /** @deprecated Use the `lines` of `troubles`. */
+  log?: readonly string[];
+}
+
+export function isFailedDeployment(error: unknown): error is DevclusterError & { details: FailedDeployment } {
+  return error instanceof DevclusterError && ['DEPLOYMENT_FAILED', 'DEPLOYMENT_TIMEOUT'].includes(error.code);
+}
+
+export function createDeploymentError(
+  code: 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT',
+  {
+    result,
+    affected,
+    progress: { failedTask, end },
+    last: { troubles: diagnoses, explanations, hasResponded },
+    options,
+  }: DeploymentState,
+): DevclusterError {
+  const { timeoutMs, verification } = options;
+  // Marathon may have finished the deployment before it was asked for its apps.
+  const apps = affected.length > 0 ? affected : (end?.apps ?? []);
+  const details: FailedDeployment = {
+    deployment: result.deploymentId,
+    version: result.version,
+    apps,
+    troubles: diagnoses,
+    failedTask,
+  };
+  const names = (apps.length > 0 ? apps : (verification?.apps ?? [])).join(', ');
+  const isImpossible = explanations.some(({ blocks }) => blocks === 'placement');
+  const timeoutText = isImpossible ? "can't succeed" : `is not done after ${Math.round(timeoutMs / 100) / 10} s`;
+  const what = code === 'DEPLOYMENT_TIMEOUT' ? timeoutText : 'fails';
+  const lines = diagnoses.flatMap((diagnosis) => [
+    `${diagnosis.app}: ${diagnosis.sentence}`,
+    // A single line is already part of the sentence.
+    ...(diagnosis.kind === 'ended' && diagnosis.lines.length > 1 ? diagnosis.lines.map((line) => `  ${line}`) : []),
+  ]);
+  // A crash-looping app may happen to be running at the deadline and have no diagnosis, so name its last failure.
+  if (lines.length === 0 && failedTask) lines.push(failedTask.what);
+  const message = `The deployment of ${names} ${what}${lines.length > 0 ? `:\n${lines.join('\n')}` : ''}`;
+  const usualHint =
+    code === 'DEPLOYMENT_TIMEOUT' ? hintOnTimeout(hasResponded, options) : hintOnFailure(diagnoses, names);
+  return new DevclusterError('deployment', code, message, {
+    hint: explanations.length > 0 ? hintOnFindings(explanations) : usualHint,
+    details: { ...details, ...logOf(diagnoses) },
+  });
+}
+
+function hintOnTimeout(hasResponded: boolean, { timeoutSetting = '--timeout' }: DeploymentWaitOptions): string {
+  return hasResponded
+    ? `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
+    : adaptCommands('No Marathon answers; the deployment goes on when one does. See `devcluster status`.');
+}
+
+function hintOnFailure(diagnoses: readonly Diagnosis[], names: string): string {
+  const hopeless = diagnoses.find((diagnosis) => diagnosis.hopeless);
+  // `away` is the unreachable node that the app is bound to.
+  return hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
+    ? 'Its data stays there, and Marathon starts it when the node is back.'
+    : adaptCommands`Marathon goes on trying. Correct the program or its definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`;
+}
+
+/** Builds the deprecated `details.log` from the output of the first crashed task. */
+function logOf(diagnoses: readonly Diagnosis[]): Pick<FailedDeployment, 'log'> {
+  const crash = diagnoses.find((diagnosis) => diagnosis.kind === 'ended');
+  if (!crash || crash.lines.length === 0) return {};
+  return {
+    log: [`The last lines of the task of ${crash.app} that failed:`, ...crash.lines.map((line) => `  ${line}`)],
+  };
+}

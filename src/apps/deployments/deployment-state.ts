@@ -1,0 +1,59 @@
+// The options and the state that the steps of deployment.ts share.
+import type { MarathonClient } from '../../clients/marathon.ts';
+import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import type { Diagnosis, Evidence } from '../diagnosis/diagnose.ts';
+import type { Finding } from '../preflight/types.ts';
+import type { DeploymentProgress, watchEvents } from './events.ts';
+
+/** What must be verified before a deployment counts as done. */
+export interface DeploymentVerification {
+  /** Apps, and groups with everything in them, that must run even if the change doesn't affect them. */
+  apps: readonly string[];
+  /** Milliseconds for which instances without a health check must stay up; longer on a busy machine. */
+  stayUpMs: number;
+  /** Whether apps may exit. If so, Marathon's report that it has started them is enough. */
+  mayEnd?: boolean | undefined;
+  evidence: Evidence;
+  /** Runs the preflight check on the apps. It is called once, when an app waits for a node or has ended. */
+  findProblems?: (() => Promise<Finding[]>) | undefined;
+}
+
+export interface DeploymentWaitOptions {
+  /** How long to wait. After a timeout, the deployment continues in Marathon. */
+  timeoutMs: number;
+  /** The end of the wait on the clock of `performance.now()`, if the timeout started before this call. */
+  deadline?: number;
+  /** The name of the option that sets the timeout, for the hint. The default is `--timeout`. */
+  timeoutSetting?: string | undefined;
+  /** The checks to pass after Marathon is done. Without them, Marathon's own report is enough. */
+  verification?: DeploymentVerification;
+  /** Called with the reasons why apps don't run yet, a sentence each. */
+  onProgress: (text: string, diagnosis?: Diagnosis) => void;
+  /** Called when an instance changes or a step is done, with the numbers of running and healthy instances. */
+  onInstance?: (text: string, summary: string) => void;
+  signal?: AbortSignal;
+}
+
+/** Marathon's event stream, opened for one change. Its owner calls `close`. */
+export interface DeploymentWatch {
+  client: MarathonClient;
+  events: ReturnType<typeof watchEvents>;
+  options: DeploymentWaitOptions;
+  /** These two times are on the clock of `performance.now()`. */
+  startedAt: number;
+  deadline: number;
+  /** Aborts when the caller's signal does, or when the watch is closed. */
+  signal: AbortSignal;
+  close(): void;
+}
+
+/** A deployment that Marathon has accepted, and what is known about it so far. */
+export interface DeploymentState extends DeploymentWatch {
+  result: DeploymentResult;
+  affected: readonly string[];
+  removed: readonly string[];
+  isOurs: (app: string) => boolean;
+  progress: DeploymentProgress;
+  /** The latest diagnoses and preflight findings, and whether Marathon responded to the latest check. */
+  last: { troubles: Diagnosis[]; explanations: Finding[]; hasResponded: boolean };
+}
