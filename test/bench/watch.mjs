@@ -19,8 +19,8 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
 const host = process.env.PORT0 ? process.env.HOST : '127.0.0.1';
-const version = ['even.txt', 'odd.txt'].map((name) => readFileSync(new URL(name, import.meta.url), 'utf8'));
-const server = createServer((_request, response) => response.end(version.join()));
+const version = readFileSync(new URL('version.txt', import.meta.url), 'utf8');
+const server = createServer((_request, response) => response.end(version));
 server.listen(process.env.PORT0 ?? 0, host, () =>
   connect(${registry.address().port}, '127.0.0.1').end(host + ':' + server.address().port));
 `;
@@ -36,7 +36,7 @@ await withCluster('', async (cluster) => {
   const project = join(cluster.folder, 'project');
   mkdirSync(project);
   writeFileSync(join(project, 'server.mjs'), source);
-  for (const name of ['even.txt', 'odd.txt']) writeFileSync(join(project, name), '');
+  writeFileSync(join(project, 'version.txt'), '');
   writeFileSync(join(project, 'marathon.json'), JSON.stringify(definition('/web', 'HTTP')));
   const git = (...args) =>
     run('git', ['-c', 'user.name=a', '-c', 'user.email=a@example.com', ...args], { cwd: project });
@@ -52,7 +52,7 @@ async function firstAnswer(version, cause) {
   cause();
   const [address] = await once((await connected)[0], 'data');
   const answer = await (await fetch(`http://${address}/`)).text();
-  if (!answer.split(',').includes(version)) throw new Error(`${answer} answered instead of ${version}`);
+  if (answer !== version) throw new Error(`${answer} answered instead of ${version}`);
   return (performance.now() - started) / 1000;
 }
 
@@ -69,8 +69,7 @@ async function saves({ env, report }, project) {
   try {
     await deployments.next();
     for (let i = 0; i < runs; i++) {
-      // A file that changes soon after each of three deployments would count as written by the app, so two take turns.
-      const save = () => writeFileSync(join(project, i % 2 ? 'odd.txt' : 'even.txt'), `v${i}`);
+      const save = () => writeFileSync(join(project, 'version.txt'), `v${i}`);
       await sleep(500);
       saved.push(await firstAnswer(`v${i}`, save));
       await deployments.next();

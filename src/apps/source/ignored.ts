@@ -36,6 +36,14 @@ export async function withoutIgnored(files: readonly string[]): Promise<string[]
   return files.filter((_, i) => !entries[i]?.some(({ path }) => ignored.has(path)));
 }
 
+/** Whether a file is in git's index. */
+export function isTracked(file: string): Promise<boolean> {
+  return gitIn(dirname(file))(['ls-files', '--error-unmatch', '--', `:(literal)${basename(file)}`]).then(
+    () => true,
+    () => false,
+  );
+}
+
 /** Resolves the symbolic links in a folder's path, and caches the result. The folder need not exist any more. */
 function resolveFolder(folder: string, cache: Map<string, ResolvedFolder>): ResolvedFolder {
   const find = (): ResolvedFolder => {

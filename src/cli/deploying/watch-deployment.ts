@@ -1,5 +1,4 @@
-import { relative, resolve } from 'node:path';
-import { withoutIgnored } from '../../apps/source/ignored.ts';
+import { resolve } from 'node:path';
 import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import { createTaskFinder, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import { readTaskLogs } from '../../apps/tasks/logs.ts';
@@ -8,16 +7,17 @@ import { type PlannedDeployment, planDeployment, pushImages } from '../../operat
 import type { Destination } from '../../operations/destination.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError, exitCodes } from '../../support/errors.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import { type FileWatch, watchFiles } from '../../support/files/file-watch.ts';
+import { isWithin } from '../../support/files/links.ts';
 import { isOpenPipe, resolveUserPath } from '../../support/files/text-file.ts';
 import type { Context } from '../commands.ts';
 import { formatError } from '../errors.ts';
 import { createStyle } from '../terminal/style.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';
-import { createAppWrittenFilter } from './app-written-files.ts';
 import { readDeployOptions } from './change-apps.ts';
 import { formatChanges } from './changes-text.ts';
+import { deployOnSave, listFiles } from './deploy-on-save.ts';
 import { confirmChange } from './destination.ts';
 import { definitionPaths, readPlanOptions } from './plan-options.ts';
 
@@ -39,76 +39,61 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
   const { file: patchFile } = (await destination.readPatches?.()) ?? {};
   const definitionFiles = new Set(patchFile === undefined || isOpenPipe(patchFile) ? paths : [...paths, patchFile]);
   const files = watchFiles([...definitionFiles], statePaths(context.env).root, (text) => context.progress.warn(text));
-  const followedApps = new Set<string>();
-  const undeployedFiles = new Set<string>();
-  const splitChanges = createAppWrittenFilter();
-  const nextChanges = async (startedAt: number): Promise<string[]> => {
-    for (;;) {
-      const { changes, appWritten } = splitChanges(
-        await waitForSavedSources(files, definitionFiles),
-        performance.now() - startedAt,
-      );
-      for (const file of appWritten) context.progress.warn(describeAppWritten(relative(context.cwd, file)));
-      if (changes.length > 0) return changes;
-    }
-  };
-  // Only the first deployment asks for confirmation.
-  await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
-  // This runs until Ctrl-C, and picks up the apps that `onPlanned` adds to the set.
-  void followOutput(context, destination, followedApps);
-  const onPlanned = ({ definitions }: PlannedDeployment) => {
-    for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) followedApps.add(id);
-    for (const { source } of definitions) definitionFiles.add(resolve(context.cwd, source));
-  };
-  while (!context.signal.aborted) {
-    const startedAt = performance.now();
-    const round = new AbortController();
-    const signal = AbortSignal.any([context.signal, round.signal]);
-    const deploymentPromise = deployAgain({ ...context, signal }, destination, {
+  const watch: DeploymentWatch = { files, definitionFiles, followedApps: new Set(), writableFolders: new Set() };
+  try {
+    // Only the first deployment asks for confirmation.
+    await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
+    // This runs until Ctrl-C, and picks up the apps that each deployment adds to the set.
+    void followOutput(context, destination, watch.followedApps);
+    return await deployOnSave({
+      ...context,
       files,
-      saved: [...undeployedFiles],
-      onPlanned,
-    }).then(
-      () => undeployedFiles.clear(),
-      (error: unknown) => {
-        // If the cluster was removed, the caller ends the command and reports that.
-        const isOver = signal.aborted || (error instanceof DevclusterError && error.code === 'CLUSTER_REMOVED');
-        if (!isOver) context.progress.note(formatError(error, createStyle(false), false).trimEnd());
-      },
-    );
-    for (const file of await nextChanges(startedAt)) undeployedFiles.add(file);
-    round.abort();
-    await deploymentPromise;
+      definitionFiles,
+      isWritable: (file) =>
+        !definitionFiles.has(file) && [...watch.writableFolders].some((folder) => isWithin(folder, file)),
+      deploy: (saved, signal) =>
+        deployAgain({ ...context, signal }, destination, watch, saved).catch((error: unknown) => {
+          // If the cluster was removed, the caller ends the command and reports that.
+          const isOver = signal.aborted || (error instanceof DevclusterError && error.code === 'CLUSTER_REMOVED');
+          if (!isOver) context.progress.note(formatError(error, createStyle(false), false).trimEnd());
+          return false;
+        }),
+    });
+  } finally {
+    files.close();
   }
-  return exitCodes.interrupted;
 }
 
-const describeAppWritten = (file: string) =>
-  `${file} changes after each deployment, as if an app wrote it. Such changes are ignored from now on; ` +
-  'better let the app write into its sandbox, or name the file in .gitignore.';
-
-/** One round of `deploy --watch`. */
-interface WatchRound {
+/** What `deploy --watch` has learned from its definitions so far. */
+interface DeploymentWatch {
   files: FileWatch;
-  /** The files that were saved since the last successful deployment. */
-  saved: readonly string[];
-  onPlanned: (planned: PlannedDeployment) => void;
+  definitionFiles: Set<string>;
+  /** The apps and groups whose output is shown. */
+  followedApps: Set<string>;
+  /** The folders that apps run from, and so may write into. */
+  writableFolders: Set<string>;
 }
 
+/**
+ * @param saved the files that were saved since the last successful deployment
+ * @returns whether all apps run the saved files
+ */
 async function deployAgain(
   context: Context<'deploy'>,
   destination: Destination,
-  { files, saved, onPlanned }: WatchRound,
-): Promise<void> {
+  watch: DeploymentWatch,
+  saved: readonly string[],
+): Promise<boolean> {
   const startedAt = new Date();
   const planned = await planDeployment(context, destination, { ...(await readPlanOptions(context, true)), saved });
-  onPlanned(planned);
+  const { definitions, images } = planned;
+  for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) watch.followedApps.add(id);
+  for (const { source } of definitions) watch.definitionFiles.add(resolve(context.cwd, source));
+  for (const folder of listRunFolders(planned)) watch.writableFolders.add(folder);
   // A file may be saved during the first build, before its folder is known.
-  files.add(listSourceFolders(planned), startedAt);
+  watch.files.add([...watch.writableFolders, ...images.map(({ folder }) => folder)], startedAt);
   if (saved.length > 0) {
-    const named = saved.slice(0, maxNamedFiles).map((file) => relative(context.cwd, file));
-    const more = saved.length > maxNamedFiles ? ` and ${saved.length - maxNamedFiles} more` : '';
-    context.progress.note(`saved: ${named.join(', ')}${more}`);
+    context.progress.note(`saved: ${listFiles(context.cwd, saved, maxNamedFiles)}`);
     const changed = planned.changes.filter(({ change }) => change !== 'none');
     for (const line of formatChanges(changed, createStyle(false)).split('\n')) context.progress.note(line);
   }
@@ -129,24 +114,14 @@ async function deployAgain(
   await pushImages(context, destination, planned.images);
   const outcomes = await deployDefinitions(context, destination, planned.definitions, { ...options, verb: 'deploy ' });
   if (context.output.json) for (const outcome of outcomes) context.output.event({ deployment: outcome }, '');
+  return outcomes.every((outcome) => !('state' in outcome) || outcome.state === 'success');
 }
 
-/** The folders with files that apps may run. */
-function listSourceFolders({ definitions, images }: PlannedDeployment): string[] {
-  const mentionedFolders = definitions.flatMap(({ sources, apps, groups }) =>
+/** The folders whose files apps run directly, and not from an image. */
+function listRunFolders({ definitions }: PlannedDeployment): string[] {
+  return definitions.flatMap(({ sources, apps, groups }) =>
     sources && mentionsFolder(sources, [apps, groups]) ? [sources] : [],
   );
-  return [...mentionedFolders, ...images.map(({ folder }) => folder)];
-}
-
-/** Waits until a definition is saved, or another file that git doesn't ignore. */
-async function waitForSavedSources(files: FileWatch, definitions: ReadonlySet<string>): Promise<string[]> {
-  for (;;) {
-    const saved = await files.next();
-    const unignoredFiles = new Set(await withoutIgnored(saved));
-    const sources = saved.filter((file) => unignoredFiles.has(file) || definitions.has(file));
-    if (sources.length > 0) return sources;
-  }
 }
 
 async function followOutput(

@@ -7,8 +7,8 @@ import { refreshPath, unwatchPath, type WatchedTree, watchTree } from './watched
 export interface FileWatch {
   /** @param since files that have changed after this time count as saved */
   add(paths: readonly string[], since?: Date): void;
-  /** The files that were saved, added or removed since the last call; resolves when there are any. */
-  next(): Promise<string[]>;
+  /** The files that were saved, added or removed since the last call; resolves when there are any, or in time. */
+  next(timeoutMs?: number): Promise<string[]>;
   close(): void;
 }
 
@@ -61,8 +61,8 @@ export function watchFiles(paths: readonly string[], ignored: string, warn: (tex
   add(paths);
   return {
     add,
-    async next() {
-      await hasChanges.wait();
+    async next(timeoutMs) {
+      await hasChanges.wait(timeoutMs);
       const files = [...changedFiles];
       changedFiles.clear();
       return files;

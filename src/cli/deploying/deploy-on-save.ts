@@ -1,0 +1,108 @@
+/** The loop of `deploy --watch`: decides which changes of files start a deployment, and when. */
+import { dirname, relative } from 'node:path';
+import { isTracked, withoutIgnored } from '../../apps/source/ignored.ts';
+import { untilAborted } from '../../support/async/promises.ts';
+import type { FileWatch } from '../../support/files/file-watch.ts';
+import type { Progress } from '../../support/logging/progress.ts';
+import { type AppWriteDetector, createAppWriteDetector, type FileChange } from './app-written-files.ts';
+
+export interface SaveLoopOptions {
+  files: FileWatch;
+  /** Files whose changes count even if git ignores them. */
+  definitionFiles: ReadonlySet<string>;
+  /** Whether a deployment can change this file, through its apps or its build. */
+  isWritable(file: string): boolean;
+  /**
+   * @param saved the files that have changed since the last successful deployment
+   * @param signal aborts when a newer save replaces this deployment
+   * @returns whether it has succeeded; never rejects
+   */
+  deploy(saved: readonly string[], signal: AbortSignal): Promise<boolean>;
+  cwd: string;
+  progress: Pick<Progress, 'note' | 'warn'>;
+  signal: AbortSignal;
+}
+
+interface SaveLoop extends SaveLoopOptions {
+  detector: AppWriteDetector;
+  /** The folders in which a change of a file that git ignores has been reported. */
+  reportedFolders: Set<string>;
+}
+
+/** A file that an app seems to write, and the time at which it will have stayed unchanged for long enough. */
+type HeldFiles = Map<string, { action: 'postpone' | 'ignore'; dueAt: number }>;
+
+/** Deploys now and after each save. It only ends when the signal aborts, and rejects with its reason. */
+export async function deployOnSave(options: SaveLoopOptions): Promise<never> {
+  const undeployedFiles = new Set<string>();
+  const loop = { ...options, detector: createAppWriteDetector(isTracked), reportedFolders: new Set<string>() };
+  for (let number = 1; ; number++) {
+    const deployment = { number, startedAt: performance.now(), hasEnded: false };
+    const replaced = new AbortController();
+    const ended = options.deploy([...undeployedFiles], AbortSignal.any([options.signal, replaced.signal]));
+    void ended.then(() => (deployment.hasEnded = true));
+    const saved = await waitForSaves(loop, deployment);
+    replaced.abort();
+    if (await ended) undeployedFiles.clear();
+    for (const file of saved) undeployedFiles.add(file);
+  }
+}
+
+/** Waits until the next deployment is due, and returns the files that have changed. */
+async function waitForSaves(loop: SaveLoop, deployment: FileChange['deployment']): Promise<string[]> {
+  const held: HeldFiles = new Map();
+  const saved: string[] = [];
+  while (saved.length === 0) {
+    const dueAt = [...held.values()].reduce((earliest, each) => Math.min(earliest, each.dueAt), Infinity);
+    const timeoutMs = held.size > 0 ? Math.max(0, dueAt - performance.now()) : undefined;
+    const changed = await untilAborted(loop.files.next(timeoutMs), loop.signal);
+    const change = { at: performance.now(), deployment: { ...deployment } };
+    for (const file of await selectSources(loop, changed)) {
+      const verdict = loop.isWritable(file) ? await loop.detector.judge({ ...change, file }) : undefined;
+      if (!verdict || verdict.action === 'deploy') saved.push(file);
+      else {
+        if (!held.has(file)) loop.progress.warn(describeHeldFile(relative(loop.cwd, file), verdict));
+        held.set(file, { action: verdict.action, dueAt: change.at + verdict.pauseMs });
+      }
+    }
+    saved.push(...releaseDueFiles(loop, held, change.at));
+  }
+  return [...saved, ...[...held].flatMap(([file, { action }]) => (action === 'postpone' ? [file] : []))];
+}
+
+/** Removes the files whose pause is over, and returns those of them that are deployed now. */
+function releaseDueFiles({ detector }: SaveLoop, held: HeldFiles, now: number): string[] {
+  const due = [...held].filter(([, { dueAt }]) => dueAt <= now);
+  for (const [file] of due) held.delete(file);
+  const postponed = due.flatMap(([file, { action }]) => (action === 'postpone' ? [file] : []));
+  for (const file of postponed) detector.recordPause(file);
+  return postponed;
+}
+
+function describeHeldFile(file: string, { action, pauseMs }: { action: string; pauseMs: number }): string {
+  const outcome =
+    action === 'postpone'
+      ? `It is deployed once it has stayed unchanged for ${Math.ceil(pauseMs / 1000)} s.`
+      : 'This change is not deployed until you save another file.';
+  return (
+    `${file} changes after each deployment, as if an app wrote it. ${outcome} ` +
+    'If an app does, list the file in .gitignore; if you do, `git add` it and start --watch again.'
+  );
+}
+
+/** Drops the files that git ignores, unless they are definitions, and says so once for each folder. */
+async function selectSources(loop: SaveLoop, changed: readonly string[]): Promise<string[]> {
+  const unignoredFiles = new Set(await withoutIgnored(changed));
+  const isSource = (file: string) => unignoredFiles.has(file) || loop.definitionFiles.has(file);
+  const unreported = changed.filter((file) => !isSource(file) && !loop.reportedFolders.has(dirname(file)));
+  for (const file of unreported) loop.reportedFolders.add(dirname(file));
+  if (unreported.length > 0)
+    loop.progress.note(`not deployed, because git ignores it: ${listFiles(loop.cwd, unreported, 3)}`);
+  return changed.filter(isSource);
+}
+
+/** Names the first files relative to `cwd`, and counts the rest. */
+export function listFiles(cwd: string, files: readonly string[], maxNamed: number): string {
+  const named = files.slice(0, maxNamed).map((file) => relative(cwd, file));
+  return `${named.join(', ')}${files.length > maxNamed ? ` and ${files.length - maxNamed} more` : ''}`;
+}

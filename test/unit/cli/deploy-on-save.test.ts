@@ -1,0 +1,112 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'vitest';
+import { deployOnSave, type SaveLoopOptions } from '../../../src/cli/deploying/deploy-on-save.ts';
+import { withResolvers } from '../../../src/support/async/promises.ts';
+import { sleep } from '../../../src/support/async/retry.ts';
+import { watchFiles } from '../../../src/support/files/file-watch.ts';
+import { seededRandom } from '../../../src/support/values/random.ts';
+
+/** Watches a new repository, in which git tracks `tracked.txt` and ignores `*.log`. */
+function watchProject({ onTestFinished }: TestContext, deploy: (folder: string) => SaveLoopOptions['deploy']) {
+  // The parent folder is watched too, so tests that run together can't share it.
+  const parent = realpathSync(mkdtempSync(join(tmpdir(), 'deploy-on-save-')));
+  const folder = join(parent, 'project');
+  mkdirSync(folder);
+  for (const name of ['tracked.txt', 'untracked.txt']) writeFileSync(join(folder, name), '0');
+  writeFileSync(join(folder, '.gitignore'), '*.log\n');
+  for (const args of [
+    ['init', '-q'],
+    ['add', 'tracked.txt'],
+  ])
+    execFileSync('git', args, { cwd: folder });
+  const messages: string[] = [];
+  const print = (text: string) => void messages.push(text);
+  const files = watchFiles([folder], '/nowhere', print);
+  const stop = new AbortController();
+  const ended = deployOnSave({
+    files,
+    definitionFiles: new Set(),
+    isWritable: () => true,
+    deploy: deploy(folder),
+    cwd: folder,
+    progress: { note: print, warn: print },
+    signal: stop.signal,
+  }).catch(() => {});
+  onTestFinished(async () => {
+    stop.abort();
+    await ended;
+    files.close();
+    rmSync(parent, { recursive: true });
+  });
+  return { folder, messages };
+}
+
+const seeds = Array.from({ length: 8 }, (_, i) => `${process.env.DEVCLUSTER_TEST_SEED ?? 1}.${i}`);
+
+describe.concurrent('deploy --watch', () => {
+  it.for(seeds)('runs the last of many saves at random moments (seed %s)', async (seed, context) => {
+    const [saveRandom, deployRandom] = [seededRandom(`save ${seed}`), seededRandom(`deploy ${seed}`)];
+    const running: Record<string, string> = {};
+    // Like an app outside git, this one only gets the files that it is told of. A broken file fails its build.
+    const { folder } = watchProject(context, () => async (saved, signal) => {
+      const contents = saved.map((file) => [file, readFileSync(file, 'utf8')] as const);
+      await sleep(deployRandom() * 100);
+      if (signal.aborted || contents.some(([, text]) => text === 'broken')) return false;
+      Object.assign(running, Object.fromEntries(contents));
+      await sleep(deployRandom() * 200);
+      return true;
+    });
+    const expected: Record<string, string> = {};
+    const save = (name: string, text: string) => {
+      const file = join(folder, name);
+      const isRenamed = saveRandom() < 0.5;
+      writeFileSync(isRenamed ? `${file}~` : file, text);
+      if (isRenamed) renameSync(`${file}~`, file);
+      expected[file] = text;
+    };
+    for (let i = 1; i <= 12; i++) {
+      const name = saveRandom() < 0.7 ? 'tracked.txt' : 'untracked.txt';
+      if (saveRandom() < 0.3) save(name, 'broken');
+      await sleep(saveRandom() * 300);
+      save(name, String(i));
+    }
+    await context.expect.poll(() => running).toEqual(expected);
+  });
+
+  it('deploys a save that arrives while the previous deployment succeeds', async (context) => {
+    const calls: string[][] = [];
+    const { folder } = watchProject(context, () => async (saved, signal) => {
+      calls.push([...saved]);
+      const replaced = withResolvers();
+      signal.addEventListener('abort', () => replaced.resolve());
+      return replaced.promise.then(() => true);
+    });
+    writeFileSync(join(folder, 'tracked.txt'), '1');
+    await context.expect.poll(() => calls).toEqual([[], [join(folder, 'tracked.txt')]]);
+  });
+
+  it('stops deploying an app that writes into its folder, and says so', { tags: ['slow'] }, async (context) => {
+    const calls: string[][] = [];
+    const { folder, messages } = watchProject(context, (folder) => async (saved, signal) => {
+      calls.push([...saved]);
+      writeFileSync(join(folder, 'app.pid'), String(calls.length));
+      return sleep(60_000, signal).then(
+        () => true,
+        () => false,
+      );
+    });
+    await context.expect.poll(() => messages.at(-1)).toMatch(/^app\.pid changes after each .* is not deployed/);
+    const count = calls.length;
+    writeFileSync(join(folder, 'tracked.txt'), '1');
+    await context.expect.poll(() => calls[count]).toContain(join(folder, 'tracked.txt'));
+  });
+
+  it('says that a file which git ignores is not deployed', async (context) => {
+    const { folder, messages } = watchProject(context, () => async () => true);
+    writeFileSync(join(folder, 'app.log'), 'started');
+    await context.expect.poll(() => messages).toEqual(['not deployed, because git ignores it: app.log']);
+  });
+});
