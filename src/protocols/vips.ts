@@ -83,8 +83,9 @@ export function parseVip(value: string, framework = 'marathon'): { host: string;
 
 /** The ports of a normalized definition. */
 export function listLabelledPorts(definition: AppDefinition | PodDefinition): LabelledPort[] {
-  const isOnHost = usesHostNetwork(definition);
-  return listDeclaredPorts(definition).map(({ containerPort, hostPort, protocol, labels = {} }, index) => ({
+  // Marathon leaves `networks` out of a pod that names none.
+  const isOnHost = usesHostNetwork({ networks: definition.networks ?? [] });
+  return listDeclaredPorts(definition, isOnHost).map(({ containerPort, hostPort, protocol, labels = {} }, index) => ({
     owner: definition.id,
     index,
     protocol: String(protocol ?? 'tcp'),
@@ -101,9 +102,9 @@ interface DeclaredPort {
   labels?: Labels;
 }
 
-function listDeclaredPorts(definition: AppDefinition | PodDefinition): readonly DeclaredPort[] {
+function listDeclaredPorts(definition: AppDefinition | PodDefinition, isOnHost: boolean): readonly DeclaredPort[] {
   if ('containers' in definition) return definition.containers.flatMap(({ endpoints = [] }) => endpoints);
-  if (!usesHostNetwork(definition)) return definition.container?.portMappings ?? [];
+  if (!isOnHost) return definition.container?.portMappings ?? [];
   return (definition.portDefinitions ?? []).map((port) => ({
     ...port,
     hostPort: definition.requirePorts ? port.port : 0,

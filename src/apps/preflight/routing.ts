@@ -1,7 +1,11 @@
 /** Checks the labels by which production routes traffic to an app: those of marathon-lb, and DC/OS' VIPs. */
 
 import { listUnsupportedLabels } from '../../protocols/marathon-lb/labels.ts';
-import { type BalancerService, listBalancerServices } from '../../protocols/marathon-lb/services.ts';
+import {
+  type BalancerService,
+  listBalancerServices,
+  listDeadVirtualHosts,
+} from '../../protocols/marathon-lb/services.ts';
 import { listLabelledPorts, listVipLabels, parseVip, planVips, type Vip } from '../../protocols/vips.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { listFixedPorts } from './demand.ts';
@@ -41,7 +45,9 @@ export function listVips(workloads: readonly Workload[]): Vip[] {
 /** @param hasOwnBalancer whether the user deploys marathon-lb as an app, which reads all labels itself */
 export function checkBalancerLabels(workload: Workload, cluster: LocalCluster, hasOwnBalancer: boolean): Finding[] {
   const services = servicesOf(workload);
-  if (services.length === 0 || hasOwnBalancer) return [];
+  if (hasOwnBalancer) return [];
+  const deadHostFindings = cluster.config.loadBalancer ? checkVirtualHosts(workload) : [];
+  if (services.length === 0) return deadHostFindings;
   const problem = 'nothing serves its HAPROXY_ labels';
   const balancerOffFinding = createFinding(workload, {
     kind: 'balancer',
@@ -54,6 +60,7 @@ export function checkBalancerLabels(workload: Workload, cluster: LocalCluster, h
     ...services.flatMap(({ port, opensPort }) =>
       opensPort ? checkBalancerPort(workload, { port, field: 'servicePort' }, cluster) : [],
     ),
+    ...deadHostFindings,
     ...listUnsupportedLabels(workload.spec.labels).map(({ label, reason }) =>
       createFinding(workload, {
         kind: 'balancer',
@@ -63,6 +70,14 @@ export function checkBalancerLabels(workload: Workload, cluster: LocalCluster, h
       }),
     ),
   ];
+}
+
+function checkVirtualHosts(workload: Workload): Finding[] {
+  const app = appOf(workload);
+  const remedy = 'Correct the label, as in "HAPROXY_0_VHOST": "shop.example.com,www.example.com".';
+  return (app ? listDeadVirtualHosts(app) : []).map(({ label, problem }) =>
+    createFinding(workload, { kind: 'balancer', field: `labels.${label}`, problem, remedy }),
+  );
 }
 
 /** Finds a port that the load balancer needs but can't open. */

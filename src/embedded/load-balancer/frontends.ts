@@ -1,7 +1,9 @@
 /** Chooses the backend for an HTTP request by marathon-lb's rules, or the response if no app gets the request. */
 import { isIP } from 'node:net';
+import { isHostName } from '../../protocols/marathon-lb/labels.ts';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
 import type { ProxyReply } from '../../support/http/reverse-proxy.ts';
+import { editDistance, findClosestWord } from '../../support/text/closest-word.ts';
 import type { Routes, ServiceBackend } from './routes.ts';
 
 /**
@@ -66,8 +68,30 @@ function routeBrowser(
   const asInProduction = { ...call, host: virtualHost, port: hasTls ? 443 : 80 };
   // The same port takes TLS too.
   const target = routeByHost(routes, asInProduction, virtualHost, hasTls ? undefined : `https://${call.host}`);
-  if ('status' in target || virtualHost === name) return target;
-  return { ...target, suffix: call.host.slice(virtualHost.length).toLowerCase() };
+  // Other names learn nothing about the cluster, since a web page may have pointed them here (DNS rebinding).
+  if (virtualHost === name) return target;
+  const suffix = call.host.slice(virtualHost.length).toLowerCase();
+  if (!('status' in target)) return { ...target, suffix };
+  if (target.location) return redirectTo(toBrowserUrl(target.location, suffix, routes));
+  const closest = routes.byHost.has(virtualHost) ? undefined : findClosestHost(routes, virtualHost);
+  if (!closest) return target;
+  return { ...target, text: `${target.text} The closest is ${hasTls ? 'https' : 'http'}://${closest}${suffix}/` };
+}
+
+/** Appends the browser's suffix to the host of a URL if that is a virtual host, which would lead to production. */
+export function toBrowserUrl(url: string, suffix: string, { byHost }: Routes): string {
+  return url.replace(/^((?:https?:)?\/\/)([\w.-]+)(?::(?:80|443))?(?=[/?#]|$)/i, (origin, scheme, host) =>
+    byHost.has(host.toLowerCase()) ? scheme + host + suffix : origin,
+  );
+}
+
+const maxHostNameLength = 253;
+
+function findClosestHost({ byHost }: Routes, name: string): string | undefined {
+  if (name.length > maxHostNameLength) return undefined;
+  const hosts = [...byHost.keys()].filter(isHostName);
+  const distances = hosts.map((host) => editDistance(name, host));
+  return findClosestWord(name, hosts) ?? hosts[distances.indexOf(Math.min(...distances))];
 }
 
 /** As in marathon-lb, the rule of an app without instances lets a later rule have the request. */
@@ -109,7 +133,7 @@ function applyLabels(
   virtualHost?: string,
 ): RouteTarget | ProxyReply {
   const { rootRedirect, strippedPrefix, virtualHosts } = backend.service;
-  if (rootRedirect && virtualHost && path === '/') return redirectTo(rootRedirect);
+  if (rootRedirect && virtualHost && (path === '/' || path.startsWith('/?'))) return redirectTo(rootRedirect);
   if (!strippedPrefix) return { backend, host, path, port };
   const rest = path.startsWith(strippedPrefix) ? path.slice(strippedPrefix.length).replace(/^\/?/, '/') : path;
   return { backend, host: virtualHost ?? virtualHosts[0] ?? host, path: rest, port };

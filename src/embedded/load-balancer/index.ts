@@ -19,8 +19,8 @@ export const start: StartService = async (context) => {
   const scope = createScope();
   try {
     const listeners = await serveClients(balancer, scope);
-    await serveHealth(balancer, listeners, scope);
-    followApps(balancer, listeners, scope);
+    const listRouteProblems = followApps(balancer, listeners, scope);
+    await serveHealth(balancer, () => [...listRouteProblems(), ...listeners.listProblems()], scope);
   } catch (error) {
     await scope.close();
     throw error;
@@ -41,9 +41,9 @@ async function serveClients(balancer: Balancer, scope: Scope): Promise<Listeners
   return listeners;
 }
 
-async function serveHealth(balancer: Balancer, listeners: Listeners, scope: Scope): Promise<void> {
+async function serveHealth(balancer: Balancer, listProblems: () => string[], scope: Scope): Promise<void> {
   const { settings, context } = balancer;
-  const report = (): BalancerHealth => ({ problems: [...balancer.routes.problems, ...listeners.listProblems()] });
+  const report = (): BalancerHealth => ({ problems: listProblems() });
   const server = createHttpServer({
     log: context.log,
     allowedHosts: { names: [] },
@@ -53,8 +53,10 @@ async function serveHealth(balancer: Balancer, listeners: Listeners, scope: Scop
   await server.listen(settings.statusPort, settings.address, context.network);
 }
 
-function followApps(balancer: Balancer, listeners: Listeners, scope: Scope): void {
+/** @returns a function that lists what is wrong with the routes */
+function followApps(balancer: Balancer, listeners: Listeners, scope: Scope): () => readonly string[] {
   const { settings, context } = balancer;
+  let staleReason: string | undefined;
   if (context.watchTaskPorts) scope.defer(context.watchTaskPorts(listeners.yieldPorts));
   scope.defer(
     context.clock.every(sweepMs, () => {
@@ -70,6 +72,11 @@ function followApps(balancer: Balancer, listeners: Listeners, scope: Scope): voi
       balancer.routes = buildRoutes(workloads, settings, balancer.routes);
       listeners.update();
     },
+    onStale: (reason) => (staleReason = reason),
   });
   scope.defer(() => watchEnded);
+  return () => [
+    ...(staleReason ? [`the load balancer's routes are stale: ${staleReason}`] : []),
+    ...balancer.routes.problems,
+  ];
 }

@@ -24,6 +24,8 @@ const eventTypes: readonly MarathonEventType[] = [
 /** After this time without a response, the next Marathon is tried. */
 const timeoutMs = { leader: 2_000, apps: 30_000 };
 const reconnectMs = 100;
+/** A shorter outage, such as an election in development timing, isn't worth a warning. */
+const staleAfterMs = 5_000;
 /**
  * The minimum pause between two reads of the apps. After a slow read, the pause is as long as the read took, up to a
  * second, so that Marathon has time for its own work.
@@ -35,20 +37,38 @@ interface MarathonWatch {
   context: Pick<ServiceContext, 'network' | 'clock' | 'log'>;
   signal: AbortSignal;
   onChange(workloads: Workloads): void;
+  /** Is called with the reason while the routes are out of date, and with undefined when they are current. */
+  onStale(reason: string | undefined): void;
 }
 
 /** Reads all apps after each event that may change a route, until the signal is aborted. Never rejects. */
 export async function watchMarathon(watch: MarathonWatch): Promise<void> {
   const { settings, context, signal } = watch;
+  let failingSince = 0;
   for (let attempt = 0, failures = 0; !signal.aborted; attempt++) {
     const url = settings.marathon[attempt % settings.marathon.length]!;
     try {
       await followEvents(watch, url, () => (failures = 0));
     } catch (error) {
-      if (failures++ === 0 && !signal.aborted)
+      if (failures++ === 0 && !signal.aborted) {
+        failingSince = context.clock.monotonic();
         context.log.info('waiting for Marathon; the routes stay as they are', { url, error: messageOf(error) });
+      }
+      if (context.clock.monotonic() - failingSince > staleAfterMs)
+        watch.onStale(`Marathon can't be read (${messageOf(error)})`);
     }
     await sleep(reconnectMs * Math.min(failures + 1, 5), signal).catch(() => {});
+  }
+}
+
+/** An error here is the balancer's own, so it isn't treated as an outage, and the next event is another chance. */
+function applyWorkloads(watch: MarathonWatch, workloads: Workloads): void {
+  try {
+    watch.onChange(workloads);
+    watch.onStale(undefined);
+  } catch (error) {
+    watch.context.log.error('building the routes failed; they stay as they are', { error });
+    watch.onStale(`building them failed (${messageOf(error)})`);
   }
 }
 
@@ -82,7 +102,7 @@ async function followEvents(watch: MarathonWatch, url: string, onRead: () => voi
         watch.settings.servesVips ? fetchJson<PodStatus[]>('/v2/pods/::status', timeoutMs.apps) : [],
       ]);
       if (stream.destroyed) return;
-      watch.onChange({ apps, pods });
+      applyWorkloads(watch, { apps, pods });
       onRead();
       await sleep(Math.max(pauseMs, Math.min(clock.monotonic() - startedAt, 1_000)), signal);
     } catch (error) {

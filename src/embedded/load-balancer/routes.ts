@@ -6,6 +6,7 @@ import { balancerPorts } from '../../protocols/marathon-lb/addresses.ts';
 import { type BalancerService, listBalancerServices } from '../../protocols/marathon-lb/services.ts';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
 import { listLabelledPorts, planVips } from '../../protocols/vips.ts';
+import { messageOf } from '../../support/errors.ts';
 import { groupBy, groupByEach } from '../../support/values/group-by.ts';
 import { type BackendTask, readTasks, type Workloads } from './tasks.ts';
 
@@ -53,8 +54,32 @@ export interface Routes {
 type RouteSettings = Pick<BalancerSettings, 'address' | 'reachesContainers' | 'servesVips'>;
 type TasksByOwner = ReadonlyMap<string, readonly BackendTask[]>;
 
-/** @param previous the routes until now, if there are any */
+/**
+ * An app or pod that can't be read gets no routes, and is named in `problems`.
+ * @param previous the routes until now, if there are any
+ */
 export function buildRoutes(workloads: Workloads, settings: RouteSettings, previous?: Routes): Routes {
+  try {
+    return combineRoutes(workloads, settings, previous);
+  } catch {
+    const problems: string[] = [];
+    const isReadable = (id: string, single: Partial<Workloads>) => {
+      try {
+        combineRoutes({ apps: [], pods: [], ...single }, settings, previous);
+        return true;
+      } catch (error) {
+        problems.push(`the load balancer can't read ${id}, and doesn't serve it (${messageOf(error)})`);
+        return false;
+      }
+    };
+    const apps = workloads.apps.filter((app) => isReadable(app.id, { apps: [app] }));
+    const pods = workloads.pods.filter((pod) => isReadable(pod.id, { pods: [pod] }));
+    const routes = combineRoutes({ apps, pods }, settings, previous);
+    return { ...routes, problems: [...problems, ...routes.problems] };
+  }
+}
+
+function combineRoutes(workloads: Workloads, settings: RouteSettings, previous: Routes | undefined): Routes {
   const tasks = readTasks(workloads, previous?.tasks ?? new Map(), settings.reachesContainers);
   const byOwner = groupBy([...tasks.values()], ({ owner }) => owner);
   const services = workloads.apps

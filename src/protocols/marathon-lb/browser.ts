@@ -1,3 +1,4 @@
+import { isHostName } from './labels.ts';
 import { type BalancedApp, listBalancerServices } from './services.ts';
 
 /**
@@ -7,7 +8,6 @@ import { type BalancedApp, listBalancerServices } from './services.ts';
  * @returns undefined if the app has no virtual host
  */
 export function balancerUrlOf(app: BalancedApp, domainAndPort: string): string | undefined {
-  const isHostName = (name: string) => /^[\w-]+(\.[\w-]+)*$/.test(name);
   const service = listBalancerServices(app).find(({ virtualHosts }) => virtualHosts.some(isHostName));
   if (!service) return undefined;
   const { virtualHosts, redirectsToHttps, path } = service;

@@ -7,10 +7,16 @@ export const labelKey = (index: number, name: string): string => `HAPROXY_${inde
 /** marathon-lb doesn't take `1` for true. */
 export const parseBoolean = (value: string): boolean => /^(true|t|yes|y)$/i.test(value);
 
-/** Parses a list with commas, such as virtual hosts or groups, whose case doesn't matter. */
+/** Parses a list with commas, such as groups, whose case doesn't matter. */
 export function parseNames(value = ''): string[] {
   return value.split(',').flatMap((name) => name.trim().toLowerCase() || []);
 }
+
+/** Parses a `HAPROXY_{n}_VHOST`. marathon-lb pastes it into an ACL, where spaces separate names too. */
+export const parseVirtualHosts = (value = ''): string[] => parseNames(value.replace(/\s/g, ','));
+
+/** Whether the name can be a part of a URL's host. A number alone stands for a service port there. */
+export const isHostName = (name: string): boolean => /^[\w-]+(\.[\w-]+)*$/.test(name) && !/^\d+$/.test(name);
 
 export interface PathRule {
   prefixes: string[];

@@ -1,6 +1,15 @@
 /** What marathon-lb serves for an app. Source: `get_apps` and `config` in marathon_lb.py, commit 9e669ec. */
 import type { AppDefinition } from '../marathon/types.ts';
-import { labelKey, type PathRule, parseBoolean, parseNames, parsePathRule, readLabel } from './labels.ts';
+import {
+  isHostName,
+  labelKey,
+  type PathRule,
+  parseBoolean,
+  parseNames,
+  parsePathRule,
+  parseVirtualHosts,
+  readLabel,
+} from './labels.ts';
 
 /** The fields of a normalized definition, or of an app in Marathon's responses, that decide about its services. */
 export type BalancedApp = Pick<AppDefinition, 'id'> &
@@ -34,13 +43,33 @@ export interface BalancerService {
 /** The services of an app: its enabled ports that belong to any group. */
 export function listBalancerServices(app: BalancedApp): BalancerService[] {
   const { labels = {} } = app;
-  const mappings = app.container?.portMappings ?? [];
-  const ports =
-    mappings.length > 0 ? mappings.map((each) => each.servicePort) : app.portDefinitions?.map((p) => p.port);
-  return (ports ?? []).flatMap((port, index) => {
+  return listServicePorts(app).flatMap((port, index) => {
     const groups = parseNames(readLabel(labels, index, 'GROUP') || labels.HAPROXY_GROUP);
     const isEnabled = parseBoolean(readLabel(labels, index, 'ENABLED') ?? 'true');
     return groups.length > 0 && isEnabled ? [readService(app, index, port)] : [];
+  });
+}
+
+function listServicePorts({ container, portDefinitions = [] }: BalancedApp): number[] {
+  const mappings = container?.portMappings ?? [];
+  return mappings.length > 0 ? mappings.map(({ servicePort }) => servicePort) : portDefinitions.map(({ port }) => port);
+}
+
+/** Finds the `HAPROXY_{n}_VHOST` labels that get no requests, or not all that they seem to ask for. */
+export function listDeadVirtualHosts(app: BalancedApp): { label: string; problem: string }[] {
+  const { labels = {} } = app;
+  const findProblem = (label: string, index: number) => {
+    if (label !== labelKey(index, 'VHOST') || index >= listServicePorts(app).length)
+      return 'the app has no port with this number; ports are counted from 0';
+    if (labels.HAPROXY_GROUP === undefined && labels[labelKey(index, 'GROUP')] === undefined)
+      return 'it has no effect without the label HAPROXY_GROUP';
+    const name = parseVirtualHosts(labels[label]).find((each) => !isHostName(each));
+    return name && `'${name}' is not a plain host name; wildcards, ports, URLs and non-ASCII letters aren't served`;
+  };
+  return Object.keys(labels).flatMap((label) => {
+    const index = /^HAPROXY_(\d+)_VHOST$/.exec(label)?.[1];
+    const problem = index && labels[label] && findProblem(label, Number(index));
+    return problem ? [{ label, problem }] : [];
   });
 }
 
@@ -49,7 +78,7 @@ function readService(app: BalancedApp, index: number, servicePort: number): Bala
   const read = (name: string) => readLabel(labels, index, name);
   const path = parsePathRule(read('PATH') ?? '');
   // A path that isn't understood must not give the service all requests for its hosts.
-  const virtualHosts = labels[labelKey(index, 'PATH')] && !path ? [] : parseNames(read('VHOST'));
+  const virtualHosts = labels[labelKey(index, 'PATH')] && !path ? [] : parseVirtualHosts(read('VHOST'));
   // The port's health check is the first one that has a fixed port or this port's index.
   const healthCheck = app.healthChecks?.find(({ port, portIndex }) => port || portIndex === index);
   const looksLikeHttp = read('VHOST') || healthCheck?.protocol === 'HTTP';

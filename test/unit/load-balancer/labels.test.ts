@@ -2,7 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { selectBalancerAddresses } from '../../../src/protocols/marathon-lb/addresses.ts';
 import { balancerUrlOf } from '../../../src/protocols/marathon-lb/browser.ts';
 import { listUnsupportedLabels } from '../../../src/protocols/marathon-lb/labels.ts';
-import { type BalancedApp, listBalancerServices } from '../../../src/protocols/marathon-lb/services.ts';
+import {
+  type BalancedApp,
+  listBalancerServices,
+  listDeadVirtualHosts,
+} from '../../../src/protocols/marathon-lb/services.ts';
 
 const app = (labels: Record<string, string>, more: object = {}): BalancedApp => ({
   id: '/shop',
@@ -44,6 +48,22 @@ describe('the services of an app', () => {
     const [service] = listBalancerServices(app({ ...group, HAPROXY_0_VHOST: 'a.test', HAPROXY_0_PATH: '-m reg ^/a' }));
     expect(service?.virtualHosts).toEqual([]);
   });
+});
+
+it.each([
+  [{ ...group, HAPROXY_0_VHOST: 'a.test b.test, 10.0.0.1', HAPROXY_1_VHOST: '' }, undefined],
+  [{ HAPROXY_1_GROUP: 'internal', HAPROXY_1_VHOST: 'a.test' }, undefined],
+  [{ ...group, HAPROXY_0_VHOST: 'a.test,*.a.test' }, "'*.a.test' is not a plain host name"],
+  [{ ...group, HAPROXY_0_VHOST: 'a.test:8080' }, "'a.test:8080' is not a plain host name"],
+  [{ ...group, HAPROXY_0_VHOST: 'https://a.test' }, "'https://a.test' is not a plain host name"],
+  [{ ...group, HAPROXY_0_VHOST: 'a.test;b.test' }, "'a.test;b.test' is not a plain host name"],
+  [{ ...group, HAPROXY_0_VHOST: 'bücher.test' }, "'bücher.test' is not a plain host name"],
+  [{ ...group, HAPROXY_2_VHOST: 'a.test' }, 'no port with this number'],
+  [{ ...group, HAPROXY_01_VHOST: 'a.test' }, 'no port with this number'],
+  [{ HAPROXY_0_VHOST: 'a.test' }, 'without the label HAPROXY_GROUP'],
+])('finds in the virtual hosts %j the problem: %s', (labels, problem) => {
+  const problems = listDeadVirtualHosts(app(labels)).map((each) => each.problem);
+  expect(problems).toEqual(problem ? [expect.stringContaining(problem)] : []);
 });
 
 it('names the labels that the load balancer ignores, each with a reason', () => {

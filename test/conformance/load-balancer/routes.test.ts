@@ -1,0 +1,98 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { cleanUp } from '../console/harness.ts';
+import { appWith, call, echo, serveHttp, startBalancer, taskAt } from './harness.ts';
+
+afterEach(cleanUp);
+
+const suffix = '.dev.localhost:20101';
+
+/** Starts a balancer, and defines the app /shop with these labels, without deploying it. */
+async function prepareShop(labels: object = { HAPROXY_0_VHOST: 'shop.test' }) {
+  const balancer = await startBalancer();
+  const shop = appWith('/shop', balancer.free[0]!, labels, [taskAt(await serveHttp(echo('shop')))]);
+  const browse = (name: string, path = '/') => call(balancer.ports.browsers, { host: name + suffix, path });
+  return { ...balancer, shop, browse };
+}
+
+describe('the routes', () => {
+  it('include the VIP of a pod without networks', async () => {
+    const { state, free, shop, setApps, listProblems } = await prepareShop();
+    const endpoints = [{ name: 'http', hostPort: 0, labels: { VIP_0: `/db:${free[1]}` } }];
+    const containers = [{ endpoints: [{ name: 'http', allocatedHostPort: await serveHttp(echo('pod')) }] }];
+    const instance = { id: 'pod.1', status: 'STABLE', agentHostname: '127.0.0.1', networks: [], containers };
+    state.pods = [{ id: '/pod', spec: { id: '/pod', containers: [{ endpoints }] }, instances: [instance] }];
+    await setApps(shop);
+    expect((await call(free[1]!)).text).toContain('"app":"pod"');
+    expect(await listProblems()).toEqual([]);
+  });
+
+  it('leave out only the definitions that cannot be read, and name them', async () => {
+    const { state, shop, setApps, browse, listProblems } = await prepareShop();
+    state.pods = [{ id: '/odd-pod' }];
+    await setApps({ ...shop, id: '/odd-app', portDefinitions: 7 }, shop);
+    expect((await browse('shop.test')).status).toBe(200);
+    expect(await listProblems()).toEqual([
+      expect.stringContaining("can't read /odd-app"),
+      expect.stringContaining("can't read /odd-pod"),
+    ]);
+    state.pods = [];
+    await setApps(shop);
+    expect(await listProblems()).toEqual([]);
+  });
+
+  it('are reported as stale while Marathon is unreachable', { tags: ['slow'] }, async () => {
+    const { state, marathon, shop, setApps, listProblems } = await prepareShop();
+    await setApps(shop);
+    state.isAway = true;
+    marathon.updatePorts({});
+    await expect
+      .poll(listProblems, { timeout: 30_000 })
+      .toEqual([expect.stringMatching(/routes are stale: Marathon can't be read \(.* answered 503\)/)]);
+    state.isAway = false;
+    await setApps(shop);
+    expect(await listProblems()).toEqual([]);
+  });
+
+  it("are reported as stale, without blaming Marathon, if they can't be built", async () => {
+    const { state, marathon, shop, setApps, browse, listProblems } = await prepareShop();
+    await setApps(shop);
+    Object.assign(state, { apps: undefined });
+    marathon.updatePorts({});
+    await expect.poll(listProblems).toEqual([expect.stringContaining('routes are stale: building them failed')]);
+    expect((await browse('shop.test')).status).toBe(200);
+    await setApps(shop);
+    expect(await listProblems()).toEqual([]);
+  });
+});
+
+it.each(['one.test two.test', 'one.test,\n two.test', 'one.test,\tTWO.test'])(
+  'serves both virtual hosts of %j',
+  async (hosts) => {
+    const { shop, setApps, browse } = await prepareShop({ HAPROXY_0_VHOST: hosts });
+    await setApps(shop);
+    for (const name of ['one.test', 'two.test']) expect((await browse(name)).status).toBe(200);
+  },
+);
+
+it.each([
+  ['/latest/', '/latest/'],
+  ['https://shop.test/latest/', `https://shop.test${suffix}/latest/`],
+  ['https://other.test/', 'https://other.test/'],
+])('sends a browser from the root, also with a query, by the label %s to %s', async (label, location) => {
+  const labels = { HAPROXY_0_VHOST: 'shop.test', HAPROXY_0_HTTP_BACKEND_REDIR: label };
+  const { ports, shop, setApps, browse } = await prepareShop(labels);
+  await setApps(shop);
+  for (const path of ['/', '/?a=1']) expect((await browse('shop.test', path)).headers.location).toBe(location);
+  expect((await browse('shop.test', '/a?/')).status).toBe(200);
+  expect((await call(ports.http, { host: 'shop.test' })).headers.location).toBe(label);
+});
+
+it("names the closest virtual host, but only for names below the cluster's domain", async () => {
+  const { ports, shop, setApps, browse } = await prepareShop({ HAPROXY_0_VHOST: 'shop.example.com,blog.example.com' });
+  await setApps(shop);
+  for (const name of ['shpo.example.com', 'shop', 'www.shop.example.org'])
+    expect((await browse(name)).text).toContain(`The closest is http://shop.example.com${suffix}/`);
+  for (const port of [ports.browsers, ports.http])
+    for (const host of ['shpo.example.com', 'shop.dev.localhost.other.test', 'localhost'])
+      expect((await call(port, { host })).text).not.toContain('shop.example.com');
+});
