@@ -135,7 +135,7 @@ const oneListOfPorts: Rule = (raw) => {
   return isReplaced && raw.network?.fixedPorts?.length ? [{ path: ['network', 'fixedPorts'], message }] : [];
 };
 
-const maxAliases = 1000;
+export const maxAliases = 1000;
 
 const validAliases: Rule = (raw) => {
   const aliases = Object.entries(raw.network?.aliases ?? {});

@@ -27,7 +27,9 @@ const conflicts = [
 
 /** Lists the patches that make a definition valid without changing its image, command or health checks. */
 export function findRepairs(app: RawDefinition): Repair[] {
-  return [...findConflicts(app), ...findUnsupportedFields(app), ...repairConstraints(app), ...repairTypes(app)];
+  return [findConflicts, findUnsupportedFields, repairConstraints, repairUpgradeStrategy, repairTypes].flatMap((find) =>
+    find(app),
+  );
 }
 
 const read = (app: RawDefinition, path: string) => valueAt(app, path.split('.'));
@@ -90,6 +92,15 @@ function repairConstraints(app: RawDefinition): Repair[] {
     const edits = { set: { [itemPath('constraints', constraint.slice(0, 2).join(':'))]: repaired } };
     return [{ field: `constraints[${i}]`, problem, edits }];
   });
+}
+
+/** Older versions had the default 1 for each member of the strategy. A resident app's strategy is removed instead. */
+function repairUpgradeStrategy(app: RawDefinition): Repair[] {
+  if (!isObject(app.upgradeStrategy) || findUnsupportedFields(app).some(({ field }) => field === 'upgradeStrategy'))
+    return [];
+  return ['upgradeStrategy.minimumHealthCapacity', 'upgradeStrategy.maximumOverCapacity']
+    .filter((field) => read(app, field) === undefined)
+    .map((field) => ({ field, problem: `Marathon 1.11 needs ${field}`, edits: { set: { [field]: 1 } } }));
 }
 
 /** Older versions converted numbers to text, and the reverse. */

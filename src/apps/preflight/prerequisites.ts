@@ -6,6 +6,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { imagesOf } from '../definitions/definition.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 import { createFinding, describeFix, itemPath, patch, setting } from './findings.ts';
+import { nameSecretVariable } from './secret-variables.ts';
 import type { Finding, Prerequisites, Workload } from './types.ts';
 import { appOf, defaultNetwork, placeholder, podContainersOf } from './workloads.ts';
 
@@ -31,8 +32,7 @@ export function checkPrerequisites(workload: Workload, missing: Prerequisites): 
     }),
     ...listUris(workload).flatMap((uri) => checkUri(workload, uri, missing)),
     ...secrets.map(({ key, source }) => {
-      const variable = source.replace(/^\W+/, '').replace(/\W|^(?=\d)/g, '_');
-      const fix = setting(['secrets', source], { env: variable.toUpperCase() });
+      const fix = setting(['secrets', source], { env: nameSecretVariable(source) });
       const remedy = adaptCommands`${describeFix(fix, workload.id)} Or run \`devcluster secret set ${source}\`.`;
       const problem = `there is no secret '${source}'`;
       return createFinding(workload, { kind: 'secret', field: `secrets[${key}]`, problem, fix, remedy });

@@ -1,6 +1,9 @@
 /** Turns findings into the configuration with which definitions run unchanged. */
+
+import { checkRules } from '../../config/rules.ts';
+import { configSchema } from '../../config/schema.ts';
 import { withSetting } from '../../config/settings.ts';
-import type { ClusterConfig, NodeConfig, Patch } from '../../config/types.ts';
+import type { ClusterConfig, NodeConfig, Patch, RawConfig } from '../../config/types.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import type { Json } from '../definitions/map-strings.ts';
@@ -9,9 +12,11 @@ import { createFinding, setting } from './findings.ts';
 import { checkUpgrades } from './host-ports.ts';
 import { runPreflight } from './preflight.ts';
 import { checkHostAccess } from './prerequisites.ts';
+import { proposeAliases } from './propose-aliases.ts';
+import { chooseTaskPorts } from './propose-ports.ts';
 import { chooseNodeSize } from './resources.ts';
 import { dcosPlatform } from './roles.ts';
-import { listRegisteredNames } from './service-names.ts';
+import { nameSecretVariable } from './secret-variables.ts';
 import type { Finding, LocalCluster, Prerequisites, Workload } from './types.ts';
 import { readWorkloads } from './workloads.ts';
 
@@ -51,14 +56,20 @@ export function proposeConfig(
     const { workloads, findings } = check();
     // Node sizes are chosen after the loop, and an example fix has a placeholder that only the user can fill in.
     const hasUnappliedFix = (finding: Finding) =>
-      finding.fix && finding.fix.type !== 'size' && !finding.isExample && !solved.has(keyOf(finding));
-    const openFindings = [
-      ...findings,
-      ...workloads.flatMap((workload) => proposeProductionNames(workload, config)),
-    ].filter(hasUnappliedFix);
-    // Room for upgrades depends on the final numbers of instances.
-    const fixable =
-      openFindings.length > 0 ? openFindings : checkUpgrades(workloads, config.nodes.length).filter(hasUnappliedFix);
+      finding.fix &&
+      finding.fix.type !== 'size' &&
+      !finding.isExample &&
+      !solved.has(keyOf(finding)) &&
+      isValidFix(finding);
+    const openFindings = [...findings, ...workloads.flatMap((each) => proposePlatform(each, config))].filter(
+      hasUnappliedFix,
+    );
+    // Room for upgrades depends on the final numbers of instances, and room for further aliases on the needed ones.
+    const findFinalFixes = () => [
+      ...checkUpgrades(workloads, config.nodes.length),
+      ...proposeAliases(workloads, config).proposed,
+    ];
+    const fixable = openFindings.length > 0 ? openFindings : findFinalFixes().filter(hasUnappliedFix);
     if (fixable.length === 0) break;
     const appliedFindings = keepFewestInstances(fixable);
     for (const finding of appliedFindings) solved.set(keyOf(finding), finding);
@@ -70,12 +81,18 @@ export function proposeConfig(
   const sizes = config.nodes.map((node) => chooseNodeSize(active, node, config.nodes.length));
   const enlargedFor = sizes.flatMap(({ apps }) => apps);
   const withAttribute = [...solved.values()].filter(({ fix }) => fix?.type === 'attribute').map(({ app }) => app);
-  config = { ...config, nodes: config.nodes.map((node, i) => ({ ...node, ...sizes[i]?.size })) };
-  const apps = [...new Set([...withAttribute, ...enlargedFor])];
+  const ports = chooseTaskPorts(active, config.nodes);
+  config = { ...config, nodes: ports.nodes.map((node, i) => ({ ...node, ...sizes[i]?.size })) };
+  const apps = [...new Set([...withAttribute, ...enlargedFor, ...ports.apps])];
   return {
-    solved: [...solved.values()],
+    solved: separateSecretVariables([...solved.values()], initialCluster.config),
     nodes: apps.length > 0 ? { list: config.nodes, apps } : undefined,
-    unsolved: [...check().findings, ...workloads.flatMap(checkHostAccess)],
+    unsolved: [
+      ...check().findings,
+      ...ports.findings,
+      ...proposeAliases(workloads, config).omitted,
+      ...workloads.flatMap(checkHostAccess),
+    ],
   };
 }
 
@@ -91,15 +108,31 @@ function stillMissing(missing: Prerequisites, { network, secrets }: ClusterConfi
   };
 }
 
-/** Proposes the names that an app has in production, because images may call addresses that no definition shows. */
-function proposeProductionNames(workload: Workload, { platform, network }: ClusterConfig): Finding[] {
-  const problem = 'other apps may call it by this name';
-  const names = listRegisteredNames(workload).map((name) => `${name}.service.consul`);
-  const fixes = [
-    ...names.flatMap((name) => (network.aliases?.[name] ? [] : [setting(['network', 'aliases', name], workload.id)])),
-    ...(platform !== 'dcos' && workload.spec.networks.some(({ name }) => name === 'dcos') ? [dcosPlatform] : []),
-  ];
-  return fixes.map((fix) => createFinding(workload, { kind: 'address', field: 'id', problem, fix }));
+function proposePlatform(workload: Workload, { platform }: ClusterConfig): Finding[] {
+  if (platform === 'dcos' || !workload.spec.networks.some(({ name }) => name === 'dcos')) return [];
+  const problem = 'other apps may call it by its names in DC/OS';
+  return [createFinding(workload, { kind: 'address', field: 'id', problem, fix: dcosPlatform })];
+}
+
+/** Whether devcluster.yml accepts a fix. A definition may have names that no setting allows. */
+function isValidFix({ fix }: Finding): boolean {
+  if (fix?.type !== 'setting') return true;
+  const raw = fix.path.reduceRight((value, key) => ({ [key]: value }), fix.value) as RawConfig;
+  return configSchema.safeParse(raw).success && checkRules(raw).length === 0;
+}
+
+/** Gives each secret a variable of its own: `shop/db-key` and `shop-db/key` would otherwise share one. */
+function separateSecretVariables(findings: readonly Finding[], { secrets }: ClusterConfig): Finding[] {
+  const taken = new Set(Object.values(secrets).flatMap((source) => ('env' in source ? source.env : [])));
+  const variables = new Map<string, string>();
+  return findings.map((finding) => {
+    if (finding.kind !== 'secret' || finding.fix?.type !== 'setting') return finding;
+    const secret = finding.fix.path[1]!;
+    const env = variables.get(secret) ?? nameSecretVariable(secret, taken);
+    variables.set(secret, env);
+    taken.add(env);
+    return { ...finding, fix: setting(finding.fix.path, { env }) };
+  });
 }
 
 /** A constraint and a fixed port may both limit an app's instances; the lower limit is enough. */

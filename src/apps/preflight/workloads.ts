@@ -24,7 +24,7 @@ export const placeholder = /\$\{[^}]{1,100}\}|\$[A-Za-z_]\w*|%\w+%|<[\w-]+>|\b__
 
 /**
  * Completes all apps and pods. Those with legacy syntax are repaired first, so that their other problems show too.
- * @returns `invalid` has what no patch repairs; such apps are left out of `workloads`
+ * @returns `invalid` has what no patch repairs; `workloads` has such an app without those fields, if the rest is valid
  */
 export function readWorkloads(definitions: readonly Definitions[]): {
   workloads: Workload[];
@@ -45,8 +45,14 @@ export function readWorkloads(definitions: readonly Definitions[]): {
       written = patchApp(written, id, patches);
       result = completeLeniently(written, id);
     }
+    if (!result.ok) {
+      const errors = describeProblem(result.problem, { id, file, written });
+      invalid.push(...errors);
+      const rejectedFields = errors.map(({ field }) => /\w+/.exec(field)?.[0]);
+      const validFields = Object.entries(written).filter(([field]) => !rejectedFields.includes(field));
+      result = completeLeniently(Object.fromEntries(validFields), id);
+    }
     if (result.ok) workloads.push({ id, file, written, spec: result.value });
-    else invalid.push(...describeProblem(result.problem, { id, file, written }));
   }
   return { workloads, repairs, invalid };
 }

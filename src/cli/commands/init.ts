@@ -12,7 +12,9 @@ import { canPrompt, confirm, runPrompts } from '../terminal/user-input.ts';
 
 /** `init`: writes a commented devcluster.yml. On a terminal, it asks for what the options leave open. */
 export async function run(context: Context<'init'>): Promise<void> {
-  const file = join(context.cwd, 'devcluster.yml');
+  // A new devcluster.yml would hide a devcluster.yaml.
+  const paths = ['devcluster.yml', 'devcluster.yaml'].map((name) => join(context.cwd, name));
+  const file = paths.find((path) => existsSync(path)) ?? paths[0]!;
   const { from } = context.options;
   try {
     await confirmReplacement(context, file);
@@ -31,16 +33,16 @@ export async function run(context: Context<'init'>): Promise<void> {
     throw new DevclusterError('usage', 'USAGE', `A cluster has 1 to ${maxNodes} nodes, not ${chosenSettings.nodes}`);
   if (from) return (await import('../init-from.ts')).writeConfigFor(context, file, from, chosenSettings);
   await writeFile(file, formatInitFile(chosenSettings));
-  context.output.result({ file, ...chosenSettings }, adaptCommands('Wrote devcluster.yml. Next: devcluster up'));
+  context.output.result({ file, ...chosenSettings }, adaptCommands`Wrote ${basename(file)}. Next: devcluster up`);
 }
 
 async function confirmReplacement(context: Context<'init'>, file: string): Promise<void> {
   if (!existsSync(file) || context.globals.yes) return;
   if (!canPrompt(context))
-    throw new DevclusterError('conflict', 'FILE_EXISTS', 'This folder already has a devcluster.yml', {
+    throw new DevclusterError('conflict', 'FILE_EXISTS', `This folder already has a ${basename(file)}`, {
       hint: 'Edit it, or replace it with --yes.',
     });
-  await confirm(context, 'This folder already has a devcluster.yml. Replace it?');
+  await confirm(context, `This folder already has a ${basename(file)}. Replace it?`);
 }
 
 async function chooseSettings(context: Context<'init'>): Promise<InitSettings> {

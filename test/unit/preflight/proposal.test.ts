@@ -60,7 +60,38 @@ it('frees the ports on which apps on the host network listen without requiring t
   });
 });
 
+it('proposes the other settings for an app with an error that no patch repairs', () => {
+  const apps = [onPort(0, { labels: { HAPROXY_GROUP: 'external' }, healthChecks: [{ protocol: 'PING' }] })];
+  expect(parse(textFor(apps))).toEqual({ loadBalancer: true });
+  expect(propose(apps).unsolved).toMatchObject([{ kind: 'syntax', field: '/healthChecks(0)/protocol' }]);
+});
+
+it('reads each secret from a variable of its own, and from none that shells set', () => {
+  const using = (source: string, i: number) =>
+    app({ id: `/app-${i}`, env: { KEY: { secret: 'a' } }, secrets: { a: { source } } });
+  expect(configFor(['shop/db-key', 'shop-db/key', 'pwd', 'shop/db-key'].map(using)).secrets).toEqual({
+    'shop/db-key': { env: 'SHOP_DB_KEY' },
+    'shop-db/key': { env: 'SHOP_DB_KEY_2' },
+    pwd: { env: 'SECRET_PWD' },
+  });
+});
+
+it('reports a fix that devcluster.yml would reject, instead of writing it', () => {
+  const apps = [app({ env: { KEY: { secret: 'a' } }, secrets: { a: { source: 'vault:shop#key' } } })];
+  expect(textFor(apps)).toBe('');
+  expect(propose(apps).unsolved).toMatchObject([{ kind: 'secret' }]);
+});
+
 describe('nodes', () => {
+  it('offer more ports if the instances need them, up to their limit', () => {
+    const withInstances = (instances: number) => [app({ cpus: 0.001, mem: 1, instances, ports: [0, 0, 0, 0] })];
+    expect(configFor(withInstances(70))).toEqual({});
+    expect(configFor(withInstances(100))).toEqual({ nodes: Array(3).fill({ ports: 500 }) });
+    expect(propose(withInstances(800)).unsolved).toMatchObject([
+      { problem: 'the apps need 3200 host ports, but 3 nodes offer at most 3000' },
+    ]);
+  });
+
   it('stay three, and grow until every instance finds one in any order', () => {
     const apps = [app({ mem: 4096 }), app({ id: '/small', mem: 512, instances: 3 })];
     expect(configFor(apps)).toEqual({ nodes: Array(3).fill({ mem: 10_240 }) });
@@ -151,6 +182,7 @@ describe('patches', () => {
     },
     { container: volume({ external: { name: 'data', provider: 'dvdi' } }) },
     { gpus: 1 },
+    { upgradeStrategy: { minimumHealthCapacity: 0.5 } },
     { constraints: [[]], killSelection: 'YoungestFirst' },
     { container: { type: 'MESOS', docker: { image: 'web:1', network: 'HOST', portMappings: [] } } },
     { instances: 5, constraints: [['hostname', 'GROUP_BY', '5']] },
@@ -179,6 +211,27 @@ describe('names', () => {
     [{ DB_HOST: 'store' }, {}, 'store'],
   ])('lead %j to the app', (env, fields, name) => {
     expect(aliasesFor(env, store(fields))).toMatchObject({ [name]: '/shop/store' });
+  });
+
+  it('without a domain lead to all apps, if one app relies on the search domain', () => {
+    expect(configFor([app({ id: '/shop/web', cmd: 'ping store-shop' }), store({})]).network?.aliases).toEqual({
+      'store-shop': '/shop/store',
+      'web-shop': '/shop/web',
+    });
+    expect(aliasesFor({ DB: 'pg://store.shop.marathon/x' }, store({}))).toEqual({
+      'store.shop.marathon': '/shop/store',
+    });
+    expect(aliasesFor({ DATA: '/var/store-shop' }, store({}))).toBeUndefined();
+  });
+
+  it('of Consul stay within the limit of aliases, and the called ones come first', () => {
+    const registered = (i: number) =>
+      app({ id: `/s${i}`, instances: 0, env: { SERVICE_NAME: `s${i}`, SERVICE_TAGS: 'a,b,c,d,e,f,g,h,i' } });
+    const apps = [...Array.from({ length: 110 }, (_, i) => registered(i)), app({ cmd: 'curl i.s109.service.consul' })];
+    const names = Object.keys(configFor(apps).network?.aliases ?? {});
+    expect(names).toHaveLength(1000);
+    expect(names).toEqual(expect.arrayContaining(['i.s109.service.consul', 's109.service.consul']));
+    expect(propose(apps).unsolved).toMatchObject([{ problem: expect.stringContaining('100 names') }]);
   });
 
   it("lead to the load balancer if they are used with the app's service port", () => {
