@@ -63,12 +63,13 @@ export function receiveOffers(marathon: MarathonState, offers: readonly Offer[])
 const maxTrashedApps = 100;
 
 function rememberTrashedApps(
-  { trashed, instances }: MarathonState,
+  { trashed, instances, effects }: MarathonState,
   { agent_id }: Offer,
   instanceIds: readonly string[],
 ): void {
   const apps = instanceIds.flatMap((id) => instances.get(id)?.appId ?? []);
   trashed.set(agent_id.value, [...(trashed.get(agent_id.value) ?? []), ...apps].slice(-maxTrashedApps));
+  effects.store.saveTrashedApps(Object.fromEntries(trashed));
 }
 
 /** Builds the note that the agent keeps in its trash with the instance's destroyed volumes. */

@@ -42,7 +42,7 @@ export function recoverLeaderState(
 
 function createMarathonState(
   { options, effects, sources }: Pick<MarathonState, 'options' | 'effects' | 'sources'>,
-  { root, failures, framework }: LoadedState,
+  { root, failures, framework, trashed = {} }: LoadedState,
 ): MarathonState {
   return {
     options,
@@ -62,7 +62,7 @@ function createMarathonState(
     tokens: { left: options.launchTokens, refilling: false },
     backlog: new Map(),
     releasable: new Set(),
-    trashed: new Map(),
+    trashed: new Map(Object.entries(trashed)),
     offers: [],
     unsent: new Set(),
     acceptsInFlight: new Map(),

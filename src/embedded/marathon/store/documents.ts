@@ -6,6 +6,7 @@
  *   writer                          who wrote last, with its version and commit, and which batch it was
  *   framework                       {"id", "master"}: the framework's id and that of the master it registered with
  *   runtime                         what the next leader does first, see backup.ts
+ *   trashed                         the apps whose volumes were destroyed lately, by the id of their agent
  *   roots/<version>                 the tree of groups with the versions of the apps in it
  *   apps/<b>/<id>:<version>         definitions of apps and pods
  *   deployments/<id>                running deployments: the versions of the trees they lead from and to
@@ -42,6 +43,9 @@ export interface StoredDeployment {
   /** The ids of the instances that scaling down must kill, by app (upstream's `sentencedToDeath`). */
   readonly sentenced: Readonly<Record<PathId, readonly string[]>>;
 }
+
+/** The apps whose volumes were destroyed lately, by the id of the agent whose trash has the data. */
+export type TrashedApps = Readonly<Record<string, readonly PathId[]>>;
 
 /**
  * A guard checks a document from ZooKeeper before it is used. Any client can write there, and an invalid document that
@@ -86,6 +90,8 @@ export const isRuntime = objectOf<{ readonly backup?: string; readonly restore?:
   backup: optional(text),
   restore: optional(text),
 });
+
+export const isTrashedApps = (json: unknown): json is TrashedApps => recordOf(listOf(path))(json);
 
 export const isStoredGroup: (json: unknown) => json is StoredGroup = objectOf<StoredGroup>({
   version: time,

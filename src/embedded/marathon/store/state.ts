@@ -5,7 +5,16 @@ import { type DeploymentPlan, planDeployment } from '../model/deployment-plan.ts
 import { emptyRoot, type Group } from '../model/group.ts';
 import type { Instance } from '../model/instance.ts';
 import type { RunSpec } from '../model/run-spec.ts';
-import { isDeployment, isFailure, isFramework, isInstance, isRuntime, type StoredDeployment } from './documents.ts';
+import {
+  isDeployment,
+  isFailure,
+  isFramework,
+  isInstance,
+  isRuntime,
+  isTrashedApps,
+  type StoredDeployment,
+  type TrashedApps,
+} from './documents.ts';
 import { createTreeReader, readDocument, type TreeReader } from './tree.ts';
 
 export interface StoredFramework {
@@ -26,6 +35,7 @@ export interface RuntimeConfiguration {
 export interface LoadedState {
   framework: StoredFramework | undefined;
   runtime: RuntimeConfiguration | undefined;
+  trashed?: TrashedApps | undefined;
   root: Group;
   deployments: DeploymentPlan[];
   instances: Instance[];
@@ -70,7 +80,7 @@ export async function loadState(
   onDamage: OnInvalidDocument,
 ): Promise<LoadedState> {
   const existing = new Set<string>(stateFolders);
-  const [roots, apps, deploymentIds, instancePaths, failurePaths, framework, runtime] = await Promise.all([
+  const [roots, apps, deploymentIds, instancePaths, failurePaths, framework, runtime, trashed] = await Promise.all([
     listChildren(reader, 'roots', existing),
     listBuckets(reader, 'apps', existing),
     listChildren(reader, 'deployments', existing),
@@ -78,9 +88,11 @@ export async function loadState(
     listBuckets(reader, 'failures', existing),
     reader.data('framework'),
     reader.data('runtime'),
+    reader.data('trashed'),
   ]);
   if (framework) existing.add('framework');
   if (runtime) existing.add('runtime');
+  if (trashed) existing.add('trashed');
   const rootVersions = withoutUndefined(roots.map(parseVersion)).sort((a, b) => a - b);
 
   const documents = async <T>(paths: readonly string[], isValid: (json: unknown) => json is T) =>
@@ -99,6 +111,7 @@ export async function loadState(
   return {
     framework: framework && parseDocument(framework, 'framework', isFramework, onDamage),
     runtime: runtime && parseDocument(runtime, 'runtime', isRuntime, onDamage),
+    trashed: trashed && parseDocument(trashed, 'trashed', isTrashedApps, onDamage),
     root: root ?? emptyRoot(now),
     deployments: withoutUndefined(plans).sort((a, b) => (a.version < b.version ? -1 : 1)),
     instances,

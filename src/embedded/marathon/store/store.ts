@@ -8,7 +8,7 @@ import type { DeploymentPlan } from '../model/deployment-plan.ts';
 import { type Group, transitiveSpecs } from '../model/group.ts';
 import type { Instance } from '../model/instance.ts';
 import { isApp, isPod, type RunSpec } from '../model/run-spec.ts';
-import { isStoredGroup, type StoredDeployment } from './documents.ts';
+import { isStoredGroup, type StoredDeployment, type TrashedApps } from './documents.ts';
 import type { LoadedState, RuntimeConfiguration, StoredFramework } from './state.ts';
 import { appPath, bucketPath, createTreeReader, hasGroup, readDocument, rootPath, toStoredGroup } from './tree.ts';
 
@@ -18,6 +18,7 @@ type IsInUse = (id: PathId, version: Timestamp) => boolean;
 /** The writes of a leader. They reach ZooKeeper in the order of the calls, and a large change takes several batches. */
 export interface StateChanges {
   saveFramework(framework: StoredFramework): void;
+  saveTrashedApps(trashed: TrashedApps): void;
   /** Encodes the plan's target and its new definitions. @throws DocumentTooLarge */
   prepare(plan: DeploymentPlan): Interruptible<void>;
   /** Writes the plan and its target, with all new definitions, and removes old versions. */
@@ -94,6 +95,7 @@ export function createStateStore({ writer, reader, loaded, maxVersions }: StateS
   return {
     saveFramework: (framework) => writer.put('framework', framework),
     removeFramework: () => writer.remove('framework'),
+    saveTrashedApps: (trashed) => writer.put('trashed', trashed),
     saveRuntime: (configuration) => writer.put('runtime', configuration),
     *prepare({ target, differences }) {
       encoded.clear();
