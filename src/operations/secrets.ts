@@ -4,7 +4,7 @@ import { isUtf8 } from 'node:buffer';
 import { allApps, type Definitions } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import { secretVariables } from '../apps/definitions/secret-references.ts';
-import { type SecretSources, storeConfiguredSecrets } from '../apps/secrets/configured.ts';
+import { describeSource, type SecretSources, storeConfiguredSecrets } from '../apps/secrets/configured.ts';
 import { createSecretStore, type SecretStore, secretPath } from '../apps/secrets/store.ts';
 import type { OpenCluster } from '../cluster/context.ts';
 import { assertOwnStateFolder } from '../cluster/state/record.ts';
@@ -78,12 +78,27 @@ export async function checkSecrets(
         messagesByMissingName.set(name, `${source}, at ${at}: there is no secret '${name}'`);
   const names = [...messagesByMissingName.keys()];
   if (names.length === 0) return assertVariablesAreText(store, definitions);
+  if (!destination.secretSources) assertNoneIsConfigured(names, cluster.record.config.secrets);
   const commands = names.map((name) => adaptCommands`\`devcluster secret set ${name}\``).join(', ');
   // `run` and the library have no `secretSources`; `secret set` would change another cluster than their temporary one.
   const advice = destination.secretSources ? `Set it with ${commands}, or name` : 'Name';
   throw new DevclusterError('usage', 'SECRET_MISSING', [...messagesByMissingName.values(), ...problems].join('\n'), {
     hint: `${advice} where it is under \`secrets\` in devcluster.yml.`,
     details: { secrets: names },
+  });
+}
+
+/**
+ * A temporary cluster reads its configured secrets when it starts, so one that it lacks had an unreadable source.
+ * @throws DevclusterError missing
+ */
+function assertNoneIsConfigured(missingNames: readonly string[], configured: SecretSources['sources']): void {
+  const problems = Object.entries(configured)
+    .filter(([name]) => missingNames.map(secretPath).includes(secretPath(name)))
+    .map(([name, source]) => `the secret '${name}' can't be read from the ${describeSource(source)}`);
+  if (problems.length === 0) return;
+  throw new DevclusterError('missing', 'SECRET_MISSING', problems.join('\n'), {
+    hint: 'Use the path of an existing file, or set the variable.',
   });
 }
 

@@ -11,7 +11,7 @@ import { type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { messageOf } from '../../support/errors.ts';
 import type { OperationContext, Variables } from '../context.ts';
 import { createClusterDestination } from '../destination.ts';
 import { configuredTimeout, storeLoadedSecrets } from '../up.ts';
@@ -48,11 +48,8 @@ export async function startTemporaryCluster(
   let result: UpResult | undefined;
   try {
     result = await up(clusterContext, { loaded, keepFailed: false, wait: true, owner: owner ?? currentOwner() });
-    const problems = await storeLoadedSecrets(context, result, loaded);
-    if (problems.length > 0)
-      throw new DevclusterError('missing', 'SECRET_MISSING', problems.join('\n'), {
-        hint: 'Use the path of an existing file, or set the variable.',
-      });
+    // A secret that can't be read only stops the deployment of an app that uses it.
+    for (const problem of await storeLoadedSecrets(context, result, loaded)) context.progress.warn(problem);
     const { plan } = result.record;
     return { ...result, environment: clusterEnvironment(plan, endpointsByLeaders(plan, result.leaders)), remove };
   } catch (error) {

@@ -74,3 +74,14 @@ it("suggests `secret set` only for the user's own cluster", async () => {
     hint: expect.stringMatching(/^Set it with `devcluster secret set other`, or name where/),
   });
 });
+
+it('names the source of a configured secret that an app of a temporary cluster lacks', async () => {
+  const config = applyDefaults({ secrets: { PW: { env: 'UNSET' } } }, 'test');
+  const cluster = { ...temporaryCluster.cluster, record: { name: 'test', config } };
+  const file = await fileWith({ env: { PW: '{{secret.PW}}' } });
+  await expect(check(file, { ...temporaryCluster, cluster } as Destination)).rejects.toMatchObject({
+    kind: 'missing',
+    code: 'SECRET_MISSING',
+    message: "the secret 'PW' can't be read from the variable UNSET",
+  });
+});
