@@ -24,7 +24,7 @@ export interface ListedTask {
   id: string;
   /** The address at which the host machine reaches the task's ports. Where possible, this is its node's address. */
   host: string | undefined;
-  /** The name of the task's node. It is undefined for a remote target, and if all nodes share an address. */
+  /** The name of the task's node. It is undefined for a remote target. */
   node?: string | undefined;
   ports: readonly number[];
   state: string;
@@ -42,7 +42,11 @@ export interface AppListing {
 }
 
 /** Maps the host that Marathon reports for a task to a reachable address and a node name. */
-export type LocateTask = (host: string, ports: readonly number[]) => Pick<ListedTask, 'host' | 'node'>;
+export type LocateTask = (
+  host: string,
+  ports: readonly number[],
+  agentId: string | undefined,
+) => Pick<ListedTask, 'host' | 'node'>;
 
 export function toAppListing(app: AppInfo, diagnosis: Diagnosis | undefined, locate: LocateTask): AppListing {
   const tasksRunning = app.tasksRunning ?? 0;
@@ -58,7 +62,7 @@ export function toAppListing(app: AppInfo, diagnosis: Diagnosis | undefined, loc
     deployments: (app.deployments ?? []).map(({ id }) => id),
     tasks: (app.tasks ?? []).map((task) => ({
       id: task.id,
-      ...locate(task.host, task.ports),
+      ...locate(task.host, task.ports, task.slaveId),
       ports: task.ports,
       state: task.state,
       // Tasks that are being stopped fail their checks on purpose.
@@ -114,7 +118,9 @@ function toListedTask(instance: PodInstanceStatus, container: PodContainerStatus
   const ports = container.endpoints.flatMap(({ allocatedHostPort }) => allocatedHostPort ?? []);
   return {
     id: container.containerId ?? `${instance.id}.${container.name}`,
-    ...(instance.agentHostname === undefined ? { host: undefined } : locate(instance.agentHostname, ports)),
+    ...(instance.agentHostname === undefined
+      ? { host: undefined }
+      : locate(instance.agentHostname, ports, instance.agentId)),
     ports,
     state: container.status,
     healthy: health && health.reason !== 'health-unreported-by-mesos' ? health.value === 'true' : undefined,

@@ -23,19 +23,20 @@ const causeLength = 40;
 
 /** `apps`: lists the apps, as a document and as a table. */
 export async function run(context: Context<'apps'>): Promise<void> {
-  const apps = (await fetchRows(await openDestination(context))).toSorted((a, b) =>
+  const withTasks = context.options.tasks === true;
+  const apps = (await fetchRows(await openDestination(context), withTasks)).toSorted((a, b) =>
     a.document.id < b.document.id ? -1 : 1,
   );
-  const withTasks = context.options.tasks === true;
   const documents = apps.map(({ document, restarts, balancerUrl }) => ({ ...document, restarts, balancerUrl }));
   context.output.result(documents, formatAppsTable(apps, withTasks, context.output.style));
 }
 
-async function fetchRows({ marathon, mesos, cluster }: Destination): Promise<Row[]> {
-  const locate: LocateTask = (host, ports) => (cluster ? locateTask(cluster.plan, host, ports) : { host });
+async function fetchRows(destination: Destination, withTasks: boolean): Promise<Row[]> {
+  const { marathon, mesos, cluster } = destination;
   const queryLostNodes = cluster && createLostNodesQuery(cluster);
-  const [responses, lostNodes, recordedCrashes] = await Promise.all([
+  const [responses, locate, lostNodes, recordedCrashes] = await Promise.all([
     fetchMarathonState(marathon),
+    createTaskLocator(destination, withTasks),
     queryLostNodes?.(false),
     marathon.activity({ type: 'crash' }).catch(() => undefined),
   ]);
@@ -57,6 +58,24 @@ async function fetchRows({ marathon, mesos, cluster }: Destination): Promise<Row
       restarts: restartsOf(pod.spec, activity),
     })),
   ];
+}
+
+/** If nodes share an address, only its agent shows where a task without ports runs, which takes a request to Mesos. */
+async function createTaskLocator({ mesos, cluster }: Destination, needsAllNodes: boolean): Promise<LocateTask> {
+  if (!cluster) return (host) => ({ host });
+  const { plan } = cluster;
+  const sharesAddress = new Set(plan.nodes.map(({ allocation }) => allocation.address)).size < plan.nodes.length;
+  const state =
+    needsAllNodes && sharesAddress
+      ? await mesos()
+          .then((client) => client?.state())
+          .catch(() => undefined)
+      : undefined;
+  return (host, ports, agentId) => {
+    const agentPort = state?.slaves.find(({ id }) => id === agentId)?.port;
+    const node = plan.nodes.find(({ allocation }) => allocation.ports['mesos-agent'] === agentPort)?.name;
+    return { ...(node && { node }), ...locateTask(plan, host, ports) };
+  };
 }
 
 /** Formats the table of apps, followed by a diagnosis for each app that isn't running. */
@@ -128,6 +147,6 @@ function taskRow(task: ListedTask, style: Style): string[] {
     task.state.replace('TASK_', '').toLowerCase(),
     health,
     `${task.host ?? ''}${task.ports.length > 0 ? `:${task.ports.join(',')}` : ''}`,
-    '',
+    task.node ?? '',
   ];
 }
