@@ -77,6 +77,8 @@ export interface AllocationRequest {
   nodes: readonly { name: string; control: boolean; taskPorts?: number }[];
   /** For a cluster that moves to other addresses or ports: the nodes that must keep their task ports. */
   keptTaskPorts?: readonly Pick<NodeAllocation, 'name' | 'taskPorts'>[] | undefined;
+  /** Whether an existing cluster gets new addresses and service ports on the host machine. It keeps everything else. */
+  needsNewAddresses?: boolean | undefined;
   /** The components that need ports; default: all. */
   components?: readonly Component[] | undefined;
   /** Ports that the user has configured; if one is taken, that is an error instead of moving it. */

@@ -141,3 +141,32 @@ it('Ctrl-C while `up` deploys keeps the data that `down --keep-data` kept, and `
     await own.close();
   }
 });
+
+it('`down --keep-data` and `up` apply `network.addresses` and `network.publish`, and keep the data', async () => {
+  const own = await createWorkspace();
+  const upWith = async (network: object) => {
+    const nodes = [{ control: true }, { control: false }];
+    await writeFile(join(own.folder, 'devcluster.yml'), JSON.stringify({ nodes, samples: false, network }));
+    await own.run('down', '--keep-data', '--json').json();
+    const { endpoints } = await own.run('up', '--json').json<{ endpoints: { marathon: string } }>();
+    return new URL(endpoints.marathon).hostname;
+  };
+  try {
+    const address = await upWith({ publish: '127.0.0.2' });
+    expect(address).toBe('127.0.0.2');
+    const constraints = [['node', 'IS', 'node-2']];
+    await writeFile(join(own.folder, 'keeper.json'), JSON.stringify({ ...keeper, constraints, portDefinitions: [] }));
+    await own.run('deploy', 'keeper.json', '--json').json();
+    // The task has no port, and the nodes share an address.
+    expect((await own.run('apps', '--tasks')).stdout).toMatch(/^ {2}data_keeper.* running .* node-2$/m);
+
+    expect(await upWith({ addresses: 'port-blocks' })).toBe('127.0.0.1');
+    expect(await upWith({ addresses: 'per-node' })).toMatch(/^127\.(?!0\.0\.)/);
+    await until(
+      () => own.spawn('logs', keeper.id),
+      ({ stdout }) => / {2}1\n.* {2}2$/m.test(stdout),
+    );
+  } finally {
+    await own.close();
+  }
+});

@@ -47,6 +47,8 @@ export interface ClusterRecord extends Stamped {
   allocation?: Allocation;
   /** The allocations of nodes that left the cluster. An agent that returns needs its old ports to open its data. */
   removedNodeAllocations?: readonly NodeAllocation[] | undefined;
+  /** Is set while the allocation of kept data still has the addresses of other `network` settings. */
+  needsNewAddresses?: boolean | undefined;
   plan?: ClusterPlan;
   /** The ids of units that still run with an earlier plan, for example because an `up` was interrupted. */
   outdatedUnits?: readonly string[];

@@ -41,7 +41,12 @@ export async function allocateAddresses({
 
   return {
     runtime,
-    record: { ...record, allocation, removedNodeAllocations: findRemovedNodeAllocations(record, allocation) },
+    record: {
+      ...record,
+      allocation,
+      needsNewAddresses: undefined,
+      removedNodeAllocations: findRemovedNodeAllocations(record, allocation),
+    },
   };
 }
 
@@ -79,11 +84,11 @@ async function reserveWithFallback(
  * with data refuses to start with other ones.
  */
 async function reserveInRuntime(runtime: Runtime, record: ClusterRecord, existed: boolean): Promise<Allocation> {
-  const { name, config, engine, allocation, removedNodeAllocations = [], phase } = record;
+  const { name, config, engine, allocation, removedNodeAllocations = [], needsNewAddresses, phase } = record;
   const request = { ...buildAllocationRequest(config, engine), canFallBack: canFallBack(record, existed) };
   try {
     const previousAllocation = allocation && { ...allocation, nodes: [...allocation.nodes, ...removedNodeAllocations] };
-    return await runtime.reserve(request, previousAllocation);
+    return await runtime.reserve({ ...request, needsNewAddresses }, previousAllocation);
   } catch (error) {
     const isTaken = error instanceof DevclusterError && error.kind === 'conflict';
     const mayMove = !existed || phase === 'creating';

@@ -46,15 +46,8 @@ export function assertClusterCanChange(record: ClusterRecord, config: ClusterCon
       `the configuration asks for ${requestedComponents.join(', ')}`,
       recreateWithDataHint(record.name),
     );
-  const listControlNodes = (of: ClusterConfig) => of.nodes.filter((node) => node.control).map((node) => node.name);
-  const [existing, requested] = [listControlNodes(record.config), listControlNodes(config)];
-  if (existing.join() !== requested.join())
-    throw clusterDiffersError(
-      record.name,
-      `the control nodes ${existing.join(', ')}`,
-      `the configuration has ${requested.join(', ') || 'none'}`,
-      `${dataLossHint(record.name)} Agents can be added: list them under \`nodes\` with \`control: true\` on the present control nodes.`,
-    );
+  if (listControlNodes(record.config).join() !== listControlNodes(config).join())
+    throw controlNodesDifferError(record, config);
   const serializeNetwork = (of: ClusterConfig) =>
     JSON.stringify([of.network.addresses, of.network.subnet, of.network.publish]);
   if (serializeNetwork(record.config) !== serializeNetwork(config))
@@ -80,6 +73,32 @@ export function assertKeptDataIsUsable(record: ClusterRecord, config: ClusterCon
     );
   assertSameEngines(record, config);
   assertAgentsDoNotShrink(record, config);
+  // If the last `up` failed, the record's configuration may not be the one with which the data was written.
+  if (record.readyInSeconds !== undefined && changesEnsemble(record, config))
+    throw controlNodesDifferError(record, config);
+}
+
+/** The embedded ZooKeeper only opens its data with the same server id, in an ensemble of the same size. */
+function changesEnsemble({ config: before, engine, allocation }: ClusterRecord, config: ClusterConfig): boolean {
+  if (before.components.zookeeper.leftOut || config.components.zookeeper.leftOut) return false;
+  if (chooseComponentEngine(before, engine, 'zookeeper', allocation?.imageSet) !== 'embedded') return false;
+  const [existing, requested] = [listControlNodes(before), listControlNodes(config)];
+  return existing.some(
+    (name, i) => requested.includes(name) && (requested[i] !== name || requested.length !== existing.length),
+  );
+}
+
+function listControlNodes({ nodes }: ClusterConfig): string[] {
+  return nodes.filter((node) => node.control).map((node) => node.name);
+}
+
+function controlNodesDifferError({ name, config: before }: ClusterRecord, config: ClusterConfig): DevclusterError {
+  return clusterDiffersError(
+    name,
+    `the control nodes ${listControlNodes(before).join(', ')}`,
+    `the configuration has ${listControlNodes(config).join(', ') || 'none'}`,
+    `${dataLossHint(name)} Agents can be added: list them under \`nodes\` with \`control: true\` on the present control nodes.`,
+  );
 }
 
 function assertSameEngines(record: ClusterRecord, config: ClusterConfig): void {

@@ -67,7 +67,9 @@ async function createInitialRecord(
 
   const record = newRecord({ name: config.name, runtime, engine, config });
   if (kept || (await hasDataWithoutRecord(context, record))) record.hasData = true;
-  return kept?.allocation
-    ? { ...record, allocation: kept.allocation, removedNodeAllocations: kept.removedNodeAllocations }
-    : record;
+  if (!kept?.allocation) return record;
+  const { addresses, publish } = kept.config.network;
+  if (kept.needsNewAddresses || addresses !== config.network.addresses || publish !== config.network.publish)
+    record.needsNewAddresses = true;
+  return { ...record, allocation: kept.allocation, removedNodeAllocations: kept.removedNodeAllocations };
 }

@@ -111,9 +111,10 @@ async function findAndClaim(
     privileged: options.privileged,
   };
   const standard = options.standard ?? standardPorts;
-  const addresses = stored
-    ? await keepAddresses(request, stored, taken, { isRunning: options.isRunning, standard })
-    : await findNewAddresses(request, taken, standard);
+  const addresses =
+    stored && !request.needsNewAddresses
+      ? await keepAddresses(request, stored, taken, { isRunning: options.isRunning, standard })
+      : await findNewAddresses(request, taken, standard);
   const servicePorts = new Set(addresses.nodes.flatMap(({ ports }) => Object.values(ports)));
   const ephemeral = options.ephemeralPorts ?? ephemeralPorts();
   const localPorts = findLocalPorts(request, stored, { taken, servicePorts, ephemeral, key });

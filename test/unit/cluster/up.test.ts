@@ -605,6 +605,28 @@ describe('down', () => {
     await expect(bringUp({ runtime: 'docker' })).rejects.toMatchObject({ code: 'CLUSTER_DIFFERS' });
   });
 
+  it.each([
+    [2, 3],
+    [3, 1],
+    [3, 5],
+  ])('refuses to open the data of %i nodes with %i, whose control nodes differ', async (before, after) => {
+    await bringUp({ nodes: before });
+    await down(context, 'test', { keepData: true, wait: false });
+    await expect(bringUp({ nodes: after })).rejects.toMatchObject({
+      code: 'CLUSTER_DIFFERS',
+      message: expect.stringContaining('the control nodes node-1'),
+    });
+    expect((await bringUp({ nodes: before })).outcome).toBe('created');
+  });
+
+  it('opens kept data whose record has the control nodes of a failed up', async () => {
+    await bringUp({ nodes: 3 });
+    await down(context, 'test', { keepData: true, wait: false });
+    const { readyInSeconds: _, ...neverReady } = (await record())!;
+    await context.records.write(neverReady);
+    expect((await bringUp({ nodes: 2 })).outcome).toBe('created');
+  });
+
   it('with --all continues when one fails', async () => {
     await bringUp({ name: 'a', nodes: 1 });
     await bringUp({ name: 'b', nodes: 1 });
