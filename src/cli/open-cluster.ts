@@ -3,7 +3,7 @@ import type { MesosClient } from '../clients/mesos.ts';
 import { createClusterClients } from '../cluster/access/clients.ts';
 import { type ClusterContext, createClusterContext, openCluster as open } from '../cluster/context.ts';
 import type { PlannedRecord } from '../cluster/state/record.ts';
-import { loadClusterName, nameHiddenByVariable } from '../config/load.ts';
+import { loadClusterName } from '../config/load.ts';
 import type { Allocation, ClusterPlan } from '../plan/types.ts';
 import type { Runtime } from '../runtime/types.ts';
 import { configSources } from './configuration.ts';
@@ -27,13 +27,6 @@ export function toClusterContext(context: CommandContext): ClusterContext {
 /** The name from -c, DEVCLUSTER_NAME, the configuration file or the default, in this order. */
 export function resolveClusterName(context: CommandContext): Promise<string> {
   return loadClusterName(configSources(context));
-}
-
-/** Warns if the cluster isn't that of the configuration file, as after `eval "$(devcluster env)"` in another project. */
-export async function warnOfHiddenName(context: CommandContext, name: string): Promise<void> {
-  const configuredName = await nameHiddenByVariable(configSources(context));
-  if (configuredName)
-    context.progress.warn(`DEVCLUSTER_NAME selects '${name}', not '${configuredName}' of the configuration file`);
 }
 
 /** @throws DevclusterError notFound if there is no such cluster */

@@ -131,6 +131,10 @@ function createContext(io: CliIo, request: CommandRequest, progress: CliProgress
 }
 
 async function runCommand(io: CliIo, { command, options }: CommandRequest, context: CommandContext): Promise<number> {
+  if (io.env.npm_lifecycle_event === 'npx') {
+    const { assertNoOptionKeptByNpx } = await import('./npx-options.ts');
+    await assertNoOptionKeptByNpx(context, command);
+  }
   const module = await loadCommand(command.name);
   io.setFollowing?.(options.follow === true || options.watch === true || command.name === 'events');
   try {

@@ -101,7 +101,9 @@ describe('the installed package', () => {
 
   it('has a command that explains the next steps', async () => {
     const env = { ...process.env, XDG_STATE_HOME: join(folder, 'state'), DEVCLUSTER_NAME: 'absent' };
-    const { stdout } = await run('npx', ['--no', 'devcluster', 'status'], { cwd: installed, env }).catch((e) => e);
+    const { stdout } = await run('npx', ['--no', '--', 'devcluster', 'status'], { cwd: installed, env }).catch(
+      (e) => e,
+    );
     expect(stdout).toBe("There is no cluster 'absent'. Create it with `npx devcluster up`.\n");
   });
 

@@ -1,10 +1,14 @@
 import { down, downAll } from '../../cluster/down.ts';
 import { isPlanned } from '../../cluster/state/record.ts';
-import { sleep } from '../../support/async/retry.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { resolveClusterName, toClusterContext, warnOfHiddenName } from '../open-cluster.ts';
-import { isInForeground } from '../terminal/foreground.ts';
+import { resolveClusterName, toClusterContext } from '../open-cluster.ts';
+import {
+  findNameConflict,
+  shouldWaitForCtrlC,
+  waitBeforeChangingOtherProject,
+  waitForCtrlC,
+} from '../wrong-cluster.ts';
 
 /** `down`: removes the cluster, or all clusters with --all. */
 export async function run(context: Context<'down'>): Promise<void> {
@@ -14,7 +18,7 @@ export async function run(context: Context<'down'>): Promise<void> {
     if (context.globals.cluster !== undefined)
       throw new DevclusterError('usage', 'USAGE', "--all and -c can't be used together", { hint: 'Leave one out.' });
     const names = await clusterContext.records.names();
-    await warnOfDataLoss(context, names);
+    if (await warnOfDataLoss(context, names)) await waitBeforeDataLoss(context);
     const removed = await downAll(clusterContext, options);
     const hadData = names.length > 0 && !options.keepData;
     const noClusterText = `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
@@ -25,8 +29,11 @@ export async function run(context: Context<'down'>): Promise<void> {
     return;
   }
   const name = await resolveClusterName(context);
-  await warnOfHiddenName(context, name);
-  await warnOfDataLoss(context, [name]);
+  const conflict = await findNameConflict(context, name);
+  if (conflict) context.progress.warn(conflict.warning);
+  const losesData = await warnOfDataLoss(context, [name]);
+  if (conflict?.isOfOtherProject && shouldWaitForCtrlC(context)) await waitBeforeChangingOtherProject(context);
+  else if (losesData) await waitBeforeDataLoss(context);
   const recordBefore = await clusterContext.records.read(name).catch(() => undefined);
   const removed = await down(clusterContext, name, options);
   context.output.result(
@@ -35,13 +42,10 @@ export async function run(context: Context<'down'>): Promise<void> {
   );
 }
 
-/** How long a user has to press Ctrl-C; the help of `down` states it. */
-const graceSeconds = 5;
-
-/** Names the data that is about to be deleted, and waits. It never reads input, since scripts run in terminals too. */
-async function warnOfDataLoss(context: Context<'down'>, names: readonly string[]): Promise<void> {
-  const { globals, options, progress, signal } = context;
-  if (options.keepData || globals.yes || globals.json || globals.quiet || !isInForeground()) return;
+/** Names the data that is about to be deleted, if the user could still prevent that. @returns whether it has warned */
+async function warnOfDataLoss(context: Context<'down'>, names: readonly string[]): Promise<boolean> {
+  const { options, progress, signal } = context;
+  if (options.keepData || !shouldWaitForCtrlC(context)) return false;
   const { describeStoredData } = await import('../../operations/trash/stored-data.ts');
   const describe = async (name: string) => {
     const record = await toClusterContext(context).records.read(name);
@@ -50,12 +54,12 @@ async function warnOfDataLoss(context: Context<'down'>, names: readonly string[]
   };
   // A cluster in any state must be removable, also with a damaged record.
   const losses = (await Promise.all(names.map((name) => describe(name).catch(() => [])))).flat();
-  if (losses.length === 0) return;
   for (const loss of losses) progress.warn(loss);
-  progress.note(
-    `To keep the data, press Ctrl-C within ${graceSeconds} seconds and add --keep-data. --yes skips this wait.`,
-  );
-  await sleep(graceSeconds * 1000, signal);
+  return losses.length > 0;
+}
+
+function waitBeforeDataLoss(context: Context<'down'>): Promise<void> {
+  return waitForCtrlC(context, 'keep the data', 'add --keep-data');
 }
 
 export function describeRemovals(names: readonly string[], keepData: boolean): string {

@@ -8,12 +8,14 @@ import type { LoadedConfig } from '../../config/load.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../operations/up.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { exitCodes } from '../../support/errors.ts';
+import { isOpenPipe } from '../../support/files/text-file.ts';
 import { trace } from '../../support/logging/trace.ts';
 import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
 import { toClusterContext } from '../open-cluster.ts';
 import { settingValues } from '../setting-options.ts';
 import { formatUpSummary } from '../status/up-summary.ts';
+import { findNameConflict, shouldWaitForCtrlC, waitBeforeChangingOtherProject } from '../wrong-cluster.ts';
 
 /**
  * `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it.
@@ -23,6 +25,7 @@ import { formatUpSummary } from '../status/up-summary.ts';
 export async function run(context: Context<'up'>, labelledFile?: string): Promise<number> {
   trace('up begins');
   const loaded = await loadConfiguration(context);
+  await warnOfOtherProject(context, loaded);
   const result = await bringUp(context, { ...toBringUpOptions(context, loaded), labelledFile });
   await warnOfLostResolver(toClusterContext(context), result.record.name);
   await printResult(context, result);
@@ -36,6 +39,16 @@ async function loadConfiguration(context: Context<'up'>): Promise<LoadedConfig> 
   if (loaded.warning) context.progress.warn(loaded.warning);
   trace('configuration read');
   return loaded;
+}
+
+/** Warns before this project's settings and apps replace those of another project's cluster. */
+async function warnOfOtherProject(context: Context<'up'>, { config, file }: LoadedConfig): Promise<void> {
+  // The file may be a pipe, which can't be read again.
+  if (file === undefined || isOpenPipe(file)) return;
+  const conflict = await findNameConflict(context, config.name);
+  if (!conflict?.isOfOtherProject) return;
+  context.progress.warn(conflict.warning);
+  if (shouldWaitForCtrlC(context)) await waitBeforeChangingOtherProject(context);
 }
 
 function toBringUpOptions({ options }: Context<'up'>, loaded: LoadedConfig): BringUpOptions {

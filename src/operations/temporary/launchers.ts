@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import { valueOr } from '../../support/errors.ts';
-import { identifyProcess, isAlive, readStat } from '../../support/processes/process.ts';
+import { identifyProcess, isAlive, parseEnvironment, readStat } from '../../support/processes/process.ts';
 import { psSync } from '../../support/processes/ps.ts';
 import type { Variables } from '../context.ts';
 
@@ -50,7 +50,7 @@ export function watchNpm(env: Variables, onEnd: () => void): () => void {
  * Returns the pid of the npm that waits for this process: its parent, or the parent of the script's shell. A script
  * that starts something in the background doesn't count, since npm may end first on purpose.
  */
-function findNpm({ npm_lifecycle_script: script }: Variables): number | undefined {
+export function findNpm({ npm_lifecycle_script: script }: Variables): number | undefined {
   if (script === undefined || /(?<![&<>])&(?!&)/.test(script)) return undefined;
   const parent = inspectProcess(process.ppid);
   const launcher = /^\S*sh -c /.test(parent.command) ? inspectProcess(parent.parent) : parent;
@@ -66,4 +66,11 @@ function inspectProcess(pid: number): { pid: number; parent: number; command: st
   }
   const [, parent = '0', command = ''] = /(\d+) +(.*)/.exec(psSync(['-wwo', 'ppid=,command=', '-p', `${pid}`])) ?? [];
   return { pid, parent: Number(parent), command };
+}
+
+/** Whether a process was started with this variable. */
+export function hasVariable(pid: number, name: string, value: string): boolean {
+  if (process.platform !== 'linux')
+    return psSync(['-Ewwo', 'command=', '-p', `${pid}`], {}).includes(` ${name}=${value}`);
+  return parseEnvironment(valueOr(() => readFileSync(`/proc/${pid}/environ`, 'utf8'), ''))[name] === value;
 }

@@ -1,0 +1,54 @@
+/**
+ * Detects options that were meant for devcluster, but that npm has read as its own settings. That happens in
+ * `npx --no devcluster --cluster=other down`, which would otherwise remove the default cluster.
+ */
+
+import { findFile, loadClusterName } from '../config/load.ts';
+import { findNpm, hasVariable } from '../operations/temporary/launchers.ts';
+import { verbatim } from '../support/command-lines.ts';
+import { DevclusterError } from '../support/errors.ts';
+import { resolveUserPath } from '../support/files/text-file.ts';
+import { configSources } from './configuration.ts';
+import type { CommandContext, CommandSpec } from './spec.ts';
+
+/** These commands do the same whichever cluster or configuration is selected. */
+const commandsWithoutCluster = ['list', 'prune', 'target', 'completion', 'version'];
+
+/** Without one of these options, a command deletes data or changes what it wasn't meant to change. */
+const protectiveOptions = { 'keep-data': 'keepData', 'dry-run': 'dryRun', target: 'target' };
+
+/** @throws DevclusterError usage if npx has started this process, and kept an option that changes what it does */
+export async function assertNoOptionKeptByNpx(context: CommandContext, command: CommandSpec): Promise<void> {
+  const { env } = context;
+  if (!/^['"]?(\S*\/)?devcluster(\.js)?['"]?$/.test(env.npm_lifecycle_script ?? '')) return;
+  for (const option of ['cluster', 'config', ...Object.keys(protectiveOptions)]) {
+    // npm passes its settings on in variables.
+    const variable = `npm_config_${option.replace('-', '_')}`;
+    const value = env[variable];
+    if (!value || !(await wouldChangeOutcome(context, command, option, value))) continue;
+    // A variable that npx has inherited, as from `npm run NAME --cluster=a`, wasn't on its command line.
+    const npx = findNpm(env);
+    if (npx === undefined || hasVariable(npx, variable, value)) continue;
+    throw new DevclusterError('usage', 'USAGE', `npm has read --${option} as its own option, so nothing was done`, {
+      hint: verbatim("Put -- before the program's name: `npx --no -- devcluster …`."),
+    });
+  }
+}
+
+async function wouldChangeOutcome(
+  context: CommandContext,
+  command: CommandSpec,
+  option: string,
+  value: string,
+): Promise<boolean> {
+  const { cwd, globals } = context;
+  const options = context.options as Readonly<Record<string, unknown>>;
+  if (option in protectiveOptions) {
+    const isAccepted = command.options?.some(({ flags }) => flags.split(' ').includes(`--${option}`)) === true;
+    return isAccepted && !options[protectiveOptions[option as keyof typeof protectiveOptions]];
+  }
+  if (commandsWithoutCluster.includes(command.name)) return false;
+  const sources = configSources(context);
+  if (option === 'cluster') return globals.cluster === undefined && value !== (await loadClusterName(sources));
+  return globals.config === undefined && resolveUserPath(cwd, value) !== (await findFile(sources))?.path;
+}

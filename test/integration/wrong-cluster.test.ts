@@ -1,0 +1,92 @@
+// The guards against acting on a cluster that the user hasn't meant.
+import { execFile } from 'node:child_process';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect } from 'vitest';
+import { skipped } from '../support/skipped.ts';
+import { noTerminal, openTerminal } from '../support/terminal.ts';
+import { it } from './fixture.ts';
+import { bin, type Workspace } from './workspace.ts';
+
+const up = ['up', '--nodes', '1', '--only', 'zookeeper'];
+
+describe("DEVCLUSTER_NAME of another project's cluster", () => {
+  /** Starts the workspace's cluster from one project, and returns the folder of a second project. */
+  async function createProjects(workspace: Workspace): Promise<string> {
+    await writeFile(join(workspace.folder, 'devcluster.yml'), `name: ${workspace.cluster}`);
+    await workspace.run(...up, '--json').json();
+    const folder = join(workspace.folder, 'shop');
+    await mkdir(folder);
+    await writeFile(join(folder, 'devcluster.yml'), 'name: shop');
+    return folder;
+  }
+  const warningOf = ({ cluster, folder }: Workspace) =>
+    `warning: DEVCLUSTER_NAME selects '${cluster}', not 'shop' of the configuration file. '${cluster}' belongs to the project in ${folder}\n`;
+
+  it('makes `up` and `down` warn with both names, also with --quiet, but not with -c', async ({ workspace }) => {
+    const shop = workspace.with({ folder: await createProjects(workspace) });
+    const warned = { code: 0, stderr: warningOf(workspace) };
+    expect(await shop.run(...up, '--quiet')).toMatchObject(warned);
+    // The cluster now belongs to the second project.
+    expect((await shop.run(...up, '--quiet')).stderr).toBe('');
+    await workspace.run(...up, '--json').json();
+    expect((await shop.run(...up, '--quiet', '-c', workspace.cluster)).stderr).toBe('');
+    await workspace.run(...up, '--json').json();
+    expect(await shop.run('down', '--quiet')).toMatchObject(warned);
+  });
+
+  it.skipIf(skipped(!noTerminal(), 'the wait for Ctrl-C', noTerminal() ?? ''))(
+    'lets Ctrl-C stop `up`, `onboard` and `down` before they change anything',
+    async ({ workspace }) => {
+      const cwd = await createProjects(workspace);
+      for (const command of ['up', 'onboard', 'down']) {
+        const terminal = openTerminal([process.execPath, bin, command], {
+          cwd,
+          env: workspace.environment,
+          columns: 200,
+        });
+        await terminal.sees("To use this project's cluster, press Ctrl-C");
+        terminal.type('\u0003');
+        expect(await terminal.ended).toBe(130);
+      }
+      expect((await workspace.with({ folder: cwd }).run('down', '--quiet')).stderr).toBe(warningOf(workspace));
+    },
+  );
+});
+
+describe('an option that npm reads as its own', () => {
+  /** Installs devcluster in the workspace, and returns a function that runs a command line there. */
+  async function install({ folder, environment }: Workspace) {
+    await mkdir(join(folder, 'node_modules/.bin'), { recursive: true });
+    await symlink(bin, join(folder, 'node_modules/.bin/devcluster'));
+    const scripts = { remove: 'devcluster down -c $npm_config_cluster && npx --no -- devcluster down' };
+    await writeFile(join(folder, 'package.json'), JSON.stringify({ scripts }));
+    // The tests themselves may have been started by npm.
+    const env = Object.fromEntries(Object.entries(environment).filter(([name]) => !name.startsWith('npm_')));
+    return (line: string) =>
+      new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) => {
+        execFile('sh', ['-c', line], { cwd: folder, env }, (error, stdout, stderr) =>
+          resolve({ code: error?.code ?? 0, stdout, stderr }),
+        );
+      });
+  }
+
+  it.for([
+    ['npx --no devcluster --cluster=other down', '--cluster'],
+    ['npx --no devcluster --config=other.yml down', '--config'],
+    ['npm exec --no devcluster down --keep-data', '--keep-data'],
+  ] as const)('is refused in `%s`', async ([line, option], { workspace }) => {
+    const { code, stdout, stderr } = await (await install(workspace))(line);
+    expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
+    expect(stderr).toContain(`npm has read ${option} as its own option`);
+    expect(stderr).toContain('`npx --no -- devcluster');
+  });
+
+  it('is accepted where devcluster acts on the cluster that was meant', async ({ workspace }) => {
+    const run = await install(workspace);
+    const [other, own] = ['other', workspace.cluster].map((name) => `There was no cluster '${name}'.\n`);
+    expect((await run('npx --no -- devcluster --cluster=other down')).stdout).toBe(other);
+    expect((await run(`npx --no devcluster --cluster=${workspace.cluster} down`)).stdout).toBe(own);
+    expect((await run('npm run --silent remove --cluster=other')).stdout).toBe(`${other}${own}`);
+  });
+});
