@@ -1,19 +1,10 @@
-import { type IncomingMessage, type ServerResponse, request as startRequest } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Duplex } from 'node:stream';
 import { messageOf } from '../../support/errors.ts';
-import {
-  formatRequestHead,
-  isRepeatable,
-  listFramingHeaders,
-  mapHeaders,
-  openTunnel,
-  type ProxyReply,
-  rejectUpgrade,
-  relayResponse,
-  removeHopByHop,
-  sendReply,
-} from '../../support/http/reverse-proxy.ts';
+import { type Exchange, type ProxyReply, sendReply, serveRequests } from '../../support/http/relay/exchange.ts';
+import { forwardRequest } from '../../support/http/relay/forward.ts';
+import { mapHeaders } from '../../support/http/relay/headers.ts';
+import { createAppPeer } from '../../support/http/relay/peer.ts';
+import { isRepeatable, type RequestHead } from '../../support/http/relay/request-head.ts';
 import { HttpError } from '../../support/http/server.ts';
 import type { Cancel } from '../../support/time/clock.ts';
 import {
@@ -23,12 +14,11 @@ import {
   recordInstanceFailure,
   type Visit,
 } from './app-connections.ts';
-import type { AppInstance } from './app-instances.ts';
 
 /** Forwards requests of browsers to apps by their names below `<cluster>.localhost`. */
 export interface AppProxy {
-  request(request: IncomingMessage, response: ServerResponse): Promise<void>;
-  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void>;
+  /** Serves a client's connection until it ends. */
+  serve(client: Socket, onError: (error: unknown) => void): Promise<void>;
 }
 
 /** While an instance hasn't responded, its node is probed at this interval. */
@@ -56,38 +46,28 @@ export function createAppProxy(
     }
   };
 
-  return {
-    async request(request, response) {
-      const name = readAppName(request, addresses);
-      if (typeof name !== 'string') return sendReply(response, name);
-      const visit: Visit = { name, failed: new Set() };
-      for (let mayRepeat = isRepeatable(request); ; mayRepeat = false) {
-        const connection = await connect(visit);
-        if ('status' in connection) return sendReply(response, connection);
-        const { socket, instance } = connection;
-        const forwarding = forward(request, response, socket);
-        const cancel = mayRepeat ? closeIfNodeUnresponsive(dependencies, instance, socket) : () => {};
-        const failure = await forwarding.finally(cancel);
-        if (!failure) return;
-        recordInstanceFailure(dependencies, visit, instance, failure);
-        if (!mayRepeat) return sendReply(response, toErrorReply(visit.failure?.error));
-      }
-    },
-
-    async upgrade(request, socket, head) {
-      const name = readAppName(request, addresses);
-      const connection = typeof name === 'string' ? await connect({ name, failed: new Set() }) : name;
-      if ('status' in connection) return rejectUpgrade(socket, connection);
-      const headers = [...removeForwardedHeaders(request.rawHeaders), ...buildForwardedHeaders(request)];
-      const requestHead = formatRequestHead(request.method ?? 'GET', request.url ?? '/', headers);
-      openTunnel(socket, connection.socket, Buffer.concat([requestHead, head]));
-    },
+  const handle = async (exchange: Exchange): Promise<void> => {
+    const { request } = exchange;
+    const name = readAppName(request, addresses);
+    if (typeof name !== 'string') return sendReply(exchange, name);
+    const visit: Visit = { name, failed: new Set() };
+    const forwarding = { path: request.path, headers: buildRequestHeaders(exchange) };
+    for (let mayRepeat = isRepeatable(request); ; mayRepeat = false) {
+      const connection = await connect(visit);
+      if ('status' in connection) return sendReply(exchange, connection);
+      const cancel = mayRepeat ? closeIfNodeUnresponsive(dependencies, connection, exchange) : () => {};
+      const failure = await forwardRequest(exchange, createAppPeer(connection.socket), forwarding).finally(cancel);
+      if (!failure) return;
+      recordInstanceFailure(dependencies, visit, connection.instance, failure);
+      if (!mayRepeat) return sendReply(exchange, toErrorReply(visit.failure?.error));
+    }
   };
+  return { serve: (client, onError) => serveRequests(client, { handle, onError }) };
 }
 
 /** Returns the name of the app that a request is for, or the reply if its host names no app. */
-function readAppName({ headers }: IncomingMessage, { domain, console }: { domain: string; console: string }) {
-  const host = (headers.host ?? '').replace(/:\d+$/, '').toLowerCase();
+function readAppName(request: RequestHead, { domain, console }: { domain: string; console: string }) {
+  const host = (request.host ?? '').replace(/:\d+$/, '').toLowerCase();
   if (host === domain) return { status: 302, text: `The console is at ${console}`, location: console };
   // A page with another host name may have pointed it here to access the apps.
   if (!host.endsWith(`.${domain}`)) return { status: 421, text: `Apps are at http://APP.${domain}` };
@@ -95,62 +75,31 @@ function readAppName({ headers }: IncomingMessage, { domain, console }: { domain
 }
 
 /**
- * Closes the connection if the instance's node turns out to be unresponsive.
+ * Closes the connection if the instance's node turns out to be unresponsive before the response has begun.
  * @returns a function that stops watching the node
  */
 function closeIfNodeUnresponsive(
   { isUnresponsive, clock }: AppProxyDependencies,
-  { host }: AppInstance,
-  socket: Socket,
+  { instance, socket }: AppConnection,
+  exchange: Exchange,
 ): Cancel {
-  let isOver = false;
-  const cancel = clock.every(probeIntervalMs, async () => {
-    if ((await isUnresponsive(host)) && !isOver) socket.destroy(new Error('its node is silent'));
-  });
-  return () => {
-    isOver = true;
-    cancel();
-  };
-}
-
-/** @returns the error if the app closed the connection before its response began */
-function forward(request: IncomingMessage, response: ServerResponse, socket: Socket): Promise<Error | undefined> {
-  return new Promise((resolve) => {
-    const upstream = startRequest({
-      createConnection: () => socket,
-      method: request.method,
-      path: request.url,
-      headers: [
-        ...removeHopByHop(removeForwardedHeaders(request.rawHeaders)),
-        ...buildForwardedHeaders(request),
-        ...listFramingHeaders(request),
-      ],
-      setHost: false,
-    });
-    upstream.once('response', (appResponse) => {
-      relayResponse(appResponse, response, removeHopByHop(appResponse.rawHeaders));
-      resolve(undefined);
-    });
-    upstream.on('error', (error) => {
-      if (response.headersSent) response.destroy();
-      resolve(response.destroyed ? undefined : error);
-    });
-    response.once('close', () => upstream.destroy());
-    if (response.destroyed) upstream.destroy();
-    request.pipe(upstream);
+  const isWaiting = () => exchange.status === undefined && !socket.destroyed;
+  return clock.every(probeIntervalMs, async () => {
+    if (isWaiting() && (await isUnresponsive(instance.host)) && isWaiting())
+      socket.destroy(new Error('its node is silent'));
   });
 }
 
-/** Headers that tell the app who made the request, and with which host name. */
-function buildForwardedHeaders({ socket, headers }: IncomingMessage): string[] {
+/**
+ * Adds the headers that tell the app who made the request, and with which host name. The client's own are removed, since
+ * apps trust the first value.
+ */
+function buildRequestHeaders({ client, request: { host = '', headers } }: Exchange): string[] {
   return [
-    ...['X-Forwarded-For', socket.remoteAddress ?? ''],
-    ...['X-Forwarded-Host', headers.host ?? ''],
+    ...['Host', host],
+    ...mapHeaders(headers, (name, value) => (/^(x-forwarded-.*|forwarded)$/.test(name) ? undefined : value)),
+    ...['X-Forwarded-For', client.socket.remoteAddress ?? ''],
+    ...['X-Forwarded-Host', host],
     ...['X-Forwarded-Proto', 'http'],
   ];
-}
-
-/** Removes the client's own forwarding headers, since apps trust the first value. */
-function removeForwardedHeaders(raw: readonly string[]): string[] {
-  return mapHeaders(raw, (name, value) => (/^(x-forwarded-.*|forwarded)$/.test(name) ? undefined : value));
 }

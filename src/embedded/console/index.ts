@@ -1,4 +1,4 @@
-import { createServer } from 'node:http';
+import { createServer, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { type ConsoleSettings, readConsoleSettings } from '../../protocols/console.ts';
 import { createScope } from '../../support/async/scope.ts';
@@ -53,24 +53,21 @@ async function listenForPages({ listen }: ConsoleSettings, context: ServiceConte
 }
 
 /** Apps get a separate server without the console's security headers, since each app decides what its pages may do. */
-async function listenForApps({ apps }: ConsoleSettings, { network }: ServiceContext, load: Load, defer: Defer) {
+async function listenForApps({ apps }: ConsoleSettings, { network, log }: ServiceContext, load: Load, defer: Defer) {
   if (!apps) return;
-  // Node.js reports requests that it can't forward as errors.
-  const server = createServer({ requestTimeout: 0 }, (request, response) => {
-    load()
-      .then(({ apps }) => apps.request(request, response))
-      .catch(() => response.destroy());
-  });
-  server.on('upgrade', (request, socket, head) => {
-    // Node.js has removed its listener, and a connection reset would be an uncaught error.
-    socket.on('error', () => {});
-    load()
-      .then(({ apps }) => apps.upgrade(request, socket, head))
-      .catch(() => socket.destroy());
+  const clients = new Set<Socket>();
+  const server = createServer({ noDelay: true }, (client) => {
+    clients.add(client);
+    client.on('error', () => {}).once('close', () => clients.delete(client));
+    const fail = (error: unknown) => {
+      log.error('request failed', { error: messageOf(error) });
+      client.destroy();
+    };
+    load().then(({ apps }) => apps.serve(client, fail), fail);
   });
   defer(() => {
     server.close();
-    server.closeAllConnections();
+    for (const client of clients) client.destroy();
   });
   await network.listen(server, apps);
 }

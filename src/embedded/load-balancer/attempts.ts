@@ -1,4 +1,4 @@
-import type { ProxyReply } from '../../support/http/reverse-proxy.ts';
+import type { ProxyReply } from '../../support/http/relay/exchange.ts';
 import type { Balancer } from './balancer.ts';
 import type { Backend, BackendInstance } from './routes.ts';
 

@@ -1,6 +1,6 @@
-import { Agent } from 'node:http';
 import type { OnReadOpts, Socket } from 'node:net';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
+import type { Peer } from '../../support/http/relay/peer.ts';
 import type { ServiceContext } from '../service.ts';
 import { buildRoutes, type Routes } from './routes.ts';
 
@@ -13,38 +13,40 @@ export interface Balancer {
   readonly turns: Map<string, number>;
   /** When instances last refused a connection, by their addresses. */
   readonly failedAt: Map<string, number>;
-  readonly exchanges: Set<Exchange>;
-  /** `reusing` keeps its connections to the instances alive, and `fresh` opens one for each request. */
-  readonly agents: Readonly<Record<'reusing' | 'fresh', Agent>>;
+  readonly links: Set<Link>;
+  /** The open connections that can carry another request, by the addresses of their instances. */
+  readonly idleConnections: Map<string, Peer[]>;
 }
 
 /** A request or connection that an instance is serving. */
-interface Exchange {
+export interface Link {
   address: string;
-  client: { writableLength: number };
-  upstream: { destroy(error: Error): void };
-  /** Whether the instance was already lost at the last sweep. A second such sweep ends the exchange. */
+  client: Socket;
+  upstream: Socket;
+  /** A `tunnel` is a connection in TCP mode, or one that has switched protocols. */
+  kind(): 'request' | 'tunnel' | 'vip';
+  /** Whether the instance was already lost at the last sweep. A second such sweep ends the link. */
   isSuspect?: boolean;
+  /** The bytes that have passed, and when a sweep first saw that number. */
+  activity?: { bytes: number; at: number };
 }
 
+/** This equals marathon-lb's `timeout tunnel`. DC/OS' VIPs have no such limit. */
+const tunnelTimeoutMs = 3_600_000;
 /** This equals marathon-lb's `timeout connect`. */
 const connectTimeoutMs = 3_000;
 /** For how long other instances are preferred to one that refused a connection. */
 const avoidMs = 2_000;
 
 export function createBalancer(settings: BalancerSettings, context: ServiceContext): Balancer {
-  const createAgent = (keepAlive: boolean) =>
-    Object.assign(new Agent({ keepAlive }), {
-      createConnection: (to: { host: string; port: number }) => connectToInstance(context, to),
-    });
   return {
     settings,
     context,
     routes: buildRoutes({ apps: [], pods: [] }, settings),
     turns: new Map(),
     failedAt: new Map(),
-    exchanges: new Set(),
-    agents: { reusing: createAgent(true), fresh: createAgent(false) },
+    links: new Set(),
+    idleConnections: new Map(),
   };
 }
 
@@ -61,16 +63,31 @@ export function connectToInstance(
 }
 
 /** Runs every second. Closes idle connections and those to lost instances, and drops outdated entries. */
-export function sweepConnections({ routes, turns, failedAt, exchanges, agents, context }: Balancer): void {
-  // A lost node closes no connections. The data of a task that has ended may still be on its way to a slow client.
-  for (const exchange of exchanges) {
-    const isLost = !routes.liveAddresses.has(exchange.address) && exchange.client.writableLength === 0;
-    if (isLost && exchange.isSuspect)
-      exchange.upstream.destroy(Object.assign(new Error('Marathon has lost it'), { code: 'EHOSTUNREACH' }));
-    exchange.isSuspect = isLost;
+export function sweepConnections(balancer: Balancer): void {
+  const { routes, turns, failedAt, links, context } = balancer;
+  for (const link of links) {
+    // A lost node closes no connections. The data of a task that has ended may still be on its way to a slow client.
+    const isLost = !routes.liveAddresses.has(link.address) && link.client.writableLength === 0;
+    if (isLost && link.isSuspect)
+      link.upstream.destroy(Object.assign(new Error('Marathon has lost it'), { code: 'EHOSTUNREACH' }));
+    link.isSuspect = isLost;
+    closeIfIdle(balancer, link);
   }
   // Idle connections would keep an app from shutting down, and block one that serves a single connection at a time.
-  for (const socket of Object.values(agents.reusing.freeSockets).flat()) socket?.destroy();
+  closeIdleConnections(balancer);
   for (const [address, at] of failedAt) if (context.clock.monotonic() - at > avoidMs) failedAt.delete(address);
   for (const key of turns.keys()) if (!routes.byKey.has(key)) turns.delete(key);
+}
+
+export function closeIdleConnections({ idleConnections }: Balancer): void {
+  for (const { socket } of [...idleConnections.values()].flat()) socket.destroy();
+  idleConnections.clear();
+}
+
+function closeIfIdle({ settings: { silenceMs }, context: { clock } }: Balancer, link: Link): void {
+  if (!silenceMs || link.kind() === 'vip') return;
+  const bytes = link.upstream.bytesRead + link.upstream.bytesWritten;
+  if (link.activity?.bytes !== bytes) link.activity = { bytes, at: clock.monotonic() };
+  if (clock.monotonic() - link.activity.at >= (link.kind() === 'tunnel' ? tunnelTimeoutMs : silenceMs))
+    link.upstream.destroy(Object.assign(new Error('it is idle'), { code: 'ETIMEDOUT' }));
 }

@@ -1,19 +1,13 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
-import type { TLSSocket } from 'node:tls';
+import { createServer as createTlsServer, type Server, type TLSSocket } from 'node:tls';
 import { messageOf } from '../../support/errors.ts';
-import {
-  formatRequestHead,
-  mapHeaders,
-  type ProxyReply,
-  rejectUpgrade,
-  sendReply,
-} from '../../support/http/reverse-proxy.ts';
-import type { Balancer } from './balancer.ts';
+import { type Exchange, type ProxyReply, sendReply, serveRequests } from '../../support/http/relay/exchange.ts';
+import { listValues } from '../../support/http/relay/headers.ts';
+import { type Balancer, closeIdleConnections } from './balancer.ts';
 import { type Frontend, type RouteTarget, routeCall } from './frontends.ts';
 import { proxyRequest } from './http-proxy.ts';
-import { proxyConnection, proxyUpgrade } from './tcp-proxy.ts';
+import { logRequest } from './request-log.ts';
+import { proxyConnection } from './tcp-proxy.ts';
 
 /**
  * Serves the client connections of all ports. A connection stays open when its port is closed, as during a reload of
@@ -24,14 +18,11 @@ export interface Connections {
   close(): void;
 }
 
-/** Clients may be slow or idle for as long as they like. */
-const serverOptions = { requestTimeout: 0, keepAliveTimeout: 0, requireHostHeader: false, maxHeaderSize: 64 << 10 };
 /** The first byte of a TLS handshake, with which no HTTP request begins. Source: RFC 8446, 5.1. */
 const tlsHandshake = 22;
 
 export function createConnections(balancer: Balancer): Connections {
   const clients = new Set<Socket>();
-  const httpServer = serveHttp(balancer, createServer(serverOptions), 'connection');
   let tlsServer: Promise<Server> | undefined;
   const acceptTls = async (client: Socket) => {
     tlsServer ??= openTlsServer(balancer);
@@ -44,10 +35,6 @@ export function createConnections(balancer: Balancer): Connections {
       client.destroy();
     }
   };
-  const acceptPlain = (client: Socket) => {
-    httpServer.emit('connection', client);
-    client.resume();
-  };
   return {
     accept(client) {
       clients.add(client);
@@ -57,15 +44,16 @@ export function createConnections(balancer: Balancer): Connections {
       // A service port in TCP mode, or a VIP's port, passes bytes on without reading them as HTTP.
       if (frontend === 'service' && backend && backend.service?.mode !== 'http')
         return void proxyConnection(balancer, backend, client);
-      if (frontend !== 'browsers' && frontend !== 'https') return acceptPlain(client);
+      if (frontend !== 'browsers' && frontend !== 'https') return serveHttp(balancer, client);
       peekFirstByte(client, (byte) => {
         if (byte === tlsHandshake) void acceptTls(client);
-        else if (frontend === 'browsers') acceptPlain(client);
+        else if (frontend === 'browsers') serveHttp(balancer, client);
         else client.destroy();
       });
     },
     close() {
       for (const client of clients) client.destroy();
+      closeIdleConnections(balancer);
     },
   };
 }
@@ -89,44 +77,39 @@ function peekFirstByte(client: Socket, listener: (byte: number | undefined) => v
 async function openTlsServer(balancer: Balancer): Promise<Server> {
   const { loadCertificate } = await import('./certificate.ts');
   const pem = await loadCertificate(balancer.settings.certificateFile);
-  return serveHttp(balancer, createTlsServer({ ...serverOptions, key: pem, cert: pem }), 'secureConnection');
+  return createTlsServer({ key: pem, cert: pem, ALPNProtocols: ['http/1.1', 'http/1.0'] }, (client) =>
+    serveHttp(balancer, client),
+  );
 }
 
-/** @param connectionEvent makes the server read requests from a socket */
-function serveHttp(balancer: Balancer, server: Server, connectionEvent: string): Server {
-  // A client may close its side after the request, as `nc` does.
-  Object.assign(server, { httpAllowHalfOpen: true });
-  server.on('request', (request: IncomingMessage, response: ServerResponse) => {
-    const target = routeRequest(balancer, request);
-    if ('status' in target) return sendReply(response, target);
-    response.sendDate = false;
-    // Node.js throws for requests that it can parse but not send.
-    proxyRequest(balancer, target, request, response).catch(() => response.destroy());
+function serveHttp(balancer: Balancer, client: Socket): void {
+  const { log } = balancer.context;
+  void serveRequests(client, {
+    handle: (exchange) => handleRequest(balancer, exchange),
+    onRejected: ({ status, text }) => log.info('request', { status, reason: text }),
+    onError: (error) => log.error('request failed', { error: messageOf(error) }),
   });
-  server.on('upgrade', (request: IncomingMessage, client: Socket, head: Buffer) => {
-    client.on('error', () => {});
-    // Java's client offers HTTP/2 like this. In a tunnel, its further requests would bypass the routes.
-    if (request.headers.upgrade === 'h2c') {
-      const headers = mapHeaders(request.rawHeaders, (name, value) => (name === 'upgrade' ? undefined : value));
-      client.unshift(Buffer.concat([formatRequestHead(request.method ?? '', request.url ?? '', headers), head]));
-      return void server.emit(connectionEvent, client);
-    }
-    const target = routeRequest(balancer, request);
-    if ('status' in target) rejectUpgrade(client, target);
-    else void proxyUpgrade(balancer, target, request, head);
-  });
-  return server;
 }
 
-function routeRequest(balancer: Balancer, { socket, headers, url = '/' }: IncomingMessage): RouteTarget | ProxyReply {
+async function handleRequest(balancer: Balancer, exchange: Exchange): Promise<void> {
+  const { log, clock } = balancer.context;
+  const startedAt = clock.monotonic();
+  const target = routeRequest(balancer, exchange);
+  if ('status' in target) sendReply(exchange, target);
+  const routed = 'status' in target ? undefined : target;
+  const instance = routed && (await proxyRequest(balancer, routed, exchange));
+  logRequest(log, exchange, { app: routed?.backend.name, task: instance?.taskId, ms: clock.monotonic() - startedAt });
+}
+
+function routeRequest(balancer: Balancer, { client: { socket }, request }: Exchange): RouteTarget | ProxyReply {
   const { routes, settings } = balancer;
   const port = socket.localPort ?? 0;
   const call = {
     frontend: findFrontend(balancer, port),
     port,
-    host: headers.host ?? `${socket.localAddress}:${port}`,
-    path: url,
-    appId: headers['x-marathon-app-id']?.toString(),
+    host: request.host ?? `${socket.localAddress}:${port}`,
+    path: request.path,
+    appId: listValues(request.headers, 'x-marathon-app-id')[0],
     serverName: 'encrypted' in socket ? (socket as TLSSocket).servername || '' : undefined,
     mayBeBrowser: settings.gateway === undefined || socket.remoteAddress === settings.gateway,
   };

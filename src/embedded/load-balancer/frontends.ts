@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { isHostName } from '../../protocols/marathon-lb/labels.ts';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
-import type { ProxyReply } from '../../support/http/reverse-proxy.ts';
+import type { ProxyReply } from '../../support/http/relay/exchange.ts';
 import { editDistance, findClosestWord } from '../../support/text/closest-word.ts';
 import type { Routes, ServiceBackend } from './routes.ts';
 

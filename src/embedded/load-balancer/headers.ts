@@ -1,38 +1,41 @@
-import type { IncomingMessage } from 'node:http';
-import { mapHeaders, removeHopByHop } from '../../support/http/reverse-proxy.ts';
+import type { Exchange } from '../../support/http/relay/exchange.ts';
+import { listValues, mapHeaders } from '../../support/http/relay/headers.ts';
+import { isRepeatable, type RequestHead } from '../../support/http/relay/request-head.ts';
 import type { RouteTarget } from './frontends.ts';
 import type { BackendInstance, Routes } from './routes.ts';
 
 const cookieName = 'mesosphere_server_id';
 const cookiePattern = new RegExp(`(?:^|;)\\s*${cookieName}=([^;\\s]*)`);
 
-export function readStickyCookie({ headers }: IncomingMessage, { backend }: RouteTarget): string | undefined {
-  return backend.service.isSticky ? cookiePattern.exec(headers.cookie ?? '')?.[1] : undefined;
+export function readStickyCookie({ headers }: RequestHead, { backend }: RouteTarget): string | undefined {
+  return backend.service.isSticky ? cookiePattern.exec(listValues(headers, 'cookie').join(';'))?.[1] : undefined;
 }
 
-/** Builds the headers for the app: those in `raw`, followed by those that marathon-lb adds. */
-export function buildRequestHeaders(raw: readonly string[], request: IncomingMessage, target: RouteTarget): string[] {
+/** Builds the headers for the app: the client's, followed by those that marathon-lb adds. */
+export function buildRequestHeaders({ request, client: { socket } }: Exchange, target: RouteTarget): string[] {
   const { suffix } = target;
-  const headers = mapHeaders(raw, (name, value) => {
-    if (name === 'host') return undefined;
+  const headers = mapHeaders(request.headers, (name, value) => {
+    if (name === 'x-forwarded-port') return undefined;
     // Apps compare `Origin` and `Referer` with `Host` to detect forged requests, so all three must lack the suffix.
     return suffix && (name === 'origin' || name === 'referer') ? removeSuffix(value, suffix) : value;
   });
   headers.unshift('Host', target.host);
+  // Some servers refuse a POST that states no length.
+  if (request.framing === 0 && !isRepeatable(request) && listValues(headers, 'content-length').length === 0)
+    headers.push('Content-Length', '0');
   headers.push('X-Forwarded-Port', String(target.port));
-  if ('encrypted' in request.socket) headers.push('X-Forwarded-Proto', 'https');
-  headers.push('X-Forwarded-For', request.socket.remoteAddress ?? '');
+  if ('encrypted' in socket) headers.push('X-Forwarded-Proto', 'https');
+  headers.push('X-Forwarded-For', socket.remoteAddress ?? '');
   return headers;
 }
 
 /** @param newInstance the instance that has responded, unless the client's cookie names it already */
 export function buildResponseHeaders(
-  raw: readonly string[],
+  own: string[],
   { backend: { service }, suffix }: RouteTarget,
   routes: Routes,
   newInstance: BackendInstance | undefined,
 ): string[] {
-  const own = removeHopByHop(raw);
   const headers = suffix ? mapHeaders(own, (name, value) => keepBrowserLocal(name, value, suffix, routes)) : own;
   if (service.isSticky && newInstance) headers.push('Set-Cookie', `${cookieName}=${newInstance.cookie}; path=/`);
   if (service.usesHsts) headers.push('Strict-Transport-Security', 'max-age=15768000');

@@ -30,10 +30,7 @@ export const start: StartService = async (context) => {
 
 async function serveClients(balancer: Balancer, scope: Scope): Promise<Listeners> {
   const connections = createConnections(balancer);
-  scope.defer(() => {
-    connections.close();
-    for (const agent of Object.values(balancer.agents)) agent.destroy();
-  });
+  scope.defer(connections.close);
   const forBrowsers = await listenForClients(balancer, balancer.settings.browsers, connections.accept);
   scope.defer(() => void forBrowsers.close());
   const listeners = createListeners(balancer, connections.accept);

@@ -17,6 +17,8 @@ export interface BackendInstance {
   address: string;
   /** The value of the sticky cookie that selects this instance. */
   cookie: string;
+  /** The id of the task, or of the pod's instance. */
+  taskId: string;
 }
 
 /** The instances that share the connections to a service or a VIP. */
@@ -146,15 +148,15 @@ function listInstances(
   tasks: TasksByOwner,
 ): Pick<Backend, 'instances' | 'hasTasks'> {
   const all = ports.flatMap(({ owner, index }) =>
-    (tasks.get(owner) ?? []).flatMap(({ endpoints: { [index]: at }, phase, isHealthy }) =>
-      at && phase !== 'killing' ? [{ ...at, phase, isHealthy }] : [],
+    (tasks.get(owner) ?? []).flatMap(({ endpoints: { [index]: at }, id, phase, isHealthy }) =>
+      at && phase !== 'killing' ? [{ ...at, id, phase, isHealthy }] : [],
     ),
   );
   const healthy = all.filter(({ isHealthy }) => isHealthy);
   const running = healthy.filter(({ phase }) => phase === 'running');
-  const instances = (running.length > 0 ? running : healthy).map(({ host, port }) => {
+  const instances = (running.length > 0 ? running : healthy).map(({ host, port, id: taskId }) => {
     const address = `${host}:${port}`;
-    return { host, port, address, cookie: createHash('sha1').update(address).digest('hex').slice(0, 10) };
+    return { host, port, address, taskId, cookie: createHash('sha1').update(address).digest('hex').slice(0, 10) };
   });
   return { instances: instances.sort((a, b) => (a.address < b.address ? -1 : 1)), hasTasks: all.length > 0 };
 }

@@ -9,6 +9,7 @@ export interface Workloads {
 
 /** A task of an app, or an instance of a pod, that has started and not ended. */
 export interface BackendTask {
+  id: string;
   /** The id of its app or pod. */
   owner: string;
   phase: 'running' | 'unreachable' | 'killing';
@@ -41,12 +42,18 @@ export function readTasks(
       if (!phase) continue;
       const previous = previousTasks.get(task.id);
       const endpoints = previous?.endpoints ?? listEndpoints(app, task, reachesContainers);
-      tasks.set(task.id, { owner: app.id, phase, isHealthy: isHealthy(app, task, previous), endpoints });
+      tasks.set(task.id, { id: task.id, owner: app.id, phase, isHealthy: isHealthy(app, task, previous), endpoints });
     }
   for (const pod of pods)
     for (const instance of pod.instances.filter(({ status }) => status === 'STABLE' || status === 'DEGRADED')) {
       const endpoints = listPodEndpoints(pod, instance);
-      tasks.set(instance.id, { owner: pod.id, phase: 'running', isHealthy: instance.status === 'STABLE', endpoints });
+      tasks.set(instance.id, {
+        id: instance.id,
+        owner: pod.id,
+        phase: 'running',
+        isHealthy: instance.status === 'STABLE',
+        endpoints,
+      });
     }
   return tasks;
 }
