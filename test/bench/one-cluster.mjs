@@ -1,13 +1,19 @@
-// A cluster of local processes for one benchmark, and the table of its figures.
+// A cluster for one benchmark, and the table of its figures.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { bin, run, until } from './measure.mjs';
 
 /** @param config the text of its devcluster.yml */
-export async function withCluster(config, measure) {
+export async function withCluster(config, measure, runtime = 'process') {
   const folder = mkdtempSync(join(tmpdir(), 'bench-devcluster-'));
-  const env = { ...process.env, XDG_STATE_HOME: folder, DEVCLUSTER_NAME: 'bench', DEVCLUSTER_RUNTIME: 'process' };
+  const env = {
+    ...process.env,
+    XDG_STATE_HOME: folder,
+    DEVCLUSTER_NAME: `bench-${process.pid}`,
+    DEVCLUSTER_RUNTIME: runtime,
+    DEVCLUSTER_ENGINE: 'embedded',
+  };
   const devcluster = (...args) => run(process.execPath, [bin, ...args], { env, cwd: folder });
   const report = (what, value, unit, aim = '') =>
     console.log(`${what.padEnd(56)}  ${`${value.toFixed(value < 10 ? 3 : 1)} ${unit}`.padEnd(9)}  ${aim}`.trimEnd());

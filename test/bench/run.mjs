@@ -13,6 +13,7 @@ const names = [
   'storm',
   'logs',
   'watch',
+  'watch-docker',
   'preflight',
   'balancer',
 ];
@@ -22,7 +23,7 @@ if (!names.includes(chosen[0])) {
   console.error(`usage: npm run bench [${names.join('|')}] [-- OPTIONS]`);
   process.exit(2);
 }
-for (const name of chosen) {
+for (const name of chosen.flatMap((each) => (each === 'watch' ? [each, 'watch-docker'] : each))) {
   const file = fileURLToPath(new URL(`${name}.mjs`, import.meta.url));
   const { status } = spawnSync(process.execPath, [file, ...args], { stdio: 'inherit' });
   if (status !== 0) process.exit(status ?? 1);
