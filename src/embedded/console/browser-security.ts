@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { requestsWebSocket } from '../../support/http/websocket-only.ts';
 
 /**
  * The page's Content-Security-Policy: what it may load, and that no other page may embed it.
@@ -40,7 +41,7 @@ export function findOriginViolation({
   const fetchSite = headers['sec-fetch-site'];
   if (fetchSite !== undefined && fetchSite !== 'same-origin' && fetchSite !== 'none')
     return "Other web pages can't use the console of a cluster";
-  const isReadOnly = ['GET', 'HEAD'].includes(method) && headers.upgrade === undefined;
+  const isReadOnly = ['GET', 'HEAD'].includes(method) && !requestsWebSocket(headers);
   if (isReadOnly || isSameOrigin(headers.origin, headers.host)) return undefined;
   return "Only the console's own page may make changes; programs can use the services directly";
 }

@@ -48,13 +48,16 @@ export function createConsole(settings: ConsoleSettings, context: ServiceContext
   return {
     async handleRequest(request, response) {
       const { path } = request;
+      if (!path.startsWith('/api/')) assertMethod(request);
       if (path === '/ready') return checkReadiness(services);
       if (!path.startsWith('/api/')) return serveStaticFile(request, policy);
       const reason = findOriginViolation(request.raw);
       if (reason !== undefined) throw new HttpError(403, { message: reason });
       for (const route of routes) {
         const match = route.path.exec(path);
-        if (match) return route.handler({ ...request, params: { ...match.groups } }, response);
+        if (!match) continue;
+        assertMethod(request, route.method);
+        return route.handler({ ...request, params: { ...match.groups } }, response);
       }
       throw new HttpError(404, { message: `The console has no ${path}` });
     },
@@ -75,6 +78,12 @@ export function createConsole(settings: ConsoleSettings, context: ServiceContext
     ),
     close: () => events.close(),
   };
+}
+
+/** @throws HttpError 405, so that a write to something that can only be read doesn't seem to succeed */
+function assertMethod({ method, path }: HttpRequest, allowed = 'GET'): void {
+  if (allowed === '*' || allowed === (method === 'HEAD' ? 'GET' : method)) return;
+  throw new HttpError(405, { message: `${path} requires ${allowed}` }, { Allow: allowed });
 }
 
 /** How long Marathon may take to name its leader. */

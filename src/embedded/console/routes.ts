@@ -14,6 +14,8 @@ import { readZnode } from './znodes.ts';
 /** A route of the console's API. The handler's `params` are still percent-encoded. */
 export interface ApiRoute {
   path: RegExp;
+  /** `*` stands for any method. Without a method, the route can only be read. */
+  method?: 'POST' | '*';
   handler: HttpHandler;
 }
 
@@ -28,16 +30,19 @@ export function createServiceRoutes(settings: ConsoleSettings, services: Service
   return [
     {
       path: /^\/api\/marathon\//,
+      method: '*',
       handler: (request, response) =>
         proxyToService(request, response, (call) => services.marathon(stripPrefix(request, 2), call)),
     },
     {
       path: /^\/api\/mesos\//,
+      method: '*',
       handler: (request, response) =>
         proxyToService(request, response, (call) => services.mesos(stripPrefix(request, 2), call)),
     },
     {
       path: /^\/api\/agents\/(?<id>[^/]+)\//,
+      method: '*',
       handler(request, response) {
         const id = decodeURIComponent(request.params.id ?? '');
         return proxyToService(request, response, (call) => services.agent(id, stripPrefix(request, 3), call));
@@ -45,6 +50,7 @@ export function createServiceRoutes(settings: ConsoleSettings, services: Service
     },
     {
       path: /^\/api\/dns\/(?<node>[^/]+)\//,
+      method: '*',
       async handler(request, response): Promise<typeof handled> {
         const url = `${await findDnsApiUrl(settings, services, request.params.node ?? '')}${stripPrefix(request, 3)}`;
         return proxyToService(request, response, (call) => services.at('Mesos-DNS', url, call));
@@ -78,11 +84,8 @@ export function createConsoleRoutes(
     },
     {
       path: /^\/api\/nodes\/(?<node>[^/]+)\/(?<action>[^/]+)$/,
-      handler({ method, params }) {
-        if (method !== 'POST')
-          throw new HttpError(405, { message: 'Actions on nodes require POST' }, { Allow: 'POST' });
-        return runNodeAction(settings, params);
-      },
+      method: 'POST',
+      handler: ({ params }) => runNodeAction(settings, params),
     },
     { path: /^\/api\/activity$/, handler: (_request, response) => streamActivity(services, context.clock, response) },
     { path: /^\/api\/events$/, handler: (_request, response) => events.attach(response) },

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { componentTable } from '../../protocols/components.ts';
 import { createConsoleRedirect } from '../../protocols/console-page.ts';
 import { toMasterInfo } from '../../protocols/mesos/leader.ts';
+import { libprocessSwitchesRoute } from '../../protocols/mesos/libprocess-switches.ts';
 import type { MasterInfo } from '../../protocols/mesos/types.ts';
 import { createAddressTranslator } from '../../protocols/published-addresses.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
@@ -26,6 +27,7 @@ import { libprocessRoute } from './http/libprocess-api.ts';
 import { operatorRoute } from './http/operator-api.ts';
 import { schedulerRoute } from './http/scheduler-api.ts';
 import type { MasterServer } from './http/server.ts';
+import { unsupportedWriteRoutes } from './http/unsupported-writes.ts';
 import { closeLeader, createLeader, type LeadingMaster } from './leader.ts';
 import { openFileRegistry } from './registry/file.ts';
 import { legacyRegistryRoutes, readLegacyRegistry } from './registry/legacy.ts';
@@ -115,6 +117,8 @@ async function createServer(master: Master): Promise<HttpServer> {
       operatorRoute(server),
       agentRoute(server),
       ...endpointRoutes(server),
+      ...unsupportedWriteRoutes(server),
+      libprocessSwitchesRoute,
       ...fileRoutes(server),
       ...(flags.zk && flags.workDir !== undefined ? legacyRegistryRoutes(flags.workDir, server.leader, context) : []),
     ],

@@ -15,12 +15,12 @@ export interface Encoding {
 export const jsonEncoding: Encoding = { contentType: jsonType, encode: (message) => JSON.stringify(message) };
 
 /** @throws HttpError 405 for another method, with upstream's text */
-export function requireMethod(request: HttpRequest, method: string): void {
-  if (request.method === method) return;
+export function requireMethod(request: HttpRequest, ...methods: string[]): void {
+  if (methods.includes(request.method)) return;
   throw new HttpError(
     405,
-    `405 Method Not Allowed. Expecting one of { '${method}' }, but received '${request.method}'.`,
-    { Allow: method },
+    `405 Method Not Allowed. Expecting one of { '${methods.join("', '")}' }, but received '${request.method}'.`,
+    { Allow: methods.join(', ') },
   );
 }
 

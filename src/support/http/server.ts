@@ -10,6 +10,7 @@ import type { Logger } from '../logging/logger.ts';
 import type { Network } from '../net/network.ts';
 import type { Credentials } from '../secrets/credentials.ts';
 import { checkCrossSiteRequest, isJsonpRequest, type PageRules } from './cross-site.ts';
+import { WebSocketOnlyRequest } from './websocket-only.ts';
 
 /** A request for handlers. `params` are the named groups of the route's pattern, percent-decoded. */
 export interface HttpRequest {
@@ -68,7 +69,7 @@ export interface HttpServerOptions {
     response: ServerResponse,
   ) => HttpResult | typeof handled | undefined | Promise<HttpResult | typeof handled | undefined>;
   /**
-   * Takes over connections that request another protocol, such as WebSockets; without it, they are ordinary requests. A
+   * Takes over connections that request a WebSocket. Requests that offer another protocol are ordinary requests. A
    * thrown HttpError becomes the response.
    */
   upgrade?: (request: HttpRequest, socket: Duplex, head: Buffer) => Promise<void>;
@@ -115,21 +116,29 @@ export interface HttpServer {
   close(): Promise<void>;
 }
 
+/** The routes of each server, by which the tests find every write that a server accepts. */
+export const routesByServer = new WeakMap<Server, readonly Route[]>();
+
 /**
  * Creates an HTTP server. Malformed requests get the status 400, and never throw. A server that starts programs on a
  * developer's machine is a target for web pages, so cross-site requests get the status 403.
  */
 export function createHttpServer(options: HttpServerOptions): HttpServer {
   const sockets = new Set<Socket>();
-  const timeouts = { keepAliveTimeout: 75_000, requestTimeout: 0 };
+  const settings = {
+    keepAliveTimeout: 75_000,
+    requestTimeout: 0,
+    ...(options.upgrade && { IncomingMessage: WebSocketOnlyRequest }),
+  };
   let network: Network | undefined;
   const listener = (raw: IncomingMessage, response: ServerResponse) => {
     const credentials = options.basicAuth ?? network?.credentialsFor(raw.socket);
     void handleRequest(options, credentials, raw, response);
   };
   const server: Server = options.tls
-    ? createTlsServer({ ...timeouts, ...options.tls }, listener)
-    : createServer(timeouts, listener);
+    ? createTlsServer({ ...settings, ...options.tls }, listener)
+    : createServer(settings, listener);
+  routesByServer.set(server, options.routes);
   server.on('connection', (socket) => {
     sockets.add(socket);
     socket.setNoDelay(true);

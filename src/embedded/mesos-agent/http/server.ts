@@ -3,6 +3,7 @@ import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { endedSandboxesPath } from '../../../protocols/budgets.ts';
 import { maxRawReadBytes, rawRead } from '../../../protocols/mesos/files.ts';
+import { libprocessSwitchesRoute } from '../../../protocols/mesos/libprocess-switches.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
 import { readServerSettings } from '../../../protocols/server-settings.ts';
 import {
@@ -96,6 +97,11 @@ export function createAgentHttp(agent: Agent): HttpServer {
       anyMethod(agentPath('/mesos\\.internal\\.(?<name>\\w+)'), (request, response) =>
         handleExecutorMessage(request, response, agent),
       ),
+      anyMethod(agentPath('/api/v1/resource_provider'), () => ({
+        status: 501,
+        body: 'Resource providers are not supported by this agent',
+      })),
+      libprocessSwitchesRoute,
       ...fileRoutes(files),
       lastLineRoute(agent, files),
       ...endedSandboxRoutes(agent, afterRecovery),

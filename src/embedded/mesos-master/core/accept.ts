@@ -26,7 +26,7 @@ export interface AcceptCall {
 
 /**
  * ACCEPT: applies the operations, in order, to the combined resources of the offers; the rest is declined. Each task
- * that can't be launched gets a status; other invalid operations are only logged. Source: Master::accept and
+ * that can't be launched gets a status; other invalid operations only get one if they have an id. Source: Master::accept and
  * Master::_accept of Apache Mesos.
  */
 export function acceptOffers(
@@ -48,11 +48,7 @@ export function acceptOffers(
       const offer = cluster.offers.get(id);
       if (offer) discardOffer(cluster, offer);
     }
-    rejectTasks(cluster, framework, operations.flatMap(tasksOf), {
-      state: framework.capabilities.has('PARTITION_AWARE') ? 'TASK_DROPPED' : 'TASK_LOST',
-      message: `Task launched with invalid offers: ${problem}`,
-      reason: 'REASON_INVALID_OFFERS',
-    });
+    rejectForInvalidOffers({ cluster, framework }, operations, problem);
     return;
   }
 
@@ -79,6 +75,19 @@ export function acceptOffers(
   addOfferFilter(cluster, framework, { ...firstOffer, resources: declinedResources }, filters);
   requestAllocation(cluster, context.launched || createdResources.length > 0 ? 'now' : 'interval');
 }
+
+function rejectForInvalidOffers(caller: Caller, operations: readonly OfferOperation[], problem: string): void {
+  const { cluster, framework } = caller;
+  rejectTasks(cluster, framework, operations.flatMap(tasksOf), {
+    state: framework.capabilities.has('PARTITION_AWARE') ? 'TASK_DROPPED' : 'TASK_LOST',
+    message: `Task launched with invalid offers: ${problem}`,
+    reason: 'REASON_INVALID_OFFERS',
+  });
+  for (const operation of operations.filter((each) => !isLaunch(each)))
+    dropOperation(caller, operation, `Operation attempted with invalid offers: ${problem}`);
+}
+
+type Caller = Pick<AcceptContext, 'cluster' | 'framework'>;
 
 interface AcceptContext {
   readonly cluster: MesosCluster;
@@ -113,6 +122,8 @@ function validateOffers(cluster: MesosCluster, framework: Framework, ids: readon
   return undefined;
 }
 
+const isLaunch = ({ type }: OfferOperation) => type === 'LAUNCH' || type === 'LAUNCH_GROUP';
+
 function tasksOf(operation: OfferOperation): readonly TaskInfo[] {
   if (operation.type === 'LAUNCH') return operation.launch?.task_infos ?? [];
   if (operation.type === 'LAUNCH_GROUP') return operation.launch_group?.task_group.tasks ?? [];
@@ -136,15 +147,14 @@ function rejectTasks(
 function applyOperation(context: AcceptContext, operation: OfferOperation): void {
   const { cluster, framework, agent } = context;
   const tasks = tasksOf(operation);
-  const isLaunch = operation.type === 'LAUNCH' || operation.type === 'LAUNCH_GROUP';
   const invalidReason = operation.type === 'LAUNCH_GROUP' ? 'REASON_TASK_GROUP_INVALID' : 'REASON_TASK_INVALID';
-  if (isLaunch && !agent.connected) {
+  if (isLaunch(operation) && !agent.connected) {
     rejectTasks(cluster, framework, tasks, {
       state: framework.capabilities.has('PARTITION_AWARE') ? 'TASK_DROPPED' : 'TASK_LOST',
       message: 'Agent disconnected',
       reason: 'REASON_AGENT_DISCONNECTED',
     });
-  } else if (isLaunch && operation.id) {
+  } else if (isLaunch(operation) && operation.id) {
     rejectTasks(cluster, framework, tasks, {
       state: 'TASK_ERROR',
       message: `The \`id\` field cannot be set on ${operation.type} operations`,
@@ -260,14 +270,14 @@ function applyConversion(
   sendOperationFeedback(context, operation, { state: 'OPERATION_FINISHED', agent_id: { value: agent.id } });
 }
 
-function dropOperation(context: AcceptContext, operation: OfferOperation, why: string): void {
+function dropOperation(context: Caller, operation: OfferOperation, why: string): void {
   context.cluster.effects.log(`Dropping ${operation.type} operation of framework ${context.framework.id}: ${why}`);
   sendOperationFeedback(context, operation, { state: 'OPERATION_ERROR', message: why });
 }
 
 /** Reports the outcome of an operation that has an id. The status has no uuid, since it is never repeated. */
 function sendOperationFeedback(
-  { cluster, framework }: AcceptContext,
+  { cluster, framework }: Caller,
   operation: OfferOperation,
   status: OperationStatus,
 ): void {

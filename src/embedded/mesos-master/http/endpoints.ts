@@ -60,10 +60,6 @@ export function endpointRoutes(server: MasterServer): Route[] {
       }),
     ),
     view('/roles', (cluster) => rolesView(cluster)),
-    view('/quota', () => ({})),
-    view('/weights', (cluster) => [...cluster.settings.weights].map(([role, weight]) => ({ role, weight }))),
-    view('/maintenance/schedule', () => ({})),
-    view('/maintenance/status', () => ({})),
     masterRoute('/teardown', async (request) => {
       requireLeader(server, request);
       requireMethod(request, 'POST');

@@ -17,7 +17,7 @@ import {
 } from './four-letter-words.ts';
 import type { ClientConnection } from './state.ts';
 
-type Command = (context: AdminContext) => Record<string, unknown>;
+type Command = (context: AdminContext, query: URLSearchParams) => Record<string, unknown>;
 
 interface AdminCommand {
   names: readonly [string, ...string[]];
@@ -48,6 +48,7 @@ const commands: readonly AdminCommand[] = [
     run: ({ replica }) => ({ datadir_size: replica.storage.logBytes, logdir_size: replica.storage.logBytes }),
   },
   { names: ['environment', 'env', 'envi'], always: true, run: () => describeEnvironment() },
+  { names: ['get_trace_mask', 'gtmk'], always: true, run: ({ stats }) => ({ tracemask: Number(stats.traceMask) }) },
   { names: ['is_read_only', 'isro'], run: () => ({ read_only: false }) },
   {
     names: ['leader', 'lead'],
@@ -64,6 +65,16 @@ const commands: readonly AdminCommand[] = [
   },
   { names: ['ruok'], always: true, run: () => ({}) },
   { names: ['server_stats', 'srvr'], run: serverStats },
+  {
+    names: ['set_trace_mask', 'stmk'],
+    always: true,
+    run: ({ stats }, query) => {
+      const mask = query.get('traceMask') ?? '';
+      if (!/^-?\d{1,15}$/.test(mask)) return { error: 'setTraceMask requires long traceMask argument' };
+      stats.traceMask = BigInt(mask);
+      return { tracemask: Number(mask) };
+    },
+  },
   {
     names: ['stat_reset', 'srst'],
     run: ({ stats }) => {
@@ -150,13 +161,14 @@ export function createAdminServer(context: AdminContext, log: Logger): HttpServe
       {
         method: 'GET',
         path: new RegExp(`^${escapeRegExp(base)}/(?<name>[^/]+)$`),
-        handler: ({ params }) => {
+        handler: ({ params, query }) => {
           const name = params.name!;
           const command = commands.find(({ names }) => names.includes(name));
           if (!command) return json({ command: name, error: `Unknown command: ${name}` });
           if (!command.always && !context.replica.serving)
             return json({ command: command.names[0], error: notServingMessage });
-          return json({ ...command.run(context), command: command.names[0], error: null });
+          const result = command.run(context, query);
+          return json({ ...result, command: command.names[0], error: result.error ?? null });
         },
       },
     ],
