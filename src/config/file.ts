@@ -50,7 +50,7 @@ export function parseConfigFile(path: string, text: string, cwd: string): Config
   if (parsed.success) {
     const { $schema: _, ...raw } = parsed.data as RawConfig & { $schema?: string };
     const resolveFromFile = (name: string) => resolve(dirname(path), name);
-    const apps = raw.apps?.map(resolveFromFile);
+    const apps = raw.apps?.map((item) => (typeof item === 'string' ? resolveFromFile(item) : item));
     const catalog = raw.catalog?.map((entry) => (isFolder(entry) ? resolveFromFile(entry) : entry));
     return { path, raw: { ...raw, apps, catalog }, locate, errors: [] };
   }
@@ -77,7 +77,7 @@ export function restoreSpelling(schema: unknown, { value, written: asSpelled }: 
       );
     const types = schemas.flatMap(unwrap).map((plain) => getZodDefinition(plain).type);
     if (types.includes('unknown'))
-      return typeof parsedValue === 'number' && String(parsedValue) !== text ? text : parsedValue;
+      return /^(number|boolean)$/.test(typeof parsedValue) && String(parsedValue) !== text ? text : parsedValue;
     const fits =
       types.includes(typeof parsedValue) && (typeof parsedValue === 'boolean' || String(parsedValue) === text);
     return types.includes('string') && !fits ? text : parsedValue;

@@ -114,6 +114,34 @@ const patch = z.strictObject({
   ),
 });
 
+const filledText = () => z.string().check(z.minLength(1, 'must not be empty'));
+
+const appsCommand = z.strictObject({
+  command: withDescription(filledText(), 'A shell command that prints definitions; it runs beside devcluster.yml'),
+});
+
+const build = z.strictObject({
+  app: withDescription(
+    z.union([appPattern(), z.array(appPattern())]),
+    'The id of the apps that run this image, or a list of ids. In an id, * stands for any characters',
+  ),
+  container: z.optional(withDescription(filledText(), 'The name of the container, for a pod with several images')),
+  context: z.optional(
+    withDescription(filledText(), 'The folder that the Dockerfile can copy from, relative to devcluster.yml', '.'),
+  ),
+  dockerfile: z.optional(
+    withDescription(filledText(), 'The path of the Dockerfile, relative to context', 'Dockerfile'),
+  ),
+  args: z.optional(withDescription(z.record(key(), scalar()), "The values for the Dockerfile's ARG instructions")),
+  target: z.optional(withDescription(filledText(), 'The stage of the Dockerfile to build. Default: the last one')),
+  before: z.optional(
+    withDescription(filledText(), 'A shell command that runs first, beside devcluster.yml, such as mvn package'),
+  ),
+});
+
+const variableName = () =>
+  z.string().check(z.regex(/^[A-Za-z_][\w.-]{0,99}$/, "must be the placeholder's name alone, such as TAG or app.name"));
+
 const portDescriptions: Record<PortName, string> = {
   zookeeper: "ZooKeeper's port for clients",
   'zookeeper-peer': "The port on which ZooKeeper's servers replicate their data",
@@ -144,7 +172,9 @@ const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   ports: z.strictObject(Object.fromEntries(portNames.map((name) => [name, z.optional(fixedPort(name))]))),
   'network.fixedPorts': z.array(port()),
   'network.aliases': z.record(dnsName(), z.string().check(z.minLength(1, 'must name an app or a catalog entry'))),
-  apps: z.array(z.string()),
+  apps: z.array(z.union([z.string(), appsCommand])),
+  build: z.array(build),
+  variables: z.record(variableName(), z.unknown()),
   patches: z.array(patch),
   catalog: z.array(z.string().check(z.minLength(1, 'must name an entry of the catalog'))),
   secrets: z.record(key(), secretSource),

@@ -57,6 +57,7 @@ type Rows<Values, Prefix extends string = ''> = {
   [K in keyof Values & string as `${Prefix}${K}`]-?: Setting<Values[K]>;
 };
 
+export const defaultCommandSeconds = 600;
 export const maxNodes = 50;
 export const nodeDefaults = { cpus: 4, mem: 4096, disk: 10000, gpus: 0, ports: 100 } as const;
 
@@ -236,7 +237,20 @@ export const settings = {
     description:
       'Port numbers for the services. A configured port that is taken is an error. Default: the standard ones, shifted when one is taken',
   },
-  apps: { kind: 'structure', default: [], description: 'Files or folders with app definitions that `up` deploys' },
+  apps: {
+    kind: 'structure',
+    default: [],
+    description: 'The app definitions that `up` deploys: files, folders, and commands that print definitions',
+  },
+  build: {
+    kind: 'structure',
+    description: 'The apps that run an image built from this checkout; never for --target or `generate kubernetes`',
+  },
+  variables: {
+    kind: 'structure',
+    description:
+      'The values of placeholders in the definitions, by name. { env: NAME } takes one from your shell. With --target, a file that uses one is refused',
+  },
   patches: {
     kind: 'structure',
     description: 'Changes to the definitions of apps on this cluster; never for --target or `generate kubernetes`',
@@ -282,6 +296,10 @@ export const settings = {
     description: 'How many seconds a component may take to get ready',
   },
   'timeouts.deployment': { kind: 'seconds', default: 120, description: 'How many seconds a deployment may take' },
+  'timeouts.command': {
+    kind: 'seconds',
+    description: `How many seconds a command of \`apps\` or \`build\` may take. Default: ${defaultCommandSeconds}`,
+  },
   'budgets.output': {
     kind: 'megabytes',
     default: defaultBudgets.output,

@@ -84,6 +84,8 @@ interface TimeoutConfig {
   /** For one component to get ready after it was started. */
   service: number;
   deployment: number;
+  /** For a command of `apps` or `build`. */
+  command?: number | undefined;
 }
 
 /** The user's settings, with all defaults filled in. */
@@ -101,8 +103,12 @@ export interface ClusterConfig {
   images: ImagesConfig;
   network: NetworkConfig;
   ports: Readonly<Partial<Record<PortName, number>>>;
-  /** Absolute paths of files or folders with app definitions. */
-  apps: readonly string[];
+  /** Absolute paths of files or folders with app definitions, and commands that print definitions. */
+  apps: readonly (string | AppsCommand)[];
+  /** The apps that run an image from this checkout; a target never gets these images. */
+  build?: readonly Build[] | undefined;
+  /** The values of the placeholders in templates, by name; they never reach a target. */
+  variables?: Readonly<Record<string, VariableValue>> | undefined;
   /** Local changes to the definitions of apps; they never reach a target. */
   patches?: readonly Patch[] | undefined;
   /** Entries of the catalog that the apps need, such as `postgres`: names, folders or git URLs. */
@@ -114,6 +120,32 @@ export interface ClusterConfig {
   timeouts: TimeoutConfig;
   budgets: Budgets;
 }
+
+/** A shell command that prints definitions in JSON or YAML. It runs in the folder of devcluster.yml. */
+export interface AppsCommand {
+  command: string;
+}
+
+/** An image that is built from this checkout, and replaces the image that these apps name. */
+export interface Build {
+  /** An id, in which `*` stands for any characters, or a list of them. */
+  app: string | readonly string[];
+  /** The name of the container, for a pod with several images. */
+  container?: string | undefined;
+  /** The folder that the Dockerfile can copy from. The default is the folder of devcluster.yml. */
+  context?: string | undefined;
+  /** The path of the Dockerfile, relative to `context`. The default is `Dockerfile`. */
+  dockerfile?: string | undefined;
+  /** The values for the Dockerfile's `ARG` instructions. */
+  args?: Readonly<Record<string, string | number | boolean>> | undefined;
+  /** The stage of the Dockerfile to build. The default is the last one. */
+  target?: string | undefined;
+  /** A shell command that runs first, such as `mvn package`, in the folder of devcluster.yml. */
+  before?: string | undefined;
+}
+
+/** A text, a number, a boolean, a list or a map. The map `{ env: NAME }` stands for a variable of the shell. */
+export type VariableValue = string | number | boolean | null | readonly unknown[] | Readonly<Record<string, unknown>>;
 
 /** Changes fields of apps and pods before they are deployed on the cluster. Paths are those of `update --set`. */
 export interface Patch {

@@ -1,27 +1,13 @@
 import { readdir, stat } from 'node:fs/promises';
 import { basename, extname, join } from 'node:path';
-import { shellVariablesHint } from '../../clients/marathon.ts';
-import { readYamlDocuments } from '../../config/yaml.ts';
-import { runInTimeSlices, runToCompletion } from '../../support/async/time-slices.ts';
-import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { isOpenPipe, readTextFile, resolveUserPath } from '../../support/files/text-file.ts';
-import { formatCodeFrame, offsetToPosition, type TextPosition } from '../../support/text/code-frame.ts';
-import { findJsonSyntaxError } from '../../support/text/json-syntax.ts';
-import { valueAt } from '../../support/values/value-at.ts';
-import { type Definitions, isGroup } from './definition.ts';
 import { assertNotLargeData, isLargeData } from './large-yaml.ts';
-import { replaceMistypedValues } from './mistyped-values.ts';
-import { extractDefinitions } from './responses.ts';
+import { type DefinitionFile, type DefinitionText, parseDefinitionText } from './parse.ts';
 import type { Json } from './template.ts';
+import type { TemplateVariables } from './variables.ts';
 
-/** A parsed definition file, before its Handlebars expressions are rendered. */
-export interface DefinitionFile {
-  /** For a pipe, its name in messages. */
-  path: string;
-  document: Json;
-  findPosition?: Definitions['findPosition'];
-}
+export type { DefinitionFile };
 
 const yamlExtensions = new Set(['.yml', '.yaml']);
 const extensions = new Set(['.json', ...yamlExtensions]);
@@ -41,33 +27,30 @@ const sidecarFile = /^\.[#_]/;
  * @throws DevclusterError usage if a file is missing, or for a syntax error, with its position and the surrounding
  * lines
  */
-export async function readDefinitionFiles(paths: readonly string[]): Promise<DefinitionFile[]> {
-  const read = paths.map(async (path) => {
-    const texts = await Promise.all((await listCandidateFiles(path)).map(readText));
-    const worthParsing = texts.length > 1 ? texts.filter(({ isYaml, text }) => !isYaml || !isLargeData(text)) : texts;
-    // A large data file is skipped if the folder has other files, and rejected if it is the only candidate.
-    const [firstFile, secondFile] = worthParsing.length > 0 ? worthParsing : texts.slice(0, 1);
-    if (firstFile?.isYaml && !secondFile) assertNotLargeData(firstFile.text, firstFile.path);
-    const files = await Promise.all(worthParsing.map(parseFile));
-    const definitions = files.filter(({ document }) => isMeantAsDefinition(document));
-    return definitions.length > 0 ? definitions : files;
-  });
-  return (await Promise.all(read)).flat();
+export async function readDefinitionFiles(
+  paths: readonly string[],
+  variables?: TemplateVariables,
+): Promise<DefinitionFile[]> {
+  return (await Promise.all(paths.map(async (path) => parseDefinitionTexts(await readTexts(path), variables)))).flat();
 }
 
-interface DefinitionText {
-  /** For a pipe, its name in messages. */
-  path: string;
-  text: string;
-  isYaml: boolean;
+/** Reads the candidates for definitions at one path, without parsing them. */
+export async function readTexts(path: string): Promise<DefinitionText[]> {
+  return Promise.all((await listCandidateFiles(path)).map(readText));
 }
 
-/** Finding a line and column parses the file again, which takes seconds for files with more characters than this. */
-const maxLocatableLength = 1 << 20;
-
-async function parseFile({ path, text, isYaml }: DefinitionText): Promise<DefinitionFile> {
-  const document = isYaml ? await parseYaml(text, path) : parseJson(text, path);
-  return { path, document, ...(text.length <= maxLocatableLength && { findPosition: createPositionFinder(text) }) };
+/** Parses the texts of one path, and leaves out those of other programs. */
+export async function parseDefinitionTexts(
+  texts: readonly DefinitionText[],
+  variables?: TemplateVariables,
+): Promise<DefinitionFile[]> {
+  const worthParsing = texts.length > 1 ? texts.filter(({ isYaml, text }) => !isYaml || !isLargeData(text)) : texts;
+  // A large data file is skipped if the folder has other files, and rejected if it is the only candidate.
+  const [firstFile, secondFile] = worthParsing.length > 0 ? worthParsing : texts.slice(0, 1);
+  if (firstFile?.isYaml && !secondFile) assertNotLargeData(firstFile.text, firstFile.path);
+  const files = await Promise.all(worthParsing.map((text) => parseDefinitionText(text, variables)));
+  const definitions = files.filter(({ document }) => isMeantAsDefinition(document));
+  return definitions.length > 0 ? definitions : files;
 }
 
 /** Whether a document looks like a definition, even an invalid one, rather than a file such as package.json. */
@@ -76,39 +59,6 @@ function isMeantAsDefinition(document: Json): boolean {
   // An empty file may not be saved yet.
   if (document === null) return true;
   return Object.keys(document).some((key) => /^(id|cmd|args|containers?|apps|pods|groups|message)$/i.test(key));
-}
-
-/**
- * Returns a function that finds the position of a value in the text. JSON is parsed as YAML, whose parser keeps
- * positions.
- */
-function createPositionFinder(text: string): Definitions['findPosition'] {
-  type Entry = { kind: 'apps' | 'groups'; locate: (steps: readonly (string | number)[]) => TextPosition };
-  let entries: Entry[] | undefined;
-  const listEntries = () =>
-    runToCompletion(readYamlDocuments(text)).values.flatMap(({ value, locate }): Entry[] => {
-      // A saved response of Marathon wraps its definitions in `app` or `apps`.
-      const isResponse = value !== null && typeof value === 'object' && !('id' in value);
-      const wrapperPath = isResponse ? ['app', 'apps'].filter((name) => name in value).slice(0, 1) : [];
-      const content = valueAt(value, wrapperPath);
-      const list: unknown[] = Array.isArray(content) ? content : [content];
-      return list.map((entry, i) => ({
-        kind: isGroup(entry as object) ? 'groups' : 'apps',
-        locate: (steps) => locate([...wrapperPath, ...(Array.isArray(content) ? [i] : []), ...steps], true),
-      }));
-    });
-  return (kind, index, steps, part) => {
-    entries ??= listEntries();
-    const position = entries.filter((entry) => entry.kind === kind)[index]?.locate(steps);
-    return position && part !== undefined ? (endOf(part, text, position) ?? position) : position;
-  };
-}
-
-/** Finds the last character of the first occurrence of `part` at or after a position. */
-function endOf(part: string, text: string, { line, column }: TextPosition): TextPosition | undefined {
-  const lineOffset = text.split('\n', line - 1).reduce((sum, { length }) => sum + length + 1, 0);
-  const at = text.indexOf(part, lineOffset + column - 1);
-  return at < 0 ? undefined : offsetToPosition(text, at + part.length - 1);
 }
 
 /** Names a pipe in messages. The name has no slash, so that `{{folder}}` becomes the current folder. */
@@ -152,60 +102,11 @@ async function readText(file: string): Promise<DefinitionText> {
       cause: error,
     });
   }
-  const extension = extensionOf(file);
-  const isYaml = yamlExtensions.has(extension) || (extension !== '.json' && !/^\s*[{[]/.test(text));
-  return { path: name, text, isYaml };
+  return toDefinitionText(name, text);
 }
 
-function parseJson(text: string, file: string): Json {
-  const fault = findJsonSyntaxError(text);
-  if (!fault) return extractDefinitions(JSON.parse(text) as Json);
-  const hint = isUnquotedVariable(text, fault.offset) ? shellVariablesHint : undefined;
-  throw syntaxError(file, text, {
-    language: 'JSON',
-    position: offsetToPosition(text, fault.offset),
-    what: fault.what,
-    hint,
-  });
-}
-
-/** Whether a shell variable such as `$INSTANCES` stands where JSON expects a name or a value. */
-function isUnquotedVariable(text: string, offset: number): boolean {
-  const previous = text.slice(0, offset).trimEnd().at(-1);
-  return text[offset] === '$' && (previous === undefined || '{[:,'.includes(previous));
-}
-
-/** Several documents are read as one list. */
-async function parseYaml(text: string, file: string): Promise<Json> {
-  const { values, errors } = await runInTimeSlices(readYamlDocuments(text));
-  const [first] = errors;
-  if (first) throw syntaxError(file, text, { language: 'YAML', position: first, what: first.message });
-  const documents = values.map(({ value, written }) => {
-    const asSpelled = extractDefinitions(written as Json);
-    // An unquoted scalar may be meant as a string, such as a port in `env`, so restore its original spelling.
-    return replaceMistypedValues(extractDefinitions(value as Json), (mismatch) =>
-      mismatch.expectedType === 'string' && mismatch.value !== null
-        ? (valueAt(asSpelled, mismatch.path) as Json)
-        : mismatch.value,
-    );
-  });
-  return documents.length > 1 ? documents.flat() : (documents[0] ?? null);
-}
-
-interface SyntaxFault {
-  language: 'JSON' | 'YAML';
-  position: TextPosition;
-  what: string;
-  /** Replaces the general hint. */
-  hint?: string | undefined;
-}
-
-function syntaxError(file: string, text: string, { language, position, what, hint }: SyntaxFault): DevclusterError {
-  const { line, column } = position;
-  const message = `${file} is not ${language}, line ${line}, column ${column}: ${what}\n${formatCodeFrame(text, position)}`;
-  return new DevclusterError('usage', 'NOT_A_DEFINITION', message, {
-    hint:
-      hint ?? adaptCommands('Correct the syntax; `devcluster deploy` takes Marathon app definitions in JSON or YAML.'),
-    details: { file, line, column, what },
-  });
+/** The language follows from the extension, also in a template's name such as `app.yml.tmpl`, or else from the text. */
+export function toDefinitionText(path: string, text: string): DefinitionText {
+  const extension = extensionOf(path.replace(/\.(?:tmpl|tpl|template|mustache|j2|in)$/i, ''));
+  return { path, text, isYaml: yamlExtensions.has(extension) || (extension !== '.json' && !/^\s*[{[]/.test(text)) };
 }

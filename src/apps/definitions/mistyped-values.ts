@@ -30,3 +30,12 @@ export function replaceMistypedValues(document: Json, replace: (mismatch: TypeMi
   };
   return types.size === 0 ? document : visit(document, '', []);
 }
+
+/** Converts a value to the type that Marathon expects: `env.PORT: 8080` is a string, and `cpus: 0.50` is a number. */
+export function convertToExpectedType({ value, expectedType }: TypeMismatch): Json {
+  if (value === null) return value;
+  const text = String(value);
+  if (expectedType === 'string') return text;
+  if (expectedType === 'boolean') return /^(true|false)$/i.test(text) ? text.toLowerCase() === 'true' : value;
+  return /\d/.test(text) && Number.isFinite(Number(value)) ? Number(value) : value;
+}

@@ -7,7 +7,7 @@ import { isObject } from '../../support/values/is-object.ts';
 import { isGroup, isPod } from './definition.ts';
 import { closeHoles, editField } from './edit-fields.ts';
 import type { Json } from './map-strings.ts';
-import { replaceMistypedValues, type TypeMismatch } from './mistyped-values.ts';
+import { convertToExpectedType, replaceMistypedValues, type TypeMismatch } from './mistyped-values.ts';
 
 type Definition = Readonly<Record<string, unknown>>;
 
@@ -103,7 +103,7 @@ function applyPatch(
   );
   const isChanged = ({ path }: TypeMismatch) => changed.some((keys) => keys.every((key, i) => key === String(path[i])));
   const fitted = replaceMistypedValues(patched as Json, (mismatch) =>
-    isChanged(mismatch) ? convertValue(mismatch) : mismatch.value,
+    isChanged(mismatch) ? convertToExpectedType(mismatch) : mismatch.value,
   );
   return closeHoles(fitted as Definition);
 }
@@ -114,14 +114,6 @@ function applyPatch(
 function stepsFor(app: Definition, path: string): PathStep[] {
   const podPath = path.replace(/^instances$/, 'scaling.instances').replace(/^env\b/, 'environment');
   return parseFieldPath(isPod(app) ? podPath : path) ?? [];
-}
-
-/** Converts a value to the type that Marathon expects: `env.PORT: 8080` is a string, and `cpus: 0.50` is a number. */
-function convertValue({ value, expectedType }: TypeMismatch): Json {
-  if (value === null) return value;
-  if (expectedType === 'string') return String(value);
-  if (expectedType === 'boolean') return /^(true|false)$/.test(String(value)) ? value === 'true' : value;
-  return /\d/.test(String(value)) && Number.isFinite(Number(value)) ? Number(value) : value;
 }
 
 /** Warnings about the patches that matched no app, and about the paths that matched no field of any app. */

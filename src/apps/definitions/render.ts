@@ -9,6 +9,7 @@ import { replaceMistypedValues } from './mistyped-values.ts';
 import { quoteFolder } from './quote-folder.ts';
 import { bracketSecrets, referenceSecrets } from './secret-references.ts';
 import { escapeGoTemplates, type Json, listTemplateRoots, renderStrings } from './template.ts';
+import { restoreBraces } from './variables.ts';
 
 /** The values that definitions can use. */
 export interface RenderSources {
@@ -62,7 +63,7 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
   const suggestedNames = ['folder', ...Object.keys(sources.values), ...lazyNames, 'secret'];
   const rendered = toDefinitions(
     path,
-    convertRenderedTypes(document, renderStrings(document, values, path, suggestedNames)),
+    restoreBraces(convertRenderedTypes(document, renderStrings(document, values, path, suggestedNames))),
   );
   const { folder: sourceFolder, git } = await findSourceFolder(rendered, folder, sources);
   const labelled = git ? labelSource(rendered, sourceFolder, git, sources.now) : rendered;

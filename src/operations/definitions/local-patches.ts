@@ -68,7 +68,7 @@ async function listProjectFiles(
   const siblings = (await Promise.all([...new Set([...loadedPaths].map(dirname))].map(listFolder))).flat();
   const folders = file === undefined ? [] : [dirname(file), ...(await listFolder(dirname(file)))];
   const paths = new Set([
-    ...apps,
+    ...apps.filter((item) => typeof item === 'string'),
     ...folders.flatMap((folder) => projectNames.map((name) => join(folder, name))),
     ...siblings.filter((path) => /\.(json|ya?ml)$/i.test(path)),
   ]);

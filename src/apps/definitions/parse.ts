@@ -1,0 +1,155 @@
+// Parses the text of a definition, with its variables filled in, and explains why a text can't be parsed.
+import { readYamlDocuments } from '../../config/yaml.ts';
+import { runInTimeSlices, runToCompletion } from '../../support/async/time-slices.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { formatCodeFrame, offsetToPosition, type TextPosition } from '../../support/text/code-frame.ts';
+import { findJsonSyntaxError } from '../../support/text/json-syntax.ts';
+import { valueAt } from '../../support/values/value-at.ts';
+import { type Definitions, isGroup } from './definition.ts';
+import type { Json } from './map-strings.ts';
+import { replaceMistypedValues } from './mistyped-values.ts';
+import { findPlaceholders, isBuiltIn } from './placeholders.ts';
+import { extractDefinitions } from './responses.ts';
+import { markVariables, type TemplateVariables } from './variables.ts';
+
+/** A parsed definition file, before its Handlebars expressions are rendered. */
+export interface DefinitionFile {
+  /** For a pipe or a command, its name in messages. */
+  path: string;
+  document: Json;
+  findPosition?: Definitions['findPosition'];
+  /** The values in it that have come from the shell, and must not be shown. */
+  shellValues?: readonly string[];
+}
+
+export interface DefinitionText {
+  /** For a pipe or a command, its name in messages. */
+  path: string;
+  text: string;
+  isYaml: boolean;
+}
+
+/** Finding a line and column parses the file again, which takes seconds for files with more characters than this. */
+const maxLocatableLength = 1 << 20;
+
+const noVariables: TemplateVariables = { declared: {}, env: {} };
+
+/**
+ * Parses a definition, and fills in the declared variables.
+ * @throws DevclusterError usage for a syntax error or an unfilled placeholder, with its position and the lines around it
+ */
+export async function parseDefinitionText(source: DefinitionText, variables = noVariables): Promise<DefinitionFile> {
+  const { text, shellValues, fill } = markVariables(source, variables);
+  const parsed = source.isYaml ? await parseYaml(text) : parseJson(text);
+  if ('fault' in parsed) throw createSyntaxError(source, parsed.fault, variables);
+  return {
+    path: source.path,
+    document: fill(parsed.document),
+    ...(shellValues.length > 0 && { shellValues }),
+    ...(text.length <= maxLocatableLength && { findPosition: createPositionFinder(text) }),
+  };
+}
+
+interface SyntaxFault extends TextPosition {
+  what: string;
+}
+
+type Parsed = { document: Json } | { fault: SyntaxFault };
+
+function parseJson(text: string): Parsed {
+  const fault = findJsonSyntaxError(text);
+  if (!fault) return { document: extractDefinitions(JSON.parse(text) as Json) };
+  return { fault: { ...offsetToPosition(text, fault.offset), what: fault.what } };
+}
+
+/** Several documents are read as one list. */
+async function parseYaml(text: string): Promise<Parsed> {
+  const { values, errors } = await runInTimeSlices(readYamlDocuments(text));
+  const [first] = errors;
+  if (first) return { fault: { line: first.line, column: first.column, what: first.message } };
+  const documents = values.map(({ value, written }) => {
+    const asSpelled = extractDefinitions(written as Json);
+    // An unquoted scalar may be meant as a string, such as a port in `env`, so restore its original spelling.
+    return replaceMistypedValues(extractDefinitions(value as Json), (mismatch) =>
+      mismatch.expectedType === 'string' && mismatch.value !== null
+        ? (valueAt(asSpelled, mismatch.path) as Json)
+        : mismatch.value,
+    );
+  });
+  return { document: documents.length > 1 ? documents.flat() : (documents[0] ?? null) };
+}
+
+function createSyntaxError(source: DefinitionText, fault: SyntaxFault, variables: TemplateVariables): DevclusterError {
+  const { path: file, text, isYaml } = source;
+  const { line, column } = fault;
+  const inTemplate = explainTemplateFault(source, fault, variables);
+  const { what, hint } = inTemplate ?? {
+    what: fault.what,
+    hint: adaptCommands('Correct the syntax; `devcluster deploy` takes Marathon app definitions in JSON or YAML.'),
+  };
+  const verdict = inTemplate ? 'is a template' : `is not ${isYaml ? 'YAML' : 'JSON'}`;
+  const message = `${file} ${verdict}, line ${line}, column ${column}: ${what}\n${formatCodeFrame(text, fault)}`;
+  return new DevclusterError('usage', 'NOT_A_DEFINITION', message, { hint, details: { file, line, column, what } });
+}
+
+/** Matches the statements, filters and calls of Jinja, Go, Mustache and ERB. */
+const templateLogic = /\{%|<%(?![=-] *@?[\w.]+ *-?%>)|\{\{-? *(?:[#^/]|(?:if|range|with|end|else)\b|[\w.]+ *[|(])/;
+
+/** Explains a syntax error that is caused by a placeholder without a value, or by a template's logic. */
+function explainTemplateFault(
+  { text, isYaml }: DefinitionText,
+  { line, column }: TextPosition,
+  { declared }: TemplateVariables,
+): { what: string; hint: string } | undefined {
+  const lineText = text.split('\n', line).at(-1) ?? '';
+  const unfilled = findPlaceholders(lineText)
+    .filter((each) => !Object.hasOwn(declared, each.name) && !isBuiltIn(each))
+    // YAML's parser may notice the error anywhere in the value that begins with the placeholder.
+    .find(({ start, end }) =>
+      isYaml ? /(?:^|[:\-[,]) *$/.test(lineText.slice(0, start)) : start < column && column <= end,
+    );
+  if (unfilled) return { what: `nothing fills in ${unfilled.text}`, hint: hintOnUnfilled(unfilled.name) };
+  if (!templateLogic.test(lineText)) return undefined;
+  return {
+    what: `${lineText.includes('{%') ? '{% … %}' : 'this expression'} is for another program; devcluster only fills in variables`,
+    hint: 'Under `apps` in devcluster.yml, add a command that prints the definitions: `- command: ./render.sh`.',
+  };
+}
+
+export function hintOnUnfilled(name: string): string {
+  return `Declare it in devcluster.yml, as \`variables: { ${name}: VALUE }\`, or as \`${name}: { env: NAME }\` for a variable of your shell.`;
+}
+
+/**
+ * Returns a function that finds the position of a value in the text. JSON is parsed as YAML, whose parser keeps
+ * positions.
+ */
+function createPositionFinder(text: string): Definitions['findPosition'] {
+  type Entry = { kind: 'apps' | 'groups'; locate: (steps: readonly (string | number)[]) => TextPosition };
+  let entries: Entry[] | undefined;
+  const listEntries = () =>
+    runToCompletion(readYamlDocuments(text)).values.flatMap(({ value, locate }): Entry[] => {
+      // A saved response of Marathon wraps its definitions in `app` or `apps`.
+      const isResponse = value !== null && typeof value === 'object' && !('id' in value);
+      const wrapperPath = isResponse ? ['app', 'apps'].filter((name) => name in value).slice(0, 1) : [];
+      const content = valueAt(value, wrapperPath);
+      const list: unknown[] = Array.isArray(content) ? content : [content];
+      return list.map((entry, i) => ({
+        kind: isGroup(entry as object) ? 'groups' : 'apps',
+        locate: (steps) => locate([...wrapperPath, ...(Array.isArray(content) ? [i] : []), ...steps], true),
+      }));
+    });
+  return (kind, index, steps, part) => {
+    entries ??= listEntries();
+    const position = entries.filter((entry) => entry.kind === kind)[index]?.locate(steps);
+    return position && part !== undefined ? (endOf(part, text, position) ?? position) : position;
+  };
+}
+
+/** Finds the last character of the first occurrence of `part` at or after a position. */
+function endOf(part: string, text: string, { line, column }: TextPosition): TextPosition | undefined {
+  const lineOffset = text.split('\n', line - 1).reduce((sum, { length }) => sum + length + 1, 0);
+  const at = text.indexOf(part, lineOffset + column - 1);
+  return at < 0 ? undefined : offsetToPosition(text, at + part.length - 1);
+}
