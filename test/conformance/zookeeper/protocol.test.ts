@@ -519,6 +519,27 @@ describeServers('watches', (bench) => {
     expect(client.events).toEqual([`1 ${root}/a`, `4 ${root}`, `1 ${root}/a/b`]);
   });
 
+  test.each([
+    ['children', 'persistent', ['3 ', '2 ']],
+    ['data', 'persistent', ['4 ', '4 ', '2 ']],
+    ['children', 'recursive', ['3 ', '1 /a', '2 /a', '2 ']],
+    ['data', 'recursive', ['2 /a', '2 ']],
+  ] as const)('removing the %s half of a %s watch leaves the other half', async (half, kind, events) => {
+    const client = await bench.client();
+    const path = await bench.root();
+    const type = half === 'children' ? 1 : 2;
+    await client.ok('addWatch', { path, mode: kind === 'persistent' ? 0 : 1 });
+    await client.ok('removeWatches', { path, type });
+    expect(await client.code('checkWatches', { path, type })).toBe(noWatcher);
+    expect(await client.code('checkWatches', { path, type: 3 - type })).toBe(0);
+    await client.ok('setData', { path, data: null, version: -1 });
+    await create(client, `${path}/a`);
+    await client.ok('delete', { path: `${path}/a`, version: -1 });
+    await client.ok('delete', { path, version: -1 });
+    await client.ok('sync', { path: '/' });
+    expect(client.events.map((event) => event.replace(path, ''))).toEqual(events);
+  });
+
   test('can be looked for and taken away', async () => {
     const client = await bench.client();
     const root = await bench.root();

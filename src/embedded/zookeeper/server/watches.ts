@@ -10,26 +10,34 @@ import type { Change } from '../state/writes.ts';
 
 export type WatchKind = 'data' | 'child' | 'persistent' | 'recursive';
 
-const kinds: readonly WatchKind[] = ['data', 'child', 'persistent', 'recursive'];
+/** As upstream, a persistent or recursive watch is a data watch and a child watch, and each can be removed alone. */
+const childHalves = { persistent: 'persistentChild', recursive: 'recursiveChild' } as const;
+type StoredKind = WatchKind | (typeof childHalves)[keyof typeof childHalves];
 
-/**
- * The kinds of watches that one of `watcherTypes` covers. A persistent watch counts as both a data and a child watch.
- */
-function kindsOf(type: number): readonly WatchKind[] {
-  if (type === watcherTypes.children) return ['child', 'persistent'];
-  if (type === watcherTypes.data) return ['data', 'persistent', 'recursive'];
-  return kinds;
+const dataKinds: readonly StoredKind[] = ['data', 'persistent', 'recursive'];
+const childKinds: readonly StoredKind[] = ['child', 'persistentChild', 'recursiveChild'];
+const kinds = [...dataKinds, ...childKinds];
+
+/** The kinds of watches that one of `watcherTypes` covers. */
+function kindsOf(type: number): readonly StoredKind[] {
+  if (type === watcherTypes.children) return childKinds;
+  return type === watcherTypes.data ? dataKinds : kinds;
 }
+
+/** The two halves of a watch count as one in the statistics. */
+const countOf = (kind: StoredKind) => (kind === 'persistentChild' || kind === 'recursiveChild' ? 0 : 1);
 
 /** @typeParam C a connection */
 export class Watches<C> {
   size = 0;
-  readonly byConnection = new Map<C, Map<WatchKind, Set<string>>>();
-  private readonly byPath: Readonly<Record<WatchKind, Map<string, Set<C>>>> = {
+  readonly byConnection = new Map<C, Map<StoredKind, Set<string>>>();
+  private readonly byPath: Readonly<Record<StoredKind, Map<string, Set<C>>>> = {
     data: new Map(),
     child: new Map(),
     persistent: new Map(),
     recursive: new Map(),
+    persistentChild: new Map(),
+    recursiveChild: new Map(),
   };
   private readonly notify: (connection: C, type: number, path: string) => void;
 
@@ -44,6 +52,11 @@ export class Watches<C> {
   }
 
   add(kind: WatchKind, path: string, connection: C): void {
+    this.addOne(kind, path, connection);
+    if (kind === 'persistent' || kind === 'recursive') this.addOne(childHalves[kind], path, connection);
+  }
+
+  private addOne(kind: StoredKind, path: string, connection: C): void {
     let watchers = this.byPath[kind].get(path);
     if (!watchers) this.byPath[kind].set(path, (watchers = new Set()));
     if (watchers.has(connection)) return;
@@ -53,7 +66,7 @@ export class Watches<C> {
     let paths = pathsByKind.get(kind);
     if (!paths) pathsByKind.set(kind, (paths = new Set()));
     paths.add(path);
-    this.size++;
+    this.size += countOf(kind);
   }
 
   /** Whether the connection has a watch of this type, as defined for `checkWatches` and `removeWatches`. */
@@ -74,18 +87,22 @@ export class Watches<C> {
 
   /** Sends events for a change of the tree, and removes the one-shot watches among them. */
   trigger({ type, path }: Change): void {
-    if (this.size === 0) return;
+    if (this.byConnection.size === 0) return;
     const watchers = new Set<C>();
     this.collect(watchers, 'data', path);
-    if (type === 'deleted') this.collect(watchers, 'child', path);
     this.collect(watchers, 'persistent', path);
-    this.collectRecursive(watchers, path);
+    this.collectRecursive(watchers, 'recursive', path);
+    if (type === 'deleted') {
+      this.collect(watchers, 'child', path);
+      this.collect(watchers, 'persistentChild', path);
+      this.collectRecursive(watchers, 'recursiveChild', path);
+    }
     this.send(watchers, eventTypes[type], path);
     if (type === 'dataChanged') return;
     const parentWatchers = new Set<C>();
     const parent = parentOf(path);
     this.collect(parentWatchers, 'child', parent);
-    this.collect(parentWatchers, 'persistent', parent);
+    this.collect(parentWatchers, 'persistentChild', parent);
     this.send(parentWatchers, eventTypes.childrenChanged, parent);
   }
 
@@ -113,7 +130,7 @@ export class Watches<C> {
     for (const path of request.persistentRecursiveWatches) this.add('recursive', path, connection);
   }
 
-  private removeOne(kind: WatchKind, path: string, connection: C): void {
+  private removeOne(kind: StoredKind, path: string, connection: C): void {
     const watchers = this.byPath[kind].get(path);
     if (!watchers?.delete(connection)) return;
     if (watchers.size === 0) this.byPath[kind].delete(path);
@@ -122,21 +139,21 @@ export class Watches<C> {
     paths?.delete(path);
     if (paths?.size === 0) pathsByKind?.delete(kind);
     if (pathsByKind?.size === 0) this.byConnection.delete(connection);
-    this.size--;
+    this.size -= countOf(kind);
   }
 
   /** Adds the watchers of a path, and removes one-shot watches. */
-  private collect(into: Set<C>, kind: WatchKind, path: string): void {
+  private collect(into: Set<C>, kind: StoredKind, path: string): void {
     for (const connection of [...(this.byPath[kind].get(path) ?? [])]) {
       into.add(connection);
       if (kind === 'data' || kind === 'child') this.removeOne(kind, path, connection);
     }
   }
 
-  private collectRecursive(into: Set<C>, path: string): void {
-    if (this.byPath.recursive.size === 0) return;
+  private collectRecursive(into: Set<C>, kind: StoredKind, path: string): void {
+    if (this.byPath[kind].size === 0) return;
     for (let at = path; ; at = parentOf(at)) {
-      this.collect(into, 'recursive', at);
+      this.collect(into, kind, at);
       if (at === '/') return;
     }
   }
