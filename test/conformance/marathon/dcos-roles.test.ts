@@ -56,6 +56,28 @@ test('runs apps of either role, of both, and with a volume but no role, side by 
   for (const name of Object.keys(apps)) await countRunning(name).toBe(1);
 });
 
+test.each([
+  ['PUT', '/v2/apps/test/db', { role: 'slave_public' }],
+  ['PATCH', '/v2/apps/test/db', { role: 'slave_public' }],
+  ['PUT', '/v2/apps', [{ id: '/test/db', role: 'slave_public' }]],
+])(
+  '%s %s changes the role of an app with a volume only with force, and keeps the volume',
+  async (method, path, body) => {
+    await create('db', { ...withVolume, role: 'test' });
+    await countRunning('db').toBe(1);
+    await poll(() => mesos.marathon.deployments()).toEqual([]);
+    const [before] = (await mesos.marathon.app('/test/db')).tasks ?? [];
+    expect((await mesos.marathon.call(method, path, body)).text).toContain('retry your request with ?force=true');
+    const { status, json } = await mesos.marathon.call<{ deploymentId: string }>(method, `${path}?force=true`, body);
+    expect(status).toBe(200);
+    await mesos.marathon.deployed(json.deploymentId);
+    expect(await mesos.marathon.app('/test/db')).toMatchObject({
+      role: 'slave_public',
+      tasks: [{ state: 'TASK_RUNNING', role: 'test', localVolumes: before?.localVolumes }],
+    });
+  },
+);
+
 test('fits an app as large as the node into each role', async () => {
   await create('public', { ...publicOnly, ...wholeNode });
   await create('private', { ...privateOnly, ...wholeNode });
