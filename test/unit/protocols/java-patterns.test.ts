@@ -28,6 +28,15 @@ const examples = [
 ] as const;
 
 describe('patterns of constraints', () => {
+  it.each([
+    [r`(\d+)+x`, '1'.repeat(60), '1x'],
+    [r`(\d+)+x\y`, '1'.repeat(60), '1xy'],
+    ['x|(|){60}y', '', 'x'],
+  ])('gives up on %s where it backtracks without end, and still matches other values', (pattern, endless, value) => {
+    expect(matchesPattern(pattern, endless)).toBe(false);
+    expect(matchesPattern(pattern, value)).toBe(true);
+  });
+
   it.each(examples)('reads %s as Java does', (pattern, matching, other) => {
     expect(errorsOf(pattern)).toEqual([]);
     expect(findPatternProblem(pattern)).toBeUndefined();

@@ -1,5 +1,6 @@
 import { attributeValue } from '../../../protocols/mesos/attributes.ts';
 import type { AgentInfo } from '../../../protocols/mesos/types.ts';
+import { testWithinLimit } from '../../../support/text/bounded-match.ts';
 
 interface Constraint {
   selector: { pseudoattribute_type?: string; attribute_name?: string };
@@ -61,7 +62,7 @@ function selectAttribute(selector: Constraint['selector'], agent: AgentInfo): { 
 
 function matches({ regex }: { regex: string }, text: string): boolean {
   try {
-    return new RegExp(`^(?:${regex})$`).test(text);
+    return testWithinLimit(new RegExp(`^(?:${regex})$`), text);
   } catch {
     return false;
   }

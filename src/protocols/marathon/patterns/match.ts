@@ -1,4 +1,5 @@
 import { valueOr } from '../../../support/errors.ts';
+import { testWithinLimit } from '../../../support/text/bounded-match.ts';
 import { PatternError } from './reader.ts';
 import { translatePattern } from './translate.ts';
 
@@ -23,7 +24,7 @@ function compilePattern(pattern: string): { regExp: RegExp | undefined; problem?
     if (pattern.length > maxLength) throw new PatternError('untranslatable', `more than ${maxLength} characters`);
     const regExp = new RegExp(`^(?:${translatePattern(pattern)})$`, 'v');
     // The engine compiles at the first use, and only then reports that a pattern is too large for it.
-    regExp.test('');
+    testWithinLimit(regExp, '');
     return { regExp };
   } catch (error) {
     const { code, message } =
@@ -54,5 +55,6 @@ export function findPatternProblem(pattern: string): PatternProblem | undefined 
 
 /** Whether the pattern matches the whole value, like Java's `String.matches`. A rejected pattern matches nothing. */
 export function matchesPattern(pattern: string, value: string): boolean {
-  return valueOr(() => getCompiled(pattern).regExp?.test(value) === true, false);
+  const { regExp } = getCompiled(pattern);
+  return regExp !== undefined && valueOr(() => testWithinLimit(regExp, value), false);
 }
