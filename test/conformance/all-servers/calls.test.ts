@@ -63,7 +63,7 @@ describe("the agent's operator API", () => {
 });
 
 describe('ZooKeeper', () => {
-  const node = (path: string, flags = 0) => ({ path: `${path}/child`, data: null, acl: openAcl, flags });
+  const node = (path: string, flags = 0) => ({ path: `${path}/child`, data: null, acl: [...openAcl], flags });
   /** Each write changes the status of the node at `path`, or deletes the node. */
   const writes: Partial<Record<OperationName, (client: RawClient, path: string) => Promise<unknown>>> = {
     create: (client, path) => client.ok('create', node(path)),
@@ -73,7 +73,7 @@ describe('ZooKeeper', () => {
     multi: (client, path) => client.ok('multi', { ops: [{ op: 'create', ...node(path) }] }),
     delete: (client, path) => client.ok('delete', { path, version: -1 }),
     setData: (client, path) => client.ok('setData', { path, data: Buffer.from('x'), version: -1 }),
-    setACL: (client, path) => client.ok('setACL', { path, acl: openAcl, version: -1 }),
+    setACL: (client, path) => client.ok('setACL', { path, acl: [...openAcl], version: -1 }),
   };
   const connect = async () => {
     const client = await openRaw(servers.zooKeeperPort);
@@ -90,7 +90,7 @@ describe('ZooKeeper', () => {
   it.each(Object.entries(writes))('carries out %s', async (name, write) => {
     const client = await connect();
     const path = `/${name}`;
-    await client.ok('create', { path, data: null, acl: openAcl, flags: 0 });
+    await client.ok('create', { path, data: null, acl: [...openAcl], flags: 0 });
     const readStatus = () => client.ok('exists', { path, watch: false }).catch(() => 'deleted');
     const before = await readStatus();
     await write(client, path);
