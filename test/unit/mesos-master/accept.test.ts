@@ -124,6 +124,7 @@ describe('invalid tasks', () => {
     ['an empty id', { task_id: { value: '' } }, 'ID must not be empty'],
     ['dots', { task_id: { value: '..' } }, "'..' is disallowed"],
     ['a long id', { task_id: { value: 'x'.repeat(256) } }, 'ID must not be greater than 255 characters'],
+    ['an id of 400 bytes', { task_id: { value: 'é'.repeat(200) } }, 'ID must not be greater than 255 characters'],
     ['another agent', { agent_id: { value: 'other' } }, 'Task uses invalid agent other while agent M-S0 is expected'],
     ['no resources', { resources: [] }, 'Task uses no resources'],
     [

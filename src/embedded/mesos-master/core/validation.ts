@@ -25,7 +25,7 @@ import { type Agent, type Framework, taskKey } from './model.ts';
 /** Ids become parts of file paths, which limits their length and characters. */
 export function validateId(id: string): string | undefined {
   if (id === '') return 'ID must not be empty';
-  if (id.length > 255) return 'ID must not be greater than 255 characters';
+  if (Buffer.byteLength(id) > 255) return 'ID must not be greater than 255 characters';
   if (id === '.' || id === '..') return `'${id}' is disallowed`;
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what this check rejects
   if (/[\u0000-\u001f\u007f/\\]/.test(id)) return `'${id}' contains invalid characters`;
