@@ -3,10 +3,11 @@
 import { randomUUID } from 'node:crypto';
 import type { FrameworkLink, MasterState, MesosClient, Sandbox } from '../clients/mesos.ts';
 import { createNoResponseError } from '../clients/timeout.ts';
-import { jobLabel, lostOutputPrefix } from '../protocols/budgets.ts';
+import { jobInputLabel, jobLabel, lostOutputPrefix } from '../protocols/budgets.ts';
 import { scalarOf } from '../protocols/mesos/resources.ts';
 import type { Amounts } from '../protocols/mesos/types.ts';
 import {
+  type ContainerID,
   type EnvironmentVariable,
   type FrameworkInfo,
   isTerminal,
@@ -33,6 +34,8 @@ export interface Job {
   mem: number;
   image?: string | undefined;
   env: readonly EnvironmentVariable[];
+  /** Its standard input, which only embedded agents deliver. Without it, the command reads from /dev/null. */
+  input?: AsyncIterable<Buffer> | undefined;
 }
 
 /** The defaults for jobs; the help of `job` states them. */
@@ -92,12 +95,16 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
   let teardownDeadline = deadline + 2 * graceMs;
   try {
     const placementTimeout = reportWhyItWaits(fetchState, job, { ...options, signal, deadline });
-    const { taskId, host } = await Promise.race([runningJob.started, placementTimeout]);
+    const { taskId, host, container } = await Promise.race([runningJob.started, placementTimeout]);
     placementWait.abort();
     teardownDeadline = Number.POSITIVE_INFINITY;
     options.onStart?.(taskId, host);
     const output = deliverOutput(mesos, taskId, runningJob.ended, options);
-    const end = await untilAborted(runningJob.ended, options.signal).catch(async (reason: unknown) => {
+    const ended =
+      job.input && container
+        ? deliverInput(mesos, { taskId, container, input: job.input }, runningJob.ended)
+        : runningJob.ended;
+    const end = await untilAborted(ended, options.signal).catch(async (reason: unknown) => {
       if (await runningJob.kill()) await output;
       throw reason;
     });
@@ -114,6 +121,37 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
   }
 }
 
+/** Masters and agents list a task a moment after it has started, and a new master only when its agent is back. */
+function findSandbox(mesos: MesosClient, taskId: string, timeoutMs = 2000, signal?: AbortSignal): Promise<Sandbox> {
+  return retry(() => mesos.sandbox(taskId), { timeoutMs, maxDelayMs: 100, ...(signal ? { signal } : {}) });
+}
+
+/**
+ * Streams the job's input for as long as the job runs.
+ * @returns the job's end
+ * @throws DevclusterError JOB_NOT_RUN as soon as the stream breaks; the job then still waits for the rest
+ */
+async function deliverInput(
+  mesos: MesosClient,
+  { taskId, container, input }: { taskId: string; container: ContainerID; input: AsyncIterable<Buffer> },
+  ended: Promise<TaskStatus>,
+): Promise<TaskStatus> {
+  const upload = new AbortController();
+  const send = async () => {
+    const sandbox = await findSandbox(mesos, taskId, failoverSeconds * 1000, upload.signal);
+    await mesos.sendInput(sandbox, container, input, upload.signal);
+  };
+  const sent = send().catch((cause: unknown) => {
+    const message = `The job was killed, since its input couldn't be delivered: ${messageOf(cause)}`;
+    throw new DevclusterError('deployment', 'JOB_NOT_RUN', message, {
+      hint: 'It may have processed a part of the input. If it may run twice, run it again.',
+      details: { task: taskId },
+      cause,
+    });
+  });
+  return Promise.race([ended, sent.then(() => ended)]).finally(() => upload.abort());
+}
+
 /**
  * Streams the task's output. Lost output doesn't stop the job, which may be a migration.
  * @returns the error to throw later if output was lost
@@ -121,8 +159,7 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
 async function deliverOutput(mesos: MesosClient, taskId: string, ended: Promise<unknown>, options: JobOptions) {
   let sandbox: Sandbox | undefined;
   try {
-    // Masters and agents list a task a moment after it has started, and a new master only when its agent is back.
-    const find = () => retry(() => mesos.sandbox(taskId), { timeoutMs: 2000, maxDelayMs: 100 });
+    const find = () => findSandbox(mesos, taskId);
     sandbox = await find().catch((): Promise<Sandbox> => ended.then(find));
     await copyTaskOutput(mesos, sandbox, ended, options.onOutput);
     return undefined;
@@ -177,10 +214,16 @@ function unschedulableError(why: string): DevclusterError {
   });
 }
 
+interface StartedJob {
+  taskId: string;
+  host: string;
+  container?: ContainerID | undefined;
+}
+
 /** A job from its first offer to its end. */
 interface RunningJob {
   /** Resolves when the task has started, or ended. */
-  started: Promise<{ taskId: string; host: string }>;
+  started: Promise<StartedJob>;
   ended: Promise<TaskStatus>;
   /**
    * Kills the task, and waits a limited time for its end.
@@ -198,7 +241,7 @@ function startJob(
   user: string,
   { unreachableTimeoutMs = failoverSeconds * 1000, onWaiting }: JobOptions,
 ): RunningJob {
-  const started = withResolvers<{ taskId: string; host: string }>();
+  const started = withResolvers<StartedJob>();
   const ended = withResolvers<TaskStatus>();
   // Either may be rejected while nobody awaits it.
   for (const { promise } of [started, ended]) promise.catch(() => {});
@@ -245,13 +288,13 @@ function startJob(
     const task = { taskId: launchedTask.id, host: launchedTask.offer.hostname };
     watchReachability(task, status);
     if (state === 'TASK_RUNNING' || isTerminal(state)) {
-      started.resolve(task);
+      started.resolve({ ...task, container: status.container_status?.container_id });
       clearInterval(reconcileTimer);
     }
     if (lacksExitCode(status)) finalUpdateTimer ??= setTimeout(() => ended.resolve(status), finalUpdateTimeoutMs);
     else if (isTerminal(state)) ended.resolve(status);
   };
-  const watchReachability = (task: { taskId: string; host: string }, status: TaskStatus) => {
+  const watchReachability = (task: StartedJob, status: TaskStatus) => {
     if (status.state !== 'TASK_UNREACHABLE') {
       clearTimeout(unreachableTimer);
       unreachableTimer = undefined;
@@ -323,14 +366,14 @@ function frameworkOf(user: string, id: string | undefined): FrameworkInfo {
   };
 }
 
-function taskOf({ command, cpus, mem, image, env }: Job, id: string, { agent_id }: Offer): TaskInfo {
+function taskOf({ command, cpus, mem, image, env, input }: Job, id: string, { agent_id }: Offer): TaskInfo {
   const [program] = command;
   const scalar = (name: string, value: number) => ({ name, type: 'SCALAR' as const, scalar: { value } });
   return {
     name: 'job',
     task_id: { value: id },
     agent_id,
-    labels: { labels: [{ key: jobLabel, value: 'true' }] },
+    labels: { labels: [jobLabel, ...(input ? [jobInputLabel] : [])].map((key) => ({ key, value: 'true' })) },
     resources: [scalar('cpus', cpus), scalar('mem', mem)],
     command: {
       shell: false,

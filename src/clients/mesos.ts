@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { maxReadBytes, rawRead } from '../protocols/mesos/files.ts';
 import { useFixedMasters } from '../protocols/mesos/masters.ts';
 import {
@@ -5,9 +6,10 @@ import {
   type DriverOptions,
   type SchedulerDriver,
 } from '../protocols/mesos/scheduler/driver.ts';
-import type { Amounts } from '../protocols/mesos/types.ts';
+import type { AgentCall, Amounts, ContainerID } from '../protocols/mesos/types.ts';
+import { encodeRecord } from '../protocols/recordio.ts';
 import { DevclusterError } from '../support/errors.ts';
-import type { HttpCall, HttpReply } from '../support/http/client.ts';
+import { type HttpCall, type HttpReply, httpCall } from '../support/http/client.ts';
 import { noLogger } from '../support/logging/logger.ts';
 import { createNetwork } from '../support/net/network.ts';
 import { systemClock } from '../support/time/clock.ts';
@@ -79,6 +81,8 @@ export interface MesosClient {
   readRaw(sandbox: Sandbox, file: string, offset: number, length: number): Promise<RawPage | undefined>;
   /** When a file in the sandbox was last changed, in milliseconds since 1970; undefined if it doesn't exist. */
   modifiedAt(sandbox: Sandbox, file: string): Promise<number | undefined>;
+  /** Streams a task's standard input to its agent. It resolves early if the task has ended. @internal */
+  sendInput(sandbox: Sandbox, container: ContainerID, input: AsyncIterable<Buffer>, signal: AbortSignal): Promise<void>;
   /** Subscribes a framework, and again when another master becomes the leader. @internal */
   subscribe(options: FrameworkOptions): FrameworkLink;
 }
@@ -183,6 +187,7 @@ export function createMesosClient(
       const entry = files.find(({ path }) => path === `${directory}/${file}`);
       return entry && entry.mtime * 1000;
     },
+    sendInput: (...args) => sendInput(endpoint, ...args),
     subscribe: (options) => subscribe(endpoint, options),
     ...createFileReaders(endpoint),
   };
@@ -190,6 +195,35 @@ export function createMesosClient(
 
 function requestAgent(endpoint: ServiceEndpoint, url: string, path: string, call?: HttpCall): Promise<HttpReply> {
   return requestAnyInstance(`The agent at ${new URL(url).host}`, { ...endpoint, urls: [url] }, path, call);
+}
+
+async function sendInput(
+  { credentials }: ServiceEndpoint,
+  { agentUrl }: Sandbox,
+  container: ContainerID,
+  input: AsyncIterable<Buffer>,
+  signal: AbortSignal,
+): Promise<void> {
+  const headers = {
+    ...buildAuthHeaders(credentials),
+    'Content-Type': 'application/recordio',
+    'Message-Content-Type': 'application/json',
+  };
+  const stream = Readable.from(encodeInput(container, input), { objectMode: false });
+  const reply = await httpCall(`${agentUrl}/api/v1`, { method: 'POST', headers, stream, signal });
+  if (reply.status !== 200 && reply.status !== 404) throw mesosError('the agent answered', reply);
+}
+
+/** The records of ATTACH_CONTAINER_INPUT. Source: agent.proto of Apache Mesos. */
+async function* encodeInput(container: ContainerID, input: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+  const encodeCall = (call: NonNullable<AgentCall['attach_container_input']>) =>
+    Buffer.from(encodeRecord(JSON.stringify({ type: 'ATTACH_CONTAINER_INPUT', attach_container_input: call })));
+  const encodeData = (data: string) =>
+    encodeCall({ type: 'PROCESS_IO', process_io: { type: 'DATA', data: { type: 'STDIN', data } } });
+  yield encodeCall({ type: 'CONTAINER_ID', container_id: container });
+  for await (const chunk of input) if (chunk.length > 0) yield encodeData(chunk.toString('base64'));
+  // An empty chunk marks the end of the input.
+  yield encodeData('');
 }
 
 function createFileReaders(endpoint: ServiceEndpoint): Pick<MesosClient, 'read' | 'readRaw'> {

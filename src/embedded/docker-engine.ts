@@ -141,8 +141,16 @@ export function encodeFilters(labels: Readonly<Record<string, string>>, more: ob
   return encodeURIComponent(JSON.stringify({ label, ...more }));
 }
 
-/** Upgrades the connection to a raw one, as `docker exec` does. */
-export async function hijackConnection(engine: EngineConnection, path: string, body: object): Promise<Socket> {
+/**
+ * Upgrades the connection to a raw one, as `docker exec` does.
+ * @throws EngineError if the engine refuses that, or doesn't respond in time
+ */
+export async function hijackConnection(
+  engine: EngineConnection,
+  path: string,
+  body?: object,
+  timeoutMs = responseTimeoutMs,
+): Promise<Socket> {
   const { socketPath } = engine;
   const versionedPath = `${await getVersionPrefix(engine)}${path}`;
   return new Promise((resolve, reject) => {
@@ -152,7 +160,13 @@ export async function hijackConnection(engine: EngineConnection, path: string, b
       method: 'POST',
       headers: { ...jsonType, Connection: 'Upgrade', Upgrade: 'tcp' },
     });
+    const timer = setTimeout(
+      () => request.destroy(new EngineError(504, `Docker didn't connect to the command in ${timeoutMs / 1000} s`)),
+      timeoutMs,
+    );
+    request.once('close', () => clearTimeout(timer));
     request.once('upgrade', (_response, socket, head) => {
+      clearTimeout(timer);
       if (head.length > 0) socket.unshift(head);
       resolve(socket);
     });

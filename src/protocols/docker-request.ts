@@ -15,6 +15,7 @@ export interface ContainerRequest {
   Healthcheck?: { Test: string[] };
   Tty?: boolean;
   OpenStdin?: boolean;
+  StdinOnce?: boolean;
   Volumes?: Record<string, object>;
   ExposedPorts?: Record<string, object>;
   HostConfig: HostConfig;

@@ -165,6 +165,40 @@ describe.skipIf(none)('a single node in Docker', () => {
     expect(stdout.equals(Buffer.alloc(10_240_000, allBytes))).toBe(true);
   });
 
+  it('passes its input to a job with an image', async () => {
+    await makeTinyImage(testEngine);
+    const input = 'é\0\n'.repeat(500_000);
+    const job = await workspace.with({ input }).spawn('job', 'run', '-q', '--stdin', '--image', tinyImage, '--', 'cat');
+    expect([job.code, job.stderr, job.stdout === input]).toEqual([0, '', true]);
+  });
+
+  it("delivers a job's output, but doesn't end its input, when the agent restarts", async () => {
+    await makeTinyImage(testEngine);
+    const start = async (script: string, ...options: string[]) => {
+      const args = [bin, 'job', 'run', '-q', '--cpus', '0.1', '--mem', '32', ...options, '--image', tinyImage];
+      const job = promisify(execFile)(process.execPath, [...args, '--', 'sh', '-c', script], {
+        cwd: workspace.folder,
+        env: workspace.environment,
+      });
+      const ended = job.catch((error: unknown) => error);
+      job.child.stdin!.write('first\n');
+      const [firstLine] = await once(job.child.stdout!, 'data');
+      return { firstLine: String(firstLine).trim(), ended };
+    };
+    const [writer, reader] = await Promise.all([
+      start('echo $MESOS_CONTAINER_NAME; until [ -e /go ]; do sleep 0.1; done; echo after'),
+      start("trap 'exit 1' TERM; exec 3<&0; (cat <&3; echo complete) & wait", '--stdin'),
+    ]);
+    await workspace.spawn('restart', 'mesos-agent', '--json').json();
+    await testEngine.exec(writer.firstLine, ['/bin/sh', '-c', ': >/go']);
+    expect(await writer.ended).toEqual({ stdout: `${writer.firstLine}\nafter\n`, stderr: '' });
+    expect(await reader.ended).toMatchObject({
+      code: 7,
+      stdout: 'first\n',
+      stderr: expect.stringContaining("its input couldn't be delivered"),
+    });
+  });
+
   it('does not count tasks that exit with 0 when their node is stopped as crashed', async () => {
     const polite = { cmd: 'trap "exit 0" TERM; while :; do sleep 1 & wait; done', cpus: 0.1, mem: 32 };
     const apps = [

@@ -1,8 +1,10 @@
+import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
-import { createWorkspace, type Workspace } from './workspace.ts';
+import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
 
@@ -99,6 +101,31 @@ describe('a job', () => {
     const { code, stdout, stderr } = await workspace.spawn('job', 'run', '--env', 'WHO=you', '--', 'sh', '-c', script);
     // On a busy machine, it may first say what it waits for.
     expect([code, stdout, stderr]).toEqual([3, 'for you\n', expect.stringMatching(/^aside\n$/m)]);
+  });
+
+  /** Runs a script in which `job` stands for `devcluster job run -q`. */
+  const runScript = (script: string) =>
+    promisify(execFile)('sh', ['-c', `job() { "$NODE" "$BIN" job run -q "$@"; }; ${script}`], {
+      cwd: workspace.folder,
+      env: { ...workspace.environment, NODE: process.execPath, BIN: bin },
+    });
+
+  it('gets every byte of its input with --stdin', async () => {
+    const { stdout } = await runScript(
+      'head -c 3000000 /dev/urandom >in; job --stdin -- cat <in | cmp - in && echo same',
+    );
+    expect(stdout).toBe('same\n');
+  });
+
+  it('ends before an endless input does', async () => {
+    expect(await runScript('yes | job --stdin -- head -n 1')).toMatchObject({ stdout: 'y\n' });
+  });
+
+  it('leaves a redirected file unread without --stdin, and warns of that', async () => {
+    expect(await runScript('echo row >rows; { job -- echo ran; cat; } <rows')).toEqual({
+      stdout: 'ran\nrow\n',
+      stderr: expect.stringContaining('Add --stdin'),
+    });
   });
 
   it('is cancelled by Ctrl-C', async () => {

@@ -1,3 +1,4 @@
+import { fstatSync } from 'node:fs';
 import { assertNoImages } from '../../apps/definitions/definition.ts';
 import { referenceSecrets } from '../../apps/definitions/secret-references.ts';
 import { describeAbsent } from '../../apps/diagnosis/text.ts';
@@ -7,10 +8,11 @@ import { jobAdvice } from '../../operations/deploy/start-advice.ts';
 import { type Destination, requireMesos } from '../../operations/destination.ts';
 import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import { checkSecrets } from '../../operations/secrets.ts';
+import { servicesOf } from '../../plan/services.ts';
 import { megabyte } from '../../protocols/budgets.ts';
 import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { DevclusterError, messageOf, valueOr } from '../../support/errors.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { confirmChange, openDestination } from '../deploying/destination.ts';
@@ -22,11 +24,16 @@ export async function run(context: Context<'job'>): Promise<number> {
   const stdout = createPipeWriter(process.stdout, maxDiscardedBytes, () => overflow.abort());
   const stderr = createPipeWriter(process.stderr, 0, () => {});
   const signal = AbortSignal.any([context.signal, overflow.signal]);
-  const exitCode = await runUntilEnd({ ...context, signal }, { stdout, stderr }).catch((error: unknown) => {
-    if (!overflow.signal.aborted || error !== overflow.signal.reason) throw error;
-    context.progress.note('The job was killed, since nobody reads its output.');
-    return brokenPipeExitCode;
-  });
+  const exitCode = await runUntilEnd({ ...context, signal }, { stdout, stderr })
+    .catch((error: unknown) => {
+      if (!overflow.signal.aborted || error !== overflow.signal.reason) throw error;
+      context.progress.note('The job was killed, since nobody reads its output.');
+      return brokenPipeExitCode;
+    })
+    .finally(() => {
+      // A pending read of input that the job didn't need would keep this process alive.
+      if (context.options.stdin) process.stdin.destroy();
+    });
   if (!stdout.fileError) return exitCode;
   const message = `The job's output is incomplete, since it can't be written: ${messageOf(stdout.fileError)}`;
   throw new DevclusterError('deployment', 'JOB_OUTPUT_LOST', message, {
@@ -51,6 +58,8 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   const destination = await openDestination(context);
   if (image !== undefined && destination.cluster?.plan.runtime === 'process')
     assertNoImages([{ source: '', apps: [{ id: 'the job', container: { docker: { image } } }], groups: [] }]);
+  if (context.options.stdin) await assertInputSupported(destination);
+  else warnOfIgnoredInput(context);
   const mesos = await requireMesos(
     destination,
     'Jobs are run by Mesos itself; its Marathon needs --mesos_leader_ui_url.',
@@ -61,6 +70,7 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
     command,
     image,
     env,
+    input: context.options.stdin ? process.stdin : undefined,
     cpus: context.options.cpus ?? jobDefaults.cpus,
     mem: context.options.mem ?? jobDefaults.mem,
   };
@@ -100,6 +110,35 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   if (advice) context.progress.note(advice);
   context.output.result({ task: taskId, exitCode, ...jsonOutput }, '');
   return exitCode;
+}
+
+/** Other agents would run the command with empty input. */
+async function assertInputSupported({ cluster }: Destination): Promise<void> {
+  const agents = cluster
+    ? cluster.plan.nodes.flatMap(servicesOf).filter(({ component }) => component === 'mesos-agent')
+    : [];
+  if (!cluster || agents.some(({ engine }) => engine !== 'embedded'))
+    throw new DevclusterError('usage', 'USAGE', '--stdin needs a local cluster with embedded agents', {
+      hint: 'Upstream agents give a job no input. Let the job download its data, or put it into the image.',
+    });
+  if ((await cluster.runtime.inspect(cluster.plan)).some(({ other }) => other?.age === 'older'))
+    throw new DevclusterError(
+      'usage',
+      'USAGE',
+      adaptCommands("--stdin doesn't work while nodes run an older devcluster"),
+      {
+        hint: adaptCommands('`devcluster up` upgrades them.'),
+      },
+    );
+}
+
+/** Only a file is certain to be input. Scripts and CI often leave an unused pipe open. */
+function warnOfIgnoredInput({ progress }: Context<'job'>): void {
+  const stats = valueOr(() => fstatSync(0), undefined);
+  if (stats?.isFile() && stats.size > 0)
+    progress.warn(
+      "The job doesn't get the file on standard input. Add --stdin to pass it, or </dev/null to silence this.",
+    );
 }
 
 /** Describes the nodes and agents that are down, with the command that brings them back. Returns '' if all are up. */

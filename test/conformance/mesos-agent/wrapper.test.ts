@@ -57,6 +57,43 @@ describe.each(shells)('the wrapper run by %s', (shell) => {
     expect(await findTaskRecords(directory)).toEqual([]);
   });
 
+  describe('for a job', () => {
+    const launchJob = async (script: string, hasInput = false) => {
+      const launcher = createCommandLauncher({ clock: systemClock, scans, folder, shell });
+      const environment = { PATH: '/usr/bin:/bin', MESOS_SANDBOX: directory };
+      const job = await launcher.launch({ directory, command: ['sh', '-c', script], environment, job: { hasInput } });
+      return { ...job, input: launcher.findInput(directory) };
+    };
+    const readOutput = () => Promise.all(['stdout', 'stderr'].map((name) => readFile(join(directory, name), 'utf8')));
+
+    test('keeps what was written before a redirection to /dev/stdout or /dev/stderr', async () => {
+      const job = await launchJob('echo 1; echo 2 >/dev/stdout; echo a >/dev/stderr; echo b >/dev/stderr; exit 3');
+      expect(await job.exited).toEqual({ status: 3 });
+      expect(await readOutput()).toEqual(['1\n2\n', 'a\nb\n']);
+    });
+
+    test('ends although a process that the command left behind has its output open', async () => {
+      expect(await (await launchJob('sleep 1000 & echo done')).exited).toEqual({ status: 0 });
+      expect(await readOutput()).toEqual(['done\n', '']);
+    });
+
+    test.runIf(shell === '/bin/sh')('ends although a daemon that ignores SIGTERM has its output open', async () => {
+      expect(await (await launchJob("trap '' TERM; sleep 1000 & echo done")).exited).toEqual({ status: 0 });
+      expect(await readOutput()).toEqual(['done\n', '']);
+    });
+
+    test('passes input that the command opens as /dev/stdin', async () => {
+      const job = await launchJob('cat /dev/stdin', true);
+      job.input?.end('rows\n');
+      expect(await job.exited).toEqual({ status: 0 });
+      expect(await readOutput()).toEqual(['rows\n', '']);
+    });
+
+    test('ends with a command that leaves its input unread', async () => {
+      expect(await (await launchJob('exit 4', true)).exited).toEqual({ status: 4 });
+    });
+  });
+
   test('runs programs only, never builtins of the shell', async () => {
     expect(await (await launch('exit', '7')).exited).toEqual(expect.objectContaining({ status: expect.any(Number) }));
     expect((await readTaskRecord(directory))?.end).not.toEqual({ status: 7 });

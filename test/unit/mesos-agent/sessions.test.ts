@@ -15,6 +15,7 @@ it('a command ends if its client disconnected during the start', async () => {
   const sessions = createSessions({
     records,
     runsInDocker: () => true,
+    openJobInput: async () => undefined,
     async openInDocker() {
       response.destroy();
       const close = () => void (closed = true);

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import { type ContainerProcesses, psArguments } from '../../../protocols/docker-network.ts';
 import type { ContainerRequest } from '../../../protocols/docker-request.ts';
 import { parseJsonLines } from '../../../support/text/json-lines.ts';
@@ -8,6 +9,7 @@ import {
   createEngineConnection,
   EngineError,
   encodeFilters,
+  hijackConnection,
   listContainers,
   responseTimeoutMs,
   streamFromEngine,
@@ -87,6 +89,8 @@ export interface AgentDockerClient {
   ): Promise<IncomingMessage>;
   /** The container's output from now until its end, see `createDemultiplexer`. It need not have started yet. */
   attach(container: string, signal: AbortSignal): Promise<IncomingMessage>;
+  /** The standard input of a container with `OpenStdin`. With `StdinOnce`, it ends with this connection. */
+  attachInput(container: string): Promise<Socket>;
   /**
    * Reports events of containers with these labels, starting with the recent ones that the engine still remembers.
    * Resolves when the stream of events has begun.
@@ -157,6 +161,7 @@ export function createAgentDockerClient(socketPath: string): AgentDockerClient {
       streamFromEngine(engine, `${containerPath(container)}/attach?stream=1&stdout=1&stderr=1`, signal, {
         method: 'POST',
       }),
+    attachInput: (container) => hijackConnection(engine, `${containerPath(container)}/attach?stream=1&stdin=1`),
     async events(labels, actions, signal) {
       const query = encodeFilters(labels, { type: ['container'], event: actions });
       return parseJsonLines<EngineEvent>(await streamFromEngine(engine, `/events?since=1&filters=${query}`, signal));

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import { dockerLabels, taskLabels } from '../../../protocols/docker-labels.ts';
 import { messageOf } from '../../../support/errors.ts';
 import type { Logger } from '../../../support/logging/logger.ts';
@@ -35,6 +36,8 @@ export interface DockerContainerizer {
   usage(containerId: string): Promise<Partial<ContainerStatistics> | undefined>;
   /** Runs a command in a task's container. @param size of its terminal, if it has one */
   open(containerId: string, command: readonly string[], size: WindowSize | undefined): Promise<ExecSession>;
+  /** Connects to the standard input of a job's container. The engine closes the connection when the container ends. */
+  openInput(containerId: string): Promise<Socket>;
   close(): void;
 }
 
@@ -139,6 +142,11 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
       return engine.stats(nameOf(containerId)).then(toContainerStatistics, () => undefined);
     },
     open: (containerId, command, size) => engine.open(nameOf(containerId), command, size),
+    openInput: async (containerId) =>
+      (await engine.attachInput(nameOf(containerId)))
+        .on('error', () => {})
+        .unref()
+        .resume(),
     close() {
       lifetime.abort(new Error('the agent ends'));
       for (const cancel of removals.values()) cancel();

@@ -2,7 +2,9 @@
  * Copies a job's output from its container's own streams. Docker's log replaces bytes that aren't UTF-8, and drops its
  * end on a busy machine. Sources: daemon/monitor.go, container/monitor.go and pkg/ioutils/bytespipe.go of Moby.
  */
+
 import { appendFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
 import { createDemultiplexer } from '../../../protocols/docker-output.ts';
 import { messageOf } from '../../../support/errors.ts';
 import { outputNames } from '../sandbox/trim.ts';
@@ -21,6 +23,35 @@ const drainMs = 2000;
  * than a full buffer.
  */
 const stepBytes = 250_000;
+
+/**
+ * The copies by their sandboxes. They belong to the process instead of an agent, so that they go on while the agent is
+ * restarted. If the process ends, a job in its node's container loses its network and fails anyway.
+ */
+const copies = new Map<string, { output: Promise<JobOutput>; stop: AbortController }>();
+
+/** Attaches to a job's container, and copies its output until that ends, or until `stopJobOutputCopy`. */
+export async function startJobOutputCopy(
+  sandbox: string,
+  attach: (stop: AbortSignal) => Promise<IncomingMessage>,
+): Promise<void> {
+  stopJobOutputCopy(sandbox);
+  const stop = new AbortController();
+  const response = await attach(stop.signal);
+  // The copy must not keep the process of a stopped node alive.
+  response.socket.unref();
+  copies.set(sandbox, { output: copyJobOutput(response, sandbox), stop });
+}
+
+/** @returns undefined if another process has started the job's container */
+export function findJobOutputCopy(sandbox: string): Promise<JobOutput> | undefined {
+  return copies.get(sandbox)?.output;
+}
+
+export function stopJobOutputCopy(sandbox: string): void {
+  copies.get(sandbox)?.stop.abort();
+  copies.delete(sandbox);
+}
 
 /** Appends the streams of an attached container to the sandbox's files until they end. It never rejects. */
 export async function copyJobOutput(source: AsyncIterable<Buffer>, sandbox: string): Promise<JobOutput> {
@@ -45,7 +76,7 @@ export async function copyJobOutput(source: AsyncIterable<Buffer>, sandbox: stri
 
 /**
  * Says why a job's output may be incomplete, since the engine doesn't report what it drops.
- * @param output undefined if an earlier agent started the container
+ * @param output undefined if another process has started the container
  */
 export function findOutputLoss(output: JobOutput | undefined, exitedAt: number): string | undefined {
   if (!output) return 'the agent was restarted';

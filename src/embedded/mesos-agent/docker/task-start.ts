@@ -2,7 +2,7 @@
  * Starts a task's container in these steps: create the sandbox, fetch the task's files, pull the image, and create and
  * start the container. Tasks of both the Docker containerizer and the Mesos containerizer take this path.
  */
-import { isJobTask } from '../../../protocols/budgets.ts';
+import { hasJobInput, isJobTask } from '../../../protocols/budgets.ts';
 import { taskLabels } from '../../../protocols/docker-labels.ts';
 import { untilAborted } from '../../../support/async/promises.ts';
 import { messageOf } from '../../../support/errors.ts';
@@ -16,7 +16,7 @@ import type { TaskSpec } from '../tasks/task-spec.ts';
 import { chownVolumes, readSecret } from '../tasks/volumes.ts';
 import { createTaskContainer, toDockerRunExitCode } from './create-container.ts';
 import { inspectNodeContainer } from './group-network.ts';
-import { copyJobOutput } from './job-output.ts';
+import { startJobOutputCopy, stopJobOutputCopy } from './job-output.ts';
 import { limitLogConfig } from './log-limits.ts';
 import { type LogSizes, readLogSizes } from './logs.ts';
 import { buildMesosContainer } from './mesos-container.ts';
@@ -49,6 +49,7 @@ export async function startTaskContainer(
   HostConfig.LogConfig = isJobTask(spec.task)
     ? { Type: 'none', Config: {} }
     : limitLogConfig(HostConfig.LogConfig, spec.outputBytes);
+  if (hasJobInput(spec.task)) Object.assign(taskContainer.request, { OpenStdin: true, StdinOnce: true });
   if (isNodeNetwork(taskContainer.network)) await mountNameFiles(HostConfig, spec.secretsFolder);
   const containerStart = createAndStartContainer(task, taskContainer, killed, onPrepared);
   try {
@@ -56,7 +57,13 @@ export async function startTaskContainer(
   } catch (error) {
     // A hanging engine may still start the container, so remove it afterwards. If the agent is stopping, its next run
     // takes the container over.
-    if (!lifetime.signal.aborted) void containerStart.catch(() => {}).then(() => docker.discard(name));
+    if (!lifetime.signal.aborted)
+      void containerStart
+        .catch(() => {})
+        .then(() => {
+          stopJobOutputCopy(spec.directory);
+          docker.discard(name);
+        });
     throw usesDockerContainerizer(spec.task) && !killed.aborted ? await toDockerRunError(spec, error) : error;
   }
 }
@@ -151,19 +158,17 @@ async function createAndStartContainer(
   taskContainer: TaskContainer,
   signal: AbortSignal,
   onPrepared: () => void,
-): Promise<Pick<RunningContainer, 'id' | 'jobOutput'>> {
-  const { docker, spec, lifetime } = task;
+): Promise<Pick<RunningContainer, 'id'>> {
+  const { docker, spec } = task;
   // Swarm looks for the container at the task's first status update, so that is only sent now. If the engine rejects
   // the request, the failure still follows that update.
   const id = await createTaskContainer(docker, spec.containerId, taskContainer, signal).finally(onPrepared);
   signal.throwIfAborted();
   const { launchTimeoutMs } = docker.flags;
-  const attach = () => docker.engine.attach(id, lifetime.signal);
-  const job = isJobTask(spec.task) && {
-    jobOutput: copyJobOutput(await retryWhileEngineDown(attach, signal, launchTimeoutMs), spec.directory),
-  };
+  const attach = () => startJobOutputCopy(spec.directory, (stop) => docker.engine.attach(id, stop));
+  if (isJobTask(spec.task)) await retryWhileEngineDown(attach, signal, launchTimeoutMs);
   await retryWhileEngineDown(() => docker.engine.start(id), signal, launchTimeoutMs);
-  return { id, ...job };
+  return { id };
 }
 
 /** Converts an error to the message that upstream reports when `docker run` fails in this way. */

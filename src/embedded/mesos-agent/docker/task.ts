@@ -21,7 +21,7 @@ import { buildNetworkInfos, encodeStatusData, findContainerAddress } from './des
 import type { ContainerInspect } from './engine.ts';
 import { openForwards } from './forward.ts';
 import { joinGroupNetwork, leaveGroupNetwork } from './group-network.ts';
-import { findOutputLoss } from './job-output.ts';
+import { findJobOutputCopy, findOutputLoss, stopJobOutputCopy } from './job-output.ts';
 import { followContainerLogs, type LogSizes } from './logs.ts';
 import type { TaskNetwork } from './network.ts';
 import { selectTaskNetwork, startTaskContainer } from './task-start.ts';
@@ -59,6 +59,7 @@ export function createDockerTaskRunner(tools: TaskTools, docker: DockerTools, sp
     },
     release(isOver) {
       task.lifetime.abort(new Error('the agent no longer manages the task'));
+      if (isOver) stopJobOutputCopy(spec.directory);
       if (isOver && task.group) leaveGroupNetwork(docker, task.group);
     },
   };
@@ -154,7 +155,7 @@ async function superviseContainer(task: DockerTask, container: RunningContainer)
     }),
   );
   // The output usually ends because the container has exited, so check its state then.
-  void Promise.resolve(container.output?.quiet ?? container.jobOutput).then(check);
+  void Promise.resolve(container.output?.quiet ?? findJobOutputCopy(spec.directory)).then(check);
   // The group's network may have been lost during the start.
   if (group)
     whenAborted(group.lost.signal, () => {
@@ -245,7 +246,8 @@ async function handleContainerExit(
   if (!info) return onEnd({ failure: 'Failed to get exit status of container: somebody else removed it' });
   const { ExitCode: status, OOMKilled, FinishedAt } = info.State;
   // A job's client assumes that the output is complete when the task ends, so wait for the copy however long it takes.
-  const outputLoss = isJobTask(spec.task) && findOutputLoss(await container.jobOutput, Date.parse(FinishedAt));
+  const outputLoss =
+    isJobTask(spec.task) && findOutputLoss(await findJobOutputCopy(spec.directory), Date.parse(FinishedAt));
   const finishOutputAndRetire = async () => {
     const timeoutAbort = new AbortController();
     await Promise.race([output?.finish(), sleep(lastOutputMs, timeoutAbort.signal).catch(() => {})]);

@@ -9,7 +9,6 @@ import type { TaskSpec } from '../tasks/task-spec.ts';
 import type { AgentDockerClient, ContainerInspect } from './engine.ts';
 import type { Forwarder } from './forward.ts';
 import type { ImagePuller } from './images.ts';
-import type { JobOutput } from './job-output.ts';
 import type { LogFollower, LogSizes } from './logs.ts';
 import type { TaskNetwork } from './network.ts';
 import type { NodePlacement } from './placement.ts';
@@ -92,7 +91,5 @@ export interface RunningContainer {
   sizes: LogSizes;
   forwarder?: Forwarder;
   output?: LogFollower;
-  /** Replaces `output` for a job that this agent has started. */
-  jobOutput?: Promise<JobOutput>;
   outOfMemory?: boolean;
 }

@@ -23,6 +23,7 @@ import { runsInDocker } from '../tasks/tasks.ts';
 import { trashRoutes } from '../trash/routes.ts';
 import { type ContainerView, listContainerViews } from './container-views.ts';
 import { createSandboxFiles, decodePage, FilesError, formatFileMode, type SandboxFiles } from './files.ts';
+import { openJobInput } from './job-input.ts';
 import { lastLineRoute } from './last-line.ts';
 import { buildAgentMetrics } from './metrics.ts';
 import { handleAgentOperatorCall } from './operator-api.ts';
@@ -164,6 +165,7 @@ function openSessions(agent: Agent): Sessions {
   const sessions = createSessions({
     records: journal.records,
     runsInDocker: (task) => runsInDocker(agent, task),
+    openJobInput: (task, directory) => openJobInput(agent, task, directory),
     ...(docker ? { openInDocker: docker.open } : {}),
   });
   scope.defer(() => sessions.close());

@@ -20,6 +20,7 @@ import { type AgentRecords, type AgentTask, isTaskTerminal, iterateExecutors } f
 import { nestedDirectory } from '../sandbox/folders.ts';
 import { toCommandLine } from '../tasks/probe.ts';
 import { attachTerminal, hasTerminal } from '../tasks/task-terminal.ts';
+import type { JobInput } from './job-input.ts';
 
 /** The payload of a type of call. */
 type PayloadOf<Payload extends keyof AgentCall> = NonNullable<AgentCall[Payload]>;
@@ -58,12 +59,13 @@ export interface SessionsOptions {
     size: WindowSize | undefined,
   ) => Promise<ExecSession>;
   runsInDocker: (task: AgentTask) => boolean;
+  openJobInput: (task: AgentTask, directory: string) => Promise<JobInput | undefined>;
 }
 
 /** How many ended sessions to remember, since clients may still ask for their exit status. */
 const maxEndedSessions = 100;
 
-export function createSessions({ records, openInDocker, runsInDocker }: SessionsOptions): Sessions {
+export function createSessions({ records, openInDocker, runsInDocker, openJobInput }: SessionsOptions): Sessions {
   const sessions = new Map<string, ExecSession>();
   const exitCodes = new Map<string, number>();
 
@@ -125,40 +127,15 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
       return streamOutput(session, listener);
     },
 
-    async attachInput({ raw, headers }) {
-      const inProtobuf = headers['message-content-type'] === protobufType;
-      let attached: { id: ContainerID; session: ExecSession } | undefined;
-      const calls: AgentCall[] = [];
-      const decode = createRecordDecoder((record) =>
-        calls.push(
-          inProtobuf
-            ? fromProtobuf<AgentCall>('agent.Call', record)
-            : fromJson<AgentCall>('agent.Call', JSON.parse(record.toString('utf8'))),
-        ),
-      );
-      const handleCall = async ({ attach_container_input: input }: AgentCall) => {
-        if (!input) throw createValidationError("Expecting 'attach_container_input' to be present");
-        const { type, container_id: id } = input;
-        if (type === 'CONTAINER_ID' && id) attached = { id, session: await findOrAttachSession(id) };
-        else if (!attached)
-          throw createValidationError("Expecting 'attach_container_input.container_id' to be present");
-        else if (input.process_io) applyInput(attached.session, input.process_io);
-      };
-      try {
-        for await (const chunk of raw) {
-          decode(chunk as Buffer);
-          for (const call of calls.splice(0)) await handleCall(call);
-        }
-      } catch (error) {
-        if (error instanceof HttpError) throw error;
-        if ([RecordError, SyntaxError, JsonFormError, ProtobufError].some((kind) => error instanceof kind))
-          throw new HttpError(400, messageOf(error));
-        // The client disconnected without ending its stream.
-      } finally {
-        if (attached) detach(attached.id, attached.session);
-      }
-      return { status: 200, body: '' };
-    },
+    attachInput: (request) =>
+      receiveInput(request, async (id) => {
+        const { task, directory = '' } = findContainerSandbox(records, id.value) ?? {};
+        const jobInput = task && (await openJobInput(task, directory));
+        if (jobInput) return jobInput;
+        const session = await findOrAttachSession(id);
+        const { write, end, resize } = session;
+        return { write, end, resize, detach: () => detach(id, session) };
+      }),
 
     async wait({ container_id: id }) {
       const code = exitCodes.get(id.value) ?? (await (await findOrAttachSession(id)).exited);
@@ -173,15 +150,60 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
   };
 }
 
-function applyInput(session: ExecSession, { data, control }: AgentProcessIO): void {
+/** Where the input of a client goes. */
+interface InputTarget {
+  write(data: Buffer): unknown;
+  end(): unknown;
+  resize?(size: WindowSize): void;
+  detach?(): void;
+}
+
+async function receiveInput(
+  { raw, headers }: HttpRequest,
+  attach: (id: ContainerID) => Promise<InputTarget>,
+): Promise<HttpResult> {
+  const inProtobuf = headers['message-content-type'] === protobufType;
+  let target: InputTarget | undefined;
+  const calls: AgentCall[] = [];
+  const decode = createRecordDecoder((record) =>
+    calls.push(
+      inProtobuf
+        ? fromProtobuf<AgentCall>('agent.Call', record)
+        : fromJson<AgentCall>('agent.Call', JSON.parse(record.toString('utf8'))),
+    ),
+  );
+  const handleCall = async ({ attach_container_input: input }: AgentCall) => {
+    if (!input) throw createValidationError("Expecting 'attach_container_input' to be present");
+    const { type, container_id: id } = input;
+    if (type === 'CONTAINER_ID' && id) target = await attach(id);
+    else if (!target) throw createValidationError("Expecting 'attach_container_input.container_id' to be present");
+    else if (input.process_io) await applyInput(target, input.process_io);
+  };
+  try {
+    for await (const chunk of raw) {
+      decode(chunk as Buffer);
+      for (const call of calls.splice(0)) await handleCall(call);
+    }
+  } catch (error) {
+    if (error instanceof HttpError) throw error;
+    if ([RecordError, SyntaxError, JsonFormError, ProtobufError].some((kind) => error instanceof kind))
+      throw new HttpError(400, messageOf(error));
+    // A client that has disconnected without ending its stream gets no response anyway.
+    throw new HttpError(500, messageOf(error));
+  } finally {
+    target?.detach?.();
+  }
+  return { status: 200, body: '' };
+}
+
+async function applyInput(target: InputTarget, { data, control }: AgentProcessIO): Promise<void> {
   if (data) {
     const bytes = Buffer.from(data.data ?? '', 'base64');
     // An empty chunk marks the end of the input.
-    if (bytes.length > 0) session.write(bytes);
-    else session.end();
+    await (bytes.length > 0 ? target.write(bytes) : target.end());
   }
   const size = readWindowSize(control?.tty_info);
-  if (size) session.resize(size);
+  if (size) target.resize?.(size);
 }
 
 function streamOutput(session: ExecSession, { response, encoding }: Listener): typeof handled {

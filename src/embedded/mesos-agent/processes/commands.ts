@@ -3,7 +3,9 @@
  * command runs in a wrapper script (wrapper.ts) that records its end in the sandbox, so the agent's next run can adopt
  * it. A task's processes are found by their session and by a tag: the sandbox's path in their environment.
  */
+
 import { type FSWatcher, lstatSync, watch } from 'node:fs';
+import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { registerForeignTask } from '../../../protocols/mesos/foreign-tasks.ts';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
@@ -34,6 +36,8 @@ export interface CommandLauncher {
   launch(spec: LaunchSpec): Promise<RunningCommand>;
   /** Takes over a running command that an earlier agent launched. */
   adopt(directory: string, leader: ProcessIdentity): RunningCommand;
+  /** The standard input of the running job in this sandbox, if this agent has launched it with one. */
+  findInput(directory: string): Socket | undefined;
   /** Kills all processes of a sandbox, and below it, without waiting for a command. */
   killSandboxProcesses(directory: string): Promise<void>;
 }
@@ -60,7 +64,9 @@ export interface CommandLauncherOptions {
 
 /** What all commands of an agent share. */
 interface Launcher extends CommandLauncherOptions {
-  readonly wrapper: Wrapper;
+  readonly wrappers: Readonly<Record<'task' | 'job', Wrapper>>;
+  /** The standard inputs of running jobs, by their sandboxes. Node.js closes each when its process exits. */
+  readonly inputs: Map<string, Socket>;
   /** Callbacks that check adopted commands, called by one timer. */
   readonly polled: Set<() => void>;
   cancelPoll: Cancel | undefined;
@@ -91,11 +97,13 @@ interface CommandState {
 
 /** @throws system errors when the wrapper can't be written */
 export function createCommandLauncher(options: CommandLauncherOptions): CommandLauncher {
-  const wrapper = writeWrapper(options.folder, options.shell);
-  const launcher: Launcher = { ...options, wrapper, polled: new Set(), cancelPoll: undefined };
+  const { folder, shell } = options;
+  const wrappers = { task: writeWrapper(folder, shell), job: writeWrapper(folder, shell, 'job') };
+  const launcher: Launcher = { ...options, wrappers, inputs: new Map(), polled: new Set(), cancelPoll: undefined };
   return {
     launch: (spec) => launch(launcher, spec),
     adopt: (directory, leader) => adopt(launcher, directory, leader),
+    findInput: (directory) => launcher.inputs.get(directory),
     killSandboxProcesses: (directory) => killSandboxProcesses(launcher, directory, []),
   };
 }
@@ -103,7 +111,9 @@ export function createCommandLauncher(options: CommandLauncherOptions): CommandL
 async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningCommand> {
   const { directory, user } = spec;
   const prefix = spec.namesOfHost ? [] : ((await launcher.enterNames?.(directory)) ?? []);
-  const child = await spawnWrapped(launcher.wrapper, spec, prefix);
+  const child = await spawnWrapped(launcher.wrappers[spec.job ? 'job' : 'task'], spec, prefix);
+  // A job need not read its input, so a failed write is no error.
+  if (child.stdin) launcher.inputs.set(directory, (child.stdin as Socket).on('error', () => {}).unref());
   const pid = child.pid!;
   const leader = user && identifyProcess(pid);
   // The task runs as another user than the agent, so its process is also noted in the agent's own folder.
@@ -120,6 +130,7 @@ async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningComm
   });
   child.once('exit', (code, signal) => {
     alive = false;
+    launcher.inputs.delete(directory);
     void handleCommandEnd(state, readWrappedCommandEnd(directory, code, signal));
   });
   child.unref();

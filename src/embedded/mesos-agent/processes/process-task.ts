@@ -1,3 +1,4 @@
+import { hasJobInput, isJobTask } from '../../../protocols/budgets.ts';
 import { saveTaskEnvironment } from '../../../protocols/mesos/task-exec-context.ts';
 import { usesHostNameResolution } from '../../../protocols/mesos/task-name-resolution.ts';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
@@ -50,6 +51,7 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
         environment,
         ...(user ? { user } : {}),
         namesOfHost: usesHostNameResolution(task),
+        ...(isJobTask(task) ? { job: { hasInput: hasJobInput(task) } } : {}),
       });
       return follow(launched, variables);
     },

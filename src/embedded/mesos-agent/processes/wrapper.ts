@@ -21,6 +21,8 @@ export interface LaunchSpec {
   user?: { uid: number; gid: number };
   /** Whether it resolves names like the machine, not like the cluster's tasks. */
   namesOfHost?: boolean;
+  /** Present for the command of `job run`. Without `hasInput`, it reads from /dev/null like all other commands. */
+  job?: { hasInput: boolean };
 }
 
 /**
@@ -30,7 +32,9 @@ export interface LaunchSpec {
  * error is the record, since shells write there which signal ended a command. The command is run by `exec` in a
  * subshell, so that it is always a program and never a builtin of the shell.
  */
-const buildWrapperScript = () => `# The wrapper around each task's command; a devcluster agent wrote it.
+const buildWrapperScript = (
+  runCommand: string,
+) => `# The wrapper around each task's command; a devcluster agent wrote it.
 [ -n "$BASH_VERSION" ] && set +o posix
 exec 3>>stderr >>stdout 2>>${taskRecordFile}
 ${
@@ -39,12 +43,45 @@ ${
     : `echo "started $$ UTC $(${fixedLocalePs} -o lstart= -p $$)" >&2`
 }
 command -v "$1" >/dev/null || { echo "Failed to execute '$1': no such program" >&3; echo 'ended 1' >&2; exit 1; }
-trap : HUP INT QUIT USR1 USR2 PIPE ALRM TERM
-(exec "$@" 2>&3 3>&-)
-s=$?
+${runCommand}
 echo "ended $s" >&2
 exit $s
 `;
+
+const groupSignals = 'HUP INT QUIT USR1 USR2 PIPE ALRM TERM';
+
+const runTask = `trap : ${groupSignals}
+(exec "$@" 2>&3 3>&-)
+s=$?`;
+
+/**
+ * A job's streams are pipes, because Linux opens /dev/stdout and /dev/stdin anew: that would truncate a file, and fails
+ * for the socket by which the agent sends input. Two `cat`s append the output to the files. After the command has
+ * ended, the wrapper ends what it left behind and waits for them, but only three seconds if a daemon holds the pipes.
+ */
+const runJob = `devcluster_copiers=
+if [ -d /proc/self/fd ] && command -p mkfifo -m 600 .stdout .stderr 2>/dev/null; then
+  (trap '' ${groupSignals}; command -p cat <.stdout 2>&3) & devcluster_copiers=$!
+  (trap '' ${groupSignals}; command -p cat <.stderr >&3) & devcluster_copiers="$devcluster_copiers $!"
+  exec >.stdout 3>.stderr
+  command -p rm .stdout .stderr
+fi
+trap : ${groupSignals}
+if [ -S /dev/fd/0 ]; then
+  exec 4<&0
+  { command -p cat <&4 3>&- & } | (exec "$@" 2>&3 3>&- 4<&-)
+else
+  (exec "$@" 2>&3 3>&-)
+fi
+s=$?
+if [ "$devcluster_copiers" ]; then
+  exec >/dev/null 3>&-
+  kill -TERM 0
+  (while command -p sleep 3; do kill -ALRM $$ || exit; done) &
+  for copier in $devcluster_copiers; do
+    wait $copier 2>/dev/null || { [ $? -lt 128 ] && [ $s = 0 ] && s=1; break; }
+  done
+fi`;
 
 /** The wrapper's path, and the shell that runs it. */
 export interface Wrapper {
@@ -57,9 +94,9 @@ export interface Wrapper {
  * replaced, not overwritten, since a running wrapper may still read it.
  * @throws system errors
  */
-export function writeWrapper(folder: string, shell = '/bin/sh'): Wrapper {
-  const path = join(folder, 'run-task');
-  writeFileAtomicSync(path, buildWrapperScript(), { mode: 0o644 });
+export function writeWrapper(folder: string, shell = '/bin/sh', kind: 'task' | 'job' = 'task'): Wrapper {
+  const path = join(folder, `run-${kind}`);
+  writeFileAtomicSync(path, buildWrapperScript(kind === 'job' ? runJob : runTask), { mode: 0o644 });
   return { shell, script: path };
 }
 
@@ -71,7 +108,7 @@ export function writeWrapper(folder: string, shell = '/bin/sh'): Wrapper {
  */
 export function spawnWrapped(
   { shell, script }: Wrapper,
-  { directory, command, environment, user }: LaunchSpec,
+  { directory, command, environment, user, job }: LaunchSpec,
   prefix: readonly string[],
 ): Promise<ChildProcess> {
   const wrapped = [shell, user ? '/dev/fd/3' : script, ...command];
@@ -85,7 +122,7 @@ export function spawnWrapped(
         cwd: directory,
         env: environment,
         detached: true,
-        stdio: ['ignore', 'ignore', 'ignore', scriptFd],
+        stdio: [job?.hasInput ? 'pipe' : 'ignore', 'ignore', 'ignore', scriptFd],
       });
       if (child.pid === undefined) throw await new Promise<Error>((resolve) => child.once('error', resolve));
       return child;
