@@ -9,6 +9,7 @@ import type { Leaders } from './readiness/state.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
 import { allocateAddresses } from './up/allocate.ts';
+import { ensureAuthority } from './up/authority.ts';
 import { type PlannedCluster, planCluster, savePlan, stopRemovedNodes } from './up/plan.ts';
 import { prepareRun } from './up/prepare.ts';
 import type { UpOptions, UpRun } from './up/run.ts';
@@ -67,6 +68,8 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
   const cluster = planCluster(run, allocated);
   await stopRemovedNodes(run, cluster);
   await savePlan(run, cluster);
+  const { name, config } = run.record;
+  if (config.loadBalancer) await ensureAuthority(name, run.context.records.paths.cluster(name).folder);
   await pullMissingImages(run, cluster);
   const pending = await findPendingWork(run, cluster);
   const remainingActions = await restartOutdatedUnits(run, cluster, pending);

@@ -14,6 +14,7 @@ import {
 } from './context.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits } from './definition.ts';
 import { engineSocket } from './docker-names.ts';
+import { planFailover } from './failover.ts';
 import { formatBalancerAddress } from './load-balancer.ts';
 import type { NodeAllocation, ServicePlan } from './types.ts';
 
@@ -48,6 +49,7 @@ function buildSettings(context: ComponentContext): ConsoleSettings {
       host: runtime === 'process' ? appsAt.host : nodeAllocation.address,
       port: nodeAllocation.ports['console-apps'],
     },
+    ...planFailover(context, 'console'),
     cluster: {
       name: config.name,
       runtime,

@@ -2,11 +2,17 @@ import { posix } from 'node:path';
 import { listEnabledComponents } from '../config/enabled-components.ts';
 import { portsOf } from '../protocols/components.ts';
 import { balancerPorts } from '../protocols/marathon-lb/addresses.ts';
-import { type BalancerHealth, type BalancerSettings, balancerVariable } from '../protocols/marathon-lb/settings.ts';
+import {
+  authorityFiles,
+  type BalancerHealth,
+  type BalancerSettings,
+  balancerVariable,
+} from '../protocols/marathon-lb/settings.ts';
 import { dcosDomain } from '../protocols/vips.ts';
 import { httpJson } from '../support/http/client.ts';
 import { buildServicePlan, type ComponentContext, publishedAddress } from './context.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits } from './definition.ts';
+import { planFailover } from './failover.ts';
 import type { NodeAllocation, ServicePlan } from './types.ts';
 
 /** marathon-lb's `timeout server` and `timeout client`. They would end a request that waits at a breakpoint. */
@@ -19,14 +25,8 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   return buildServicePlan('load-balancer', context, { args: [], env, url, probe: { url } });
 }
 
-function buildSettings({
-  nodeAllocation,
-  config,
-  control,
-  runtime,
-  allocation,
-  engines,
-}: ComponentContext): BalancerSettings {
+function buildSettings(context: ComponentContext): BalancerSettings {
+  const { nodeAllocation, config, control, runtime, allocation, engines } = context;
   const { domain, aliases = {}, fixedPorts = [] } = config.network;
   const isProcess = runtime === 'process';
   const nodesAtSameAddress = allocation.nodes.filter(({ address }) => address === nodeAllocation.address);
@@ -35,6 +35,8 @@ function buildSettings({
     ({ ports }) => ownPorts.map((name) => ports[name]),
   );
   const nearestFirst = [...control].sort((a, b) => Number(b === nodeAllocation) - Number(a === nodeAllocation));
+  const { failover } = planFailover(context, 'load-balancer');
+  const sharesAddress = failover?.peers.every(({ address }) => address === nodeAllocation.address);
   return {
     address: nodeAllocation.address,
     statusPort: nodeAllocation.ports['load-balancer'],
@@ -43,8 +45,10 @@ function buildSettings({
       port: nodeAllocation.ports['load-balancer-apps'],
       domain: `${config.name}.localhost`,
     },
-    // If several nodes share an address, only the first of them opens marathon-lb's ports.
-    ...(nodesAtSameAddress[0] === nodeAllocation ? { ports: balancerPorts } : {}),
+    // If several nodes share an address, only one of them at a time opens marathon-lb's ports.
+    ...(nodesAtSameAddress[0] === nodeAllocation || sharesAddress ? { ports: balancerPorts } : {}),
+    ...(failover ? { failover } : {}),
+    ...(sharesAddress ? { sharesAddress } : {}),
     // A process that listens on all addresses needs its fixed port to be free on every node.
     reservedPorts: [...new Set([...clusterPorts, ...(isProcess ? fixedPorts : [])])],
     marathon: nearestFirst.map(({ address, ports }) => `http://${address}:${ports.marathon}`),
@@ -57,6 +61,9 @@ function buildSettings({
     servesVips: config.platform === 'dcos',
     ...(config.timing === 'production' ? { silenceMs: productionSilenceMs } : {}),
     certificateFile: posix.join(nodeAllocation.dataDir, 'load-balancer', 'certificate.pem'),
+    authorityFile: isProcess
+      ? posix.resolve(nodeAllocation.dataDir, '../../..', authorityFiles.withKeys)
+      : authorityFiles.inContainer,
   };
 }
 

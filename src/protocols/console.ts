@@ -1,5 +1,6 @@
 /** The messages between the console's server and its page, and the settings with which the server is started. */
 import type { Component } from './components.ts';
+import type { FailoverSettings } from './failover.ts';
 
 /** The console's response to `GET /api/cluster`. */
 export interface ConsoleCluster {
@@ -63,6 +64,7 @@ export interface ConsoleSettings {
   listen: { host: string; port: number };
   /** Where the console serves the pages of apps. */
   apps?: { host: string; port: number };
+  failover?: FailoverSettings;
   /** This lists only the control nodes. Other nodes may join later, and the console learns of them from the masters. */
   cluster: Omit<ConsoleCluster, 'version'>;
   /** The base URLs at which the console reaches Marathon, the nearest first. */

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { type IncomingMessage, request } from 'node:http';
+import { get, type IncomingMessage, request } from 'node:http';
+import { get as getWithTls } from 'node:https';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -9,7 +10,7 @@ import type { PlannedRecord } from '../../src/cluster/state/record.ts';
 import { fromStoredNames } from '../../src/cluster/state/stored-names.ts';
 import type { Allocation } from '../../src/plan/types.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
-import { httpCall } from '../../src/support/http/client.ts';
+import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { askAs, refusals } from '../docker/ask-as.ts';
 import { freePorts } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
@@ -47,6 +48,15 @@ describe('a cluster that gets a load balancer', () => {
     });
     return `${reply.status} ${reply.body}`;
   };
+
+  /** Requests a URL below `.localhost`, which not every system resolves, and trusts only the cluster's authority. */
+  async function fetchStatus(url: string): Promise<number | undefined> {
+    const { protocol, host, hostname, port } = new URL(url);
+    const ca = readFileSync(join(paths().folder, 'ca.pem'));
+    const options = { host: '127.0.0.1', port, servername: hostname, headers: { host }, ca, agent: false };
+    const [response] = await once((protocol === 'https:' ? getWithTls : get)(options), 'response');
+    return (response as IncomingMessage).resume().statusCode;
+  }
 
   async function deploy(version: string) {
     const app = {
@@ -118,6 +128,23 @@ describe('a cluster that gets a load balancer', () => {
     unread.destroy();
     // Buffers that were passed on stay until the next garbage collection.
     expect(peakMegabytes() - before).toBeLessThan(128);
+  });
+
+  it("serves the apps' URLs, with a trusted certificate, while the first node is lost and after its return", async () => {
+    const findUrls = () => workspace.run('open', '/shop', '--json').json<{ named: string; balancerUrl: string }>();
+    const { named, balancerUrl } = await findUrls();
+    const fetchAll = () => Promise.all([named, balancerUrl, balancerUrl.replace('http', 'https')].map(fetchStatus));
+    expect(await fetchAll()).toEqual([200, 200, 200]);
+    await workspace.spawn('node', 'kill', 'node-1', '--json').json();
+    try {
+      await expect.poll(fetchAll, { interval: 250 }).toEqual([200, 200, 200]);
+      expect(await findUrls()).toMatchObject({ named, balancerUrl });
+    } finally {
+      await workspace.spawn('start', 'node-1', '--json').json();
+    }
+    const firstApi = `http://${allocation.nodes[0]!.address}:${allocation.nodes[0]!.ports['load-balancer']}`;
+    await expect.poll(async () => (await httpJson(`${firstApi}/failover`)).json).toMatchObject({ hasPort: true });
+    await expect.poll(fetchAll).toEqual([200, 200, 200]);
   });
 
   it('fails no GET while a node with an instance is frozen, until Marathon has replaced that', async () => {

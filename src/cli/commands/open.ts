@@ -4,8 +4,8 @@ import { readApp } from '../../apps/find-pod.ts';
 import type { AppTarget } from '../../apps/targets.ts';
 import { buildAuthHeaders } from '../../clients/http.ts';
 import { findBalancerUrls } from '../../cluster/access/balancer-urls.ts';
+import { findLocalhostAddress } from '../../cluster/access/localhost-address.ts';
 import { inspectCluster } from '../../cluster/status.ts';
-import { publishedAddress } from '../../components/context.ts';
 import { targetEndpoint } from '../../operations/destination.ts';
 import { componentsIn } from '../../plan/services.ts';
 import { taskHost } from '../../plan/task-address.ts';
@@ -89,9 +89,9 @@ async function findAppAddress(cluster: CliCluster, id: string, inBrowser: boolea
   // The load balancer also reaches a task in a named network that has no host port.
   if (!task) return balancerUrl === undefined ? undefined : { url: balancerUrl, balancerUrl };
   const taskUrl = `http://${taskHost(cluster.plan, task.host)}:${task.ports[0]}`;
-  const appProxy = await findAppProxy(cluster);
+  const appProxy = await findLocalhostAddress(cluster.plan, 'console');
   if (!appProxy) return { url: taskUrl, balancerUrl };
-  const proxyUrl = `http://${[...id.split('/').slice(1).reverse(), appProxy.name].join('.')}:${appProxy.port}/`;
+  const proxyUrl = `http://${[...id.split('/').slice(1).reverse(), appProxy].join('.')}/`;
   return { url: (await isResolvable(proxyUrl, inBrowser)) ? proxyUrl : taskUrl, named: proxyUrl, balancerUrl };
 }
 
@@ -104,18 +104,6 @@ async function isResolvable(url: string, inBrowser: boolean): Promise<boolean> {
   const host = URL.canParse(url) && new URL(url).hostname;
   const resolved = host ? await lookup(host).catch(() => undefined) : undefined;
   return resolved?.address === '127.0.0.1';
-}
-
-/** Returns the domain and port at which a running console proxies apps, as in `web.shop.<cluster>.localhost:<port>`. */
-async function findAppProxy({
-  plan,
-  record,
-  runtime,
-}: CliCluster): Promise<{ name: string; port: number } | undefined> {
-  const { endpoints } = await inspectCluster(record, runtime);
-  const node = plan.nodes.find(({ allocation }) => publishedAddress(allocation, 'console') === endpoints?.console);
-  const proxyAddress = node?.allocation.published['console-apps'];
-  return proxyAddress?.host === '127.0.0.1' ? { name: `${plan.name}.localhost`, port: proxyAddress.port } : undefined;
 }
 
 /** Makes a target's Marathon and Mesos available on this machine, for as long as this command runs. */

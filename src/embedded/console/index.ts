@@ -1,9 +1,10 @@
 import { createServer, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { type ConsoleSettings, readConsoleSettings } from '../../protocols/console.ts';
-import { createScope } from '../../support/async/scope.ts';
+import { createScope, type Scope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
-import { createHttpServer } from '../../support/http/server.ts';
+import { createHttpServer, type Route } from '../../support/http/server.ts';
+import { createFailover } from '../failover.ts';
 import type { ServiceContext, StartService } from '../service.ts';
 import type { ConsoleServer } from './console.ts';
 
@@ -18,8 +19,9 @@ export const start: StartService = async (context) => {
   const load = () => (loading ??= import('./console.ts').then(({ createConsole }) => createConsole(settings, context)));
   scope.defer(async () => (await loading)?.close());
   try {
-    await listenForPages(settings, context, load, scope.defer);
-    await listenForApps(settings, context, load, scope.defer);
+    const apps = createAppsListener(settings, context, load, scope);
+    await apps?.start();
+    await listenForPages(settings, context, { load, routes: apps ? [apps.route] : [] }, scope);
   } catch (error) {
     await scope.close();
     throw error;
@@ -28,9 +30,13 @@ export const start: StartService = async (context) => {
 };
 
 type Load = () => Promise<ConsoleServer>;
-type Defer = (undo: () => unknown) => void;
 
-async function listenForPages({ listen }: ConsoleSettings, context: ServiceContext, load: Load, defer: Defer) {
+async function listenForPages(
+  { listen }: ConsoleSettings,
+  context: ServiceContext,
+  { load, routes }: { load: Load; routes: Route[] },
+  scope: Scope,
+) {
   const { log, network } = context;
   const server = createHttpServer({
     log,
@@ -44,30 +50,36 @@ async function listenForPages({ listen }: ConsoleSettings, context: ServiceConte
     upgrade: async (request, socket, head) => (await load()).upgrade(request, socket, head),
     routes: [
       { method: 'GET', path: /^\/health$/, handler: () => ({ status: 200, body: '' }) },
+      ...routes,
       { method: '*', path: /^/, handler: async (request, response) => (await load()).handleRequest(request, response) },
     ],
   });
-  defer(() => server.close());
+  scope.defer(() => server.close());
   const port = await server.listen(listen.port, listen.host, network);
   log.info('serving', { http: `${listen.host}:${port}` });
 }
 
 /** Apps get a separate server without the console's security headers, since each app decides what its pages may do. */
-async function listenForApps({ apps }: ConsoleSettings, { network, log }: ServiceContext, load: Load, defer: Defer) {
-  if (!apps) return;
+function createAppsListener(settings: ConsoleSettings, context: ServiceContext, load: Load, scope: Scope) {
+  const { apps, failover } = settings;
+  if (!apps) return undefined;
   const clients = new Set<Socket>();
-  const server = createServer({ noDelay: true }, (client) => {
+  const accept = (client: Socket) => {
     clients.add(client);
     client.on('error', () => {}).once('close', () => clients.delete(client));
     const fail = (error: unknown) => {
-      log.error('request failed', { error: messageOf(error) });
+      context.log.error('request failed', { error: messageOf(error) });
       client.destroy();
     };
     load().then(({ apps }) => apps.serve(client, fail), fail);
-  });
-  defer(() => {
-    server.close();
+  };
+  scope.defer(() => {
     for (const client of clients) client.destroy();
   });
-  await network.listen(server, apps);
+  const listen = async (port: number) => {
+    const server = createServer({ noDelay: true }, accept);
+    await context.network.listen(server, { host: apps.host, port, forApps: true });
+    return server;
+  };
+  return createFailover({ ownPort: apps.port, settings: failover, context, scope, listen });
 }

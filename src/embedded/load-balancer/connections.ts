@@ -59,8 +59,8 @@ export function createConnections(balancer: Balancer): Connections {
 }
 
 /** A service port takes precedence over marathon-lb's own ports, but shares port 80 with the virtual hosts. */
-function findFrontend({ settings: { browsers, ports }, routes }: Balancer, port = 0): Frontend {
-  if (port === browsers.port) return 'browsers';
+function findFrontend({ settings: { browsers, failover, ports }, routes }: Balancer, port = 0): Frontend {
+  if (port === browsers.port || (port === failover?.port && !failover.isPublished)) return 'browsers';
   if (port === ports?.http && routes.byHost.size > 0) return 'http';
   if (routes.byPort.has(port)) return 'service';
   return (['http', 'https', 'admin', 'appId'] as const).find((name) => ports?.[name] === port) ?? 'service';
@@ -75,9 +75,9 @@ function peekFirstByte(client: Socket, listener: (byte: number | undefined) => v
 }
 
 async function openTlsServer(balancer: Balancer): Promise<Server> {
-  const { loadCertificate } = await import('./certificate.ts');
-  const pem = await loadCertificate(balancer.settings.certificateFile);
-  return createTlsServer({ key: pem, cert: pem, ALPNProtocols: ['http/1.1', 'http/1.0'] }, (client) =>
+  const { loadTlsOptions } = await import('./certificate.ts');
+  const options = await loadTlsOptions(balancer.settings);
+  return createTlsServer({ ...options, ALPNProtocols: ['http/1.1', 'http/1.0'] }, (client) =>
     serveHttp(balancer, client),
   );
 }

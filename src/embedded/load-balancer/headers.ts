@@ -1,7 +1,7 @@
 import type { Exchange } from '../../support/http/relay/exchange.ts';
 import { listValues, mapHeaders } from '../../support/http/relay/headers.ts';
 import { isRepeatable, type RequestHead } from '../../support/http/relay/request-head.ts';
-import type { RouteTarget } from './frontends.ts';
+import { type RouteTarget, toBrowserUrl } from './frontends.ts';
 import type { BackendInstance, Routes } from './routes.ts';
 
 const cookieName = 'mesosphere_server_id';
@@ -52,11 +52,9 @@ function removeSuffix(url: string, suffix: string): string {
  * Rewrites a response header to the browser's local host name. The app knows only its production name, so its redirects
  * would lead there, and its cookies would be rejected.
  */
-function keepBrowserLocal(name: string, value: string, suffix: string, { byHost }: Routes): string {
+function keepBrowserLocal(name: string, value: string, suffix: string, routes: Routes): string {
   if (name === 'set-cookie')
     return value.replace(/;\s*domain=[\w.-]+/i, (attribute) => attribute + suffix.replace(/:\d*$/, ''));
   if (name !== 'location' && name !== 'access-control-allow-origin') return value;
-  return value.replace(/^((?:https?:)?\/\/)([\w.-]+)(?::(?:80|443))?(?=[/?#]|$)/i, (origin, scheme, host) =>
-    byHost.has(host.toLowerCase()) ? scheme + host + suffix : origin,
-  );
+  return toBrowserUrl(value, suffix, routes);
 }

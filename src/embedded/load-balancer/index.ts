@@ -1,6 +1,7 @@
 import { type BalancerHealth, type BalancerSettings, balancerVariable } from '../../protocols/marathon-lb/settings.ts';
 import { createScope, type Scope } from '../../support/async/scope.ts';
 import { createHttpServer } from '../../support/http/server.ts';
+import { createFailover, type Failover } from '../failover.ts';
 import type { StartService } from '../service.ts';
 import { type Balancer, createBalancer, sweepConnections } from './balancer.ts';
 import { createConnections } from './connections.ts';
@@ -18,9 +19,10 @@ export const start: StartService = async (context) => {
   const balancer = createBalancer(JSON.parse(context.env[balancerVariable] ?? '') as BalancerSettings, context);
   const scope = createScope();
   try {
-    const listeners = await serveClients(balancer, scope);
+    const { listeners, failover } = await serveClients(balancer, scope);
     const listRouteProblems = followApps(balancer, listeners, scope);
-    await serveHealth(balancer, () => [...listRouteProblems(), ...listeners.listProblems()], scope);
+    const listProblems = () => [...listRouteProblems(), ...listeners.listProblems(), ...failover.listProblems()];
+    await serveApi(balancer, failover, listProblems, scope);
   } catch (error) {
     await scope.close();
     throw error;
@@ -28,23 +30,35 @@ export const start: StartService = async (context) => {
   return { exited: new Promise(() => {}), ready: Promise.resolve(), stop: () => scope.close() };
 };
 
-async function serveClients(balancer: Balancer, scope: Scope): Promise<Listeners> {
+async function serveClients(balancer: Balancer, scope: Scope): Promise<{ listeners: Listeners; failover: Failover }> {
+  const { settings, context, routes: initialRoutes } = balancer;
   const connections = createConnections(balancer);
   scope.defer(connections.close);
-  const forBrowsers = await listenForClients(balancer, balancer.settings.browsers, connections.accept);
-  scope.defer(() => void forBrowsers.close());
-  const listeners = createListeners(balancer, connections.accept);
+  const listeners = createListeners(balancer, connections.accept, () => !settings.sharesAddress || failover.hasPort());
   scope.defer(listeners.close);
-  return listeners;
+  const failover: Failover = createFailover({
+    ownPort: settings.browsers.port,
+    settings: settings.failover,
+    context,
+    scope,
+    listen: (port) => listenForClients(balancer, { host: settings.browsers.host, port }, connections.accept),
+    isReady: () => balancer.routes !== initialRoutes,
+    onChange: listeners.update,
+  });
+  await failover.start();
+  return { listeners, failover };
 }
 
-async function serveHealth(balancer: Balancer, listProblems: () => string[], scope: Scope): Promise<void> {
+async function serveApi(balancer: Balancer, failover: Failover, listProblems: () => string[], scope: Scope) {
   const { settings, context } = balancer;
-  const report = (): BalancerHealth => ({ problems: listProblems() });
+  const reportHealth = (): BalancerHealth => ({ problems: listProblems() });
   const server = createHttpServer({
     log: context.log,
     allowedHosts: { names: [] },
-    routes: [{ method: 'GET', path: /^\/health$/, handler: () => ({ status: 200, body: report() }) }],
+    routes: [
+      { method: 'GET', path: /^\/health$/, handler: () => ({ status: 200, body: reportHealth() }) },
+      failover.route,
+    ],
   });
   scope.defer(() => server.close());
   await server.listen(settings.statusPort, settings.address, context.network);

@@ -28,7 +28,12 @@ export async function listenForClients(
   return server.on('error', () => {});
 }
 
-export function createListeners(balancer: Balancer, accept: (client: Socket) => void): Listeners {
+/** @param hasAddress whether this node opens the ports now, and not another node with the same address */
+export function createListeners(
+  balancer: Balancer,
+  accept: (client: Socket) => void,
+  hasAddress: () => boolean,
+): Listeners {
   const { settings, context } = balancer;
   const servers = new Map<number, Server>();
   const failures = new Map<number, string>();
@@ -60,7 +65,7 @@ export function createListeners(balancer: Balancer, accept: (client: Socket) => 
     for (const [port, server] of servers) if (!desiredPorts.has(port) && servers.delete(port)) server.close();
     return openMissing();
   };
-  const update = () => void setDesiredPorts(listDesiredPorts(balancer, taskPorts));
+  const update = () => void setDesiredPorts(hasAddress() ? listDesiredPorts(balancer, taskPorts) : []);
   return {
     update,
     yieldPorts(ports) {
@@ -89,7 +94,6 @@ function describeListenError(error: unknown): string {
  * tasks keeps its port, which responds with 503.
  */
 function listDesiredPorts({ settings, routes }: Balancer, taskPorts: readonly number[]): number[] {
-  // If several nodes share an address, only the first of them has `ports`, and listens.
   if (!settings.ports) return [];
   // `isReplaced` means that the user runs their own marathon-lb, which needs all ports except those of VIPs.
   const backendPorts = [...routes.byPort].flatMap(([port, { service, instances, hasTasks }]) => {

@@ -1,3 +1,5 @@
+import type { FailoverSettings } from '../failover.ts';
+
 /** The settings of one node's load balancer. */
 export interface BalancerSettings {
   /** The node's address in the cluster. */
@@ -8,6 +10,9 @@ export interface BalancerSettings {
   browsers: { host: string; port: number; domain: string };
   /** marathon-lb's own ports. Without them, the node opens no service ports either: another node has its address. */
   ports?: { http: number; https: number; admin: number; appId: number };
+  failover?: FailoverSettings;
+  /** Is set if the control nodes have one address. `ports` and service ports then go with the port of `failover`. */
+  sharesAddress?: true;
   /** The ports that the balancer leaves to the cluster's servers or to apps. */
   reservedPorts: readonly number[];
   /** The base URLs of Marathon, the nearest first. */
@@ -23,6 +28,8 @@ export interface BalancerSettings {
   silenceMs?: number;
   /** The file in which the balancer keeps its key and certificate. */
   certificateFile: string;
+  /** The file with the cluster's certificate authority, which signs for the names below `browsers.domain`. */
+  authorityFile?: string;
 }
 
 /** The response to `GET /health`. */
@@ -30,6 +37,16 @@ export interface BalancerHealth {
   /** Why ports aren't served. */
   problems: string[];
 }
+
+/**
+ * The files of the certificate authority: `withKeys` and the user's `published` certificate are in the cluster's
+ * folder, and nodes in Docker get a copy of the former.
+ */
+export const authorityFiles = {
+  withKeys: 'authority.json',
+  published: 'ca.pem',
+  inContainer: '/run/devcluster/authority.json',
+} as const;
 
 /** The variable with the settings, as JSON. */
 export const balancerVariable = 'DEVCLUSTER_LOAD_BALANCER';

@@ -2,8 +2,10 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import type Docker from 'dockerode';
 import type { ClusterPlan } from '../../plan/types.ts';
+import { authorityFiles } from '../../protocols/marathon-lb/settings.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { systemCode } from '../../support/errors.ts';
+import { readTextIfExists } from '../../support/files/file-io.ts';
 import { containerName, isHost } from './container-specs.ts';
 import { packToBuffer, type TarEntry } from './engine/archive.ts';
 import { statusOf } from './engine/errors.ts';
@@ -29,6 +31,17 @@ export async function readSecrets(folder: string): Promise<TarEntry[]> {
   );
   const folders = [posix.dirname(secretsDir), secretsDir].map((path) => ({ path, folder: true as const, mode: 0o700 }));
   return [...folders, ...files];
+}
+
+/** The load balancers' certificate authority as a file for the nodes, if the cluster has one. */
+export async function readAuthority(clusterFolder: string): Promise<TarEntry[]> {
+  const text = await readTextIfExists(join(clusterFolder, authorityFiles.withKeys));
+  if (text === undefined) return [];
+  const path = authorityFiles.inContainer;
+  return [
+    { path: posix.dirname(path), folder: true, mode: 0o700 },
+    { path, content: Buffer.from(text), mode: 0o600 },
+  ];
 }
 
 /** Replaces the secrets in all nodes of a cluster. A node without a container gets them when that is created. */

@@ -108,7 +108,9 @@ export async function startBalancer(changes: Partial<BalancerSettings> = {}) {
   let service = await run();
   cleanUps.push(() => service.stop().then(network.close));
   return {
-    ports: { statusPort, browsers, http, https, admin, appId },
+    ports: { statusPort: settings.statusPort, browsers: settings.browsers.port, http, https, admin, appId },
+    settings,
+    network,
     /** Ports for the test's services. */
     free,
     agent,
@@ -119,15 +121,16 @@ export async function startBalancer(changes: Partial<BalancerSettings> = {}) {
       const name = `version-${++state.version}.test`;
       state.apps = [...apps, appWith('/marker', markerPort, { HAPROXY_0_VHOST: name }, [])];
       marathon.updatePorts({ eventType: 'api_post_event' });
-      const check = async () => expect((await call(browsers, { host: name })).text).toContain('/marker');
+      const check = async () => expect((await call(settings.browsers.port, { host: name })).text).toContain('/marker');
       await retry(check, { maxDelayMs: 50, timeoutMs: 30_000 });
     },
+    stop: () => service.stop(),
     async restart() {
       await service.stop();
       service = await run();
     },
     listProblems: async () =>
-      (await httpJson<{ problems: string[] }>(`http://${host}:${statusPort}/health`)).json?.problems,
+      (await httpJson<{ problems: string[] }>(`http://${host}:${settings.statusPort}/health`)).json?.problems,
   };
 }
 

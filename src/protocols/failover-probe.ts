@@ -1,0 +1,31 @@
+/** How nodes and the port forwarder find out which node can serve the apps' URLs. */
+import type { Agent } from 'node:http';
+import { systemCode } from '../support/errors.ts';
+import { httpJson } from '../support/http/client.ts';
+import type { Endpoint } from '../support/net/network.ts';
+import type { Clock } from '../support/time/clock.ts';
+
+/** The response to `GET /failover`. */
+export interface FailoverState {
+  /** Whether the service knows the apps, and so can serve the port. */
+  isReady: boolean;
+  hasPort: boolean;
+}
+
+export const failoverCheckMs = 1_000;
+const probeTimeoutMs = 2_000;
+
+/** @returns `down` if nothing listens, and `unresponsive` if the node may be paused or cut off */
+export async function probePeer(
+  { address, port }: Endpoint,
+  { agent, clock, signal }: { agent: Agent; clock: Clock; signal: AbortSignal },
+): Promise<FailoverState | 'down' | 'unresponsive'> {
+  try {
+    const limits = { agent, signal, timeoutMs: probeTimeoutMs + clock.lagAllowanceMs() };
+    const { json } = await httpJson<Partial<FailoverState>>(`http://${address}:${port}/failover`, limits);
+    // A node of an earlier release has no such route, and only serves its own port.
+    return { isReady: json?.isReady ?? true, hasPort: json?.hasPort ?? false };
+  } catch (error) {
+    return systemCode(error) === 'ECONNREFUSED' ? 'down' : 'unresponsive';
+  }
+}

@@ -1,0 +1,70 @@
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { connect, createServer } from 'node:tls';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { ensureAuthority } from '../../../src/cluster/up/authority.ts';
+import { type Authority, issueCertificate } from '../../../src/support/secrets/x509.ts';
+import { cleanUp } from '../console/harness.ts';
+import { serve, startBalancer } from './harness.ts';
+
+let folder: string;
+let ca: string;
+let authority: Authority;
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'authority-'));
+  await ensureAuthority('dev', folder);
+  ca = await readFile(join(folder, 'ca.pem'), 'utf8');
+  authority = JSON.parse(await readFile(join(folder, 'authority.json'), 'utf8'));
+});
+afterEach(cleanUp);
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+const startNode = () => startBalancer({ authorityFile: join(folder, 'authority.json') });
+
+/** Connects as a client that trusts only the published file. @returns the certificate's fingerprint */
+async function verify(port: number, servername: string): Promise<string> {
+  const socket = connect({ host: '127.0.0.1', port, servername, ca });
+  await once(socket, 'secureConnect');
+  const { fingerprint256 } = socket.getPeerCertificate();
+  socket.destroy();
+  return fingerprint256;
+}
+
+it("serves each name below the cluster's domain with one trusted certificate on all nodes", async () => {
+  const [first, second] = [await startNode(), await startNode()];
+  for (const name of ['shop.example.com.dev.localhost', '10000.dev.localhost', 'My_App.dev.localhost', 'dev.localhost'])
+    expect(await verify(second.ports.browsers, name)).toBe(await verify(first.ports.browsers, name));
+});
+
+it.each(['shop.example.com', 'otherdev.localhost', '*.dev.localhost'])('issues no certificate for %s', async (name) => {
+  const { ports } = await startNode();
+  await expect(verify(ports.browsers, name)).rejects.toMatchObject({ code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
+});
+
+it("has an authority whose key can't vouch for other names", async () => {
+  const cert = issueCertificate(authority, 'dev.localhost', 'shop.example.com');
+  const port = await serve(createServer({ key: authority.serverKey, cert }));
+  await expect(verify(port, 'shop.example.com')).rejects.toThrow('permitted subtree violation');
+});
+
+it('publishes no key, and the same authority after the file was deleted', async () => {
+  expect(ca.match(/-----BEGIN .*/g)).toEqual(['-----BEGIN CERTIFICATE-----']);
+  await rm(join(folder, 'ca.pem'));
+  await ensureAuthority('dev', folder);
+  expect(await readFile(join(folder, 'ca.pem'), 'utf8')).toBe(ca);
+});
+
+it.each(['2027-01-01', '2049-06-01'])('issues on %s for over a year, and at most 825 days', (date) => {
+  const now = Date.parse(date);
+  const { validFrom, validTo } = new X509Certificate(
+    issueCertificate(authority, 'dev.localhost', 'dev.localhost', now),
+  );
+  const [from, to] = [validFrom, validTo].map((time) => (Date.parse(time) - now) / 86_400_000) as [number, number];
+  expect(from).toBeLessThan(0);
+  expect(to).toBeGreaterThan(365);
+  expect(to - from).toBeLessThan(825);
+});

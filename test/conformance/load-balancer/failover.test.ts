@@ -1,0 +1,95 @@
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import { afterEach, describe, expect, it } from 'vitest';
+import { httpJson } from '../../../src/support/http/client.ts';
+import { freePorts } from '../../support/real-zookeeper.ts';
+import { cleanUp, cleanUps } from '../console/harness.ts';
+import { appWith, call, serveHttp, startBalancer, taskAt } from './harness.ts';
+
+afterEach(cleanUp);
+
+const address = '127.0.0.1';
+
+/**
+ * Starts three balancers at one address. Each has its own Marathon with its own instance of /shop, which responds with
+ * the node's name.
+ */
+async function startNodes(isPublished?: true) {
+  const [servicePort, ...ports] = (await freePorts(7)) as [number, ...number[]];
+  const peers = [0, 1, 2].map((i) => ({ node: `node-${i + 1}`, address, port: ports[i]! }));
+  const urlPort = ports[3]!;
+  const startNode = async (index: number) => {
+    const balancer = await startBalancer({
+      statusPort: ports[index]!,
+      browsers: { host: address, port: ports[3 + index]!, domain: 'dev.localhost' },
+      failover: { port: urlPort, peers, index, ...(isPublished && { isPublished }) },
+      ...(isPublished ? {} : { sharesAddress: true }),
+    });
+    const task = taskAt(await serveHttp((_, response) => response.end(peers[index]!.node)));
+    await balancer.setApps(appWith('/shop', isPublished ? 0 : servicePort, { HAPROXY_0_VHOST: 'shop.test' }, [task]));
+    return balancer;
+  };
+  const nodes = [await startNode(0), await startNode(1), await startNode(2)] as const;
+  /** Resolves with the names of the nodes that serve the URL and the service port. */
+  const findServing = async () => {
+    const responses = await Promise.all([urlPort, servicePort].map((port) => call(port, { host: 'shop.test' })));
+    return responses.map(({ text }) => text).join();
+  };
+  const listProblems = async () => (await Promise.all(nodes.slice(1).map((node) => node.listProblems()))).flat();
+  return { nodes, peers, urlPort, findServing, listProblems };
+}
+
+const oneStandby = /^(node-[23]),\1$/;
+
+describe("the first node's ports", { tags: ['slow'] }, () => {
+  it('move to another node while it is down, and return once it has routes', async () => {
+    const { nodes, peers, findServing, listProblems } = await startNodes();
+    await expect.poll(findServing).toBe('node-1,node-1');
+    await nodes[0].stop();
+    await expect.poll(findServing).toMatch(oneStandby);
+    expect(await listProblems()).toEqual([]);
+
+    nodes[0].state.isAway = true;
+    await nodes[0].restart();
+    const { json } = await httpJson(`http://${address}:${peers[0]!.port}/failover`);
+    expect(json).toEqual({ isReady: false, hasPort: false });
+    expect(await findServing()).toMatch(oneStandby);
+    nodes[0].state.isAway = false;
+    await expect.poll(findServing).toBe('node-1,node-1');
+  });
+
+  it('move to another node while it is cut off, which closes its connections', async () => {
+    const { nodes, peers, urlPort, findServing } = await startNodes();
+    const idleClient = connect(urlPort, address);
+    idleClient.write('GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n');
+    await once(idleClient, 'data');
+    const [first, ...others] = peers.map(({ port }) => `${address}:${port}`);
+    for (const [i, node] of nodes.entries()) node.network.cut(i === 0 ? others : [first!]);
+    await expect.poll(findServing).toMatch(oneStandby);
+    expect(idleClient.closed).toBe(true);
+    for (const node of nodes) node.network.cut([]);
+    await expect.poll(findServing).toBe('node-1,node-1');
+  });
+
+  it('are reported if another program takes one, which also keeps the node from starting', async () => {
+    const { nodes, urlPort, listProblems } = await startNodes();
+    await Promise.all(nodes.map((node) => node.stop()));
+    const program = createServer().listen(urlPort, address);
+    cleanUps.push(() => void program.close());
+    await once(program, 'listening');
+    for (const node of nodes.slice(1)) await node.restart();
+    await expect
+      .poll(listProblems)
+      .toContainEqual(expect.stringContaining(`port ${urlPort} don't answer, because another program has that port`));
+    await expect(nodes[0].restart()).rejects.toMatchObject({ code: 'EADDRINUSE' });
+  });
+
+  it('are reported if Docker publishes them, so that they cannot move', async () => {
+    const { nodes, urlPort, listProblems } = await startNodes(true);
+    await nodes[0].stop();
+    await expect
+      .poll(listProblems)
+      .toContainEqual(expect.stringContaining('Docker publishes that port only for node-1'));
+    expect((await call(urlPort)).status).toBe('refused');
+  });
+});
