@@ -111,3 +111,17 @@ describe.skipIf(noGit).each(Object.entries(entryPoints))('a definition in a file
     expect(said).toContain("at /env/PASSWORD: there is no secret 'NOPE'");
   });
 });
+
+it.skipIf(noGit).each(['run', 'library'])(
+  '%s needs no value for a configured secret that no app uses',
+  async (name) => {
+    const id = `${name}-unused-secret`;
+    const file = join(workspace.folder, `${id}.json`);
+    await writeFile(file, JSON.stringify({ id, cmd: 'sleep 1000', cpus: 0.1, mem: 16 }));
+    const settings = { ...settingsFor(120), secrets: { UNUSED: { env: 'NOT_SET' } } };
+    await configure({ ...settings, apps: [file] });
+    const { code, said } = await entryPoints[name]!(id, file, settings);
+    expect(code, said).toBe(0);
+    if (name === 'run') expect(said).toContain("warning: the secret 'UNUSED' can't be read");
+  },
+);
