@@ -11,7 +11,7 @@ import { createFinding, describeFix, patch, setting } from './findings.ts';
 import { dcosPlatform } from './roles.ts';
 import { balancerId, balancerSetting, servicesOf } from './routing.ts';
 import { createServiceFinder, indexTaskNames } from './service-names.ts';
-import type { Finding, LocalCluster, Workload } from './types.ts';
+import type { Finding, Fix, LocalCluster, Workload } from './types.ts';
 import { appOf, podContainersOf } from './workloads.ts';
 
 /** An index of all host names that resolve to something in the cluster. */
@@ -48,19 +48,19 @@ export function checkAddresses(
     findService: createServiceFinder(all),
   };
   return workloads.flatMap((workload) =>
-    listAddresses(workload).flatMap(({ field, ...address }) => {
-      const verdict = judgeAddress(address, { workload, field }, directory);
+    listAddresses(workload).flatMap(({ field, value, ...address }) => {
+      const verdict = judgeAddress(address, { workload, field, value }, directory);
       return verdict ? [createFinding(workload, { kind: 'address', field, ...verdict })] : [];
     }),
   );
 }
 
-function listAddresses(workload: Workload): (Address & { field: string })[] {
+function listAddresses(workload: Workload): (Address & Omit<Use, 'workload'>)[] {
   const app = appOf(workload);
   const inText = (field: string, text = '') => findAddresses(text).map((address) => ({ ...address, field }));
   const inVariables = (path: string, env: Readonly<Record<string, unknown>> = {}) =>
     Object.keys(env).flatMap((name) =>
-      findAddressesInVariable(name, env).map((address) => ({ ...address, field: `${path}.${name}` })),
+      findAddressesInVariable(name, env).map((address) => ({ ...address, field: `${path}.${name}`, value: env[name] })),
     );
   const ownHosts = (app?.container?.docker?.parameters ?? [])
     .filter(({ key }) => key === 'add-host' || key === 'hostname')
@@ -92,6 +92,8 @@ const balancerName = /^marathon-lb(-internal)?$/;
 interface Use {
   workload: Workload;
   field: string;
+  /** The whole value, if the field is a variable. */
+  value?: unknown;
 }
 
 /** Returns what is wrong with an address, or undefined if it leads to something in the cluster or on this machine. */
@@ -117,14 +119,14 @@ function judgeForeignName({ host, port, isCertain }: Address, use: Use, director
   const leavesClusterProblem = `${host} leads out of the cluster, perhaps to production`;
   if (directory.virtualHosts.has(host)) return { problem: leavesClusterProblem, fix: alias(host, balancerId) };
   const serviceName = serviceNameIn(host);
-  if (serviceName === undefined) return redirectByHand(host, leavesClusterProblem, use);
+  if (serviceName === undefined) return redirectByHand(host, leavesClusterProblem, use, directory);
   const problem = `nothing serves ${host}`;
   const target = directory.findService(serviceName);
   if (target) return { problem, fix: alias(host, findPortOwner(target, port, directory) ?? target.id) };
   if (serviceName.startsWith('marathon-lb')) return { problem, fix: alias(host, balancerId) };
   // In a named network, Docker resolves the short names of other containers, such as those of a Compose project.
   const mayBeContainer = !host.includes('.') && use.workload.spec.networks.some(({ mode }) => mode === 'container');
-  return isCertain && !mayBeContainer ? redirectByHand(host, problem, use) : undefined;
+  return isCertain && !mayBeContainer ? redirectByHand(host, problem, use, directory) : undefined;
 }
 
 function judgeAlias(host: string, target: string, { config, tasks }: Directory): Verdict | undefined {
@@ -171,7 +173,7 @@ function judgeMesosName({ host, port }: Address, use: Use, directory: Directory)
     if (isDeployedLater(name, config)) return undefined;
     const entry = /^([\w-]+)[.-]catalog$/.exec(name)?.[1];
     if (entry) return { problem, remedy: adaptCommands`Run \`devcluster catalog add ${entry}\`.` };
-    return redirectByHand(host, `no app that is deployed has the name ${host}`, use);
+    return redirectByHand(host, `no app that is deployed has the name ${host}`, use, directory);
   }
   const owner = viaAgent ? undefined : findPortOwner(target, port, directory);
   if (owner === undefined) return undefined;
@@ -196,13 +198,27 @@ function findPortOwner(target: Workload, port: number | undefined, { config }: D
 
 const alias = (host: string, target: string) => setting(['network', 'aliases', host], target);
 
+/** A value that has only an IP address, with a scheme or a port. Any other may contain a secret, and isn't repeated. */
+const plainAddress = /^([a-z][\w+.:-]*:\/\/)?[\d.]+(:\d+)?\/?$/i;
+
 /** Only the user knows what should stand in for the host, so the fix is an example. */
-function redirectByHand(host: string, problem: string, { workload, field }: Use): Verdict {
-  const fix = isIPv4(host) ? patch({ set: { [field]: 'APP.marathon.mesos' } }) : alias(host, '/APP');
-  return {
+function redirectByHand(
+  host: string,
+  problem: string,
+  { workload, field, value }: Use,
+  { config }: Directory,
+): Verdict {
+  const standIn = `APP.marathon.${config.network.domain}`;
+  const note = `Replace APP by the app that stands in for it${isIPv4(host) ? ', such as db.shop for /shop/db' : ''}.`;
+  const toVerdict = (fix: Fix) => ({
     problem,
     fix,
     isExample: true,
-    remedy: `${describeFix(fix, workload.id)} Replace APP by the app that stands in for it.`,
-  };
+    remedy: `${describeFix(fix, workload.id)} ${note}`,
+  });
+  if (!isIPv4(host)) return toVerdict(alias(host, '/APP'));
+  if (typeof value === 'string' && plainAddress.test(value))
+    return toVerdict(patch({ set: { [field]: value.replace(host, standIn) } }));
+  const remedy = `With \`patches\` in devcluster.yml, set ${field} of ${workload.id} to the same value, but with ${standIn} in place of ${host}. ${note}`;
+  return { problem, remedy };
 }

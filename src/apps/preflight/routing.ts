@@ -86,7 +86,7 @@ function checkBalancerPort(workload: Workload, use: { port: number; field: strin
     return checkPortIsFree(workload, use, cluster);
   if (listFixedPorts(workload).some(({ port }) => port === use.port)) return [];
   const problem = `with local processes, the load balancer leaves port ${use.port} to apps that name it as a host port`;
-  const remedy = `If none does, take ${use.port} out of \`network.fixedPorts\`. Otherwise use a cluster in Docker.`;
+  const remedy = `If none does, take ${use.port} out of \`network.fixedPorts\`. Otherwise use a cluster in Docker. ${describeRecreation()}`;
   return [createFinding(workload, { kind: 'balancer', field: use.field, problem, remedy })];
 }
 
@@ -119,7 +119,13 @@ export function checkForeignDns(workload: Workload): Finding[] {
   if (!hasVips && servicesOf(workload).length === 0) return [];
   const problem = "only devcluster's own Mesos-DNS has the names of VIPs and of the load balancer";
   const fix = setting(['components', 'mesos-dns'], { engine: 'embedded' });
-  return [createFinding(workload, { kind: 'address', field: 'labels', problem, fix })];
+  const remedy = `Add \`components: {mesos-dns: {engine: embedded}}\` to devcluster.yml. ${describeRecreation()}`;
+  return [createFinding(workload, { kind: 'address', field: 'labels', problem, fix, remedy })];
+}
+
+/** Ends the remedy for a change that `up` rejects for an existing cluster. */
+function describeRecreation(): string {
+  return adaptCommands("Then run `devcluster down`, which deletes the cluster's data, and `devcluster up`.");
 }
 
 export function checkVips(workloads: readonly Workload[], vips: readonly Vip[], cluster: LocalCluster): Finding[] {

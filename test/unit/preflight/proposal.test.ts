@@ -301,7 +301,7 @@ describe('names', () => {
     expect(parse(text)).toBeNull();
     expect(parse(text.replace(/^# /gm, ''))).toEqual({
       network: { aliases: { 'broker.kafka.l4lb.thisdcos.directory': '/APP' } },
-      patches: [{ app: '/web', set: { 'env.A': 'APP.marathon.mesos' } }],
+      patches: [{ app: '/web', set: { 'env.A': 'http://APP.marathon.mesos/' } }],
     });
   });
 });
