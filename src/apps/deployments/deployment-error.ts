@@ -5,6 +5,7 @@ import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import { hintOnFindings } from './dead-end.ts';
 import type { DeploymentState, DeploymentWaitOptions } from './deployment-state.ts';
 import type { FailedTask } from './failed-task.ts';
+import { type EarlierTasks, hintOnFailure } from './failure-hint.ts';
 
 /** The `details` of the error of a deployment that failed or timed out. */
 export interface FailedDeployment {
@@ -31,6 +32,7 @@ export function createDeploymentError(
     last: { troubles: diagnoses, explanations, hasResponded },
     options,
   }: DeploymentState,
+  earlierTasks?: EarlierTasks,
 ): DevclusterError {
   const { timeoutMs, verification } = options;
   // Marathon may have finished the deployment before it was asked for its apps.
@@ -55,7 +57,7 @@ export function createDeploymentError(
   if (lines.length === 0 && failedTask) lines.push(failedTask.what);
   const message = `The deployment of ${names} ${what}${lines.length > 0 ? `:\n${lines.join('\n')}` : ''}`;
   const usualHint =
-    code === 'DEPLOYMENT_TIMEOUT' ? hintOnTimeout(hasResponded, options) : hintOnFailure(diagnoses, names);
+    code === 'DEPLOYMENT_TIMEOUT' ? hintOnTimeout(hasResponded, options) : hintOnFailure(diagnoses, earlierTasks);
   return new DevclusterError('deployment', code, message, {
     hint: explanations.length > 0 ? hintOnFindings(explanations) : usualHint,
     details: { ...details, ...logOf(diagnoses) },
@@ -66,14 +68,6 @@ function hintOnTimeout(hasResponded: boolean, { timeoutSetting = '--timeout' }: 
   return hasResponded
     ? `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
     : adaptCommands('No Marathon answers; the deployment goes on when one does. See `devcluster status`.');
-}
-
-function hintOnFailure(diagnoses: readonly Diagnosis[], names: string): string {
-  const hopeless = diagnoses.find((diagnosis) => diagnosis.hopeless);
-  // `away` is the unreachable node that the app is bound to.
-  return hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
-    ? 'Its data stays there, and Marathon starts it when the node is back.'
-    : adaptCommands`Marathon goes on trying. Correct the program or its definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`;
 }
 
 /** Builds the deprecated `details.log` from the output of the first crashed task. */

@@ -16,6 +16,7 @@ import { createDeploymentError } from './deployment-error.ts';
 import type { DeploymentState, DeploymentWaitOptions, DeploymentWatch } from './deployment-state.ts';
 import { type DeploymentEnd, followDeployment, listStoppedApps, watchEvents } from './events.ts';
 import type { FailedTask } from './failed-task.ts';
+import { findEarlierTasks } from './failure-hint.ts';
 
 /** How a deployment ended, as `deploy --json` prints it. */
 export interface DeploymentOutcome extends DeploymentEnd {
@@ -200,7 +201,7 @@ function createAppChecker(state: DeploymentState): () => Promise<AppCheckResult>
     const { troubles: diagnoses } = last;
     last.explanations = await explain(diagnoses);
     const code = findFatalErrorCode(diagnoses, last.explanations, options.verification?.mayEnd === true);
-    if (code) throw createDeploymentError(code, state);
+    if (code) throw createDeploymentError(code, state, await findEarlierTasks(client, { apps, pods }, diagnoses));
     if (performance.now() >= deadline) throw createDeploymentError('DEPLOYMENT_TIMEOUT', state);
     for (const diagnosis of diagnoses) report(diagnosis);
     // Another deployment may still be replacing old tasks.

@@ -1,10 +1,12 @@
+import { toAppDefinition } from '../../apps/definitions/responses.ts';
 import { findVersion } from '../../apps/deployments/history.ts';
 import { planRestore } from '../../apps/deployments/restore-plan.ts';
 import { findSourceFolder } from '../../apps/source/folder.ts';
-import type { MarathonClient } from '../../clients/marathon.ts';
+import type { AppInput, MarathonClient } from '../../clients/marathon.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { Deployment } from './deploy.ts';
+import { replaceOutdatedRole } from './outdated-role.ts';
 
 /**
  * The deployment that restores an earlier version of an app. Warns if the app will run other files than that version's.
@@ -19,11 +21,17 @@ export async function planRollback(
 ): Promise<Deployment> {
   const { version, skipped } = await findVersion(marathon, id, to);
   for (const each of skipped) progress.note(`skipping ${each.version}, which failed: ${each.failure}`);
-  const [current, desired] = await Promise.all([marathon.app(id), marathon.version(id, version)]);
+  const [current, stored] = await Promise.all([marathon.app(id), marathon.version(id, version)]);
+  const desired = await replaceOutdatedRole(marathon, stored, current);
   const folder = await findSourceFolder(desired, current);
   const plan = planRestore(current, desired, folder, new Date());
   const deployment = { title: `roll ${id} back to ${version}`, apps: [id] };
-  // A `stored` version can be restored as Marathon has it. Otherwise, its source labels have to be rewritten.
+  const put = (definition: AppInput): Deployment => ({
+    ...deployment,
+    change: (force) => marathon.putApp(definition, { ...force, isDefinitionRollback: true }),
+  });
+  // Marathon restores a version itself, unless its role or its source labels have to be rewritten.
+  if (plan.kind === 'stored' && desired !== stored) return put(toAppDefinition(desired));
   if (plan.kind === 'stored') return { ...deployment, change: (force) => marathon.restoreVersion(id, version, force) };
   const { definition, mismatch, isSourceOnly } = plan;
   if (mismatch && isSourceOnly)
@@ -34,5 +42,5 @@ export async function planRollback(
       { hint: mismatch.hint, details: { version, folder: folder?.path } },
     );
   if (mismatch) progress.warn(`only the definition is restored: ${mismatch.message}. ${mismatch.hint}`);
-  return { ...deployment, change: (force) => marathon.putApp(definition, { ...force, isDefinitionRollback: true }) };
+  return put(definition);
 }

@@ -5,12 +5,13 @@ import { planRestore } from '../../apps/deployments/restore-plan.ts';
 import { type DefinitionSnapshot, planUndo } from '../../apps/deployments/rollback-plan.ts';
 import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
 import { findSourceFolder } from '../../apps/source/folder.ts';
-import type { MarathonClient } from '../../clients/marathon.ts';
+import type { AppInput, MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, ifFound, messageOf } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence, type Destination } from '../destination.ts';
+import { replaceOutdatedRole } from './outdated-role.ts';
 
 export async function readSnapshot(marathon: MarathonClient): Promise<DefinitionSnapshot> {
   const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
@@ -46,9 +47,9 @@ export async function rollBack(
     return new DevclusterError(kind, 'ROLLED_BACK', message, { hint, details, cause: error });
   } catch (failure) {
     step?.fail(messageOf(failure));
-    const hint = [adaptCommands('It could not be rolled back either; see `devcluster apps`.'), ...fileWarnings].join(
-      '\n',
-    );
+    // The step isn't shown with --quiet, so the hint repeats the reason.
+    const failureText = adaptCommands`It could not be rolled back either; see \`devcluster apps\`. ${messageOf(failure)}`;
+    const hint = [failureText, ...fileWarnings].join('\n');
     return new DevclusterError(kind, error.code, message, { hint, details, cause: error });
   }
 }
@@ -76,7 +77,11 @@ async function revert(
   const cancel = async () => (await marathon.cancelDeployment(failed.deployment, { purpose: 'rollback' }))!;
   if (await ifFound(run(failed.apps, cancel))) return;
   const options = { force: true, purpose: 'rollback' } as const;
-  const { added, apps, pods } = planUndo(failed.apps, before, await readSnapshot(marathon));
+  const now = await readSnapshot(marathon);
+  const { added, ...earlier } = planUndo(failed.apps, before, now);
+  const adaptRoles = (definitions: readonly AppInput[]) =>
+    Promise.all(definitions.map((each) => replaceOutdatedRole(marathon, each, now.get(each.id))));
+  const [apps, pods] = await Promise.all([adaptRoles(earlier.apps), adaptRoles(earlier.pods)]);
   // Added apps go first, since they may hold ports and resources that the earlier ones need.
   for (const id of added) await run([], async () => (await planRemoval(marathon, id))(options));
   const earlierAppIds = failed.apps.filter((id) => before.has(id) && !pods.some((pod) => pod.id === id));

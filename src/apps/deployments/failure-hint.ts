@@ -1,0 +1,55 @@
+// The hint for a deployment whose apps keep failing. It must not suggest stopping an app whose earlier tasks still serve.
+import type { MarathonClient } from '../../clients/marathon.ts';
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { differInSourceOnly } from './restore-plan.ts';
+
+/** What still runs from before the failed change. */
+export interface EarlierTasks {
+  /** Whether `rollback` returns to their definition. It doesn't for pods, nor after a restart or a change of files. */
+  canRollBack: boolean;
+}
+
+/** Looks for running tasks that the failing app has from an earlier version. */
+export async function findEarlierTasks(
+  client: Pick<MarathonClient, 'version'>,
+  { apps, pods }: { apps: readonly AppInfo[]; pods: readonly PodStatus[] },
+  diagnoses: readonly Diagnosis[],
+): Promise<EarlierTasks | undefined> {
+  const failingId = findFailingApp(diagnoses)?.app;
+  const pod = pods.find(({ id }) => id === failingId);
+  if (
+    pod?.instances.some(({ status, specReference }) => status === 'STABLE' && !specReference.endsWith(pod.spec.version))
+  )
+    return { canRollBack: false };
+  const app = apps.find(({ id }) => id === failingId);
+  const isEarlier = ({ state, version }: Task) => state === 'TASK_RUNNING' && version && app && version < app.version;
+  const earlierVersion = app?.tasks?.find(isEarlier)?.version;
+  if (!app || !earlierVersion) return undefined;
+  const [earlier, current] = await Promise.all(
+    [earlierVersion, app.version].map((version) => client.version(app.id, version).catch(() => undefined)),
+  );
+  if (!earlier || !current) return { canRollBack: false };
+  return { canRollBack: !differInSourceOnly(current, { ...earlier, instances: current.instances }) };
+}
+
+function findFailingApp(diagnoses: readonly Diagnosis[]): Diagnosis | undefined {
+  return diagnoses.find(({ hopeless }) => hopeless) ?? diagnoses[0];
+}
+
+export function hintOnFailure(diagnoses: readonly Diagnosis[], earlierTasks: EarlierTasks | undefined): string {
+  const failing = findFailingApp(diagnoses);
+  // `away` is the unreachable node that the app is bound to.
+  if (failing?.kind === 'unplaced' && failing.away?.holds === 'data')
+    return 'Its data stays there, and Marathon starts it when the node is back.';
+  const advice = 'Correct the program or its definition and deploy it again';
+  if (!failing) return `Marathon goes on trying. ${advice}.`;
+  if (!earlierTasks)
+    return adaptCommands`Marathon goes on trying. ${advice}, or stop it with \`devcluster scale ${failing.app} 0\`, which keeps its data.`;
+  const rollback = earlierTasks.canRollBack
+    ? adaptCommands`, or go back with \`devcluster rollback ${failing.app}\``
+    : '';
+  return `Earlier tasks of ${failing.app} still run, and Marathon goes on trying. ${advice}${rollback}.`;
+}

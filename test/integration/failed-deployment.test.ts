@@ -1,0 +1,122 @@
+// Follows the hints of failed deployments to the letter. The last test adds `platform: dcos` to the shared cluster.
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import type { Result } from './shell.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
+
+let workspace: Workspace;
+
+const write = (name: string, value: object) => writeFile(join(workspace.folder, name), JSON.stringify(value));
+const configure = (settings: object) => write('devcluster.yml', { nodes: 1, samples: false, ...settings });
+
+beforeAll(async () => {
+  workspace = await createWorkspace();
+  await configure({});
+  await workspace.run('up', '--json').json();
+});
+afterAll(() => workspace.close());
+
+const healthy = { cmd: 'exec sleep 1000' };
+const crashing = { cmd: 'no-such-program' };
+const passes = { protocol: 'COMMAND', command: { value: 'true' }, intervalSeconds: 1, delaySeconds: 0 };
+/** With a check that a crashing task never passes, Marathon keeps the earlier tasks. */
+const checked = { healthChecks: [{ ...passes, command: { value: 'test -e ready' } }] };
+const serving = { ...checked, cmd: 'touch ready; exec sleep 1000' };
+
+async function deploy(id: string, fields: object, ...options: string[]): Promise<Result> {
+  await write(`${id}.json`, { id, ...('containers' in fields ? {} : { cpus: 0.01, mem: 16 }), ...fields });
+  return workspace.run('deploy', `${id}.json`, '--quiet', ...options);
+}
+
+/** The arguments of the commands that a failure's hint quotes. */
+function commandsIn({ code, stderr }: Result): string[][] {
+  expect(code, stderr).toBe(7);
+  const hint = stderr.slice(stderr.indexOf('hint:'));
+  return [...hint.matchAll(/`devcluster ([^`]+)`/g)].map(([, line]) => line!.split(' '));
+}
+
+async function followHint(failure: Result): Promise<void> {
+  for (const command of commandsIn(failure)) await workspace.run(...command, '--json').json();
+}
+
+/** The ids of the app's running tasks, after checking that it has no problem. */
+async function healthyTasksOf(id: string): Promise<string[]> {
+  type Listed = { id: string; trouble?: object; tasks: { id: string; state: string }[] };
+  const app = (await workspace.run('apps', '--json').json<Listed[]>()).find((each) => each.id === `/${id}`);
+  expect(app?.trouble).toBeUndefined();
+  return app!.tasks.filter(({ state }) => state === 'TASK_RUNNING').map((task) => task.id);
+}
+
+describe.concurrent('the hint of a failed deployment', () => {
+  it('stops a new app that crashes', async () => {
+    await followHint(await deploy('new', crashing));
+    expect(await healthyTasksOf('new')).toEqual([]);
+  });
+
+  it('rolls back an upgrade that crashes, and leaves the app running', async () => {
+    expect(await deploy('upgraded', serving)).toMatchObject({ code: 0 });
+    const failure = await deploy('upgraded', { ...checked, ...crashing });
+    expect(commandsIn(failure)).toEqual([['rollback', '/upgraded']]);
+    await followHint(failure);
+    expect(await healthyTasksOf('upgraded')).toHaveLength(1);
+  });
+
+  it('suggests neither a rollback nor a stop after a restart that crashes', async () => {
+    const cmd = `mkdir ${workspace.folder}/started || no-such-program || exit; ${serving.cmd}`;
+    expect(await deploy('restarted', { ...checked, cmd })).toMatchObject({ code: 0 });
+    const failure = await workspace.run('restart-app', '/restarted');
+    expect([commandsIn(failure), failure.stderr]).toEqual([[], expect.stringContaining('Earlier tasks of /restarted')]);
+    await workspace.run('remove', '/restarted', '--json').json();
+  });
+
+  it('suggests neither a rollback nor a stop for a pod whose earlier instance runs', async () => {
+    const healthCheck = {
+      exec: { command: { shell: 'test -e ready' } },
+      intervalSeconds: 2,
+      timeoutSeconds: 1,
+      delaySeconds: 0,
+    };
+    const pod = (shell: string) => ({
+      scaling: { kind: 'fixed', instances: 2 },
+      scheduling: { upgrade: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } },
+      containers: [{ name: 'main', resources: { cpus: 0.01, mem: 16 }, exec: { command: { shell } }, healthCheck }],
+    });
+    expect(await deploy('pod', pod(serving.cmd))).toMatchObject({ code: 0 });
+    const failure = await deploy('pod', pod(crashing.cmd));
+    expect([commandsIn(failure), failure.stderr]).toEqual([[], expect.stringContaining('Earlier tasks of /pod')]);
+    await workspace.run('remove', '/pod', '--json').json();
+  });
+
+  it('runs a command beside its definition', async () => {
+    await writeFile(join(workspace.folder, 'serve.sh'), healthy.cmd);
+    const { stderr } = await deploy('script', { cmd: '. ./serve.sh' });
+    const [, prefix] = /`(cd .* && )…`/.exec(stderr) ?? expect.fail(stderr);
+    expect(await deploy('script', { cmd: `${prefix}. ./serve.sh` })).toMatchObject({ code: 0 });
+  });
+});
+
+it('the patch in the hint places an app whose constraint no node satisfies', async () => {
+  const app = { ...healthy, constraints: [['hostname', 'IS', 'prod-1']] };
+  const { stderr } = await deploy('placed', app);
+  const [, patch = ''] = /hint: .*Add `(.*?)` to `patches`/.exec(stderr) ?? expect.fail(stderr);
+  await configure({ patches: [parse(patch)] });
+  expect(await deploy('placed', app)).toMatchObject({ code: 0 });
+});
+
+it('versions from before `platform: dcos` are restored by `deploy --rollback` and by `rollback`', async () => {
+  const ids = ['undone', 'rolled-back'];
+  await Promise.all(ids.map((id) => deploy(id, healthy)));
+  await configure({ platform: 'dcos' });
+  await workspace.run('up', '--json').json();
+  // The task runs for a moment, so Marathon finishes the deployment and can no longer cancel it.
+  const crashingLater = { cmd: 'sleep 0.3; exit 3', backoffFactor: 1 };
+  const [undone] = await Promise.all([
+    deploy('undone', crashingLater, '--rollback'),
+    deploy('rolled-back', { cmd: 'exec sleep 2000' }),
+  ]);
+  expect(undone.stderr).toContain('What ran before runs again');
+  await workspace.run('rollback', '/rolled-back', '--json').json();
+  for (const id of ids) expect(await healthyTasksOf(id)).toHaveLength(1);
+});
