@@ -1,4 +1,8 @@
-/** Looks up the instances of an app in Marathon, with a short-lived cache, for the console's proxy to apps. */
+/**
+ * Looks up the instances of an app in Marathon for the console's proxy to apps. Each request does so, since a task may
+ * be killed at any moment; simultaneous requests share a lookup.
+ */
+import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
@@ -28,8 +32,6 @@ interface UsableInstances {
   emptyReason: string;
 }
 
-/** Marathon's last response is reused for this long, since a page makes many requests at once. */
-const cacheMs = 1_000;
 /**
  * If Marathon takes longer than this, its last response is used, so that apps stay reachable while it changes its
  * leader. Instances whose nodes take longer than this are tried last.
@@ -71,7 +73,7 @@ export function createAppInstances(
   const find = async (name: string, since: number | undefined): Promise<UsableInstances | undefined> => {
     const now = clock.monotonic();
     const cached = results.get(name);
-    if (cached && cached.at >= (since ?? now - cacheMs)) return cached.app;
+    if (cached && since !== undefined && cached.at >= since) return cached.app;
     const pending = pendingLookups.get(name);
     const { at, app } = pending && pending.at >= (since ?? 0) ? pending : startLookup(name);
     // Without a usable cached result, the caller has to wait for Marathon.
@@ -111,11 +113,14 @@ function moveToEnd<T>(all: readonly T[], isLast: (one: T) => boolean): T[] {
 interface App {
   id: string;
   tasks?: Task[];
+  readinessChecks?: unknown[];
+  versionInfo?: { lastConfigChangeAt: string };
 }
 
 interface Task extends Pick<AppInstance, 'host'> {
   id: string;
   state: string;
+  version?: string;
   ports?: number[];
   healthCheckResults?: { alive: boolean }[];
 }
@@ -125,7 +130,13 @@ async function fetchUsableInstances(services: ServiceClient, name: string): Prom
   if (!app) return undefined;
   const running = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
   const healthy = running.filter(({ healthCheckResults = [] }) => healthCheckResults.every(({ alive }) => alive));
-  const sorted = healthy.sort((a, b) => (a.id < b.id ? -1 : 1));
+  // During an upgrade, the new version takes over with its first healthy task, unless that may not be ready yet.
+  const currentSince = app.readinessChecks?.length ? '' : (app.versionInfo?.lastConfigChangeAt ?? '');
+  const byId = healthy.sort((a, b) => (a.id < b.id ? -1 : 1));
+  const sorted = moveToEnd(
+    byId,
+    ({ version = '', healthCheckResults = [] }) => healthCheckResults.length > 0 && version < currentSince,
+  );
   // Tasks without health check results are used too, since a new leader of Marathon has checked none yet.
   const instances = moveToEnd(sorted, ({ healthCheckResults = [] }) => healthCheckResults.length === 0).flatMap(
     ({ host, ports: [port] = [] }) => (port === undefined ? [] : { host, port }),
@@ -144,7 +155,8 @@ async function findApp(services: ServiceClient, name: string): Promise<App | und
 }
 
 async function fetchApp(services: ServiceClient, id: string): Promise<App | undefined> {
-  const response = await services.marathon(`/v2/apps${id.split('/').map(encodeURIComponent).join('/')}`);
+  const path = `/v2/apps${id.split('/').map(encodeURIComponent).join('/')}`;
+  const response = await services.marathon(`${path}?${showKillingParameter}`);
   if (response.statusCode === 404) {
     response.resume();
     return undefined;

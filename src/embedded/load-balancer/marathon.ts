@@ -1,5 +1,6 @@
 import { readEventData } from '../../protocols/event-stream.ts';
 import { destroyOnLeaderChange } from '../../protocols/leader-change.ts';
+import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, MarathonEventType } from '../../protocols/marathon/types.ts';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
@@ -98,8 +99,10 @@ async function followEvents(watch: MarathonWatch, url: string, onRead: () => voi
     const startedAt = clock.monotonic();
     try {
       const [{ apps }, pods] = await Promise.all([
-        fetchJson<{ apps: AppInfo[] }>('/v2/apps?embed=apps.tasks', timeoutMs.apps),
-        watch.settings.servesVips ? fetchJson<PodStatus[]>('/v2/pods/::status', timeoutMs.apps) : [],
+        fetchJson<{ apps: AppInfo[] }>(`/v2/apps?embed=apps.tasks&${showKillingParameter}`, timeoutMs.apps),
+        watch.settings.servesVips
+          ? fetchJson<PodStatus[]>(`/v2/pods/::status?${showKillingParameter}`, timeoutMs.apps)
+          : [],
       ]);
       if (stream.destroyed) return;
       applyWorkloads(watch, { apps, pods });

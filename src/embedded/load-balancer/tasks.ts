@@ -45,17 +45,24 @@ export function readTasks(
       tasks.set(task.id, { id: task.id, owner: app.id, phase, isHealthy: isHealthy(app, task, previous), endpoints });
     }
   for (const pod of pods)
-    for (const instance of pod.instances.filter(({ status }) => status === 'STABLE' || status === 'DEGRADED')) {
+    for (const instance of pod.instances) {
+      const phase = findPodPhase(instance);
+      if (!phase) continue;
       const endpoints = listPodEndpoints(pod, instance);
       tasks.set(instance.id, {
         id: instance.id,
         owner: pod.id,
-        phase: 'running',
+        phase,
         isHealthy: instance.status === 'STABLE',
         endpoints,
       });
     }
   return tasks;
+}
+
+function findPodPhase({ status, containers }: PodInstanceStatus): BackendTask['phase'] | undefined {
+  if (containers.some((container) => container.status === 'TASK_KILLING')) return 'killing';
+  return status === 'STABLE' || status === 'DEGRADED' ? 'running' : undefined;
 }
 
 function isHealthy(app: AppInfo, { healthCheckResults = [] }: Task, previous: BackendTask | undefined): boolean {

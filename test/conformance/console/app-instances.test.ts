@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
+import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
 import { httpCall } from '../../../src/support/http/client.ts';
 import type { HttpResult } from '../../../src/support/http/server.ts';
 import { createNetwork, type Network } from '../../../src/support/net/network.ts';
@@ -20,24 +21,27 @@ function networkWithDeadNode(): Network {
   return { ...network, connect };
 }
 
-/** The app `/web`, whose instances Marathon lists as `address` or `address healthy|ill`. */
+/** The app `/web`, whose instances Marathon lists as `address [healthy|ill [old|killing]]`. */
 async function startApp(...first: string[]) {
   const { address: agentAddress } = await startInstance('agent');
   const app = { instances: first, marathon: undefined as HttpResult | Promise<HttpResult> | undefined, passedMs: 0 };
   const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + app.passedMs };
   const marathon = await startMarathon(
-    () =>
+    ({ query }) =>
       app.marathon ?? {
         status: 200,
         body: {
           app: {
             id: '/web',
             healthChecks: [{}],
+            versionInfo: { lastConfigChangeAt: '2' },
             tasks: app.instances.map((each, i) => {
-              const [address = '', health] = each.split(' ');
+              const [address = '', health, phase] = each.split(' ');
               const [host, port] = address.split(':');
               const healthCheckResults = health === undefined ? [] : [{ alive: health === 'healthy' }];
-              return { id: `t${i}`, host, ports: [Number(port)], state: 'TASK_RUNNING', healthCheckResults };
+              const state = phase === 'killing' && query.has(showKillingParameter) ? 'TASK_KILLING' : 'TASK_RUNNING';
+              const version = phase === 'old' ? '1' : '2';
+              return { id: `t${i}`, host, ports: [Number(port)], state, version, healthCheckResults };
             }),
           },
         },
@@ -151,6 +155,17 @@ describe('an app keeps answering at its own host name', () => {
       expect(await app.ask()).toBe('200 next');
     }
   });
+});
+
+it.each([
+  ['is being killed', 'killing'],
+  ['has an old version, once a new one is healthy', 'old'],
+])('no request goes to a task that %s', async (_, phase) => {
+  const [old, next] = [await startInstance('old'), await startInstance('new')];
+  const app = await startApp(`${old.address} healthy`);
+  expect(await app.ask()).toBe('200 old');
+  app.instances = [`${old.address} healthy ${phase}`, `${next.address} healthy`];
+  expect(await app.ask()).toBe('200 new');
 });
 
 it('an app that does not listen where it should is told so', async () => {

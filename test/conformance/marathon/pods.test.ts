@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
 import type { InstanceJson, PodJson, PodStatus } from '../../../src/protocols/marathon/pods.ts';
 import type { DeploymentInfo, ErrorBody } from '../../../src/protocols/marathon/types.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
@@ -41,6 +42,18 @@ async function remove(id: string): Promise<void> {
 }
 
 describe('a pod', () => {
+  test('shows proxies that its containers are being killed', async () => {
+    const exec = { command: { shell: 'trap "" TERM; while :; do sleep 1; done' } };
+    const container = { name: 'main', resources: small, exec, lifecycle: { killGracePeriodSeconds: 2 } };
+    await deployed(await call('POST', '/v2/pods', { id: '/dying', containers: [container] }));
+    await call('DELETE', `/v2/pods/dying::instances/${(await status('/dying')).instances[0]!.id}`);
+    const { json } = await call<PodStatus[]>('GET', `/v2/pods/::status?${showKillingParameter}`);
+    expect(json.find(({ id }) => id === '/dying')?.instances).toMatchObject([
+      { containers: [{ status: 'TASK_KILLING' }] },
+    ]);
+    await remove('/dying');
+  });
+
   test('is told of as the original does', async () => {
     const areas = readAreas(join(import.meta.dirname, '../../fixtures/marathon/original'));
     const recorded = areas.find(({ file }) => file === 'pods.json')!;

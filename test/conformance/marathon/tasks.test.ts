@@ -1,5 +1,6 @@
 import { createServer, type Server } from 'node:http';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
 import type { AppInfo, QueueItem, Task } from '../../../src/protocols/marathon/types.ts';
 import type { TaskInfo } from '../../../src/protocols/mesos/types.ts';
 import { startAll } from './harness.ts';
@@ -200,6 +201,17 @@ describe('failing tasks', () => {
 });
 
 describe('ending tasks by request', () => {
+  test.each(['', '?scale=true'])('only proxies see that a task is being killed, after an event (%s)', async (query) => {
+    await run({ id: '/web' });
+    const events = await all.marathon.events();
+    all.master.obeyKills(false);
+    await all.marathon.call('DELETE', `/v2/apps/web/tasks/${idOf(all.master.running('/web')[0]!)}${query}`);
+    await events.next('instance_changed_event');
+    const { json } = await all.marathon.call<{ app: AppInfo }>('GET', `/v2/apps/web?${showKillingParameter}`);
+    expect(json.app.tasks).toMatchObject([{ state: 'TASK_KILLING' }]);
+    expect(await all.marathon.app('/web')).toMatchObject({ tasksRunning: 1, tasks: [{ state: 'TASK_RUNNING' }] });
+  });
+
   test('without scaling they are replaced', async () => {
     await run({ id: '/web', instances: 2 });
     const before = all.master.running('/web').map(idOf);

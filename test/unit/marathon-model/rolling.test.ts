@@ -170,6 +170,21 @@ describe('a rolling replacement begins', () => {
     expect(decision).toMatchObject({ kill: [instances[0]?.id], start: 0 });
   });
 
+  it.each([
+    ['at once, although a task of the last upgrade is still being killed', 1, 2],
+    ['only as far as a smaller over capacity allows beside such a task', 0.5, 0],
+  ])('%s', (_, maximumOverCapacity, start) => {
+    const app = appOf(2, { upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity } });
+    const state = input(app, [...running(2, v1), ...running(2, v1, { goal: 'Decommissioned' })]);
+    expect(decideRestart(state, beginRestart(state))).toEqual({ kill: [], start, done: false });
+  });
+
+  it('without waiting for the end of a task that an interrupted upgrade has started', () => {
+    const [serving, starting] = [running(1, v1, { healthy: true }), running(1, v1)];
+    const state = input(appOf(1, { healthChecks: [healthCheck] }), [...serving, ...starting]);
+    expect(decideRestart(state, beginRestart(state))).toEqual({ kill: [starting[0]!.id], start: 1, done: false });
+  });
+
   it('with the unhealthy ones ended first', () => {
     const app = appOf(3, { healthChecks: [healthCheck], upgradeStrategy: strategy(0.3, 0) });
     const instances = [...running(2, v1, { healthy: true }), ...running(1, v1, { healthy: false })];
@@ -335,9 +350,12 @@ describe('a rolling replacement under any failures', () => {
           const left = serving(app, before).filter(({ id }) => !decision.kill.includes(id)).length;
           expect(left).toBeGreaterThanOrEqual(Math.min(baseline.floor, serving(app, before).length));
           expect(baseline.floor).toBeLessThanOrEqual(minHealthy);
-          // New instances always fit beside all existing ones.
+          // New instances always fit beside all existing ones, except for dying leftovers of an earlier upgrade.
+          const isDying = ({ id, goal }: Instance) => goal !== 'Running' || decision.kill.includes(id);
+          const counted = before.filter((each) => !(isDying(each) && baseline.leftovers.has(each.id)));
+          if (maximumOverCapacity < 1) expect(counted).toEqual(before);
           if (decision.start > 0)
-            expect(holding(before) + decision.start).toBeLessThanOrEqual(Math.max(maxCapacity, minHealthy + 1));
+            expect(holding(counted) + decision.start).toBeLessThanOrEqual(Math.max(maxCapacity, minHealthy + 1));
           apply(simulation, decision);
           // Applied, it asks for nothing more until something happens.
           const again = decideRestart(view(), baseline);

@@ -96,16 +96,28 @@ export function reschedule(marathon: MarathonState, instance: Instance): void {
 }
 
 /** Publishes the change of an instance. Expunging needs no event, since the last condition was already published. */
-function publishInstanceChange({ effects }: MarathonState, before: Instance | undefined, after: Instance): void {
-  const about = { instanceId: after.id, runSpecId: after.appId, runSpecVersion: after.appVersion };
-  if (before?.condition !== after.condition || before.goal !== after.goal)
-    effects.publish({
-      eventType: 'instance_changed_event',
-      ...about,
-      condition: after.condition,
-      agentId: after.placement?.agentId ?? null,
-      host: after.placement?.host ?? null,
-    });
+function publishInstanceChange(marathon: MarathonState, before: Instance | undefined, after: Instance): void {
+  if (before?.condition !== after.condition || before.goal !== after.goal) publishCondition(marathon, after);
   if (before && before.healthy !== after.healthy)
-    effects.publish({ eventType: 'instance_health_changed_event', ...about, healthy: after.healthy ?? null });
+    marathon.effects.publish({
+      eventType: 'instance_health_changed_event',
+      ...toEventFields(after),
+      healthy: after.healthy ?? null,
+    });
 }
+
+export function publishCondition({ effects }: MarathonState, instance: Instance): void {
+  effects.publish({
+    eventType: 'instance_changed_event',
+    ...toEventFields(instance),
+    condition: instance.condition,
+    agentId: instance.placement?.agentId ?? null,
+    host: instance.placement?.host ?? null,
+  });
+}
+
+const toEventFields = ({ id, appId, appVersion }: Instance) => ({
+  instanceId: id,
+  runSpecId: appId,
+  runSpecVersion: appVersion,
+});

@@ -12,7 +12,7 @@ import {
   launchIdOf,
   tasksOf,
 } from '../model/instance.ts';
-import { expungeInstance, putInstance, reschedule } from './instances.ts';
+import { expungeInstance, publishCondition, putInstance, reschedule } from './instances.ts';
 import { currentTimestamp, type InstanceChange, type KillInFlight, type MarathonState } from './state.ts';
 import { scheduleTimer } from './timers.ts';
 
@@ -89,6 +89,8 @@ export function killInstance(marathon: MarathonState, id: string): void {
   }
   if (marathon.kills.has(id)) return;
   marathon.toKill.add(id);
+  // Load balancers read the tasks again after this event, which a new goal has caused already.
+  if (instance.goal === 'Running') publishCondition(marathon, instance);
   sendQueuedKills(marathon);
 }
 

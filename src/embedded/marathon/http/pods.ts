@@ -31,6 +31,7 @@ import {
   readVersionParameter,
   valueOrThrow,
 } from './context.ts';
+import { markDyingPodTasks } from './killing.ts';
 
 const invalidInstanceIdMessage = "must fully match regular expression '^(.+)\\.(instance-|marathon-)([^\\.]+)$'";
 
@@ -177,9 +178,10 @@ function readStatus(context: ApiContext, request: HttpRequest): HttpResult {
   };
 }
 
-function listStatuses(context: ApiContext): HttpResult {
+function listStatuses(context: ApiContext, request: HttpRequest): HttpResult {
   const { marathon } = context.scheduler();
-  return { status: 200, body: podsOf(marathon).map((pod) => podStatusOf(marathon, pod, context.clock.now())) };
+  const statuses = podsOf(marathon).map((pod) => podStatusOf(marathon, pod, context.clock.now()));
+  return { status: 200, body: markDyingPodTasks(marathon, request, statuses) };
 }
 
 function listVersions(context: ApiContext, request: HttpRequest): HttpResult {

@@ -39,6 +39,11 @@ export interface RestartBaseline {
   readonly old: number;
   /** The number of new instances that were ready already. */
   readonly ready: number;
+  /**
+   * The ids of old instances that weren't serving any more or yet, as after an interrupted upgrade. Once they are being
+   * killed, they don't count against `maxCapacity`, unless the strategy limits the over capacity.
+   */
+  readonly leftovers: ReadonlySet<string>;
 }
 
 const ids = (instances: readonly Instance[]) => instances.map(({ id }) => id);
@@ -119,7 +124,7 @@ function partitionInstances({ app, instances }: RollingInput): InstancePartition
 /** Computes the limits of a `RestartApplication`. Call it when the action begins, and when a new leader resumes it. */
 export function beginRestart(input: RollingInput): RestartBaseline {
   const { app, ready } = input;
-  const { old, fresh } = partitionInstances(input);
+  const { old, fresh, stopping } = partitionInstances(input);
   const readyNew = fresh.filter((instance) => isReady(app, instance, ready)).length;
   const healthy = old.filter((instance) => isServing(app, instance)).length + readyNew;
   const { minimumHealthCapacity, maximumOverCapacity } = app.upgradeStrategy;
@@ -138,7 +143,8 @@ export function beginRestart(input: RollingInput): RestartBaseline {
   }
   const existing = old.length + fresh.length;
   if (existing > app.instances) credit = Math.max(existing - app.instances, credit);
-  return { floor, maxCapacity, credit, old: old.length, ready: readyNew };
+  const leftovers = maximumOverCapacity < 1 ? [] : [...stopping, ...old.filter((each) => !isServing(app, each))];
+  return { floor, maxCapacity, credit, old: old.length, ready: readyNew, leftovers: new Set(ids(leftovers)) };
 }
 
 /**
@@ -166,7 +172,8 @@ export function decideRestart(input: RollingInput, baseline: RestartBaseline): D
   const healthyAboveFloor = Math.max(0, serving.length + readyNew - baseline.floor);
   kill.push(...serving.slice(0, Math.min(killBudget, healthyAboveFloor)));
 
-  const capacity = baseline.maxCapacity - old.length - fresh.length - stopping.length;
+  const dyingLeftovers = [...stopping, ...kill.slice(spent.length)].filter(({ id }) => baseline.leftovers.has(id));
+  const capacity = baseline.maxCapacity - old.length - fresh.length - stopping.length + dyingLeftovers.length;
   const start = Math.max(0, Math.min(app.instances - fresh.length, capacity));
   if (kill.length > 0 || start > 0) return { kill: ids(kill), start, done: false };
   if (readyNew >= app.instances && unreadyNewCount === 0 && old.length === 0 && stopping.length === 0) return finished;
