@@ -1,5 +1,4 @@
 import { join, resolve } from 'node:path';
-import type { LocalPatches } from '../apps/definitions/patches.ts';
 import type { Evidence } from '../apps/diagnosis/diagnose.ts';
 import { createEvidence } from '../apps/diagnosis/fetch.ts';
 import type { SecretSources } from '../apps/secrets/configured.ts';
@@ -19,6 +18,7 @@ import { DevclusterError, messageOf } from '../support/errors.ts';
 import { readCertificates } from '../support/secrets/certificates.ts';
 import { hideUriCredentials } from '../support/secrets/uri-credentials.ts';
 import type { OperationContext } from './context.ts';
+import type { LocalSettings } from './definitions/local-settings.ts';
 import { type OwnDeployments, trackOwnDeployments } from './deploy/own-deployments.ts';
 
 /** The Marathon that an operation acts on: that of the user's own cluster, or a target, which is any other Marathon. */
@@ -34,8 +34,8 @@ export interface Destination {
   cluster?: OpenCluster & { plan: ClusterPlan };
   /** Returns the sources from which secrets are reread before a check. If it is undefined, the store is up to date. */
   secretSources?: (() => Promise<SecretSources>) | undefined;
-  /** Reads the configuration's patches as they are now. A target never has any. */
-  readPatches?: () => Promise<LocalPatches>;
+  /** Reads the configuration's patches, builds and variables as they are now. A target never has any. */
+  readLocalSettings?: () => Promise<LocalSettings>;
   /** Whether changes affect people besides this machine's users. */
   remote: boolean;
   /** Limits the requests that prepare a deployment, see `withTimeout`. */

@@ -1,9 +1,10 @@
-import { toDefinitions } from '../apps/definitions/definition.ts';
+import { allApps, toDefinitions } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import type { Json } from '../apps/definitions/template.ts';
-import { planChanges } from '../apps/deployments/plan-changes.ts';
-import type { ClusterConfig } from '../config/types.ts';
+import type { AppsCommand, ClusterConfig } from '../config/types.ts';
+import { sourceLabels } from '../protocols/marathon/source-labels.ts';
 import { adaptCommands } from '../support/command-lines.ts';
+import { isObject } from '../support/values/is-object.ts';
 import { addEntry, checkEntries, entryTimeoutSeconds } from './catalog.ts';
 import type { OperationContext } from './context.ts';
 import { checkDefinitions } from './definitions/check.ts';
@@ -13,22 +14,26 @@ import {
   configuredValues,
   placeholderEndpoints,
 } from './definitions/cluster-values.ts';
-import { loadDefinitions } from './definitions/load.ts';
+import { useBuiltImages } from './definitions/images.ts';
+import { type LoadedDefinitions, loadDefinitions } from './definitions/load.ts';
 import { patchObjects } from './definitions/local-patches.ts';
+import { toLocalSettings } from './definitions/local-settings.ts';
 import { loadDefinitionObjects } from './definitions/objects.ts';
+import { compareWithRunning } from './deploy/compare.ts';
 import type { Deployed, DeployOptions } from './deploy/deploy.ts';
 import { deployDefinitions } from './deploy/deploy-definitions.ts';
+import { readSnapshot } from './deploy/rollback.ts';
 import type { Destination } from './destination.ts';
 
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
-export interface Project {
-  catalog: readonly string[];
-  labelledFile?: string | undefined;
-  definitionsFor(cluster: ClusterValues): Promise<RenderedDefinitions[]>;
+export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolders'> {
+  catalog: ClusterConfig['catalog'];
+  /** @param labelledApps the apps that run with source labels; the files that define them get such labels too */
+  definitionsFor(cluster: ClusterValues, labelledApps?: ReadonlySet<string>): Promise<RenderedDefinitions[]>;
 }
 
 export interface ProjectOptions {
-  /** Paths of files and folders, and definitions as objects. */
+  /** Paths of files and folders, commands that print definitions, and definitions as objects. */
   apps: readonly (string | object)[];
   /** Whether tasks can be containers. */
   containers: boolean;
@@ -39,8 +44,8 @@ export interface ProjectOptions {
 }
 
 /**
- * Reads a configuration's apps and builds their images, which works before the cluster exists. By default, the apps
- * get no source labels, because new labels would make every `up` start a deployment.
+ * Reads a configuration's apps and builds their images, which works before the cluster exists. Only apps that `deploy`
+ * has labelled with their source get such labels, because new ones would make every `up` start a deployment.
  * @throws DevclusterError for invalid apps, and for entries that the catalog lacks
  */
 export async function loadProject(
@@ -49,27 +54,36 @@ export async function loadProject(
   { apps, configFile, labelledFile, ...options }: ProjectOptions,
 ): Promise<Project> {
   const cluster = { ...configuredValues(config), ...placeholderEndpoints };
-  const local = { patches: config.patches, apps: config.apps, file: configFile, usage: new Map() };
-  const objects = apps.filter((app) => typeof app !== 'string');
+  const local = { ...toLocalSettings(config, configFile), usage: new Map() };
+  const objects = apps.filter((app) => !isPathOrCommand(app));
   const loadObjects = (values: ClusterValues, warn: (text: string) => void) => {
     const patch = (document: Json) => patchObjects(context, document, local, { cluster: values, usage: local.usage });
     return objects.length > 0 ? [loadDefinitionObjects(warn, objects, options.containers, patch)] : [];
   };
-  loadObjects(cluster, context.progress.warn);
-  const { fillIn } = await loadDefinitions(context, {
+  const { fillIn, imageSet, images, unreadFolders } = await loadDefinitions(context, {
     ...options,
-    paths: apps.filter((app) => typeof app === 'string'),
+    objects: loadObjects(cluster, context.progress.warn),
+    paths: apps.filter(isPathOrCommand),
     cluster,
     local: apps.length > 0 ? local : undefined,
     image: { build: 'missing' },
-    shouldLabel: (file) => file === labelledFile,
   });
   await checkEntries(context, config.catalog);
-  return {
-    catalog: config.catalog,
-    labelledFile,
-    definitionsFor: async (values) => [...(await fillIn(values)), ...loadObjects(values, () => {})],
+  const definitionsFor: Project['definitionsFor'] = async (values, labelledApps = new Set()) => {
+    // An app's id may depend on the cluster's values, so the ids are known only after rendering.
+    const unlabelled = await fillIn(values, () => false);
+    const shouldLabel = (i: number, file: string) =>
+      file === labelledFile || allApps(unlabelled[i]!).some(({ id }) => labelledApps.has(id));
+    const files = unlabelled.some(({ source }, i) => shouldLabel(i, source))
+      ? await fillIn(values, shouldLabel)
+      : unlabelled;
+    return [...files, ...loadObjects(values, () => {}).map((each) => useBuiltImages(imageSet, each))];
   };
+  return { catalog: config.catalog, images, unreadFolders, definitionsFor };
+}
+
+function isPathOrCommand(item: string | object): item is string | AppsCommand {
+  return typeof item === 'string' || (isObject(item) && !('id' in item) && typeof item.command === 'string');
 }
 
 /** A project whose definitions are filled in for a running cluster, and accepted by it. */
@@ -97,14 +111,19 @@ export async function deployProject(
 export async function checkProject(
   context: OperationContext,
   destination: Destination,
-  { catalog, labelledFile, definitionsFor }: Project,
+  { catalog, definitionsFor, ...loaded }: Project,
 ): Promise<CheckedProject> {
-  const definitions = await definitionsFor(clusterValuesOf(destination));
-  if (definitions.length > 0) await checkDefinitions(context, destination, definitions);
-  // An app that hasn't changed keeps the source labels that it has, and with them its tasks.
-  const keepLabels = async (file: RenderedDefinitions) =>
-    file.source === labelledFile ? (await planChanges(destination.marathon, file)).definitions : file;
-  return { catalog, definitions: await Promise.all(definitions.map(keepLabels)) };
+  const definitions = await definitionsFor(clusterValuesOf(destination), await listLabelledApps(destination));
+  if (definitions.length === 0) return { catalog, definitions };
+  await checkDefinitions(context, destination, definitions);
+  // An app that hasn't changed keeps the labels and the image's name that it has, and with them its tasks.
+  const planned = await compareWithRunning(context, destination, { ...loaded, definitions });
+  return { catalog, definitions: planned.map((each) => each.definitions) };
+}
+
+async function listLabelledApps({ marathon }: Destination): Promise<Set<string>> {
+  const running = [...(await readSnapshot(marathon)).values()];
+  return new Set(running.filter(({ labels }) => labels?.[sourceLabels.commit] !== undefined).map(({ id }) => id));
 }
 
 /** Adds the catalog entries first, and then deploys the apps. */
@@ -124,6 +143,7 @@ export async function deployCheckedProject(
   if (together) added.push(...(await Promise.all(catalog.map(add))));
   else for (const entry of catalog) added.push(await add(entry));
   const all = definitions.flatMap(({ apps, groups }) => [...apps, ...groups]);
-  const files = together ? [toDefinitions('definition', all as Json)] : definitions;
+  const shellValues = definitions.flatMap((each) => each.shellValues ?? []);
+  const files = together ? [{ ...toDefinitions('definition', all as Json), shellValues }] : definitions;
   return [...added, ...(await deployDefinitions(context, destination, files, options))];
 }

@@ -27,6 +27,10 @@ export interface Definitions {
     steps: readonly (string | number)[],
     part?: string,
   ) => TextPosition | undefined;
+  /** Names the patch that has set a value, if one has. */
+  findPatch?: (kind: 'apps' | 'groups', index: number, steps: readonly (string | number)[]) => string | undefined;
+  /** The values that have come from the shell, and must not be shown. */
+  shellValues?: readonly string[];
   /** The apps and the pods, which `isPod` tells apart. */
   apps: AppInput[];
   groups: GroupInput[];

@@ -21,6 +21,10 @@ export interface DefinitionFile {
   findPosition?: Definitions['findPosition'];
   /** The values in it that have come from the shell, and must not be shown. */
   shellValues?: readonly string[];
+  /** The placeholders, as written, for which no variable is declared. */
+  unfilled?: ReadonlySet<string>;
+  /** Names the patch that has set the value at a path of the document, if one has. */
+  findPatch?: (steps: readonly (string | number)[]) => string | undefined;
 }
 
 export interface DefinitionText {
@@ -43,8 +47,10 @@ export async function parseDefinitionText(source: DefinitionText, variables = no
   const { text, shellValues, fill } = markVariables(source, variables);
   const parsed = source.isYaml ? await parseYaml(text) : parseJson(text);
   if ('fault' in parsed) throw createSyntaxError(source, parsed.fault, variables);
+  const unfilled = new Set(findPlaceholders(text).map((placeholder) => placeholder.text));
   return {
     path: source.path,
+    ...(unfilled.size > 0 && { unfilled }),
     document: fill(parsed.document),
     ...(shellValues.length > 0 && { shellValues }),
     ...(text.length <= maxLocatableLength && { findPosition: createPositionFinder(text) }),

@@ -1,9 +1,11 @@
 // Applies the `patches` of devcluster.yml, which adapt production definitions to the local cluster without editing
 // them.
-import type { ClusterConfig, Patch } from '../../config/types.ts';
+import type { Build, Patch } from '../../config/types.ts';
 import { rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { type PathStep, parseFieldPath } from '../../protocols/marathon/field-path.ts';
 import { isObject } from '../../support/values/is-object.ts';
+import { sameJson } from '../../support/values/same-json.ts';
+import { valueAt } from '../../support/values/value-at.ts';
 import { isGroup, isPod } from './definition.ts';
 import { closeHoles, editField } from './edit-fields.ts';
 import type { Json } from './map-strings.ts';
@@ -11,16 +13,8 @@ import { convertToExpectedType, replaceMistypedValues, type TypeMismatch } from 
 
 type Definition = Readonly<Record<string, unknown>>;
 
-/** Maps each patch that matched a definition to its paths that matched a field. */
-export type PatchUsage = Map<Patch, Set<string>>;
-
-/** The patches of a configuration, and where its apps are defined. */
-export interface LocalPatches extends Pick<ClusterConfig, 'patches' | 'apps'> {
-  /** The configuration file; the library has none. */
-  file?: string | undefined;
-  /** The matches so far in definitions that aren't files. */
-  usage?: PatchUsage;
-}
+/** Maps each patch that matched a definition to its paths that matched a field. A matching build has no paths. */
+export type PatchUsage = Map<Patch | Build, Set<string>>;
 
 export interface PatchOptions {
   /** Receives the patches and paths that matched. */
@@ -33,16 +27,29 @@ export interface PatchOptions {
 
 /** Applies patches to a file's content: an app, a pod, a group or a list of them. Anything else is returned as it is. */
 export function patchDocument(document: Json, patches: readonly Patch[], options: PatchOptions = {}): Json {
+  if (patches.length === 0) return document;
+  const forGroups = patches.filter(isForGroups);
+  return mapDocumentApps(
+    document,
+    (app, id) => patchApp(app, id, patches, options),
+    (group, id) => patchApp(group, id, forGroups, options),
+  );
+}
+
+type Change = (definition: Definition, id: string) => Definition;
+
+/** Changes the apps, pods and groups of a file's content that hasn't been checked yet. Each comes with its absolute id. */
+export function mapDocumentApps(document: Json, changeApp: Change, changeGroup: Change = (group) => group): Json {
   const visit = (value: unknown, base: string): unknown => {
     if (Array.isArray(value)) return value.map((entry) => visit(entry, base));
     if (!isObject(value) || typeof value.id !== 'string') return value;
     const id = toAbsoluteId(value.id, base);
-    if (!isGroup(value)) return patchApp(value, id, patches, options);
+    if (!isGroup(value)) return changeApp(value, id);
     const kinds = ['apps', 'pods', 'groups'].filter((kind) => kind in value);
     const members = Object.fromEntries(kinds.map((kind) => [kind, visit(value[kind], id)]));
-    return { ...patchApp(value, id, patches.filter(isForGroups), options), ...members };
+    return { ...changeGroup(value, id), ...members };
   };
-  return patches.length === 0 ? document : (visit(document, rootPath) as Json);
+  return visit(document, rootPath) as Json;
 }
 
 /** A patch changes a group only if it names the group without a wildcard, and changes nothing but fields of groups. */
@@ -61,10 +68,14 @@ export function patchApp(
   patches: readonly Patch[],
   options: PatchOptions = {},
 ): Definition {
-  const ids = [id, options.aliasOf?.(id) ?? id];
   return patches
-    .filter((patch) => [patch.app].flat().some((pattern) => ids.some((each) => matchesId(pattern, each))))
+    .filter((patch) => selectsApp(patch, id, options.aliasOf))
     .reduce((patched, patch) => applyPatch(patched, patch, options), app);
+}
+
+export function selectsApp({ app }: Pick<Patch, 'app'>, id: string, aliasOf: PatchOptions['aliasOf']): boolean {
+  const ids = [id, aliasOf?.(id) ?? id];
+  return [app].flat().some((pattern) => ids.some((each) => matchesId(pattern, each)));
 }
 
 /** `*` stands for any characters, so `/shop/*` includes subgroups, as in Marathon's `GET /v2/apps/shop/*`. */
@@ -125,4 +136,23 @@ export function describeUnusedPatches(patches: readonly Patch[], usage: PatchUsa
     const paths = [...(patch.remove ?? []), ...Object.keys(patch.set ?? {})];
     return paths.filter((path) => !usedPaths.has(path)).map((path) => `${name}: ${path} matches nothing`);
   });
+}
+
+export function describeUnusedBuilds(builds: readonly Build[], usage: PatchUsage): string[] {
+  return builds.flatMap((build, i) =>
+    usage.has(build) ? [] : [`build[${i}] (${[build.app].flat().join(', ')}) matches no app with an image`],
+  );
+}
+
+/** Finds the index of the last patch that changes the value at a path of a file's content; -1 if none does. */
+export function findLastPatch(
+  document: Json,
+  patches: readonly Patch[],
+  steps: readonly (string | number)[],
+  options: Pick<PatchOptions, 'aliasOf'>,
+): number {
+  const valueAfter = (count: number) => valueAt(patchDocument(document, patches.slice(0, count), options), steps);
+  const result = valueAfter(patches.length);
+  if (steps.length === 0 || sameJson(result, valueAfter(0))) return -1;
+  return patches.findLastIndex((_, i) => !sameJson(valueAfter(i), result));
 }

@@ -1,10 +1,11 @@
 import { dirname, resolve } from 'node:path';
 import { valueAt } from '../../support/values/value-at.ts';
 import type { GitInfo } from '../source/git-info.ts';
-import { mentionsFolder, withoutPathsIn } from '../source/named-paths.ts';
-import { type Definitions, toDefinitions } from './definition.ts';
+import { mentionsFolder, mentionsParentFolder, withoutPathsIn } from '../source/named-paths.ts';
+import { allApps, type Definitions, isGroup, toDefinitions } from './definition.ts';
 import type { DefinitionFile } from './files.ts';
-import { labelSource } from './labels.ts';
+import { labelSource, mapApps } from './labels.ts';
+import { labelMaskedFields } from './masked-values.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
 import { quoteFolder } from './quote-folder.ts';
 import { bracketSecrets, referenceSecrets } from './secret-references.ts';
@@ -17,7 +18,7 @@ export interface RenderSources {
   values: Readonly<Record<string, unknown>>;
   /**
    * Expensive values, by the first word of their names. They are only computed for files that use them; computing
-   * `image` builds it.
+   * `image` has it built.
    */
   lazy: Readonly<Record<string, (file: string) => Promise<unknown>>>;
   /** Reads a folder's git state, for labels. It returns undefined outside a repository. */
@@ -61,14 +62,26 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     root === 'git' ? ['git.commit', 'git.branch'] : [root],
   );
   const suggestedNames = ['folder', ...Object.keys(sources.values), ...lazyNames, 'secret'];
+  const describeLocation = (pointer: string) => {
+    const patch = file.findPatch?.(pointer.split('/').slice(1));
+    return `${path}, at ${pointer || '/'}${patch ? ` (set by ${patch})` : ''}`;
+  };
   const rendered = toDefinitions(
     path,
-    restoreBraces(convertRenderedTypes(document, renderStrings(document, values, path, suggestedNames))),
+    restoreBraces(convertRenderedTypes(document, renderStrings(document, values, describeLocation, suggestedNames))),
   );
   const { folder: sourceFolder, git } = await findSourceFolder(rendered, folder, sources);
   const labelled = git ? labelSource(rendered, sourceFolder, git, sources.now) : rendered;
+  // Everything shows an app's id, so a part of it can't be kept secret.
+  const ids = allApps(rendered).map(({ id }) => id);
+  const shellValues = (file.shellValues ?? []).filter((value) => !ids.some((id) => id.includes(value)));
   return {
-    ...labelled,
+    ...(shellValues.length > 0
+      ? { ...mapApps(labelled, (app) => labelMaskedFields(app, shellValues)), shellValues }
+      : labelled),
+    ...(file.findPatch && {
+      findPatch: (kind, index, steps) => file.findPatch?.([...stepsToEntry(file.document, kind, index), ...steps]),
+    }),
     sources: sourceFolder,
     secrets: new Map(
       [...secretLocations].map(([name, at]) => [String(renderStrings(name, values, path, suggestedNames)), at]),
@@ -76,6 +89,13 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     isUnversioned: !git,
     ...(file.findPosition ? { findPosition: file.findPosition } : {}),
   };
+}
+
+/** Finds an app or a group, by its index among its kind, in a document that may be a list of both. */
+function stepsToEntry(document: Json, kind: 'apps' | 'groups', index: number): number[] {
+  if (!Array.isArray(document)) return [];
+  const positions = [...document.keys()].filter((i) => isGroup(document[i]) === (kind === 'groups'));
+  return positions.slice(index, index + 1);
 }
 
 /** Converts rendered placeholders to the type that Marathon expects: `"mem": "{{env.MEM}}"` becomes a number. */
@@ -101,7 +121,11 @@ async function findSourceFolder(
 ): Promise<{ folder: string; git: GitInfo | undefined }> {
   const git = await readGitInfo(folder);
   if (!git) return { folder, git };
-  const namesFilesOutsideFolder = mentionsFolder(git.root, withoutPathsIn(folder, definitions));
+  const namesFilesOutsideFolder =
+    mentionsFolder(git.root, withoutPathsIn(folder, definitions)) ||
+    allApps(definitions).some(
+      ({ definition }) => mentionsFolder(folder, definition) && mentionsParentFolder(definition),
+    );
   if (!namesFilesOutsideFolder) return { folder, git };
   return { folder: git.root, git: await readGitInfo(git.root) };
 }

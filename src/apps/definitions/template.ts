@@ -12,19 +12,20 @@ export type { Json };
  * Renders the Handlebars expressions in every key and string value of a parsed document. Because the document is
  * already parsed, values can't break its syntax. Nothing is HTML-escaped, and `"mem": "{{options.mem}}"` becomes a
  * number if the value is one.
- * @param source the file's name, for errors
+ * @param source the file's name for errors, or a function that describes a location such as `/env/PORT`
  * @param suggestedNames the names to suggest in errors, by default the keys of `values`
  * @throws DevclusterError usage / TEMPLATE_ERROR with the location of an undefined value or an invalid expression
  */
 export function renderStrings(
   document: Json,
   values: Readonly<Record<string, unknown>>,
-  source: string,
+  source: string | ((location: string) => string),
   suggestedNames: readonly string[] = Object.keys(values),
 ): Json {
+  const describe = typeof source === 'string' ? (location: string) => `${source}, at ${location || '/'}` : source;
   return mapStrings(document, (text, location) =>
     text.includes('{{')
-      ? (numberOf(text, values) ?? renderString(text, values, `${source}, at ${location || '/'}`, suggestedNames))
+      ? (numberOf(text, values) ?? renderString(text, values, () => describe(location), suggestedNames))
       : text,
   );
 }
@@ -80,7 +81,7 @@ const stringifiedObject = String({});
 function renderString(
   text: string,
   values: Readonly<Record<string, unknown>>,
-  location: string,
+  describeLocation: () => string,
   suggestedNames: readonly string[],
 ): string {
   try {
@@ -95,7 +96,7 @@ function renderString(
     const originalText = text.replace(/\\(\{\{([^{}]*)\}\})/g, (whole, bare, inner) =>
       isGo(inner, false) ? bare : whole,
     );
-    throw new DevclusterError('usage', 'TEMPLATE_ERROR', `${location}: ${what} in '${originalText}'`, {
+    throw new DevclusterError('usage', 'TEMPLATE_ERROR', `${describeLocation()}: ${what} in '${originalText}'`, {
       hint: hintFor(text, name, values, suggestedNames),
       cause: error,
     });
@@ -133,5 +134,5 @@ function hintFor(
   const suggestion = closestName === undefined ? variable : lastParts.get(closestName);
   const guess = suggestion ? `Did you mean {{${suggestion}}}?` : `Known values: ${suggestedNames.join(', ')}.`;
   if (mapName) return `${suggestion ? `${guess} Otherwise set` : 'Set'} the variable in this shell.`;
-  return `${guess} If it is for another program, put a backslash before it, in JSON two.`;
+  return `${guess} \`variables\` in devcluster.yml adds others. If it is for another program, put a backslash before it, in JSON two.`;
 }

@@ -45,6 +45,8 @@ interface DefinitionError extends FieldErrors {
   file: string;
   line?: number;
   column?: number;
+  /** The patch that has set the value, such as `patches[0] in devcluster.yml`. */
+  patch?: string;
   /** Marathon's own messages, such as `error.min`, where `errors` has explanations instead. */
   reported?: readonly string[];
 }
@@ -70,7 +72,8 @@ export async function validateDefinitions(
   const errors = perFileErrors.length > 0 ? dedupeByPosition(perFileErrors) : validateAcrossFiles(definitions, context);
   if (errors.length === 0) return;
   const lines = errors.map(
-    ({ file, line, path, errors }) => `  ${[file, line].filter(Boolean).join(':')}: ${path}: ${errors.join('; ')}`,
+    ({ file, line, path, errors, patch }) =>
+      `  ${[file, line].filter(Boolean).join(':')}: ${path}: ${errors.join('; ')}${patch ? ` (set by ${patch})` : ''}`,
   );
   throw new DevclusterError('usage', 'MARATHON_INVALID', ['Marathon refuses this definition:', ...lines].join('\n'), {
     hint: chooseRejectionHint(lines.join('\n'), ''),
@@ -139,7 +142,8 @@ function validateFile(definitions: Definitions, context: ValidationContext): Def
 
 function withPosition(error: FieldErrors, { file, kind, index }: Omit<DefinitionLocation, 'path'>): DefinitionError {
   const { steps } = lookUpErrorPath(file[kind][index], error.path);
-  return { file: file.source, ...file.findPosition?.(kind, index, steps), ...error };
+  const patch = file.findPatch?.(kind, index, steps);
+  return { file: file.source, ...file.findPosition?.(kind, index, steps), ...(patch && { patch }), ...error };
 }
 
 function validateAcrossFiles(

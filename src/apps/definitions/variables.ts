@@ -14,6 +14,8 @@ import { findPlaceholders, type Placeholder } from './placeholders.ts';
 export interface TemplateVariables {
   declared: Readonly<Record<string, VariableValue>>;
   env: Readonly<Record<string, string | undefined>>;
+  /** The value of a variable that the shell lacks. By default, that is an error. */
+  unset?: string;
 }
 
 /** A template whose declared placeholders are replaced by markers. */
@@ -86,11 +88,11 @@ interface FilledValue {
 
 function readValue(
   { name, text, fallback }: Placeholder,
-  { declared, env }: TemplateVariables,
+  { declared, env, unset }: TemplateVariables,
   describeLocation: () => string,
 ): FilledValue {
   const shellVariable = shellVariableOf(declared[name]!);
-  const value = shellVariable === undefined ? (declared[name] as Json) : env[shellVariable];
+  const value = shellVariable === undefined ? (declared[name] as Json) : (env[shellVariable] ?? unset);
   if (fallback !== undefined && (value ?? '') === '') return { value: fallback, isFromShell: false };
   if (value !== undefined) return { value, isFromShell: shellVariable !== undefined };
   const message = `${describeLocation()}: ${text} comes from the shell's variable ${shellVariable}, which isn't set`;

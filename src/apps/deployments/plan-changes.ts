@@ -28,7 +28,7 @@ export interface PlannedChanges<D extends Definitions> {
 export async function planChanges<D extends Definitions>(
   marathon: MarathonClient,
   unlabelled: D,
-  isStale: (app: AppInput) => boolean = () => false,
+  isStale: (app: AppInput, id: string) => boolean = () => false,
   built: ReadonlyMap<string, string> = new Map(),
 ): Promise<PlannedChanges<D>> {
   const definitions = mapApps(unlabelled, (app) => labelImage(app, built));
@@ -44,7 +44,7 @@ export async function planChanges<D extends Definitions>(
     const [change, deployed] = [changes.get(id), current.get(id)];
     const renamed = change && deployed ? renamedImages(change, deployed, built) : [];
     const withOldImageName = renamed.reduce((each, { before, after }) => replaceImage(each, after, before), app);
-    if (deployed && (isStale(withOldImageName) || rolledBack.has(id))) {
+    if (deployed && (isStale(withOldImageName, id) || rolledBack.has(id))) {
       // A new value of the time label makes Marathon replace the tasks.
       const after = new Date().toISOString();
       const timeDifference: Difference = { path: `labels.${sourceLabels.time}`, kind: 'added', after };

@@ -1,4 +1,4 @@
-// Names, builds and pushes the Docker image that `{{image}}` stands for.
+// Names, builds and pushes the Docker image of `{{image}}`, or of an item of `build`.
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -67,6 +67,15 @@ function partOfName(folder: string): string {
   return [wordsOf(folder), hash].filter(Boolean).join('-');
 }
 
+/** What an image is built from. */
+export interface ImageSource {
+  /** The build context. */
+  folder: string;
+  dockerfile: string;
+  args?: Readonly<Record<string, string | number | boolean>> | undefined;
+  target?: string | undefined;
+}
+
 export interface ProgramOptions {
   /** Called with each line of the build's output. */
   onLine: (line: string) => void;
@@ -83,6 +92,10 @@ export interface BuildOptions extends ProgramOptions {
 /** `rebuilt`: the name now refers to another image; `same`: the build resulted in the same image. */
 export type BuildResult = 'present' | 'built' | 'rebuilt' | 'same';
 
+/** Matches what Docker's client says if it can't reach the engine; the third wording is that of version 29. */
+const engineUnreachable =
+  /cannot connect to the docker daemon|error during connect|(?:failed|while trying) to connect to the docker (?:API|daemon)/i;
+
 /** How many of the last lines of a failed build are shown. */
 const lastLines = 15;
 
@@ -91,7 +104,8 @@ const lastLines = 15;
  * BuildKit. An existing image with the same name has the same content, and is only rebuilt on request.
  * @throws DevclusterError missing: no docker, or it doesn't answer; deployment: the Dockerfile fails
  */
-export async function buildImage(name: string, folder: string, options: BuildOptions): Promise<BuildResult> {
+export async function buildImage(name: string, source: ImageSource, options: BuildOptions): Promise<BuildResult> {
+  const { folder, dockerfile, args = {}, target } = source;
   const before = await idOf(name, options.signal);
   if (before !== undefined && !options.rebuild) return 'present';
   const tag = name.lastIndexOf(':');
@@ -103,8 +117,10 @@ export async function buildImage(name: string, folder: string, options: BuildOpt
       '--tag',
       name,
       ...labels.flatMap((label) => ['--label', label]),
+      ...Object.entries(args).map(([key, value]) => `--build-arg=${key}=${value}`),
+      ...(target === undefined ? [] : [`--target=${target}`]),
       '--file',
-      join(folder, 'Dockerfile'),
+      dockerfile,
       folder,
     ],
     options,
@@ -112,7 +128,7 @@ export async function buildImage(name: string, folder: string, options: BuildOpt
   if (code === 0 && before === undefined) return 'built';
   if (code === 0) return before === (await idOf(name, options.signal)) ? 'same' : 'rebuilt';
   const last = lines.slice(-lastLines);
-  if (last.some((line) => /cannot connect to the docker daemon|error during connect/i.test(line)))
+  if (last.some((line) => engineUnreachable.test(line)))
     throw new DevclusterError('missing', 'NO_DOCKER', `The image can't be built: ${last.join(' ')}`, {
       hint: adaptCommands('Start Docker, then try again; `devcluster doctor` checks it.'),
     });
@@ -121,7 +137,7 @@ export async function buildImage(name: string, folder: string, options: BuildOpt
     'IMAGE_BUILD_FAILED',
     [`Building ${name} failed. Its last lines:`, ...last.map((line) => `  ${line}`)].join('\n'),
     {
-      hint: `Correct ${join(folder, 'Dockerfile')}; nothing was deployed. The build context is ${folder}: to COPY files from above it, move the Dockerfile up to them.`,
+      hint: `Correct ${dockerfile} or the files that it uses; nothing was deployed. The build context is ${folder}; \`build\` in devcluster.yml can set another one.`,
       details: { image: name, lines: last },
     },
   );
@@ -190,6 +206,9 @@ async function docker(args: readonly string[], options: ProgramOptions): Promise
     missing
       ? '`docker`, which builds the image, is not on the PATH'
       : `docker can't be run: ${messageOf(result.cause)}`,
-    { hint: 'Install it, or name an image that is there in the definition instead of {{image}}.', cause: result.cause },
+    {
+      hint: 'Install it, or name an image that is there in the definition, without {{image}} and `build`.',
+      cause: result.cause,
+    },
   );
 }

@@ -3,6 +3,12 @@ export function mentionsFolder(folder: string, definition: unknown): boolean {
   return pathsIn(folder).test(JSON.stringify(definition));
 }
 
+/** Whether an app has a path with `..`, as in `{{folder}}/../src` or `cd {{folder}} && cd ..`. */
+export function mentionsParentFolder(app: Readonly<Record<string, unknown>>): boolean {
+  // These two fields hold ids, which may be relative too.
+  return /(?<![\w.])\.\.(?![\w.])/.test(JSON.stringify({ ...app, id: '', dependencies: [] }));
+}
+
 /** A definition as text, with the folder's name removed from the beginning of paths. */
 export function withoutPathsIn(folder: string, definition: unknown): string {
   return JSON.stringify(definition).replace(pathsIn(folder), '');

@@ -17,7 +17,7 @@ export async function run(context: Context<'deploy'>): Promise<number> {
     return failIfClusterRemoved(context, destination.cluster, () => watchDeployment(context, destination));
   }
   const dryRun = context.options.dryRun === true;
-  const planned = await planDeployment(context, destination, await readPlanOptions(context, !dryRun));
+  const planned = await planDeployment(context, destination, await readPlanOptions(context, destination, !dryRun));
   const { changes } = planned;
   if (dryRun) {
     context.output.result(

@@ -7,7 +7,8 @@ import { readPlanOptions } from '../deploying/plan-options.ts';
 
 /** `diff [FILE|FOLDER…]`: shows what `deploy` would change, without building or changing anything. */
 export async function run(context: Context<'diff'>): Promise<void> {
-  const planned = await planDeployment(context, await openDestination(context), await readPlanOptions(context, false));
+  const destination = await openDestination(context);
+  const planned = await planDeployment(context, destination, await readPlanOptions(context, destination, false));
   const { changes } = planned;
   context.output.result(
     {

@@ -14,7 +14,6 @@ import { configSources, readConfiguration } from '../configuration.ts';
 import { openCluster } from '../open-cluster.ts';
 import type { CommandContext } from '../spec.ts';
 import { confirm } from '../terminal/user-input.ts';
-import { readConfiguredPatches } from './configured-patches.ts';
 
 type TargetContext = CommandContext<{ target?: string }>;
 
@@ -34,8 +33,12 @@ async function openTargetOrCluster(context: TargetContext): Promise<Destination>
   const target = await findSelectedTarget(context);
   if (target) return openTarget(context, target);
   const cluster = await openCluster(context);
-  const readPatches = () => readConfiguredPatches(configSources(context), cluster.record);
-  return { ...createClusterDestination(context, cluster, () => readSecretSources(context, cluster)), readPatches };
+  const readLocalSettings = async () =>
+    (await import('./configured-settings.ts')).readLocalSettings(configSources(context), cluster.record);
+  return {
+    ...createClusterDestination(context, cluster, () => readSecretSources(context, cluster)),
+    readLocalSettings,
+  };
 }
 
 /** The target that the command applies to, if it doesn't apply to a cluster. */

@@ -1,18 +1,27 @@
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { projectNames } from '../../apps/definitions/files.ts';
+import { findFile } from '../../config/load.ts';
 import type { PlanOptions } from '../../operations/deploy/plan.ts';
+import type { Destination } from '../../operations/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
+import { configSources } from '../configuration.ts';
 import { resolveClusterName } from '../open-cluster.ts';
 import type { CommandContext } from '../spec.ts';
+import { readConfiguredApps, readDeclaredVariables } from './configured-settings.ts';
 
-/** @param builds whether to build `{{image}}`, or only to name it */
-export async function readPlanOptions(context: Context<'deploy'>, builds: boolean): Promise<PlanOptions> {
+/** @param builds whether to build the images, or only to name them */
+export async function readPlanOptions(
+  context: Context<'deploy'>,
+  { cluster }: Destination,
+  builds: boolean,
+): Promise<PlanOptions> {
   const { image, plainSecrets, force = false } = context.options;
   return {
-    paths: definitionPaths(context),
+    paths: cluster ? await listDefinitionsForCluster(context) : definitionPaths(context),
+    forbiddenVariables: cluster ? undefined : await readDeclaredVariables(configSources(context)),
     image: { build: builds ? chooseBuildPolicy(context) : 'never', repository: image },
     plainSecretsOf: plainSecrets ? await resolveClusterName(context) : undefined,
     force,
@@ -24,6 +33,20 @@ function chooseBuildPolicy({ options }: Context<'deploy'>): PlanOptions['image']
   return options.build ? 'always' : 'missing';
 }
 
+/**
+ * Without arguments, the `apps` of devcluster.yml are deployed if there is no marathon.json. They also win over the one
+ * beside a file with `build` or `variables`, where marathon.json is often the variant for production.
+ */
+async function listDefinitionsForCluster(context: Context<'deploy'>): Promise<PlanOptions['paths']> {
+  const sources = configSources(context);
+  const file = context.arguments.file.length > 0 ? undefined : await findFile(sources).catch(() => undefined);
+  const hasOwnDefinition = projectNames.some((name) => existsSync(join(context.cwd, name)));
+  if (!file || (hasOwnDefinition && dirname(file.path) !== context.cwd)) return definitionPaths(context);
+  const apps = await readConfiguredApps(sources, file, { onlyIfAdapted: hasOwnDefinition });
+  if (apps.length === 0) return definitionPaths(context);
+  return apps.map((item) => (typeof item === 'string' ? relative(context.cwd, item) || '.' : item));
+}
+
 /** The files and folders that a command names; by default, the definition of the project in the current folder. */
 export function definitionPaths(context: CommandContext<object, { file: string[] }>): string[] {
   const paths = context.arguments.file;
@@ -31,7 +54,7 @@ export function definitionPaths(context: CommandContext<object, { file: string[]
   for (const name of projectNames) if (existsSync(join(context.cwd, name))) return [name];
   throw new DevclusterError('usage', 'NO_DEFINITIONS', 'There is no marathon.json (.yml, .yaml) in this folder', {
     hint: adaptCommands(
-      'Write one, or name a file or a folder, as in `devcluster deploy marathon/`. `devcluster up` deploys the `apps` of devcluster.yml.',
+      'Write one, or name a file or a folder, as in `devcluster deploy marathon/`. For your own cluster, you can also list them under `apps` in devcluster.yml.',
     ),
   });
 }

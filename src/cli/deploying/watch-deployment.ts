@@ -1,7 +1,8 @@
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import { createTaskFinder, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import { readTaskLogs } from '../../apps/tasks/logs.ts';
+import { folderOf, type LocalSettings } from '../../operations/definitions/local-settings.ts';
 import { deployDefinitions } from '../../operations/deploy/deploy-definitions.ts';
 import { type PlannedDeployment, planDeployment, pushImages } from '../../operations/deploy/plan.ts';
 import type { Destination } from '../../operations/destination.ts';
@@ -19,7 +20,7 @@ import { readDeployOptions } from './change-apps.ts';
 import { formatChanges } from './changes-text.ts';
 import { deployOnSave, listFiles } from './deploy-on-save.ts';
 import { confirmChange } from './destination.ts';
-import { definitionPaths, readPlanOptions } from './plan-options.ts';
+import { readPlanOptions } from './plan-options.ts';
 
 /** How many lines of earlier output to show. */
 const earlierLines = 10;
@@ -31,15 +32,18 @@ const maxNamedFiles = 10;
  * deployment replaces the previous one if that is still running. Meanwhile, the output of the tasks is shown.
  */
 export async function watchDeployment(context: Context<'deploy'>, destination: Destination): Promise<number> {
-  const paths = definitionPaths(context).map((path) => resolveUserPath(context.cwd, path));
+  const { paths: items } = await readPlanOptions(context, destination, true);
+  const paths = items.filter((item) => typeof item === 'string').map((path) => resolveUserPath(context.cwd, path));
   if (paths.some(isOpenPipe))
     throw new DevclusterError('usage', 'USAGE', 'A pipe can be read only once, so there is nothing to watch', {
       hint: 'Name a file or a folder, or leave out --watch.',
     });
-  const { file: patchFile } = (await destination.readPatches?.()) ?? {};
+  const local = await destination.readLocalSettings?.();
+  const patchFile = local?.file;
   const definitionFiles = new Set(patchFile === undefined || isOpenPipe(patchFile) ? paths : [...paths, patchFile]);
   const files = watchFiles([...definitionFiles], statePaths(context.env).root, (text) => context.progress.warn(text));
   const watch: DeploymentWatch = { files, definitionFiles, followedApps: new Set(), writableFolders: new Set() };
+  if (local) files.add(listBuildFolders(context, local), new Date());
   try {
     // Only the first deployment asks for confirmation.
     await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
@@ -64,6 +68,16 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
   }
 }
 
+/**
+ * Lists the folders that must be watched even if the first build fails. A command of `apps` or `build` may read any file
+ * of the project.
+ */
+function listBuildFolders(context: Context<'deploy'>, { build = [], apps, file }: LocalSettings): string[] {
+  const folder = folderOf(context, { file });
+  const hasCommands = build.some(({ before }) => before) || apps.some((item) => typeof item !== 'string');
+  return [...(hasCommands ? [folder] : []), ...build.map((each) => resolve(folder, each.context ?? '.'))];
+}
+
 /** What `deploy --watch` has learned from its definitions so far. */
 interface DeploymentWatch {
   files: FileWatch;
@@ -85,13 +99,19 @@ async function deployAgain(
   saved: readonly string[],
 ): Promise<boolean> {
   const startedAt = new Date();
-  const planned = await planDeployment(context, destination, { ...(await readPlanOptions(context, true)), saved });
+  const planned = await planDeployment(context, destination, {
+    ...(await readPlanOptions(context, destination, true)),
+    saved,
+  });
   const { definitions, images } = planned;
   for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) watch.followedApps.add(id);
   for (const { source } of definitions) watch.definitionFiles.add(resolve(context.cwd, source));
   for (const folder of listRunFolders(planned)) watch.writableFolders.add(folder);
   // A file may be saved during the first build, before its folder is known.
-  watch.files.add([...watch.writableFolders, ...images.map(({ folder }) => folder)], startedAt);
+  watch.files.add(
+    [...watch.writableFolders, ...images.flatMap(({ folder, dockerfile }) => [folder, dirname(dockerfile)])],
+    startedAt,
+  );
   if (saved.length > 0) {
     context.progress.note(`saved: ${listFiles(context.cwd, saved, maxNamedFiles)}`);
     const changed = planned.changes.filter(({ change }) => change !== 'none');

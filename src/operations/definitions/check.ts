@@ -1,3 +1,4 @@
+import { maskValues } from '../../apps/definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { validateDefinitions } from '../../apps/definitions/validate.ts';
 import { formatFindings } from '../../apps/preflight/findings.ts';
@@ -8,6 +9,7 @@ import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
 import { checkSecrets } from '../secrets.ts';
 import { describeLocalDifferences } from './local-differences.ts';
+import { withMaskedOutput } from './masked-output.ts';
 import { findProblems } from './preflight.ts';
 import { assertAgentsSupport } from './upstream-agents.ts';
 
@@ -23,14 +25,19 @@ export async function checkDefinitions(
   force: Force = {},
 ): Promise<Finding[]> {
   const { cluster } = destination;
-  const findings = await checkWithPreflight(context, destination, definitions, async () => {
-    await validateDefinitions(destination.marathon, definitions, force);
-    if (cluster) assertAgentsSupport(cluster.plan, definitions);
-    await checkSecrets(context, destination, definitions);
+  return withMaskedOutput(context, definitions, async (masked) => {
+    const findings = await checkWithPreflight(masked, destination, definitions, async () => {
+      await validateDefinitions(destination.marathon, definitions, force);
+      if (cluster) assertAgentsSupport(cluster.plan, definitions);
+      await checkSecrets(masked, destination, definitions);
+    });
+    if (cluster)
+      for (const sentence of await describeLocalDifferences(cluster, definitions)) masked.progress.warn(sentence);
+    return maskValues(
+      findings,
+      definitions.flatMap(({ shellValues = [] }) => shellValues),
+    );
   });
-  if (cluster)
-    for (const sentence of await describeLocalDifferences(cluster, definitions)) context.progress.warn(sentence);
-  return findings;
 }
 
 /**

@@ -1,9 +1,11 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
+import { markBuilds } from '../../apps/definitions/builds.ts';
 import { type DefinitionFile, projectNames, readDefinitionFiles } from '../../apps/definitions/files.ts';
 import {
+  describeUnusedBuilds,
   describeUnusedPatches,
-  type LocalPatches,
+  findLastPatch,
   type PatchOptions,
   patchDocument,
 } from '../../apps/definitions/patches.ts';
@@ -11,46 +13,58 @@ import { escapeGoTemplates, type Json, renderStrings } from '../../apps/definiti
 import { valueOr } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterValues } from './cluster-values.ts';
+import type { LocalSettings } from './local-settings.ts';
 
-/** Applies the patches to files, and warns of those that match nothing in the whole project. */
+/**
+ * Marks the images that `build` replaces, and applies the patches. It warns of the items of both that match nothing in
+ * the whole project.
+ * @param hasAllCommands whether the files include the output of the commands of `apps`, which aren't run here
+ */
 export async function patchFiles(
   context: OperationContext,
   files: readonly DefinitionFile[],
-  local: LocalPatches,
-  cluster: ClusterValues,
+  local: LocalSettings,
+  { cluster, hasAllCommands }: { cluster: ClusterValues; hasAllCommands: boolean },
 ): Promise<DefinitionFile[]> {
-  const { patches = [], usage = new Map() } = local;
-  // A patch may name an app by its id with the templates filled in. `patchDocument` records in `usage` what has
-  // matched.
-  const aliasOf = (id: string) => valueOr(() => String(renderStrings(id, { cluster, env: context.env }, '')), id);
-  const patch = (file: DefinitionFile) => ({
-    ...file,
-    document: patchDocument(file.document, patches, { usage, aliasOf }),
-  });
-  const patched = files.map(patch);
+  const { patches = [], build = [], usage = new Map() } = local;
   const source = local.file === undefined ? 'the configuration' : relative(context.cwd, local.file);
-  if (usage.size > 0)
-    context.progress.note(`Applying ${usage.size} ${usage.size === 1 ? 'patch' : 'patches'} from ${source}`);
-  // An unused patch may be meant for another file of the project, so those are tried too. Their errors are ignored.
-  const findUnused = () => describeUnusedPatches(patches, usage);
+  // A patch may name an app by its id with the templates filled in. `usage` records what has matched.
+  const aliasOf = (id: string) => valueOr(() => String(renderStrings(id, { cluster, env: context.env }, '')), id);
+  const patch = (file: DefinitionFile): DefinitionFile => {
+    const marked = markBuilds(file.document, build, { usage, aliasOf });
+    const findPatch: DefinitionFile['findPatch'] = (steps) => {
+      const index = findLastPatch(marked, patches, steps, { aliasOf });
+      return index < 0 ? undefined : `patches[${index}] in ${source}`;
+    };
+    return { ...file, document: patchDocument(marked, patches, { usage, aliasOf }), findPatch };
+  };
+  const patched = files.map(patch);
+  const count = patches.filter((each) => usage.has(each)).length;
+  if (count > 0) context.progress.note(`Applying ${count} ${count === 1 ? 'patch' : 'patches'} from ${source}`);
+  if (!hasAllCommands) return patched;
+  // An unused item may be meant for another file of the project, so those are tried too. Their errors are ignored.
+  const findUnused = () => [...describeUnusedBuilds(build, usage), ...describeUnusedPatches(patches, usage)];
+  // Only ids matter in those files, so a variable that the shell lacks counts as empty.
+  const variables = { declared: local.variables ?? {}, env: context.env, unset: '' };
   for (const path of findUnused().length > 0 ? await listProjectFiles(context, files, local) : []) {
-    for (const other of await readDefinitionFiles([path]).catch(() => [])) patch(other);
+    for (const other of await readDefinitionFiles([path], variables).catch(() => []))
+      valueOr(() => patch(other), other);
     if (findUnused().length === 0) break;
   }
   for (const warning of findUnused()) context.progress.warn(`${source}: ${warning}`);
   return patched;
 }
 
-/** Applies the patches to a program's objects. These aren't templates, so only the patches' values are filled in. */
+/** Does the same for a program's objects. These aren't templates, so only the patches' values are filled in. */
 export function patchObjects(
   { env, cwd }: Pick<OperationContext, 'env' | 'cwd'>,
   document: Json,
-  { patches = [] }: LocalPatches,
+  { patches = [], build = [] }: LocalSettings,
   { cluster, ...options }: PatchOptions & { cluster: ClusterValues },
 ): Json {
   const renderValue = (value: Json) =>
     renderStrings(escapeGoTemplates(value), { cluster, env, folder: cwd }, 'A patch');
-  return patchDocument(document, patches, { ...options, renderValue });
+  return patchDocument(markBuilds(document, build, options), patches, { ...options, renderValue });
 }
 
 /**
@@ -60,7 +74,7 @@ export function patchObjects(
 async function listProjectFiles(
   { cwd }: OperationContext,
   files: readonly DefinitionFile[],
-  { apps, file }: LocalPatches,
+  { apps, file }: LocalSettings,
 ): Promise<string[]> {
   const listFolder = async (folder: string) =>
     (await readdir(folder).catch(() => [])).map((name) => join(folder, name));

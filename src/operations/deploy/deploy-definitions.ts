@@ -6,6 +6,7 @@ import { listRemovedByGroup } from '../../apps/deployments/plan-changes.ts';
 import type { GroupInput } from '../../clients/marathon.ts';
 import { DevclusterError, ifFound } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
+import { withMaskedOutput } from '../definitions/masked-output.ts';
 import type { Destination } from '../destination.ts';
 import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notices.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy.ts';
@@ -17,7 +18,7 @@ import { type Deployed, type DeployOptions, runDeployment } from './deploy.ts';
 export async function deployDefinitions(
   context: OperationContext,
   destination: Destination,
-  definitions: readonly Pick<Definitions, 'apps' | 'groups'>[],
+  definitions: readonly Pick<Definitions, 'apps' | 'groups' | 'shellValues'>[],
   { verb = '', ...options }: DeployOptions & { verb?: string },
 ): Promise<Deployed[]> {
   const deployed: Deployed[] = [];
@@ -28,7 +29,9 @@ export async function deployDefinitions(
       const siblings = changes.slice(0, i).flatMap((each) => each.apps);
       const deployment = { title: `${verb}${next.apps.join(', ')}`, apps: next.apps, change: next.change, siblings };
       const losses = await announceLosses(context, destination, await listRemovedApps(destination, next.group));
-      const outcome = await runDeployment(context, destination, deployment, options).catch(async (error: unknown) => {
+      const outcome = await withMaskedOutput(context, definitions, (masked) =>
+        runDeployment(masked, destination, deployment, options),
+      ).catch(async (error: unknown) => {
         throw await restoreDataAfterRollback(context, destination, error, { ...options, losses });
       });
       deployed.push(outcome);

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { readConfiguredPatches } from '../../../src/cli/deploying/configured-patches.ts';
+import { readLocalSettings } from '../../../src/cli/deploying/configured-settings.ts';
 import type { ClusterRecord } from '../../../src/cluster/state/record.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { Patch } from '../../../src/config/types.ts';
@@ -82,7 +82,7 @@ describe("a command's patches", () => {
   const read = async (folder: string) => {
     const configFile = join(context.cwd, 'shop/dev.yml');
     const record = { config: applyDefaults(named('/recorded'), 'shop'), configFile } as ClusterRecord;
-    return (await readConfiguredPatches({ cwd: join(context.cwd, folder), env: {} }, record)).patches?.[0]?.app;
+    return (await readLocalSettings({ cwd: join(context.cwd, folder), env: {} }, record)).patches?.[0]?.app;
   };
 
   it("come from the nearest file with patches, then from the cluster's file, then from its record", async () => {

@@ -1,0 +1,187 @@
+// Names and builds the images of one command: those of `{{image}}`, and those of `build` in devcluster.yml.
+import { existsSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { markerOfBuild, withoutForcePull } from '../../apps/definitions/builds.ts';
+import { allApps, type Definitions, imagesOf, replaceImage } from '../../apps/definitions/definition.ts';
+import { mapApps } from '../../apps/definitions/labels.ts';
+import { hashUnversionedInputs } from '../../apps/source/build-inputs.ts';
+import { isUnversioned, readGitInfo } from '../../apps/source/git.ts';
+import type { GitInfo } from '../../apps/source/git-info.ts';
+import { buildImage, contentOfImage, findDockerfile, type ImageSource, imageName } from '../../apps/source/image.ts';
+import type { Build } from '../../config/types.ts';
+import { createLimiter } from '../../support/async/limiter.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
+import type { OperationContext } from '../context.ts';
+import { folderOf, type LocalSettings } from './local-settings.ts';
+import { runRepositoryCommand } from './repository-command.ts';
+
+/** How images are built and named. */
+export interface ImageOptions {
+  /** `never` only names it; `missing` builds it unless these inputs have one; `pull` also takes the newest base images. */
+  build: 'never' | 'missing' | 'always' | 'pull';
+  /** The name of `{{image}}` without a tag. By default, it is named after its folder. */
+  repository?: string | undefined;
+}
+
+export interface BuiltImage extends ImageSource {
+  name: string;
+  /** Identifies its content; '' if it isn't built yet. */
+  content: string;
+  /** Whether its content has changed although its name hasn't. */
+  isRebuilt: boolean;
+}
+
+/** The images that one set of definitions needs. */
+export interface ImageSet {
+  context: OperationContext;
+  options: ImageOptions;
+  /** Undefined for a target. */
+  local: LocalSettings | undefined;
+  /** Reads a folder's git state once. It is first called after the commands of `build` have run. */
+  git(folder: string): Promise<GitInfo>;
+  /** The images that have a name, whether or not they are built yet. */
+  images: BuiltImage[];
+  /** The names of the images of `build`, by their markers. */
+  names: Map<string, string>;
+}
+
+/** More builds than these would only compete for a laptop's cores. */
+const maxParallelBuilds = 4;
+
+export function createImageSet(context: OperationContext, options: ImageOptions, local?: LocalSettings): ImageSet {
+  const states = new Map<string, Promise<GitInfo>>();
+  const git = (folder: string) => {
+    const path = resolve(context.cwd, folder);
+    if (!states.has(path))
+      states.set(
+        path,
+        readGitInfo(path, (text) => context.progress.warn(text)),
+      );
+    return states.get(path)!;
+  };
+  return { context, options, local, git, images: [], names: new Map() };
+}
+
+/** Runs the commands of the items of `build` whose markers these definitions have, and names their images. */
+export async function prepareBuilds(set: ImageSet, definitions: readonly Definitions[]): Promise<void> {
+  const { context, local, options } = set;
+  const usedImages = new Set(definitions.flatMap(allApps).flatMap(({ definition }) => imagesOf(definition)));
+  const builds = [...(local?.build ?? []).entries()].filter(([i]) => usedImages.has(markerOfBuild(i)));
+  const settings = { folder: folderOf(context, local), timeoutSeconds: local?.timeouts?.command };
+  if (options.build !== 'never')
+    for (const command of new Set(builds.flatMap(([, { before }]) => before ?? [])))
+      await runRepositoryCommand(context, { ...settings, command, printsDefinitions: false });
+  const named = await Promise.all(builds.map(([i, build]) => nameBuild(set, build, i)));
+  for (const { marker, name, source } of named) {
+    set.names.set(marker, name);
+    if (source) addImage(set, name, source);
+  }
+}
+
+async function nameBuild(set: ImageSet, build: Build, index: number) {
+  const marker = markerOfBuild(index);
+  const folder = resolve(folderOf(set.context, set.local), build.context ?? '.');
+  const dockerfile = resolve(folder, build.dockerfile ?? 'Dockerfile');
+  const isComplete = existsSync(folder) && valueOr(() => statSync(dockerfile).isFile(), false);
+  // The command that creates the context doesn't run for `diff`.
+  if (!isComplete && set.options.build === 'never' && build.before) return { marker, name: 'devcluster/unbuilt' };
+  if (!isComplete)
+    throw new DevclusterError(
+      'usage',
+      'NO_DOCKERFILE',
+      `${marker}: there is no ${existsSync(folder) ? dockerfile : folder}`,
+      {
+        hint: 'Correct it in devcluster.yml: `context` is relative to that file, and `dockerfile` to the context.',
+      },
+    );
+  const source: ImageSource = { folder, dockerfile, args: build.args, target: build.target };
+  const git = await set.git(folder).catch((error: unknown) => {
+    if (!isUnversioned(error, folder)) throw error;
+  });
+  const hash = await hashUnversionedInputs(source, git !== undefined);
+  // Each Dockerfile and stage gets its own repository, of which `images prune` keeps the newest.
+  const variant = dockerfile === join(folder, 'Dockerfile') ? [] : relative(folder, dockerfile).split('/');
+  const path = [git?.path, ...variant.filter((step) => step !== '..'), build.target].filter(Boolean).join('/');
+  const version = [git?.version ?? 'unversioned', hash].filter(Boolean).join('-');
+  return {
+    marker,
+    name: imageName({ name: git?.name ?? basename(folder), path: path.toLowerCase(), version }),
+    source,
+  };
+}
+
+/** Names the image that `{{image}}` stands for in a definition file. */
+export async function nameImageOfFile(set: ImageSet, file: string): Promise<string> {
+  const { root } = await set.git(dirname(file));
+  const folder = findDockerfile(file, root);
+  if (!folder)
+    throw new DevclusterError('usage', 'NO_DOCKERFILE', `${file} names {{image}}, but there is no Dockerfile`, {
+      hint: `Put one beside it, or above it up to ${root}; or name an image that exists.`,
+    });
+  const name = imageName(await set.git(folder), set.options.repository);
+  addImage(set, name, { folder, dockerfile: join(folder, 'Dockerfile') });
+  return name;
+}
+
+function addImage({ images }: ImageSet, name: string, source: ImageSource): void {
+  const other = images.find((each) => each.name === name);
+  if (!other) images.push({ ...source, name, content: '', isRebuilt: false });
+  else if (other.folder !== source.folder) {
+    const message = `The images of ${other.folder} and ${source.folder} would both be ${name}`;
+    throw new DevclusterError('usage', 'SAME_IMAGE', message, {
+      hint: 'Leave out --image, or deploy them one after the other with a name each.',
+    });
+  }
+}
+
+/**
+ * Replaces the markers of `build` by the images' names. The user's own cluster must not pull what was built here,
+ * unless --image has named a registry's repository.
+ */
+export function useBuiltImages<D extends Definitions>({ names, images, local, options }: ImageSet, definitions: D): D {
+  if (names.size + images.length === 0) return definitions;
+  const localNames = local && !options.repository ? images.map(({ name }) => name) : [...names.values()];
+  return mapApps(definitions, (app) =>
+    withoutForcePull(
+      [...names].reduce((each, [marker, name]) => replaceImage(each, marker, name), app),
+      localNames,
+    ),
+  );
+}
+
+/** Builds the named images, several at a time. The first failure stops the other builds. */
+export async function buildImages({ context, options, images }: ImageSet): Promise<void> {
+  const failure = new AbortController();
+  const signal = AbortSignal.any([context.signal, failure.signal]);
+  const limit = createLimiter(maxParallelBuilds);
+  const build = (image: BuiltImage) => limit(() => buildOne({ ...context, signal }, image, options.build));
+  await Promise.all(images.map((image) => build(image).catch((error: unknown) => failure.abort(error))));
+  signal.throwIfAborted();
+}
+
+async function buildOne({ progress, signal }: OperationContext, image: BuiltImage, policy: ImageOptions['build']) {
+  signal.throwIfAborted();
+  if (policy === 'never') {
+    // Showing the changes must work without Docker.
+    image.content = (await contentOfImage(image.name, signal).catch(() => '')) ?? '';
+    return;
+  }
+  const [step] = progress.steps([`image ${image.name}`]);
+  try {
+    const onLine = (line: string) => step?.update(line);
+    const result = await buildImage(image.name, image, {
+      rebuild: policy !== 'missing',
+      pull: policy === 'pull',
+      signal,
+      onLine,
+    });
+    image.isRebuilt = result === 'rebuilt';
+    image.content = (await contentOfImage(image.name, signal)) ?? '';
+    step?.done(
+      { present: 'already exists', built: 'built', rebuilt: 'built again', same: 'built again, the same' }[result],
+    );
+  } catch (error) {
+    step?.fail();
+    throw error;
+  }
+}

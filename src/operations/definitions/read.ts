@@ -1,0 +1,57 @@
+// Reads definitions from files, folders and the commands of `apps`, and fills in the variables.
+import { basename, join, relative } from 'node:path';
+import { parseDefinitionTexts, readTexts, toDefinitionText } from '../../apps/definitions/files.ts';
+import type { DefinitionFile, DefinitionText } from '../../apps/definitions/parse.ts';
+import { findDeclaredPlaceholders, type TemplateVariables } from '../../apps/definitions/variables.ts';
+import type { AppsCommand } from '../../config/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { decodeText } from '../../support/files/text-file.ts';
+import { offsetToPosition } from '../../support/text/code-frame.ts';
+import type { OperationContext } from '../context.ts';
+import { folderOf, type LocalSettings } from './local-settings.ts';
+import { runRepositoryCommand } from './repository-command.ts';
+
+export interface ReadOptions {
+  /** Files, folders, and commands that print definitions. */
+  paths: readonly (string | AppsCommand)[];
+  /** The settings that only apply to the user's own cluster. */
+  local?: LocalSettings | undefined;
+  /** For a target, the variables that the definitions must not use. */
+  forbiddenVariables?: TemplateVariables['declared'] | undefined;
+}
+
+/** @throws DevclusterError usage with the location of the error; deployment if a command fails */
+export async function readDefinitions(context: OperationContext, options: ReadOptions): Promise<DefinitionFile[]> {
+  const { local, forbiddenVariables = {} } = options;
+  const files: DefinitionFile[] = [];
+  // Commands run one after the other, as in a script.
+  for (const path of options.paths) {
+    const texts = typeof path === 'string' ? await readTexts(path) : [await readCommandOutput(context, path, local)];
+    for (const text of texts) assertNoLocalVariables(text, forbiddenVariables);
+    files.push(...(await parseDefinitionTexts(texts, { declared: local?.variables ?? {}, env: context.env })));
+  }
+  return files;
+}
+
+async function readCommandOutput(
+  context: OperationContext,
+  { command }: AppsCommand,
+  local: LocalSettings | undefined,
+): Promise<DefinitionText> {
+  const folder = folderOf(context, local);
+  const timeoutSeconds = local?.timeouts?.command;
+  const output = await runRepositoryCommand(context, { command, folder, timeoutSeconds, printsDefinitions: true });
+  // The name is a path in the command's folder, which makes that folder `{{folder}}`.
+  const name = relative(context.cwd, join(folder, `the output of ${basename(command.trim().split(/\s/)[0]!)}`));
+  return toDefinitionText(name, decodeText(output));
+}
+
+function assertNoLocalVariables({ path, text }: DefinitionText, variables: TemplateVariables['declared']): void {
+  const [first] = findDeclaredPlaceholders(text, variables);
+  if (!first) return;
+  const { line } = offsetToPosition(text, first.start);
+  const message = `${path}:${line}: ${first.text} has a value in devcluster.yml, which is only for your own cluster`;
+  throw new DevclusterError('usage', 'LOCAL_VARIABLE', message, {
+    hint: "Nothing was sent. Fill in the target's values with your deployment script, and deploy its output.",
+  });
+}

@@ -1,0 +1,91 @@
+// Runs the commands of `apps` and `build`, which are the repository's own code.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { defaultCommandSeconds } from '../../config/settings.ts';
+import { sleep } from '../../support/async/retry.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { signalPid } from '../../support/processes/process.ts';
+import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
+import { maxTimerMs } from '../../support/time/timer-limit.ts';
+import type { OperationContext } from '../context.ts';
+
+export interface RepositoryCommand {
+  command: string;
+  folder: string;
+  timeoutSeconds?: number | undefined;
+  /** Whether stdout is the command's result. Otherwise it counts as a log, like stderr. */
+  printsDefinitions: boolean;
+}
+
+const maxOutputMegabytes = 16;
+const maxLogLength = 8000;
+const shownLines = 15;
+/** A daemon that the command has started, such as Gradle's, may keep the pipes open for ever. */
+const drainMs = 1000;
+
+/**
+ * Prints a command and runs it in a shell. Ctrl-C and the timeout end all of its processes.
+ * @returns its stdout, if it prints definitions
+ * @throws DevclusterError deployment / REPOSITORY_COMMAND_FAILED with the end of its log
+ */
+export async function runRepositoryCommand(context: OperationContext, options: RepositoryCommand): Promise<Buffer> {
+  const { command, folder, timeoutSeconds = defaultCommandSeconds, printsDefinitions } = options;
+  context.signal.throwIfAborted();
+  // Control characters could hide a part of the command from the user.
+  context.progress.note(`$ ${sanitizeForTerminal(command, false)}`);
+  const child = spawn('/bin/sh', ['-c', command], {
+    cwd: folder,
+    env: context.env,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    detached: true,
+  });
+  const result = { chunks: [] as Buffer[], size: 0, log: '', failure: undefined as string | undefined };
+  const stop = (failure: string) => {
+    result.failure ??= failure;
+    if (child.pid !== undefined) signalPid(-child.pid, 'SIGKILL');
+  };
+  const addToLog = (chunk: Buffer) => {
+    result.log = (result.log + chunk.toString()).slice(-maxLogLength);
+  };
+  const addToOutput = (chunk: Buffer) => {
+    result.size += chunk.length;
+    if (result.size > maxOutputMegabytes << 20) stop(`printed more than ${maxOutputMegabytes} MB`);
+    else result.chunks.push(chunk);
+  };
+  child.stdout.on('data', printsDefinitions ? addToOutput : addToLog);
+  child.stderr.on('data', addToLog);
+  const timedOut = `didn't end within ${timeoutSeconds} s (\`timeouts.command\`)`;
+  const timer = setTimeout(() => stop(timedOut), Math.min(timeoutSeconds * 1000, maxTimerMs));
+  const ended = new AbortController();
+  context.signal.addEventListener('abort', () => stop('was interrupted'), { signal: ended.signal });
+  try {
+    const closed = new Promise((resolve) => child.once('close', resolve));
+    const [code, signal] = await once(child, 'exit');
+    clearTimeout(timer);
+    if (code !== 0) result.failure ??= code === null ? `was ended by ${signal}` : `exited with ${code}`;
+    await Promise.race([closed, sleep(drainMs, ended.signal)]);
+  } catch (error) {
+    result.failure = `can't be started in ${folder}: ${messageOf(error)}`;
+  } finally {
+    clearTimeout(timer);
+    ended.abort();
+    child.stdout.destroy();
+    child.stderr.destroy();
+  }
+  context.signal.throwIfAborted();
+  if (result.failure !== undefined) throw createCommandError(options, result.failure, result.log);
+  return Buffer.concat(result.chunks);
+}
+
+function createCommandError({ command, folder }: RepositoryCommand, failure: string, log: string): DevclusterError {
+  const lines = log
+    .split('\n')
+    .filter((line) => line.trim() !== '')
+    .slice(-shownLines);
+  const heading = `\`${command}\` ${failure}${lines.length > 0 ? '. Its last lines:' : ''}`;
+  const message = [heading, ...lines.map((line) => `  ${line}`)].join('\n');
+  return new DevclusterError('deployment', 'REPOSITORY_COMMAND_FAILED', message, {
+    hint: `Nothing was deployed. Run the command in ${folder} to see all of its output, or correct it in devcluster.yml.`,
+    details: { command, lines },
+  });
+}

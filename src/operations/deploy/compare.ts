@@ -1,0 +1,60 @@
+import { resolve, sep } from 'node:path';
+import { allApps, imagesOf } from '../../apps/definitions/definition.ts';
+import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
+import { type PlannedChanges, planChanges } from '../../apps/deployments/plan-changes.ts';
+import { mentionsFolder } from '../../apps/source/named-paths.ts';
+import type { OperationContext } from '../context.ts';
+import type { LoadedDefinitions } from '../definitions/load.ts';
+import type { Destination } from '../destination.ts';
+
+type Compared = Pick<LoadedDefinitions, 'definitions' | 'images' | 'unreadFolders'>;
+
+/**
+ * Compares definitions with the running apps. An app whose definition is the same still counts as changed if its tasks
+ * run an outdated image, or files that may have changed.
+ * @param saved the files that have changed since the last deployment
+ */
+export async function compareWithRunning(
+  context: OperationContext,
+  destination: Destination,
+  loaded: Compared,
+  saved: readonly string[] = [],
+): Promise<PlannedChanges<RenderedDefinitions>[]> {
+  const { definitions, images, unreadFolders } = loaded;
+  const rebuiltImages = images.filter(({ isRebuilt }) => isRebuilt).map(({ name }) => name);
+  if (rebuiltImages.length > 0 && !destination.cluster)
+    context.progress.warn(
+      `agents that already have ${rebuiltImages.join(', ')} keep the old one, unless the app sets forcePullImage`,
+    );
+  const outdatedApps = await findOutdatedApps(context, destination, loaded);
+  const contents = new Map(images.map(({ name, content }) => [name, content]));
+  const definitionFiles = definitions.map(({ source }) => resolve(context.cwd, source));
+  const sourceFiles = saved.filter((file) => !definitionFiles.includes(file));
+  const compare = (file: RenderedDefinitions) => {
+    const { sources = '' } = file;
+    const hasChangedSources =
+      unreadFolders.has(sources) || sourceFiles.some((each) => each.startsWith(`${sources}${sep}`));
+    return planChanges(
+      destination.marathon,
+      file,
+      (app, id) =>
+        outdatedApps.has(id) ||
+        imagesOf(app).some((image) => rebuiltImages.includes(image)) ||
+        (hasChangedSources && mentionsFolder(sources, app)),
+      contents,
+    );
+  };
+  return Promise.all(definitions.map(compare));
+}
+
+/** Docker is only asked about images that devcluster doesn't build, since a label tells the content of the others. */
+async function findOutdatedApps(
+  context: OperationContext,
+  destination: Destination,
+  { definitions, images }: Compared,
+): Promise<ReadonlySet<string>> {
+  const isForeign = (image: string) => !images.some(({ name }) => name === image);
+  const apps = definitions.flatMap(allApps).filter(({ definition }) => imagesOf(definition).some(isForeign));
+  if (apps.length === 0 || destination.cluster?.plan.runtime !== 'docker') return new Set();
+  return (await import('./local-images.ts')).findAppsWithReplacedImages(context, destination, apps);
+}

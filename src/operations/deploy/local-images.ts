@@ -1,0 +1,63 @@
+// Compares the images that definitions name with what the cluster's Docker engine has under those names.
+import type Docker from 'dockerode';
+import { listForcePulledImages } from '../../apps/definitions/builds.ts';
+import { type allApps, imagesOf } from '../../apps/definitions/definition.ts';
+import { liveTasks } from '../../apps/tasks/app-tasks.ts';
+import { taskLabels } from '../../protocols/docker-labels.ts';
+import { busyEngineMs, openEngine } from '../../runtime/docker/engine/engine.ts';
+import { ignoreStatuses } from '../../runtime/docker/engine/errors.ts';
+import type { OperationContext } from '../context.ts';
+import type { Destination } from '../destination.ts';
+
+/**
+ * Finds the apps whose tasks run an image that has lost its name to another one, as after `docker build`. It also warns
+ * of images that were built here, and that `forcePullImage` will replace.
+ * @returns the ids of those apps
+ */
+export async function findAppsWithReplacedImages(
+  context: OperationContext,
+  { marathon }: Destination,
+  apps: ReturnType<typeof allApps>,
+): Promise<Set<string>> {
+  const imagesByApp = new Map(apps.map(({ id, definition }) => [id, imagesOf(definition)]));
+  const appsByTask = new Map((await liveTasks(marathon)).map(({ id, appId }) => [id, appId]));
+  const engine = openEngine(context.env, busyEngineMs);
+  const find = async (docker: Docker) => {
+    for (const { id, definition } of apps)
+      for (const name of listForcePulledImages(definition))
+        if (await isBuiltHere(docker, name)) context.progress.warn(describeForcePull(id, name));
+    const replaced = new Set<string>();
+    for (const { Id, ImageID, Labels } of await docker.listContainers()) {
+      // Marathon adds the second label, which the containers of upstream agents have too.
+      const app = appsByTask.get(Labels[taskLabels.task] ?? Labels.MESOS_TASK_ID ?? '') ?? '';
+      const names = imagesByApp.get(app) ?? [];
+      if (names.length > 0 && !replaced.has(app) && (await hasReplacedImage(docker, Id, ImageID, names)))
+        replaced.add(app);
+    }
+    return replaced;
+  };
+  return engine.query(find).finally(() => engine.close());
+}
+
+/** A name that Docker rejects is left for the agent to report. */
+const inspectImage = (docker: Docker, name: string) => ignoreStatuses(docker.getImage(name).inspect(), 400, 404, 500);
+
+/** An image gets a digest when it is pulled or pushed. With containerd's store, only a parent reveals a local build. */
+async function isBuiltHere(docker: Docker, name: string): Promise<boolean> {
+  const image = await inspectImage(docker, name);
+  return image !== undefined && (!image.RepoDigests?.length || Boolean(image.Parent));
+}
+
+async function hasReplacedImage(docker: Docker, container: string, imageId: string, names: readonly string[]) {
+  const name = (await ignoreStatuses(docker.getContainer(container).inspect(), 404))?.Config.Image;
+  if (name === undefined || !names.some((each) => name === each || name === `${each}:latest`)) return false;
+  const current = await inspectImage(docker, name);
+  return current !== undefined && current.Id !== imageId;
+}
+
+function describeForcePull(app: string, image: string): string {
+  return (
+    `${app} sets forcePullImage, so the registry's ${image} will replace the one that was built here. To run yours, ` +
+    `add \`build: [{ app: ${app} }]\` to devcluster.yml, or patch forcePullImage to false.`
+  );
+}
