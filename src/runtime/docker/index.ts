@@ -29,7 +29,7 @@ import { closeIdlePorts, forwarderContainer, inspectPorts, openPorts } from './n
 import { removeFromDocker } from './remove.ts';
 import { reserveInDocker } from './reserve.ts';
 import { putSecrets, readSecrets } from './secrets.ts';
-import { findTaskContainer, readTaskEnvironment } from './task-exec.ts';
+import { findTaskContainer, readTaskEnvironment, readUpstreamTaskEnvironment } from './task-exec.ts';
 import {
   createContainerContext,
   createRuntimeState,
@@ -171,7 +171,10 @@ async function exec(
   const container = task && (await findTaskContainer(docker, task));
   if (container) return execInContainer(docker, container, { command, env: {}, name: task.id });
   const host = hostContainerOf(plan, node);
-  const { environment, user } = task ? await readTaskEnvironment(docker, host, node.name, task) : {};
+  const upstreamAgent = node.units.find((unit) => !isHost(unit) && unit.services[0]?.component === 'mesos-agent');
+  const readEnvironment = upstreamAgent ? readUpstreamTaskEnvironment : readTaskEnvironment;
+  const agent = upstreamAgent ? containerName(plan, upstreamAgent) : host;
+  const { environment, user } = task ? await readEnvironment(docker, agent, node.name, task) : {};
   const taskEnvironment = task && { MESOS_SANDBOX: task.sandbox, ...environment };
   return execInContainer(docker, host, {
     command,

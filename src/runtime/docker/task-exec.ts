@@ -20,9 +20,41 @@ export async function findTaskContainer(docker: Docker, { id, sandbox }: TaskSan
 }
 
 /**
- * Reads the environment and the user of a task that is a process on its node. It finds neither for the task of an
- * upstream agent, which writes no task record.
+ * Prints the environment of the first process of the task $1, by the process table $2. An upstream agent's container
+ * sees all processes of the machine, so only those of its own mount namespace are read. Marathon sets MESOS_TASK_ID for
+ * the task and its children, but not for its executor. @internal
  */
+export const printUpstreamEnvironmentScript = `task=$1 proc=$2
+isOfTask() { [ "$1/ns/mnt" -ef "$proc/self/ns/mnt" ] && tr '\\0' '\\n' <"$1/environ" | grep -qxF "MESOS_TASK_ID=$task"; }
+for process in "$proc"/[0-9]*; do
+  isOfTask "$process" || continue
+  isOfTask "$proc/$(sed -n 's/^PPid:[[:space:]]*//p' "$process/status")" || exec cat "$process/environ"
+done 2>/dev/null`;
+
+/**
+ * Reads the environment of an upstream agent's task that has no image. Its PATH is left out, because commands run in
+ * the node's container, whose programs are others than the agent's.
+ * @param container the agent's container
+ */
+export async function readUpstreamTaskEnvironment(
+  docker: Docker,
+  container: string,
+  node: string,
+  { id }: TaskSandbox,
+): Promise<{ environment: Record<string, string>; user?: string }> {
+  const { output } = await runInside(docker, container, node, [
+    'sh',
+    '-c',
+    printUpstreamEnvironmentScript,
+    'sh',
+    id,
+    '/proc',
+  ]);
+  const { PATH: _, ...environment } = parseEnvironment(output);
+  return { environment };
+}
+
+/** Reads the environment and the user of an embedded agent's task that is a process on its node. */
 export async function readTaskEnvironment(
   docker: Docker,
   container: string,
