@@ -3,6 +3,7 @@
 import { checkAddresses } from './addresses.ts';
 import { checkConfinedPorts, checkConstraints, checkPatterns } from './constraints.ts';
 import { checkHostPorts } from './host-ports.ts';
+import { checkNodeJsCommands } from './node-js.ts';
 import { type AgentNode, isOverridden, listAgentNodes } from './nodes.ts';
 import {
   checkDockerParameters,
@@ -43,6 +44,10 @@ export function runPreflight({ workloads, cluster, missing, peers = [] }: Prefli
     ...(hasEmbeddedAgents
       ? [...activeWorkloads.flatMap(checkDockerParameters), ...activeWorkloads.flatMap(checkUriSchemes)]
       : []),
+    // The user's own image of the agent may have Node.js.
+    ...(hasEmbeddedAgents || cluster.config.components['mesos-agent'].image
+      ? []
+      : activeWorkloads.flatMap(checkNodeJsCommands)),
     ...activeWorkloads.flatMap(checkLogDriver),
     ...activeWorkloads.flatMap((workload) => checkResolverParameters(workload, nodeAddresses)),
     ...workloads.flatMap((workload) => checkBalancerLabels(workload, cluster, hasOwnBalancer)),

@@ -50,6 +50,7 @@ export interface Finding {
     | 'constraint'
     | 'network'
     | 'parameter'
+    | 'command'
     | 'uri'
     | 'secret'
     | 'variable'

@@ -1,0 +1,31 @@
+import { createFinding } from './findings.ts';
+import type { Finding, Workload } from './types.ts';
+import { appOf, podContainersOf } from './workloads.ts';
+
+/** Matches a program of Node.js where a shell expects a command, also after `exec`, `env` and assignments. */
+const nodeJsCommand =
+  /(?:^|[;&|(\n])[ \t]*(?:(?:exec|env|\w+=[^\s;&|(]*)[ \t]+){0,20}(node|npm|npx|yarn|pnpm)(?=$|[\s;&|)])/;
+
+/** Finds the commands without an image that need Node.js, which the images of upstream agents lack. */
+export function checkNodeJsCommands(workload: Workload): Finding[] {
+  const app = appOf(workload);
+  const hasImage = app?.container?.docker?.image !== undefined;
+  const commands = [
+    ...(app && !hasImage ? [{ field: app.cmd ? 'cmd' : 'args', command: app.cmd || app.args?.[0], env: app.env }] : []),
+    ...podContainersOf(workload).flatMap(({ path, image, exec, environment }) => {
+      if (image || !exec) return [];
+      const command = 'shell' in exec.command ? exec.command.shell : exec.command.argv[0];
+      return [{ field: `${path}exec.command`, command, env: environment }];
+    }),
+  ];
+  return commands.flatMap(({ field, command = '', env }) => {
+    const program = nodeJsCommand.exec(command)?.[1];
+    // A task that sets its own PATH may fetch its own Node.js.
+    if (program === undefined || env?.PATH !== undefined || /\bPATH=/.test(command)) return [];
+    const problem = `it runs \`${program}\`, but the upstream agents have no Node.js`;
+    const remedy = app
+      ? 'Give the app a Docker image with Node.js, such as `container: {type: DOCKER, docker: {image: node}}`.'
+      : 'Set `components.mesos-agent.image` in devcluster.yml to an image of Mesos with Node.js.';
+    return [createFinding(workload, { kind: 'command', field, problem, remedy })];
+  });
+}
