@@ -32,6 +32,8 @@ export interface MasterState {
     resources?: Amounts;
     used_resources?: Amounts;
   }[];
+  /** The agents that a new leading master still waits for. */
+  recovered_slaves?: { id: string }[];
   frameworks: FrameworkState[];
   completed_frameworks: FrameworkState[];
 }

@@ -8,6 +8,7 @@ import {
 } from '../../protocols/marathon/activity.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { isLostWithNode } from '../diagnosis/cause.ts';
 
 export const partialNotice =
   "This history is partial: this Marathon only knows each app's last change, scaling and failure.";
@@ -28,6 +29,7 @@ function listKnownEvents({
   versionInfo,
   instances,
   labels,
+  executor,
   lastTaskFailure,
 }: AppInfo): [string, ActivityContent][] {
   if (!versionInfo) return [];
@@ -37,7 +39,7 @@ function listKnownEvents({
     [version, { type: 'deployment', app, version, ...(commit && { commit }) }],
   ];
   if (lastScalingAt > version) events.push([lastScalingAt, { type: 'scaling', app, version, instances }]);
-  if (!lastTaskFailure) return events;
+  if (!lastTaskFailure || isLostWithNode(lastTaskFailure, () => undefined, executor)) return events;
   const { timestamp, message, state, taskId, host, slaveId, version: taskVersion } = lastTaskFailure;
   // Scaling creates a version without changing the configuration, so a later version counts as the configured one.
   const task = {

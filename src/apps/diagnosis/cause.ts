@@ -8,6 +8,7 @@ import type {
   QueueItem,
   Task,
 } from '../../protocols/marathon/types.ts';
+import { hasEndedWithNode } from '../../protocols/mesos/executor-end.ts';
 import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
 import { type FindPastEnd, startsOf, taskBefore } from './past-ends.ts';
 import { findUnready, type HttpCheck } from './readiness.ts';
@@ -212,12 +213,22 @@ export function findUnreachableNode(
 }
 
 /** States of tasks that were lost with their node, or never reached it. */
-export const lostStates: ReadonlySet<string | undefined> = new Set([
+const lostStates: ReadonlySet<string | undefined> = new Set([
   'TASK_GONE',
   'TASK_LOST',
   'TASK_DROPPED',
   'TASK_UNREACHABLE',
 ]);
+
+/** Whether a task's end is its node's doing, and so isn't a crash. @param executor the app's `executor` */
+export function isLostWithNode(
+  { taskId, state, message }: { taskId: string; state: string | undefined; message?: string | undefined },
+  endOf: FindPastEnd,
+  executor?: string,
+): boolean {
+  // If the task never ran, its executor has failed to start.
+  return lostStates.has(state) || (hasEndedWithNode(state, message, executor) && endOf(taskId)?.ranMs !== 0);
+}
 
 /** How earlier tasks ended, and the time at which the app's state was fetched. */
 interface TaskHistory {
@@ -260,7 +271,8 @@ function findCrash(app: AppInfo, queued: QueueItem | undefined, history: TaskHis
 /** Returns the app's last task failure, unless it is outdated or the instance has recovered since. */
 function findUnrecoveredFailure(app: AppInfo, history: TaskHistory): AppInfo['lastTaskFailure'] {
   const failure = app.lastTaskFailure;
-  if (!failure || lostStates.has(failure.state) || !isCurrent(app, failure.version)) return undefined;
+  if (!failure || isLostWithNode(failure, history.endOf, app.executor) || !isCurrent(app, failure.version))
+    return undefined;
   const { taskId } = failure;
   const current = app.tasks?.find(({ id }) => instanceOf(id) === instanceOf(taskId));
   // The task ids of older Marathon versions don't show which task replaced which, so judge by the whole app.

@@ -50,7 +50,7 @@ export async function diagnoseApps(responses: MarathonResponses, evidence: Evide
   const endOf = mayHaveCrashed ? await evidence.ends?.().catch(() => undefined) : undefined;
   const causes = [
     ...responses.apps.map((app) => ({ demand: app, cause: findAppCause(app, responses, endOf) })),
-    ...responses.pods.map((pod) => ({ demand: demandOfPod(pod), cause: findPodCause(pod, queued.get(pod.id)) })),
+    ...responses.pods.map((pod) => ({ demand: demandOfPod(pod), cause: findPodCause(pod, queued.get(pod.id), endOf) })),
   ];
   const diagnoses = await Promise.all(
     causes.map(

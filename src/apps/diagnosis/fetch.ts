@@ -2,9 +2,11 @@
 // I/O.
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
+import { servicesOf } from '../../plan/services.ts';
 import { nodeOfTask, offersPort, taskHost } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import type { LostNodes } from '../../protocols/outage.ts';
+import { readServerSettings } from '../../protocols/server-settings.ts';
 import { systemCode } from '../../support/errors.ts';
 import { httpCall } from '../../support/http/client.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
@@ -72,7 +74,14 @@ export function createEvidence(
     ends: async () => indexPastEnds(await queryMesos(async (client) => completedTasks(await client.state()))),
     nodeAt: (host, ports) => plan && nodeOfTask(plan, host, ports)?.name,
     hasLeft: (host, ports) => plan !== undefined && hasLeft(plan, host, ports),
-    createNodeFinder: async () => plan && findLost && createTaskNodeFinder(plan, await findLost(false)),
+    async createNodeFinder() {
+      if (!plan || !findLost) return undefined;
+      const lostNodes = await findLost(false);
+      const listAwaited = async (client: MesosClient) => (await client.state()).recovered_slaves ?? [];
+      const mayWait = lostNodes.size > 0 && waitsLongForAgents(plan);
+      const awaitedAgents = mayWait ? await queryMesos(listAwaited).catch(() => []) : [];
+      return createTaskNodeFinder(plan, lostNodes, new Set(awaitedAgents.map(({ id }) => id)));
+    },
     async absent() {
       const lostNodes = await findLost?.(true);
       const names = [...(lostNodes ?? [])];
@@ -101,11 +110,26 @@ function hasLeft({ nodes }: Nodes, host: string, [port]: readonly number[]): boo
   return !nodes.some(mayBeAt);
 }
 
-function createTaskNodeFinder(plan: Nodes, lost: LostNodes): FindTaskNode {
-  return (host = '', _agent, ports = []) => {
+/** Only embedded masters with `timing: development` have a setting that shortens `agent_reregister_timeout`. */
+function waitsLongForAgents({ nodes }: Nodes): boolean {
+  const master = nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-master');
+  return master !== undefined && readServerSettings(master.env).agentReturnMs === undefined;
+}
+
+/** @param awaitedAgentIds the agents that the leading master only knows from the registry */
+function createTaskNodeFinder(plan: Nodes, lost: LostNodes, awaitedAgentIds: ReadonlySet<string>): FindTaskNode {
+  return (host = '', agentId = '', ports = []) => {
     if (host !== '' && hasLeft(plan, host, ports)) return { name: host, address: host, down: true, hasLeft: true };
     const node = nodeOfTask(plan, host, ports);
-    return node && { name: node.name, address: node.allocation.address, down: lost.has(node.name) };
+    return (
+      node && {
+        name: node.name,
+        address: node.allocation.address,
+        down: lost.has(node.name),
+        isPartitioned: lost.partitioned?.includes(node.name) === true,
+        isAwaitedByMaster: awaitedAgentIds.has(agentId),
+      }
+    );
   };
 }
 

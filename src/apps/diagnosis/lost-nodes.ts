@@ -2,7 +2,7 @@
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import type { Cause } from './cause.ts';
-import { describeUnreachableNode } from './text.ts';
+import { describeMasterWait, describeUnreachableNode } from './text.ts';
 
 /** The node that a task runs on. */
 export interface TaskNode {
@@ -10,8 +10,12 @@ export interface TaskNode {
   address: string;
   /** Whether the node is known to be unresponsive. */
   down: boolean;
+  /** Whether the node runs, but is cut off from the others. */
+  isPartitioned?: boolean;
   /** Whether the node was removed from the cluster. */
   hasLeft?: boolean;
+  /** Whether a new leading master waits ten minutes for the node's agent, before it reports its tasks as lost. */
+  isAwaitedByMaster?: boolean;
 }
 
 /** Finds a task's node, or returns undefined if it isn't known. */
@@ -77,5 +81,9 @@ export function diagnoseLostNode(
   // An instance with persistent volumes can't move to another node.
   const state = node.hasLeft ? 'has left the cluster' : 'is unreachable';
   const awaits = keepsData ? `${node.name}, which ${state}` : `its task to be rescheduled: ${node.name} ${state}`;
-  return { app: item.id, kind: 'starting', awaits, sentence: `waits for ${awaits}`, hopeless: false };
+  const delay =
+    node.isAwaitedByMaster && !node.hasLeft && !keepsData
+      ? `, and ${describeMasterWait(node.name, node.isPartitioned)}`
+      : '';
+  return { app: item.id, kind: 'starting', awaits, sentence: `waits for ${awaits}${delay}`, hopeless: false };
 }

@@ -38,9 +38,17 @@ export function taskBefore(taskId: string): string | undefined {
 
 const crashes = new Set(['TASK_FAILED', 'TASK_ERROR', 'TASK_FINISHED']);
 
+/**
+ * A task that ran this long isn't part of a crash loop. Upstream agents report tasks that ended with their node as
+ * failed, and the master doesn't keep the reason.
+ */
+const longestCrashLoopMs = 600_000;
+
+const isCrash = (end: PastEnd | undefined) => end && crashes.has(end.state) && end.ranMs < longestCrashLoopMs;
+
 /** How many tasks of the instance ended by themselves in a row, up to this one. */
 export function countConsecutiveCrashes(taskId: string, endOf: FindPastEnd): number {
   let count = 0;
-  for (let id: string | undefined = taskId; id && crashes.has(endOf(id)?.state ?? ''); id = taskBefore(id)) count++;
+  for (let id: string | undefined = taskId; id && isCrash(endOf(id)); id = taskBefore(id)) count++;
   return count;
 }

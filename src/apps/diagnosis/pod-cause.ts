@@ -7,8 +7,9 @@ import {
   findDeclinedOffers,
   findUnreachableNode,
   type InstanceLocation,
-  lostStates,
+  isLostWithNode,
 } from './cause.ts';
+import type { FindPastEnd } from './past-ends.ts';
 import type { Demand } from './text.ts';
 
 /** Sums up the resources and ports that one instance of a pod needs, in the form that an app has. */
@@ -29,12 +30,16 @@ export function demandOfPod({ id, spec }: PodStatus): Demand & Pick<AppInfo, 'id
 }
 
 /** Why a pod isn't running as it should, without the output of its containers. */
-export function findPodCause(pod: PodStatus, queued: QueuePodItem | undefined): Cause | undefined {
+export function findPodCause(
+  pod: PodStatus,
+  queued: QueuePodItem | undefined,
+  endOf: FindPastEnd = () => undefined,
+): Cause | undefined {
   if (isPodRunning(pod)) return undefined;
   return (
     findUnreachableNode(pod.instances.map(locateInstance), false, queued) ??
     findDeclinedOffers(queued) ??
-    findPodCrash(pod, queued) ?? { kind: 'starting', awaits: queued ? anOffer : 'its start' }
+    findPodCrash(pod, queued, endOf) ?? { kind: 'starting', awaits: queued ? anOffer : 'its start' }
   );
 }
 
@@ -66,19 +71,21 @@ function isPodRunning({ instances, spec }: PodStatus): boolean {
 /**
  * Reports the container that failed: the others were stopped because of it, and the next ones may already be starting.
  */
-function findPodCrash(pod: PodStatus, queued: QueuePodItem | undefined): Cause | undefined {
+function findPodCrash(pod: PodStatus, queued: QueuePodItem | undefined, endOf: FindPastEnd): Cause | undefined {
   const currentEnds = pod.instances.flatMap((instance) =>
     listUnfinishedContainers(instance).flatMap(({ containerId, status, termination }) =>
-      termination && containerId !== undefined ? [{ containerId, state: status, message: termination.message }] : [],
+      termination && containerId !== undefined
+        ? [{ taskId: containerId, state: status, message: termination.message }]
+        : [],
     ),
   );
   const earlierEnds = pod.terminationHistory.flatMap(({ containers, message }) =>
-    containers.map(({ containerId, lastKnownState: state }) => ({ containerId, state, message })),
+    containers.map(({ containerId, lastKnownState: state }) => ({ taskId: containerId, state, message })),
   );
-  const all = [...currentEnds, ...earlierEnds].filter(({ state }) => !lostStates.has(state));
+  const all = [...currentEnds, ...earlierEnds].filter((each) => !isLostWithNode(each, endOf));
   const end = all.find(({ state }) => state === 'TASK_FAILED') ?? all.find(({ state }) => state !== 'TASK_KILLED');
   if (!end) return undefined;
-  const { containerId: taskId, message = '' } = end;
+  const { taskId, message = '' } = end;
   // Task ids of pods end in the container's name and a number.
   const [, name = taskId, starts = 1] = /\.([^.]+)\.(\d+)$/.exec(taskId) ?? [];
   const mem = pod.spec.containers.find((container) => container.name === name)?.resources.mem;

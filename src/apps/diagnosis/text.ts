@@ -69,6 +69,14 @@ export function describeUnreachableNode({ host, node, hasLeft, isPartitioned, ho
     : adaptCommands`${subject} is down: \`devcluster start ${node}\` brings it back`;
 }
 
+/** Explains why the tasks of a node that was lost together with the leading master aren't replaced yet. */
+export function describeMasterWait(node: string, isPartitioned = false): string {
+  const wayOut = isPartitioned
+    ? adaptCommands`\`devcluster node heal ${node}\` reconnects it`
+    : adaptCommands`\`devcluster start ${node}\` brings it back`;
+  return `the new leading master waits ten minutes for it; ${wayOut}`;
+}
+
 /** How the last task ended, and when the next one will start. */
 function describeEnding({ end, starts, nextTrySeconds, lines }: Extract<Cause, { kind: 'ended' }>): string {
   const after = starts > 1 ? ` after ${starts} starts` : '';

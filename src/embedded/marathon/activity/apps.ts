@@ -1,6 +1,7 @@
 /** Turns changes, crashes and failed health checks of apps and pods into entries of the activity log. */
 import { type ActivityEntry, type ChangeActivity, parseExitCode } from '../../../protocols/marathon/activity.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
+import { hasEndedWithNode } from '../../../protocols/mesos/executor-end.ts';
 import { redact } from '../../../support/secrets/redact.ts';
 import type { GroupChange } from '../core/changes.ts';
 import { healthOf } from '../core/health.ts';
@@ -149,6 +150,8 @@ export function recordStatus(
   if (taskId === drainedTaskId || !['TASK_FAILED', 'TASK_ERROR', 'TASK_FINISHED', 'TASK_KILLED'].includes(state))
     return false;
   if (instance.goal !== 'Running' || instance.condition === 'UnreachableInactive') return false;
+  const executor = isPod(spec) ? undefined : spec.executor;
+  if (instance.activeSince !== undefined && hasEndedWithNode(state, event.message, executor)) return false;
   const isKilled = state === 'TASK_KILLED' || marathon.kills.has(instance.id);
   // A kill only counts as a crash after failed health checks. Containers of a pod may finish while others run.
   const isExpectedEnd = isKilled ? instance.healthy !== false : state === 'TASK_FINISHED' && instance.containers;
