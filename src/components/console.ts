@@ -16,6 +16,7 @@ import { type ComponentDefinition, type Health, notReady, type ProbeLimits } fro
 import { engineSocket } from './docker-names.ts';
 import { planFailover } from './failover.ts';
 import { formatBalancerAddress } from './load-balancer.ts';
+import { locateNodeFile } from './node-files.ts';
 import type { NodeAllocation, ServicePlan } from './types.ts';
 
 /** Plans the web console. It works without the other services, and shows those that exist. */
@@ -58,18 +59,26 @@ function buildSettings(context: ComponentContext): ConsoleSettings {
       // Names that end in .localhost only work if the port is published on this machine.
       ...(appsAt.host === '127.0.0.1' ? { appsAt: `${config.name}.localhost:${appsAt.port}` } : {}),
       ...(balancerAt ? { balancerAt } : {}),
+      ...describeDns(context),
       consoles: nearestFirst.map((node) => publishedAddress(node, 'console')),
       // The value is true if the console may inject faults, and otherwise the reason why it may not.
       faults:
         runtime === 'process' ||
         verbatim('Nodes that are containers are killed, paused and cut off by `devcluster node` only.'),
     },
+    patchesFile: locateNodeFile(context, 'patches'),
     marathon: inCluster('marathon'),
     mesos: inCluster('mesos-master'),
     ...(enabledComponents.includes('zookeeper') ? { zookeeper: zkHosts(nearestFirst) } : {}),
     ...(sharesSocket ? { engineSocket } : {}),
     ...(runtime === 'process' ? { nodesDir: posix.resolve(allocation.nodes[0]?.dataDir ?? '', '../..') } : {}),
   };
+}
+
+function describeDns({ config, engines }: ComponentContext): Pick<ConsoleSettings['cluster'], 'dns'> {
+  if (config.components['mesos-dns'].leftOut || engines['mesos-dns'] !== 'embedded') return {};
+  const { domain, aliases = {} } = config.network;
+  return { dns: { domain, aliases, isDcos: config.platform === 'dcos', hasBalancer: config.loadBalancer === true } };
 }
 
 function describeNode(context: ComponentContext, node: NodeAllocation): ConsoleNode {

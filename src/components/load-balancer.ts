@@ -2,17 +2,13 @@ import { posix } from 'node:path';
 import { listEnabledComponents } from '../config/enabled-components.ts';
 import { portsOf } from '../protocols/components.ts';
 import { balancerPorts } from '../protocols/marathon-lb/addresses.ts';
-import {
-  authorityFiles,
-  type BalancerHealth,
-  type BalancerSettings,
-  balancerVariable,
-} from '../protocols/marathon-lb/settings.ts';
+import { type BalancerHealth, type BalancerSettings, balancerVariable } from '../protocols/marathon-lb/settings.ts';
 import { dcosDomain } from '../protocols/vips.ts';
 import { httpJson } from '../support/http/client.ts';
 import { buildServicePlan, type ComponentContext, publishedAddress } from './context.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits } from './definition.ts';
 import { planFailover } from './failover.ts';
+import { locateNodeFile } from './node-files.ts';
 import type { NodeAllocation, ServicePlan } from './types.ts';
 
 /** marathon-lb's `timeout server` and `timeout client`. They would end a request that waits at a breakpoint. */
@@ -61,9 +57,7 @@ function buildSettings(context: ComponentContext): BalancerSettings {
     servesVips: config.platform === 'dcos',
     ...(config.timing === 'production' ? { silenceMs: productionSilenceMs } : {}),
     certificateFile: posix.join(nodeAllocation.dataDir, 'load-balancer', 'certificate.pem'),
-    authorityFile: isProcess
-      ? posix.resolve(nodeAllocation.dataDir, '../../..', authorityFiles.withKeys)
-      : authorityFiles.inContainer,
+    authorityFile: locateNodeFile(context, 'authority'),
   };
 }
 

@@ -18,6 +18,8 @@ export interface ConsoleCluster {
   appsAt?: string;
   /** The suffix of the URLs of the load balancer's virtual hosts, if the cluster has a load balancer. */
   balancerAt?: string;
+  /** The settings of the cluster's names, if it has devcluster's own Mesos-DNS. */
+  dns?: { domain: string; aliases: Readonly<Record<string, string>>; isDcos: boolean; hasBalancer: boolean };
   /** Whether nodes can be killed, paused and so on from here; if not, a sentence that says why. */
   faults: true | string;
 }
@@ -57,6 +59,9 @@ export interface ConsoleConnection {
   leader?: string;
 }
 
+/** The response to `GET /api/patches`: by the id of each app or pod, the paths that its last deployment patched. */
+export type PatchedFields = Readonly<Record<string, readonly string[]>>;
+
 /** The settings of a console. */
 export interface ConsoleSettings {
   /** The node that the console runs on. */
@@ -75,6 +80,8 @@ export interface ConsoleSettings {
   zookeeper?: string;
   /** For a cluster of local processes: the folder with the nodes' folders, where their logs are. */
   nodesDir?: string;
+  /** The file with the `PatchedFields`, which needn't exist. */
+  patchesFile?: string;
   /** For a cluster in Docker: the path of the Docker engine's socket in the console's node. */
   engineSocket?: string;
   /** The header `Authorization` that Marathon and Mesos need. */

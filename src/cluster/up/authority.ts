@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { authorityFiles } from '../../protocols/marathon-lb/settings.ts';
+import { nodeFiles } from '../../protocols/node-files.ts';
 import { valueOr } from '../../support/errors.ts';
 import { readTextIfExists, writeFileAtomic } from '../../support/files/file-io.ts';
 import { type Authority, createAuthority } from '../../support/secrets/x509.ts';
@@ -9,8 +9,8 @@ import { type Authority, createAuthority } from '../../support/secrets/x509.ts';
  * lasts as long as the cluster's data.
  */
 export async function ensureAuthority(cluster: string, folder: string): Promise<void> {
-  const authorityFile = join(folder, authorityFiles.withKeys);
-  const caFile = join(folder, authorityFiles.published);
+  const authorityFile = join(folder, nodeFiles.authority);
+  const caFile = join(folder, 'ca.pem');
   const stored = (await readTextIfExists(authorityFile)) ?? '';
   let authority = valueOr(() => JSON.parse(stored) as Authority, undefined);
   if (!authority) {

@@ -15,6 +15,7 @@ export const sections = [
   'offers',
   'zookeeper',
   'names',
+  'routes',
   'events',
   'services',
 ] as const;
@@ -27,6 +28,7 @@ export const sectionTitles: Readonly<Record<Section, string>> = {
   offers: 'Offers',
   zookeeper: 'ZooKeeper',
   names: 'DNS names',
+  routes: 'Routes',
   events: 'Events',
   services: 'Services',
 };

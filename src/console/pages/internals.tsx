@@ -2,6 +2,7 @@ import './internals.css';
 import { EventsView } from '../internals/events.tsx';
 import { AgentsView, FrameworksView, OffersView, RolesView } from '../internals/mesos.tsx';
 import { NamesView } from '../internals/names.tsx';
+import { RoutesView } from '../internals/routes.tsx';
 import { ServicesView } from '../internals/services.tsx';
 import { ZooKeeperView } from '../internals/zookeeper.tsx';
 import { formatRoute, type Section, sections, sectionTitles } from '../model/routes.ts';
@@ -44,6 +45,8 @@ function viewOf(section: Section, item: string | undefined) {
       return <ZooKeeperView path={item ?? '/'} />;
     case 'names':
       return <NamesView />;
+    case 'routes':
+      return <RoutesView />;
     case 'events':
       return <EventsView />;
     case 'services':

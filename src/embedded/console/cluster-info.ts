@@ -63,17 +63,20 @@ function describeAddedNode(agent: RegisteredAgent, controlNode: ConsoleNode | un
   };
 }
 
-/** The URL of the HTTP API of Mesos-DNS on a node. @throws HttpError 404 */
-export async function findDnsApiUrl(
+/** The URL of the HTTP API of a service on a node. @throws HttpError 404 */
+export async function findApiUrl(
   { cluster }: ConsoleSettings,
   services: ServiceClient,
   name: string,
+  component: 'mesos-dns' | 'load-balancer',
 ): Promise<string> {
   const nodes = cluster.nodes.some((node) => node.name === name)
     ? cluster.nodes
     : listAddedNodes(cluster.nodes, await services.agents());
   const node = nodes.find((each) => each.name === name);
-  const service = node?.services.find(({ component }) => component === 'mesos-dns');
+  const service = node?.services.find((each) => each.component === component);
   if (service) return `http://${service.address}`;
-  throw new HttpError(404, { message: `There is no Mesos-DNS on a node '${name}'` });
+  throw new HttpError(404, {
+    message: `There is no ${component === 'mesos-dns' ? 'Mesos-DNS' : 'load balancer'} on a node '${name}'`,
+  });
 }

@@ -1,9 +1,11 @@
 import type { ConsoleCluster, ConsoleSettings } from '../../protocols/console.ts';
+import { valueOr } from '../../support/errors.ts';
+import { readTextIfExists } from '../../support/files/file-io.ts';
 import { HttpError, type HttpHandler, type HttpRequest, type handled } from '../../support/http/server.ts';
 import type { ServiceContext } from '../service.ts';
 import { streamActivity } from './activity.ts';
 import { commonHeaders } from './browser-security.ts';
-import { findDnsApiUrl } from './cluster-info.ts';
+import { findApiUrl } from './cluster-info.ts';
 import type { EventHub } from './events.ts';
 import { streamLog } from './logs.ts';
 import { runNodeAction } from './node-actions.ts';
@@ -52,8 +54,15 @@ export function createServiceRoutes(settings: ConsoleSettings, services: Service
       path: /^\/api\/dns\/(?<node>[^/]+)\//,
       method: '*',
       async handler(request, response): Promise<typeof handled> {
-        const url = `${await findDnsApiUrl(settings, services, request.params.node ?? '')}${stripPrefix(request, 3)}`;
+        const url = `${await findApiUrl(settings, services, request.params.node ?? '', 'mesos-dns')}${stripPrefix(request, 3)}`;
         return proxyToService(request, response, (call) => services.at('Mesos-DNS', url, call));
+      },
+    },
+    {
+      path: /^\/api\/balancer\/(?<node>[^/]+)\/routes$/,
+      async handler(request, response): Promise<typeof handled> {
+        const url = await findApiUrl(settings, services, request.params.node ?? '', 'load-balancer');
+        return proxyToService(request, response, (call) => services.at('The load balancer', `${url}/routes`, call));
       },
     },
   ];
@@ -73,6 +82,13 @@ export function createConsoleRoutes(
     {
       path: /^\/api\/logs\/(?<node>[^/]+)\/(?<component>[^/]+)$/,
       handler: (request, response) => streamLog(settings, request, response, context.clock),
+    },
+    {
+      path: /^\/api\/patches$/,
+      async handler() {
+        const text = settings.patchesFile && (await readTextIfExists(settings.patchesFile));
+        return { status: 200, headers: commonHeaders, body: valueOr(() => JSON.parse(text ?? ''), {}) };
+      },
     },
     {
       path: /^\/api\/zookeeper$/,

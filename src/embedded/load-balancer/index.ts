@@ -1,3 +1,4 @@
+import type { RouteTable } from '../../protocols/marathon-lb/route-table.ts';
 import { type BalancerHealth, type BalancerSettings, balancerVariable } from '../../protocols/marathon-lb/settings.ts';
 import { createScope, type Scope } from '../../support/async/scope.ts';
 import { createHttpServer } from '../../support/http/server.ts';
@@ -7,6 +8,7 @@ import { type Balancer, createBalancer, sweepConnections } from './balancer.ts';
 import { createConnections } from './connections.ts';
 import { createListeners, type Listeners, listenForClients } from './listeners.ts';
 import { watchMarathon } from './marathon.ts';
+import { listRouteEntries } from './route-table.ts';
 import { buildRoutes } from './routes.ts';
 
 const sweepMs = 1_000;
@@ -52,11 +54,13 @@ async function serveClients(balancer: Balancer, scope: Scope): Promise<{ listene
 async function serveApi(balancer: Balancer, failover: Failover, listProblems: () => string[], scope: Scope) {
   const { settings, context } = balancer;
   const reportHealth = (): BalancerHealth => ({ problems: listProblems() });
+  const reportRoutes = (): RouteTable => ({ routes: listRouteEntries(balancer.routes), problems: listProblems() });
   const server = createHttpServer({
     log: context.log,
     allowedHosts: { names: [] },
     routes: [
       { method: 'GET', path: /^\/health$/, handler: () => ({ status: 200, body: reportHealth() }) },
+      { method: 'GET', path: /^\/routes$/, handler: () => ({ status: 200, body: reportRoutes() }) },
       failover.route,
     ],
   });

@@ -29,6 +29,8 @@ export interface Backend {
   name: string;
   /** The app's marathon-lb settings; undefined for a VIP. */
   service?: BalancerService;
+  /** The apps and pods whose tasks serve it. */
+  owners: readonly string[];
   instances: readonly BackendInstance[];
   /** Whether any task runs, even an unhealthy one. */
   hasTasks: boolean;
@@ -146,7 +148,7 @@ function asVirtualHost(vip: Backend): ServiceBackend {
 function listInstances(
   ports: readonly { owner: string; index: number }[],
   tasks: TasksByOwner,
-): Pick<Backend, 'instances' | 'hasTasks'> {
+): Pick<Backend, 'owners' | 'instances' | 'hasTasks'> {
   const all = ports.flatMap(({ owner, index }) =>
     (tasks.get(owner) ?? []).flatMap(({ endpoints: { [index]: at }, id, phase, isHealthy }) =>
       at && phase !== 'killing' ? [{ ...at, id, phase, isHealthy }] : [],
@@ -158,5 +160,6 @@ function listInstances(
     const address = `${host}:${port}`;
     return { host, port, address, taskId, cookie: createHash('sha1').update(address).digest('hex').slice(0, 10) };
   });
-  return { instances: instances.sort((a, b) => (a.address < b.address ? -1 : 1)), hasTasks: all.length > 0 };
+  const owners = [...new Set(ports.map(({ owner }) => owner))];
+  return { owners, instances: instances.sort((a, b) => (a.address < b.address ? -1 : 1)), hasTasks: all.length > 0 };
 }

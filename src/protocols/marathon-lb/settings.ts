@@ -38,15 +38,5 @@ export interface BalancerHealth {
   problems: string[];
 }
 
-/**
- * The files of the certificate authority: `withKeys` and the user's `published` certificate are in the cluster's
- * folder, and nodes in Docker get a copy of the former.
- */
-export const authorityFiles = {
-  withKeys: 'authority.json',
-  published: 'ca.pem',
-  inContainer: '/run/devcluster/authority.json',
-} as const;
-
 /** The variable with the settings, as JSON. */
 export const balancerVariable = 'DEVCLUSTER_LOAD_BALANCER';

@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import type Docker from 'dockerode';
 import type { ClusterPlan } from '../../plan/types.ts';
-import { authorityFiles } from '../../protocols/marathon-lb/settings.ts';
+import { nodeFiles, nodeFilesDirInContainers } from '../../protocols/node-files.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { systemCode } from '../../support/errors.ts';
 import { readTextIfExists } from '../../support/files/file-io.ts';
@@ -33,15 +33,14 @@ export async function readSecrets(folder: string): Promise<TarEntry[]> {
   return [...folders, ...files];
 }
 
-/** The load balancers' certificate authority as a file for the nodes, if the cluster has one. */
-export async function readAuthority(clusterFolder: string): Promise<TarEntry[]> {
-  const text = await readTextIfExists(join(clusterFolder, authorityFiles.withKeys));
-  if (text === undefined) return [];
-  const path = authorityFiles.inContainer;
-  return [
-    { path: posix.dirname(path), folder: true, mode: 0o700 },
-    { path, content: Buffer.from(text), mode: 0o600 },
-  ];
+/** The `nodeFiles` that a cluster has, as files for its containers. */
+export async function readNodeFiles(clusterFolder: string): Promise<TarEntry[]> {
+  const files: TarEntry[] = [];
+  for (const name of Object.values(nodeFiles)) {
+    const text = await readTextIfExists(join(clusterFolder, name));
+    if (text) files.push({ path: `${nodeFilesDirInContainers}/${name}`, content: Buffer.from(text), mode: 0o600 });
+  }
+  return files.length > 0 ? [{ path: nodeFilesDirInContainers, folder: true, mode: 0o700 }, ...files] : [];
 }
 
 /** Replaces the secrets in all nodes of a cluster. A node without a container gets them when that is created. */

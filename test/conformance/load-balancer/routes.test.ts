@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import type { RouteTable } from '../../../src/protocols/marathon-lb/route-table.ts';
 import { cleanUp } from '../console/harness.ts';
 import { appWith, call, echo, serveHttp, startBalancer, taskAt } from './harness.ts';
 
@@ -95,4 +96,20 @@ it("names the closest virtual host, but only for names below the cluster's domai
   for (const port of [ports.browsers, ports.http])
     for (const host of ['shpo.example.com', 'shop.dev.localhost.other.test', 'localhost'])
       expect((await call(port, { host })).text).not.toContain('shop.example.com');
+});
+
+it('lists its routes, with the rules of a virtual host in the order in which they are tried', async () => {
+  const { ports, free, setApps } = await startBalancer();
+  const rule = { HAPROXY_0_VHOST: 'shop.test', HAPROXY_0_PATH: '/api', HAPROXY_0_REDIRECT_TO_HTTPS: 'true' };
+  await setApps(
+    appWith('/a-shop', 0, { HAPROXY_0_VHOST: 'shop.test' }, []),
+    appWith('/api', 0, rule, [taskAt(free[1]!)]),
+    appWith('/db', free[0]!, {}, []),
+  );
+  const { routes } = JSON.parse((await call(ports.statusPort, { path: '/routes' })).text) as RouteTable;
+  expect(routes.filter(({ owners }) => owners[0] !== '/marker')).toEqual([
+    { host: 'shop.test', paths: ['/api'], protocol: 'https', owners: ['/api'], instances: [`127.0.0.1:${free[1]}`] },
+    { host: 'shop.test', paths: [], protocol: 'http', owners: ['/a-shop'], instances: [] },
+    { port: free[0], paths: [], protocol: 'tcp', owners: ['/db'], instances: [] },
+  ]);
 });

@@ -1,0 +1,10 @@
+import { posix } from 'node:path';
+import { nodeFiles, nodeFilesDirInContainers } from '../protocols/node-files.ts';
+import type { ComponentContext } from './context.ts';
+
+/** The path at which a node's services find one of the files that commands keep for them. */
+export function locateNodeFile({ runtime, nodeAllocation }: ComponentContext, file: keyof typeof nodeFiles): string {
+  // A local node's data is in `nodes/<name>/data` of the cluster's folder.
+  const folder = runtime === 'process' ? posix.resolve(nodeAllocation.dataDir, '../../..') : nodeFilesDirInContainers;
+  return posix.join(folder, nodeFiles[file]);
+}

@@ -1,0 +1,12 @@
+/**
+ * The files that commands keep in a cluster's folder for its nodes. Local processes read them there, and containers get
+ * copies. Unlike settings, they stay out of the cluster's record, and changing them restarts nothing.
+ */
+export const nodeFiles = {
+  /** The load balancers' certificate authority with its keys. */
+  authority: 'authority.json',
+  /** The fields of apps that patches have changed, for the console. */
+  patches: 'patched-fields.json',
+} as const;
+
+export const nodeFilesDirInContainers = '/run/devcluster';
