@@ -71,10 +71,14 @@ try {
       format: 'esm',
     }),
     buildConsole({ root, folder: join(fresh, 'console'), earlier: join(dist, 'console') }),
-    // The forwarder is so small, and the library so rarely loaded, that code caches would save nothing.
+    // The forwarder and the relay are so small, and the library so rarely loaded, that code caches would save nothing.
     build({
       ...library,
-      entryPoints: { 'port-forwarder': 'src/embedded/forwarder/main.ts', 'node-host-forge': 'node-forge' },
+      entryPoints: {
+        'port-forwarder': 'src/embedded/forwarder/main.ts',
+        'node-host-relay': 'src/embedded/relay/main.ts',
+        'node-host-forge': 'node-forge',
+      },
       outExtension: { '.js': '.cjs' },
       format: 'cjs',
       minify: true,

@@ -9,6 +9,8 @@ interface ListedApp {
   id: string;
   /** Set only for a pod. A pod's tasks are the containers of its instances. */
   pod?: true | undefined;
+  /** Set only while `devcluster intercept` runs the app on the host machine. Its tasks are relays then. */
+  intercepted?: true | undefined;
   instances: number;
   tasksRunning: number;
   tasksHealthy: number;
@@ -53,6 +55,7 @@ export function toAppListing(app: AppInfo, diagnosis: Diagnosis | undefined, loc
   const unhealthy = unhealthyTasks(app);
   const document = {
     id: app.id,
+    intercepted: app.intercepted,
     instances: app.instances,
     tasksRunning,
     // Marathon goes on counting the last results of unreachable tasks.

@@ -220,6 +220,22 @@ a killed node back.`,
     cleansUp: true,
   },
   {
+    name: 'intercept',
+    group: 'apps',
+    summary: 'run an app on this machine, in place of its tasks',
+    arguments: [
+      { name: 'app', summary: 'app id, for instance /shop/web', required: true, names: 'apps' },
+      { name: 'command', summary: 'the command and its arguments, after --', variadic: true },
+    ],
+    options: [{ ...targetOption, summary: 'only `local`, the cluster, is possible' }],
+    details: `The command gets the app's variables and secrets, and the connections to all of the app's addresses. It must listen on
+$PORT0, $PORT1 and so on. The app's tasks return when it ends, and the exit code is its own.
+
+Without a command, the variables are written to a file for your IDE, until Ctrl-C.`,
+    examples: ['devcluster intercept /shop/api -- node --inspect --watch server.js', 'devcluster intercept /shop/api'],
+    cleansUp: true,
+  },
+  {
     name: 'prune',
     group: 'cluster',
     summary: 'remove leftovers of dead clusters and ended tasks',

@@ -1,6 +1,7 @@
 import { verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { removeAbandonedTickets } from '../support/files/lock.ts';
+import { removeTree } from '../support/files/remove-tree.ts';
 import { runAsStep } from '../support/logging/progress.ts';
 import type { ClusterContext } from './context.ts';
 import { uninstallResolver } from './dns/system-resolver.ts';
@@ -39,6 +40,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
       await runAsStep(context.progress, `Removing the cluster '${name}'`, async () => {
         if (record) await (await context.runtime(record.runtime)).remove(name, options);
         else await removeEverywhere(context, name, options.keepData);
+        await removeTree(records.paths.cluster(name).interceptDir);
         if (!options.keepData) await records.remove(name);
         else if (record) await records.write({ ...record, phase: 'kept' });
       });

@@ -22,6 +22,8 @@ export interface ClusterPaths {
   readonly secretsDir: string;
   /** Keys by which the cluster's servers identify each other. */
   readonly keysDir: string;
+  /** The environments of intercepted apps, with their secrets. */
+  readonly interceptDir: string;
   /** A file with the names of the nodes that are cut off from the others. */
   readonly partitionsFile: string;
   node(node: string): NodePaths;
@@ -70,6 +72,7 @@ function clusterPaths(root: string, cluster: string, env: Variables): ClusterPat
     nodesDir,
     secretsDir: join(folder, 'secrets'),
     keysDir: join(folder, 'keys'),
+    interceptDir: join(folder, 'intercept'),
     partitionsFile: join(folder, 'partitions.json'),
     node(node) {
       if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(node))

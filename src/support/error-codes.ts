@@ -176,7 +176,7 @@ export const errorCodes = {
     WOULD_DELETE_DATA:
       "A change found by `deploy --watch` would remove an app with persistent data, so it wasn't deployed.",
     NO_SUCH_APP: '`remove` found no app, pod or group with this id. Other commands report `MARATHON_NOT_FOUND`.',
-    IS_A_POD: "The command changes single fields of an app, but the id names a pod. Deploy the pod's whole definition.",
+    IS_A_POD: 'The command works only with apps, but the id names a pod. To change a pod, deploy its whole definition.',
     NO_EARLIER_VERSION: 'The app has no earlier version to roll back to.',
     NO_SUCH_VERSION: 'The app has no version with this timestamp or commit.',
     SOURCE_DIFFERS:
@@ -187,6 +187,9 @@ export const errorCodes = {
     TASK_ENDED: 'The task ended before the command could enter it.',
     NO_TASK_ENVIRONMENT: "The task's environment variables can't be read.",
     NO_SANDBOX: "The agent has already removed the task's sandbox, and its output with it.",
+    INTERCEPT_NOT_POSSIBLE: '`intercept` needs your own cluster, with the embedded Marathon and agents.',
+    ALREADY_INTERCEPTED: 'Another `intercept` of the same app is running.',
+    INTERCEPT_TIMEOUT: "No relay has started in place of the app's tasks. The hint says why.",
     JOB_NOT_PLACED: 'No node can run the job. The message says what is lacking.',
     JOB_NOT_RUN: "The job's task ended without an exit code, or its node was lost.",
     JOB_OUTPUT_LOST: "The job ran, but some of its output couldn't be read.",

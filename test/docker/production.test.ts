@@ -1,20 +1,96 @@
-import { expect, it, onTestFinished } from 'vitest';
-import { runProductionExample } from '../support/production-example.ts';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { WebSocket } from 'ws';
+import { signalAndWait, waitForOutput } from '../support/interception.ts';
+import { expectProductionExampleRunning, runProductionExample } from '../support/production-example.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkspace } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers } from './test-engine.ts';
+import { startVmEngine } from './vm-engine.ts';
 
 const none = skipped(await engineAnswers(), 'production definitions in Docker', 'no Docker engine answers');
 
-it.skipIf(none)('runs production definitions unchanged, and their apps reach each other', async () => {
-  const workspace = await createDockerWorkspace();
-  onTestFinished(async () => {
-    await workspace.close();
-    expect(await workspace.remains()).toEqual([]);
-  });
-  await runProductionExample(workspace);
-  const request = `http.get('http://marathon-lb.marathon.mesos/all', { headers: { host: 'library.example.com' } }, (r) => r.pipe(process.stdout))`;
-  const callFromTask = async () =>
-    (await workspace.spawn('exec', '/library/store', '--', 'node', '-e', request)).stdout;
-  await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
-});
+/** The middle app as a developer has it in the IDE. The breakpoint is set on its fourth line. */
+const localApi = `require('node:http').createServer(async (request, response) => {
+  if (request.url !== '/all') return response.end('local api');
+  const store = await fetch(process.env.STORE_URL + request.url).then((reply) => reply.text());
+  response.end('local api > ' + store);
+}).listen(process.env.PORT0, process.env.HOST);
+`;
+
+/** The example's health check ends a task after its fourth failure in a row, each of which takes a second here. */
+const checkTimeoutSeconds = 1;
+const longerThanCheckAllowsMs = 10_000;
+
+/** Attaches to `node --inspect`, as an IDE does. */
+async function attachDebugger(url: string) {
+  const socket = new WebSocket(url);
+  onTestFinished(() => socket.terminate());
+  await once(socket, 'open');
+  const waitFor = (isMatch: (message: { id?: number; method?: string }) => boolean) =>
+    new Promise<void>((resolve) => socket.on('message', (data) => isMatch(JSON.parse(String(data))) && resolve()));
+  let lastId = 0;
+  return {
+    paused: waitFor(({ method }) => method === 'Debugger.paused'),
+    detach: () => socket.close(),
+    call(method: string, params = {}) {
+      const id = ++lastId;
+      socket.send(JSON.stringify({ id, method, params }));
+      return waitFor((message) => message.id === id);
+    },
+  };
+}
+
+describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
+  'production definitions, Docker %s',
+  (where) => {
+    let engine: Awaited<ReturnType<typeof startVmEngine>> | undefined;
+    let workspace: DockerWorkspace;
+
+    beforeAll(async () => {
+      engine = where === 'on this machine' ? undefined : await startVmEngine();
+      workspace = await createDockerWorkspace(engine && { DOCKER_HOST: `unix://${engine.socketPath}` });
+      await runProductionExample(workspace);
+    });
+    afterAll(async () => {
+      await workspace?.close();
+      await engine?.close();
+      expect(await workspace.remains()).toEqual([]);
+    });
+
+    const request = `http.get('http://marathon-lb.marathon.mesos/all', { headers: { host: 'library.example.com' } }, (r) => r.pipe(process.stdout))`;
+    const callFromTask = async () =>
+      (await workspace.spawn('exec', '/library/store', '--', 'node', '-e', request)).stdout;
+
+    it('run unchanged, and their apps reach each other', async () => {
+      await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
+    });
+
+    it('let a request wait at a breakpoint in the intercepted middle app', async () => {
+      const check = `healthChecks.0.timeoutSeconds=${checkTimeoutSeconds}`;
+      await workspace.run('update', '/library/api', '--set', check, '--json').json();
+      await writeFile(join(workspace.folder, 'api.cjs'), localApi);
+      const command = workspace.spawn('intercept', '/library/api', '--', process.execPath, '--inspect=0', 'api.cjs');
+      onTestFinished(() => signalAndWait(command, 'SIGTERM'));
+      const [url] = await waitForOutput(command, /ws:\/\/\S+(?=\n)/);
+      await expect.poll(callFromTask, { interval: 500 }).toBe('web > local api > store');
+
+      const inspector = await attachDebugger(url);
+      await inspector.call('Debugger.enable');
+      await inspector.call('Debugger.setBreakpointByUrl', { urlRegex: 'api\\.cjs$', lineNumber: 3 });
+      const response = callFromTask();
+      await inspector.paused;
+      await new Promise((resolve) => setTimeout(resolve, longerThanCheckAllowsMs));
+      expect((await workspace.run('apps')).stdout).toMatch(/\/library\/api +1\/1 +1 healthy .* intercepted/);
+      await inspector.call('Debugger.resume');
+      expect(await response).toBe('web > local api > store');
+
+      inspector.detach();
+      await signalAndWait(command, 'SIGINT');
+      await expectProductionExampleRunning(workspace);
+      await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
+    });
+  },
+);

@@ -115,7 +115,9 @@ function appRow(
     instancesRunning === app.instances ? style.green(count) : style.yellow(count),
     health,
     balancerUrl ?? formatAddresses(addresses),
-    [app.pod ? style.dim('pod') : '', deploying].filter(Boolean).join(' '),
+    [app.pod ? style.dim('pod') : '', app.intercepted ? style.yellow('intercepted') : '', deploying]
+      .filter(Boolean)
+      .join(' '),
   ];
 }
 

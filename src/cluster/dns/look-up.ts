@@ -121,7 +121,7 @@ function readForwardingSettings(plan: ClusterPlan) {
 }
 
 /** Whether Mesos-DNS passes the name on to another nameserver, instead of resolving it itself. */
-function isForwarded(plan: ClusterPlan, name: string): boolean {
+export function isForwarded(plan: ClusterPlan, name: string): boolean {
   const { domain, extraNames } = readForwardingSettings(plan);
   return !isWithin(name, domain) && !isExtraName(name, extraNames);
 }

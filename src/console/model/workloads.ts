@@ -26,6 +26,8 @@ export interface Workload {
   readonly nodes: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly deploying: boolean;
+  /** Whether `devcluster intercept` runs the app on the host machine. */
+  readonly intercepted?: true | undefined;
 }
 
 export function workloadOfApp(app: AppInfo, diagnosis: Diagnosis | undefined, findNode: FindTaskNode): Workload {
@@ -43,6 +45,7 @@ export function workloadOfApp(app: AppInfo, diagnosis: Diagnosis | undefined, fi
     nodes: namesOf(activeTasks.map(({ host, slaveId }) => findNode(host, slaveId)?.name ?? host)),
     labels: app.labels,
     deploying: (app.deployments ?? []).length > 0,
+    intercepted: app.intercepted,
   };
 }
 

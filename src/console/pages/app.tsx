@@ -98,6 +98,11 @@ function Heading({ workload }: { workload: Workload }) {
           <Crumbs id={id} />
         </h1>
         <span class={`condition ${condition}`}>{condition}</span>
+        {workload.intercepted && (
+          <span class="badge busy" title="The app runs on your machine, and its tasks only relay connections">
+            intercepted
+          </span>
+        )}
         {deploying && (
           <a class="badge busy" href="#/deployments">
             deploying

@@ -240,6 +240,7 @@ function AppRow({ workload, depth }: { workload: Workload; depth: number }) {
       <span role="cell" class="first" style={{ '--depth': depth }}>
         <a href={formatRoute({ page: 'app', id, tab: 'tasks' })}>{lastPart(id)}</a>
         {pod && <span class="badge">pod</span>}
+        {workload.intercepted && <span class="badge busy">intercepted</span>}
         {deploying && <span class="badge busy">deploying</span>}
       </span>
       <span role="cell">

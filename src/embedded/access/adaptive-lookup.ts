@@ -1,5 +1,5 @@
+import { createSocketLookup, readSystemTable, type SocketLookup } from '../../support/net/socket-lookup.ts';
 import type { NetlinkLookup } from './netlink-lookup.ts';
-import { createSocketLookup, readSystemTable, type SocketLookup } from './socket-lookup.ts';
 
 /**
  * This length is about 1000 rows. Reading more for each connection costs more than a helper process that queries single

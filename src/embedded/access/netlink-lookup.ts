@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Endpoint } from '../../support/net/network.ts';
-import type { SocketLookup } from './socket-lookup.ts';
-import type { SocketOwner } from './socket-table.ts';
+import type { SocketLookup } from '../../support/net/socket-lookup.ts';
+import type { SocketOwner } from '../../support/net/socket-table.ts';
 
 /**
  * This Perl script queries the kernel for one socket per input line, and prints its uid and inode, or an empty line.

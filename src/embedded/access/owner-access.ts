@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Admission } from '../../support/net/network.ts';
+import type { SocketLookup } from '../../support/net/socket-lookup.ts';
+import type { SocketOwner } from '../../support/net/socket-table.ts';
 import { createAdaptiveSocketLookup } from './adaptive-lookup.ts';
-import type { SocketLookup } from './socket-lookup.ts';
-import type { SocketOwner } from './socket-table.ts';
 import { createTaskSocketCheck } from './task-sockets.ts';
 
 export interface OwnerAccessOptions {

@@ -13,10 +13,10 @@ import {
 import type { Logger } from '../../support/logging/logger.ts';
 import { type Admission, createNetwork, type Endpoint, type Network } from '../../support/net/network.ts';
 import type { PortForward } from '../../support/net/port-forward.ts';
+import { createSocketLookup } from '../../support/net/socket-lookup.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import { createNetlinkLookup } from '../access/netlink-lookup.ts';
 import { createOwnerAccess } from '../access/owner-access.ts';
-import { createSocketLookup } from '../access/socket-lookup.ts';
 import { createNodePorts, type NodePorts } from './node-ports.ts';
 
 export interface PortForwarder {

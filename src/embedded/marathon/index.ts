@@ -3,6 +3,7 @@
  * Every Marathon of a cluster serves the REST API (`http/`) and joins an election in ZooKeeper. The leader alone runs
  * the scheduler (scheduler.ts); the others proxy their requests to it.
  */
+
 import { createConsoleRedirect } from '../../protocols/console-page.ts';
 import { parseZkUrl } from '../../protocols/mesos/leader.ts';
 import { followElectedMaster, type MasterLocator, useFixedMasters } from '../../protocols/mesos/masters.ts';
@@ -22,6 +23,7 @@ import type { ApiContext } from './http/context.ts';
 import { deploymentRoutes } from './http/deployments.ts';
 import { createEventStreams } from './http/event-stream.ts';
 import { groupRoutes } from './http/groups.ts';
+import { createInterceptionListener } from './http/interceptions.ts';
 import { readKeystore } from './http/keystore.ts';
 import { podRoutes } from './http/pods.ts';
 import { createLeaderProxy } from './http/proxy.ts';
@@ -159,6 +161,7 @@ async function listen(server: Server): Promise<void> {
     throw new StartError(code, error);
   };
   const httpServer = createApiServer(serverOptions);
+  httpServer.server.on('connect', createInterceptionListener(server));
   server.port = await httpServer
     .listen(options.httpPort, options.httpAddress, network)
     .catch(failWith(exitCodes.cannotBind));

@@ -28,6 +28,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import type { Step } from '../../support/logging/progress.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence, type Destination } from '../destination.ts';
+import { warnOfInterceptions } from '../intercept/warning.ts';
 import { failIfClusterRemoved } from '../removed-cluster.ts';
 import { readSnapshot, rollBack } from './rollback.ts';
 import { withStartAdvice } from './start-advice.ts';
@@ -106,6 +107,7 @@ export async function runDeployment(
   const deadline = performance.now() + Math.max(0, options.timeoutSeconds * 1000 - preparationMs);
   const interruptMessage = adaptCommands`'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
   const run: DeploymentRun = { context, destination, deployment, options, step, deadline, interruptMessage };
+  void warnOfInterceptions(context, destination, deployment.apps);
   let outcome: DeploymentOutcome;
   try {
     if (options.wait === false) return await submitWithoutWaiting(run);

@@ -70,4 +70,5 @@ export const responseOnlyFields: ReadonlySet<string> = new Set([
   'deployments',
   'lastTaskFailure',
   'readinessCheckResults',
+  'intercepted',
 ]);

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { createAdaptiveSocketLookup } from '../../../src/embedded/access/adaptive-lookup.ts';
-import { readSystemTable } from '../../../src/embedded/access/socket-lookup.ts';
+import { readSystemTable } from '../../../src/support/net/socket-lookup.ts';
 import { skipped, skippedWithout } from '../../support/skipped.ts';
 
 const none =

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { createSocketLookup } from '../../../src/embedded/access/socket-lookup.ts';
-import { formatRowKey, type SocketTable } from '../../../src/embedded/access/socket-table.ts';
+import { createSocketLookup } from '../../../src/support/net/socket-lookup.ts';
+import { formatRowKey, type SocketTable } from '../../../src/support/net/socket-table.ts';
 
 const server = { address: '127.0.0.1', port: 8080 };
 const client = (port: number) => ({ address: '127.0.0.1', port });

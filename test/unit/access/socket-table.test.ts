@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { endianness } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { findSockets, formatRowKey } from '../../../src/embedded/access/socket-table.ts';
+import { findSockets, formatRowKey } from '../../../src/support/net/socket-table.ts';
 import { skipped } from '../../support/skipped.ts';
 
 const client = { address: '127.0.0.1', port: 50000 };

@@ -62,6 +62,8 @@ function upMsOf(marathon: MarathonState, spec: RunSpec, instance: Instance): num
   return isChecked && !instance.healthy && !hasPassed ? 0 : ageOf(marathon, instance);
 }
 
-function ageOf({ sources }: MarathonState, { activeSince }: Instance): number {
+function ageOf({ sources }: MarathonState, { activeSince, task }: Instance): number {
+  // A relay's uptime says nothing about the app's version.
+  if (task?.interceptionId !== undefined) return 0;
   return activeSince === undefined ? 0 : Math.max(1, Math.round(sources.now() - Date.parse(activeSince)));
 }

@@ -57,6 +57,7 @@ function watchHealth(marathon: MarathonState, instance: Instance): HealthWatch |
     since: sources.monotonic() - ageMs,
   };
   marathon.health.set(instance.id, watch);
+  if (instance.task.interceptionId !== undefined) return passAllChecks(marathon, watch);
   for (const [index, check] of app.healthChecks.entries()) {
     if (!isMarathonCheck(check)) continue;
     const intervalMs = check.intervalSeconds * 1000;
@@ -73,6 +74,15 @@ function watchHealth(marathon: MarathonState, instance: Instance): HealthWatch |
       eagerMs: isEager ? firstProbeDelayMs : undefined,
     });
   }
+  return watch;
+}
+
+/** A relay is healthy without any probe, since the program behind it may wait at a breakpoint, or restart. */
+function passAllChecks(marathon: MarathonState, watch: HealthWatch): HealthWatch {
+  const instance = findWatchedInstance(marathon, watch);
+  if (!instance) return watch;
+  for (const check of watch.results.keys()) recordHealthResult(marathon, instance, { watch, check }, undefined);
+  setHealthy(marathon, instance, true);
   return watch;
 }
 
@@ -130,6 +140,8 @@ function isInGracePeriod(marathon: MarathonState, { watch, check }: HealthCheckT
 
 /** Failures don't count during the grace period, unless the check has already succeeded once. */
 function isFailureIgnored(marathon: MarathonState, task: HealthCheckTask): boolean {
+  // The task is being killed to make way for a relay, which is no fault of its version.
+  if (marathon.interceptions.has(task.watch.app.id)) return true;
   return task.watch.results[task.check]?.firstSuccess === undefined && isInGracePeriod(marathon, task);
 }
 

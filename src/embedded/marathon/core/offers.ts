@@ -2,6 +2,7 @@
  * Matches offers from Mesos with the launch queue. An offer is used to launch instances, to reserve resources for
  * persistent volumes, or to release obsolete reservations. launches.ts sends the ACCEPT once the match is stored.
  */
+
 import { serializeApp } from '../../../protocols/marathon/definition/normalize.ts';
 import { serializePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
 import { bindEndpoints } from '../../../protocols/marathon/pod-environment.ts';
@@ -18,6 +19,7 @@ import {
   remainingOffer,
 } from '../model/offer-match.ts';
 import { buildTaskGroup } from '../model/pod/task-group.ts';
+import { buildRelayTask } from '../model/relay-task.ts';
 import {
   buildReleaseOperations,
   buildReserveOperations,
@@ -251,10 +253,13 @@ function buildLaunch(
   const context = { config: options, random: sources.random, enforceRole: enforcesRole(marathon, spec.id) };
   if (!isPod(spec)) {
     const id = instance.task ? nextTaskId(instance.task.id) : firstTaskId(instance.id);
-    const task = buildTask(spec, offer, match, { ...context, taskId: id });
+    const interception = marathon.interceptions.get(spec.id);
+    const task = interception
+      ? buildRelayTask(spec, offer, match, { ...context, taskId: id }, interception.relays)
+      : buildTask(spec, offer, match, { ...context, taskId: id });
     const hostPorts = match.hostPorts.filter((port) => port !== undefined);
     return {
-      task: { id, hostPorts, stagedAt, ipAddresses: [] },
+      task: { id, hostPorts, stagedAt, ipAddresses: [], ...(interception && { interceptionId: interception.id }) },
       operation: { type: 'LAUNCH', launch: { task_infos: [task] } },
     };
   }

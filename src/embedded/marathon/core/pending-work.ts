@@ -3,6 +3,7 @@ import { messageOf } from '../../../support/errors.ts';
 import { isUnreachable } from '../model/instance.ts';
 import { advanceDeployment } from './deployments.ts';
 import { updateHealthWatch } from './health.ts';
+import { replaceMismatchedTask } from './interceptions.ts';
 import { killInstance, updateKillsAfterChange } from './kills.ts';
 import { returnLaunchToken } from './launch-tokens.ts';
 import { handleReachabilityChange, scaleApp } from './maintenance.ts';
@@ -88,4 +89,5 @@ function handleInstanceChange(marathon: MarathonState, change: InstanceChange): 
   updateReadinessWatch(marathon, change);
   updateHealthWatch(marathon, change);
   handleReachabilityChange(marathon, change);
+  if (after) replaceMismatchedTask(marathon, after.id);
 }

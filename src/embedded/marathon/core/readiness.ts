@@ -34,6 +34,11 @@ function startCheckIfNeeded(marathon: MarathonState, instance: Instance): void {
   if (!watch || taskId === undefined || instance.condition !== 'Running') return;
   if (instance.appVersion < watch.app.versionInfo.lastConfigChangeAt) return;
   if (marathon.ready.has(instance.id) || watch.probing.has(instance.id)) return;
+  // A relay is ready at once, whatever the program behind it does.
+  if (instance.task?.interceptionId !== undefined) {
+    marathon.ready.add(instance.id);
+    return;
+  }
   watch.probing.set(instance.id, taskId);
   runReadinessCheck(marathon, {
     do: 'check readiness',

@@ -16,6 +16,7 @@ import type { LaunchDelay } from '../model/backoff.ts';
 import type { DeploymentPlan, PlanAction } from '../model/deployment-plan.ts';
 import type { Group } from '../model/group.ts';
 import type { Instance } from '../model/instance.ts';
+import type { RelaySettings } from '../model/relay-task.ts';
 import type { RestartBaseline } from '../model/rolling.ts';
 import type { RunSpec } from '../model/run-spec.ts';
 import type { MarathonOptions } from '../options.ts';
@@ -79,6 +80,8 @@ export interface MarathonState {
   readonly readiness: Map<PathId, ReadinessWatch>;
   /** Instances whose readiness check has succeeded. */
   readonly ready: Set<string>;
+  /** The apps whose instances run relays instead of their own tasks. */
+  readonly interceptions: Map<PathId, Interception>;
   readonly framework: FrameworkRegistration;
 
   /** Actions to run at certain times, sorted by time. */
@@ -188,6 +191,12 @@ interface ReadinessWatch {
   readonly probing: Map<string, string>;
   /** The last results, by instance id. */
   readonly results: Map<string, ReadinessCheckResult>;
+}
+
+export interface Interception {
+  /** The tasks that are relays of this interception have this id. */
+  readonly id: string;
+  readonly relays: RelaySettings;
 }
 
 /** The state of the registration with the master. */

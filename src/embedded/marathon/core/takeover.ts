@@ -78,6 +78,7 @@ function createMarathonState(
     health: new Map(),
     readiness: new Map(),
     ready: new Set(),
+    interceptions: new Map(),
     framework: { id: framework?.id, masterId: framework?.master, subscribedAt: undefined, roles: [], reconcileAt: 0 },
     timers: [],
     afterStore: [],

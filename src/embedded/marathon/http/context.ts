@@ -9,6 +9,7 @@ import type { Clock } from '../../../support/time/clock.ts';
 import { type GroupChange, nextVersion } from '../core/changes.ts';
 import { healthOf } from '../core/health.ts';
 import { instancesOf } from '../core/instances.ts';
+import { isIntercepted } from '../core/interceptions.ts';
 import { readinessResults } from '../core/readiness.ts';
 import { appOf, runSpecOf } from '../core/specs.ts';
 import type { MarathonState } from '../core/state.ts';
@@ -158,6 +159,7 @@ export function collectAppState(marathon: MarathonState, app: AppDefinition, now
     health: (instanceId) => healthOf(marathon, instanceId),
     deployments: deployment ? [deployment.plan.id] : [],
     readiness: readinessResults(marathon, app.id),
+    intercepted: isIntercepted(marathon, app.id),
     now,
     ...(lastTaskFailure ? { lastTaskFailure } : {}),
   };

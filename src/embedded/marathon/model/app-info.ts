@@ -38,6 +38,7 @@ export interface AppState {
   readonly deployments: readonly string[];
   readonly readiness: readonly ReadinessCheckResult[];
   readonly lastTaskFailure?: TaskFailure;
+  readonly intercepted?: boolean;
   /** Milliseconds since 1970. */
   readonly now: number;
 }
@@ -244,6 +245,7 @@ export function appInfo(app: AppDefinition, embeds: ReadonlySet<AppEmbed>, state
       tasks: state.instances.flatMap((each) => taskJson(app, each, state.health(each.id)) ?? []),
     }),
     ...(embeds.has('lastTaskFailure') && state.lastTaskFailure && { lastTaskFailure: state.lastTaskFailure }),
+    ...(state.intercepted && { intercepted: true }),
     ...(embeds.has('taskStats') && { tasksStats: statsByVersion(app, state) }),
   };
 }

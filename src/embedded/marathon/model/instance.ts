@@ -44,6 +44,8 @@ export interface InstanceTask {
   /** The last status Mesos reported. */
   readonly status?: TaskStatus;
   readonly ipAddresses: readonly IpAddress[];
+  /** Set if the task is a relay that runs in place of the app. See core/interceptions.ts. */
+  readonly interceptionId?: string;
 }
 
 /** The task of one container of a pod. */

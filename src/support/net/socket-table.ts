@@ -1,5 +1,5 @@
 import { endianness } from 'node:os';
-import type { Endpoint } from '../../support/net/network.ts';
+import type { Endpoint } from './network.ts';
 
 /**
  * The system's tables of TCP connections: /proc/net/tcp has the sockets for IPv4, /proc/net/tcp6 those for IPv6, which

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
-import type { Endpoint } from '../../support/net/network.ts';
+import type { Endpoint } from './network.ts';
 import { findSockets, formatRowKey, type SocketOwner, type SocketTable, socketTables } from './socket-table.ts';
 
 /** Finds the socket at the other end of a local connection; undefined if there is none (any more). */

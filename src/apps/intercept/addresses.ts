@@ -1,0 +1,94 @@
+/** Finds and replaces the addresses of other apps in an intercepted app's variables. */
+import { mangleRfc1123 } from '../../protocols/dns-labels.ts';
+import { parseAliasTarget } from '../../protocols/extra-names.ts';
+import { hostnameOf } from '../../protocols/marathon/definition/path-id.ts';
+import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import { listLabelledPorts, listVipLabels, parseVip } from '../../protocols/vips.ts';
+import { findAddressesInVariable } from '../preflight/find-addresses.ts';
+
+export interface HostAndPort {
+  host: string;
+  /** Undefined if the variables don't say which port the app connects to. */
+  port: number | undefined;
+}
+
+/** The groups are a URL's beginning with its credentials, its scheme, the host, and the port. */
+const addressPattern = /(([a-z][\w+.-]*):\/\/(?:[^\s/]*@)?)?([a-z0-9][\w.-]*)(?::(\d{1,5})\b)?/gi;
+const hostSuffix = /(?<=^|[_.])(HOSTS?|HOSTNAME|SERVERS?|ADDR|ADDRESS(ES)?|ENDPOINTS?|BROKERS?)$/i;
+const schemePorts = new Map(Object.entries({ http: 80, ws: 80, https: 443, wss: 443 }));
+
+/**
+ * Replaces the addresses in the variables' values, and leaves all other text as it is. `DB_PORT` is the port of
+ * `DB_HOST`, and changes with it.
+ * @param replace returns undefined for an address that stays
+ */
+export function replaceAddresses(
+  variables: Readonly<Record<string, string>>,
+  replace: (address: HostAndPort, variable: string) => HostAndPort | undefined,
+): Record<string, string> {
+  const replaced = { ...variables };
+  for (const [name, value] of Object.entries(variables)) {
+    const hosts = new Set(findAddressesInVariable(name, variables).map(({ host }) => host));
+    const portName = findPortVariable(name, variables);
+    const whole = value.toLowerCase();
+    if (portName && hosts.has(whole)) {
+      const local = replace({ host: whole, port: toPort(variables[portName]) }, name);
+      if (local) Object.assign(replaced, { [name]: local.host, [portName]: `${local.port}` });
+    } else if (hosts.size > 0)
+      replaced[name] = replaceInText(value, hosts, hostSuffix.test(name), (address) => replace(address, name));
+  }
+  return replaced;
+}
+
+function findPortVariable(name: string, variables: Readonly<Record<string, string>>): string | undefined {
+  if (!hostSuffix.test(name)) return undefined;
+  return ['PORT', 'port'].map((suffix) => name.replace(hostSuffix, suffix)).find((each) => toPort(variables[each]));
+}
+
+function toPort(text = ''): number | undefined {
+  return /^[1-9]\d*$/.test(text) && Number(text) <= 65_535 ? Number(text) : undefined;
+}
+
+/** @param expectsHost whether a single word is a host. Otherwise `postgres` may also be a user or a database. */
+function replaceInText(
+  text: string,
+  hosts: ReadonlySet<string>,
+  expectsHost: boolean,
+  replace: (address: HostAndPort) => HostAndPort | undefined,
+): string {
+  return text.replace(addressPattern, (match, prefix = '', scheme = '', word: string, digits?: string) => {
+    const host = word.toLowerCase().replace(/\.$/, '');
+    const isHost = hosts.has(host) && (prefix || digits || host.includes('.') || expectsHost);
+    const local = isHost && replace({ host, port: toPort(digits) ?? schemePorts.get(scheme.toLowerCase()) });
+    return local ? `${prefix}${formatAddress(local)}` : match;
+  });
+}
+
+export function formatAddress({ host, port }: HostAndPort): string {
+  return port === undefined ? host : `${host}:${port}`;
+}
+
+/** Lists the fixed ports at which a name leads to an app, for a variable that names only the host. */
+export function findPortsOfHost(
+  host: string,
+  apps: readonly AppDefinition[],
+  { aliases = {}, domain }: { aliases?: Readonly<Record<string, string>> | undefined; domain: string },
+): number[] {
+  const [, aliasTarget] = Object.entries(aliases).find(([alias]) => alias.toLowerCase() === host) ?? [];
+  const target = aliasTarget === undefined ? { name: host } : parseAliasTarget(aliasTarget, domain);
+  const name = 'name' in target ? target.name : '';
+  const isNamed = ({ id }: AppDefinition) =>
+    'ids' in target
+      ? target.ids.includes(id)
+      : [hostnameOf(id), mangleRfc1123(hostnameOf(id))].some((label) => name.startsWith(`${label}.marathon.`));
+  const isAtAgent = /\.marathon\.(slave|agentip)\./.test(name);
+  const fixedPorts = apps
+    .filter(isNamed)
+    .flatMap(listLabelledPorts)
+    .flatMap(({ taskPort, hostPort }) => (isAtAgent ? hostPort : taskPort) || []);
+  const vipPorts = apps
+    .flatMap(listLabelledPorts)
+    .flatMap(({ labels }) => listVipLabels(labels).flatMap((label) => parseVip(label) ?? []))
+    .flatMap((vip) => (vip.host === name ? vip.port : []));
+  return [...new Set([...vipPorts, ...(vipPorts.length > 0 ? [] : fixedPorts)])];
+}

@@ -1,0 +1,72 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { formatEnvFile } from '../../apps/intercept/environment.ts';
+import { createClusterDestination } from '../../operations/destination.ts';
+import { type Interception, withInterception } from '../../operations/intercept/intercept.ts';
+import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { untilAborted } from '../../support/async/promises.ts';
+import { DevclusterError, exitCodes } from '../../support/errors.ts';
+import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
+import { startChildCommand } from '../child-command.ts';
+import type { Context } from '../commands.ts';
+import { toAbsoluteAppId } from '../deploying/change-apps.ts';
+import { findSelectedTarget } from '../deploying/destination.ts';
+import { type CliCluster, openCluster } from '../open-cluster.ts';
+
+/** How long the command gets to exit after a signal, before it and its descendants are ended. */
+const exitTimeoutMs = 5000;
+
+/** `intercept APP -- COMMAND…`: exits with the command's exit code. Without a command, it runs until a signal. */
+export async function run(context: Context<'intercept'>): Promise<number> {
+  const target = await findSelectedTarget(context);
+  if (target)
+    throw new DevclusterError('usage', 'INTERCEPT_NOT_POSSIBLE', `Apps of ${target.name} can't be intercepted`, {
+      hint: 'Only your own cluster can send its traffic to this machine. Choose it with `--target local`.',
+    });
+  const id = toAbsoluteAppId(context.arguments.app);
+  const cluster = await openCluster(context);
+  return withInterception(context, createClusterDestination(context, cluster), id, (interception) => {
+    const ports = interception.ports.map((port, index) => `PORT${index}=${port}`).join(', ');
+    if (ports) context.progress.note(`Connections to ${id} now go to 127.0.0.1, ${ports}`);
+    return context.arguments.command.length > 0
+      ? runCommand(context, cluster, interception)
+      : writeFileAndWait(context, cluster, id, interception);
+  });
+}
+
+async function runCommand(context: Context<'intercept'>, { plan }: CliCluster, { variables, failed }: Interception) {
+  const signal = AbortSignal.any([context.signal, failed]);
+  const env = { ...context.env, ...variables };
+  const noProxy = buildNoProxyVariables(env, { ...plan, addresses: ['127.0.0.1'] });
+  const command = await startChildCommand(context.arguments.command, signal, { ...env, ...noProxy });
+  await command.wait(signal);
+  if (signal.aborted) {
+    await command.wait(AbortSignal.timeout(exitTimeoutMs));
+    await command.endProcesses();
+  }
+  failed.throwIfAborted();
+  return command.exitCode;
+}
+
+async function writeFileAndWait(
+  context: Context<'intercept'>,
+  { plan }: CliCluster,
+  id: string,
+  { variables, ports, failed }: Interception,
+): Promise<number> {
+  const folder = statePaths(context.env).cluster(plan.name).interceptDir;
+  // Ids contain no underscores, so each app has a file of its own.
+  const envFile = join(folder, `${id.slice(1).replaceAll('/', '_')}.env`);
+  await makeFolder(folder, 0o700);
+  await writeFileAtomic(envFile, formatEnvFile(variables), 0o600);
+  try {
+    context.progress.note('Start the app with the variables in this file. Ctrl-C ends the interception.');
+    context.output.event({ app: id, envFile, ports }, envFile);
+    await untilAborted(new Promise(() => {}), AbortSignal.any([context.signal, failed])).catch(() => {});
+    failed.throwIfAborted();
+    return exitCodes.ok;
+  } finally {
+    await rm(envFile, { force: true });
+  }
+}

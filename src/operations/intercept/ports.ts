@@ -1,0 +1,39 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Server } from 'node:net';
+import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import { listLabelledPorts } from '../../protocols/vips.ts';
+import { findBindError } from '../../runtime/allocation/free-port.ts';
+import type { Progress } from '../../support/logging/progress.ts';
+
+/**
+ * Chooses a port on the host machine for each of the app's ports. A container port keeps its number if that is free,
+ * since many programs have it built in. A fixed host port never does, since the relay needs it.
+ */
+export async function chooseCommandPorts(app: AppDefinition, progress: Progress): Promise<number[]> {
+  const ports: number[] = [];
+  const declared = listLabelledPorts(app);
+  // The ports that the system chooses stay open until the end, so that they differ.
+  const placeholders: Server[] = [];
+  try {
+    for (const { taskPort, index } of declared) {
+      const isHostPort = declared.some(({ hostPort }) => hostPort === taskPort);
+      if (taskPort && !isHostPort && (await isFree(taskPort))) {
+        ports.push(taskPort);
+        continue;
+      }
+      const server = createServer().listen(0, '127.0.0.1');
+      placeholders.push(server);
+      await once(server, 'listening');
+      ports.push((server.address() as AddressInfo).port);
+      if (taskPort) progress.warn(`Port ${taskPort} isn't free on this machine: listen on $PORT${index} instead`);
+    }
+  } finally {
+    await Promise.all(placeholders.map((server) => once(server.close(), 'close')));
+  }
+  return ports;
+}
+
+/** A program may listen at the loopback address or at all addresses, and on macOS one can be free without the other. */
+async function isFree(port: number): Promise<boolean> {
+  return !(await findBindError('127.0.0.1', port, 'tcp')) && !(await findBindError('0.0.0.0', port, 'tcp'));
+}

@@ -1,0 +1,207 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { stat, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { connect, createServer as createTcpServer } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { openTunnel } from '../../src/protocols/marathon/interception.ts';
+import { httpCall } from '../../src/support/http/client.ts';
+import { interceptForIde, signalAndWait, waitForOutput } from '../support/interception.ts';
+import { skipped } from '../support/skipped.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
+
+const notRoot = skipped(
+  process.getuid?.() === 0 && process.platform === 'linux',
+  'another user',
+  'it needs root on Linux',
+);
+
+interface ListedApp {
+  id: string;
+  version: string;
+  intercepted?: true;
+  tasksHealthy: number;
+  tasks: { host: string; ports: number[] }[];
+}
+
+const serve = (body: string) =>
+  `exec node -e "http.createServer((q, s) => s.end(${body})).listen(process.env.PORT0, process.env.HOST)"`;
+const small = { cpus: 0.1, mem: 32 };
+const healthChecks = [{ protocol: 'HTTP', intervalSeconds: 1, maxConsecutiveFailures: 1 }];
+const api = {
+  ...small,
+  id: '/shop/api',
+  cmd: serve("'task ' + process.env.COLOR"),
+  instances: 2,
+  portDefinitions: [
+    { port: 0, name: 'http' },
+    { port: 0, protocol: 'udp' },
+  ],
+  healthChecks,
+  readinessChecks: [{ portName: 'http', intervalSeconds: 2, timeoutSeconds: 1 }],
+  env: { COLOR: 'red', PASSWORD: '{{secret.PASSWORD}}', DB_URL: 'http://db.example.com/rows' },
+};
+const db = {
+  ...small,
+  id: '/data/db',
+  role: 'data',
+  cmd: `echo started >> data/rows && ${serve("q.headers.host + ' ' + fs.readFileSync('data/rows', 'utf8').trim().split('\\\\n').length")}`,
+  container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
+  healthChecks,
+  labels: { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'db.example.com' },
+};
+
+describe('intercept', () => {
+  let workspace: Workspace;
+  let marathon: URL;
+
+  const deploy = async (definition: object) => {
+    await writeFile(join(workspace.folder, 'app.json'), JSON.stringify(definition));
+    const result = await workspace.run('deploy', 'app.json');
+    expect(result.code, result.stderr).toBe(0);
+    return result;
+  };
+  const readApp = async (id: string) =>
+    (await workspace.run('apps', '--json').json<ListedApp[]>()).find((app) => app.id === id)!;
+  const get = async (url: string) => String((await httpCall(url)).body);
+  const getFromTasks = async (id: string) =>
+    Promise.all((await readApp(id)).tasks.map(({ host, ports }) => get(`http://${host}:${ports[0]}`)));
+  const intercept = async (id: string) => {
+    const interception = await interceptForIde(workspace, id);
+    onTestFinished(() => signalAndWait(interception.command, 'SIGINT'));
+    return interception;
+  };
+  const startLocalApp = async ({ HOST, PORT0 }: Record<string, string>) => {
+    const server = createServer((_request, response) => response.end('local')).listen(Number(PORT0), HOST);
+    onTestFinished(() => server.close().closeAllConnections());
+    await once(server, 'listening');
+  };
+
+  beforeAll(async () => {
+    workspace = await createWorkspace();
+    const config = {
+      nodes: 1,
+      samples: false,
+      loadBalancer: true,
+      network: { aliases: { 'db.example.com': '/marathon-lb' } },
+    };
+    await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));
+    const { endpoints } = await workspace.run('up', '--json').json<{ endpoints: { marathon: string } }>();
+    marathon = new URL(endpoints.marathon);
+    await workspace.with({ input: "it's #secret" }).spawn('secret', 'set', 'PASSWORD');
+    await deploy(db);
+    await deploy(api);
+  });
+  afterAll(() => workspace?.close());
+
+  it("writes the app's environment to a private file, and leads all instances to the local program", async () => {
+    const { command, envFile, variables } = await intercept('/shop/api');
+    expect(variables).toMatchObject({
+      PASSWORD: "it's #secret",
+      PORT_HTTP: variables.PORT0,
+      MARATHON_APP_ID: '/shop/api',
+    });
+    expect((await stat(envFile)).mode & 0o777).toBe(0o600);
+    // These requests wait until the program listens.
+    const responses = getFromTasks('/shop/api');
+    expect(await readApp('/shop/api')).toMatchObject({ intercepted: true, tasksHealthy: 2 });
+    await startLocalApp(variables);
+    expect(await responses).toEqual(['local', 'local']);
+    expect(await workspace.run('intercept', '/shop/api')).toMatchObject({
+      code: 6,
+      stderr: expect.stringContaining('Another command intercepts /shop/api'),
+    });
+    expect(existsSync(envFile)).toBe(true);
+
+    await signalAndWait(command, 'SIGINT');
+    expect(await command).toMatchObject({ code: 0, stderr: expect.stringContaining('UDP on PORT1') });
+    expect(existsSync(envFile)).toBe(false);
+    expect(await getFromTasks('/shop/api')).toEqual(['task red', 'task red']);
+  });
+
+  it('passes on half-closed connections and large bodies', async () => {
+    const { variables } = await intercept('/shop/api');
+    const server = createTcpServer({ allowHalfOpen: true }, (socket) => socket.pipe(socket)).listen(
+      Number(variables.PORT0),
+    );
+    onTestFinished(() => void server.close());
+    const { host, ports } = (await readApp('/shop/api')).tasks[0]!;
+    const body = '0123456789'.repeat(1e6);
+    expect((await text(connect(ports[0]!, host).end(body))) === body).toBe(true);
+  });
+
+  it('defers a deployment until the end, and adds no version of its own', async () => {
+    const before = await workspace.run('history', '/shop/api', '--json').json<unknown[]>();
+    const { command, variables } = await intercept('/shop/api');
+    await startLocalApp(variables);
+    const { stderr } = await deploy({ ...api, env: { ...api.env, COLOR: 'blue' } });
+    expect(stderr).toContain('/shop/api is intercepted, so this change takes effect when the interception ends');
+    await expect.poll(() => getFromTasks('/shop/api')).toEqual(['local', 'local']);
+    await signalAndWait(command, 'SIGINT');
+    expect(await getFromTasks('/shop/api')).toEqual(['task blue', 'task blue']);
+    expect(await workspace.run('history', '/shop/api', '--json').json()).toHaveLength(before.length + 1);
+    await workspace.run('rollback', '/shop/api', '--json').json();
+    expect(await getFromTasks('/shop/api')).toEqual(['task red', 'task red']);
+  });
+
+  it('restores an app with its data after kill -9', async () => {
+    const [before = ''] = await getFromTasks('/data/db');
+    const { command } = await intercept('/data/db');
+    await signalAndWait(command, 'SIGKILL');
+    expect((await command).stderr).toContain('the volume data');
+    await expect.poll(async () => (await readApp('/data/db')).intercepted).toBeUndefined();
+    const countStarts = (response: string) => Number(response.split(' ')[1]);
+    await expect.poll(async () => (await getFromTasks('/data/db')).map(countStarts)).toEqual([countStarts(before) + 1]);
+  });
+
+  it("runs a command that reaches a virtual host, and exits with the command's code", async () => {
+    const script = `http.get(process.env.DB_URL, (r) => r.on('end', () => { process.exitCode = 9 }).pipe(process.stdout))`;
+    const result = await workspace.spawn('intercept', 'shop/api', '--', process.execPath, '-e', script);
+    expect(result).toMatchObject({ code: 9, stdout: expect.stringMatching(/^db\.example\.com \d+$/) });
+    expect(await getFromTasks('/shop/api')).toEqual(['task red', 'task red']);
+  });
+
+  it.skipIf(notRoot)("keeps other users from the command's way into the cluster", async () => {
+    const { variables } = await intercept('/shop/api');
+    const script = `http.get(process.argv[1], () => console.log('served')).on('error', (error) => console.log(error.code))`;
+    const child = spawn(process.execPath, ['-e', script, variables.DB_URL!], { uid: 65534, gid: 65534, cwd: '/' });
+    expect(await text(child.stdout)).toMatch(/^(ECONNRESET|EPIPE)\n/);
+  });
+
+  it("rejects tunnels without the interception's token", async () => {
+    await intercept('/shop/api');
+    const socket = connect(Number(marathon.port), marathon.hostname);
+    await expect(openTunnel(socket, 'wrong', { action: 'relay', portIndex: '0' })).rejects.toThrow('Forbidden');
+  });
+
+  it('refuses targets and pods', async () => {
+    const containers = [{ name: 'a', resources: small, exec: { command: { shell: 'sleep 1000' } } }];
+    await deploy({ id: '/pod', containers, scaling: { kind: 'fixed', instances: 0 } });
+    expect(await workspace.run('intercept', '/pod')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('/pod is a pod, and only apps can be intercepted'),
+    });
+    expect(await workspace.run('intercept', '/data/db', '--target', marathon.origin)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("can't be intercepted"),
+    });
+  });
+
+  it('goes on after stop and start, and ends with down, which deletes the files', async () => {
+    const killed = await intercept('/data/db');
+    await signalAndWait(killed.command, 'SIGKILL');
+    const { command, variables } = await intercept('/shop/api');
+    await startLocalApp(variables);
+    const resumed = waitForOutput(command, /is intercepted again/);
+    await workspace.run('stop', '--json').json();
+    await workspace.run('start', '--json').json();
+    await resumed;
+    await expect.poll(() => getFromTasks('/shop/api')).toEqual(['local', 'local']);
+    await workspace.run('down', '--keep-data', '--json').json();
+    expect(await command).toMatchObject({ code: 5, stderr: expect.stringContaining('was removed') });
+    expect(existsSync(killed.envFile)).toBe(false);
+  });
+});
