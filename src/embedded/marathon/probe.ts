@@ -1,8 +1,6 @@
-import { Agent } from 'node:https';
-import { connect as connectTls } from 'node:tls';
 import { messageOf, systemCode } from '../../support/errors.ts';
 import { isOutOfFiles } from '../../support/files/open-files.ts';
-import { httpStream, startBodyTimeout } from '../../support/http/client.ts';
+import { probeHttp } from '../../support/http/probe.ts';
 import type { Network } from '../../support/net/network.ts';
 
 /** The result of a health or readiness probe: the task's status and the start of the body, or why it didn't respond. */
@@ -17,41 +15,33 @@ export interface Prober {
    * counts as status 200. Never throws.
    */
   probe(url: string, timeoutMs: number, bodyBytes: number): Promise<ProbeResult>;
-  close(): void;
 }
 
 /** Probes tasks over the node's own network. */
 export function createProber(network: Network): Prober {
-  const tlsAgent = new Agent({ keepAlive: false, rejectUnauthorized: false });
-  (tlsAgent as unknown as { createConnection(o: { port: number; host: string }): unknown }).createConnection = (o) =>
-    connectTls({ socket: network.connect(o.port, o.host), rejectUnauthorized: false });
-
   const get = async (url: string, timeoutMs: number, bodyBytes: number): Promise<ProbeResult> => {
     let informationalStatus: number | undefined;
+    const onInformation = (status: number) => void (informationalStatus = status);
+    const timeout = new AbortController();
+    const timer = setTimeout(
+      () => timeout.abort(Object.assign(new Error('timeout'), { code: 'ETIMEDOUT' })),
+      timeoutMs,
+    );
     try {
-      const response = await httpStream(url, {
-        headers: { Accept: '*/*', 'User-Agent': 'marathon', Connection: 'close' },
-        timeoutMs,
-        verifyTls: false,
-        onInformation: (status) => {
-          informationalStatus = status;
-        },
-        agent: url.startsWith('https:') ? tlsAgent : network.httpAgent,
+      const probe = { network, userAgent: 'marathon', signal: timeout.signal, onInformation };
+      return await probeHttp(new URL(url), probe, async ({ statusCode, headers, body }) => {
+        // The body has the same time limit again.
+        timer.refresh();
+        const contentType = headers['content-type'] ?? '';
+        return { responded: true, status: statusCode, contentType, body: await readUpTo(body, bodyBytes) };
       });
-      const cancelBodyTimeout = startBodyTimeout(response, url, timeoutMs);
-      const text = await readUpTo(response, bodyBytes).finally(cancelBodyTimeout);
-      response.destroy();
-      return {
-        responded: true,
-        status: response.statusCode ?? 0,
-        contentType: String(response.headers['content-type'] ?? ''),
-        body: text,
-      };
     } catch (error) {
       // An informational (1xx) response counts as a response, even if no final one follows.
       if (informationalStatus !== undefined)
         return { responded: true, status: informationalStatus, contentType: '', body: '' };
       return toFailedProbe(error, timeoutMs);
+    } finally {
+      clearTimeout(timer);
     }
   };
 
@@ -75,7 +65,6 @@ export function createProber(network: Network): Prober {
   return {
     probe: (url, timeoutMs, bodyBytes) =>
       url.startsWith('tcp:') ? connect(url, timeoutMs) : get(url, timeoutMs, bodyBytes),
-    close: () => tlsAgent.destroy(),
   };
 }
 

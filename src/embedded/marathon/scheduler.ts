@@ -103,7 +103,6 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
   const storage = await openStoreInScope(input, scope);
   const { store } = storage;
   const prober = createProber(network);
-  scope.defer(() => prober.close());
 
   // The recorder, the driver and the core refer to each other, so each reaches the later ones through callbacks.
   const activity = createActivityRecorder({

@@ -40,8 +40,6 @@ export interface HttpCall {
   socketPath?: string | undefined;
   /** false: accept any certificate. */
   verifyTls?: boolean | undefined;
-  /** Called for 1xx responses. The final response may follow, but not after 101. */
-  onInformation?: ((status: number) => void) | undefined;
   /** Certificates to trust instead of the system's, as PEM. */
   ca?: string | undefined;
   /** The URL of a forward proxy. Variables such as `http_proxy` are never read. */
@@ -98,7 +96,7 @@ export async function httpCall(url: string, call: HttpCall = {}): Promise<HttpRe
  * Aborts a response with the code ETIMEDOUT if its body isn't read completely in time.
  * @returns a function to call once the body has been read
  */
-export function startBodyTimeout(response: IncomingMessage, url: string, timeoutMs: number): () => void {
+function startBodyTimeout(response: IncomingMessage, url: string, timeoutMs: number): () => void {
   const timer = setTimeout(() => response.destroy(createTimeoutError(url, timeoutMs)), timeoutMs);
   return () => clearTimeout(timer);
 }
@@ -165,7 +163,10 @@ export function keepsCredentials(location: string, from: string): boolean {
  * Returns the target of a redirect that this client follows, or undefined. As in libcurl, any 3xx status redirects a
  * GET. Other requests are only repeated for the statuses that mean that the server hasn't processed them.
  */
-export function getRedirectLocation({ statusCode = 0, headers }: IncomingMessage, method = 'GET'): string | undefined {
+export function getRedirectLocation(
+  { statusCode = 0, headers }: { statusCode?: number | undefined; headers: { location?: string | undefined } },
+  method = 'GET',
+): string | undefined {
   const isRedirect = method === 'GET' ? Math.floor(statusCode / 100) === 3 : [301, 302, 307, 308].includes(statusCode);
   if (!isRedirect || !headers.location) return undefined;
   // Node.js reads headers as Latin-1, so each of these characters is one byte that the server didn't escape.
@@ -211,15 +212,6 @@ function sendRequest(url: string, call: HttpCall, route: RequestOptions): Promis
       clearTimeout(timer);
       resolve(response);
     });
-    const { onInformation } = call;
-    if (onInformation) {
-      request.on('information', ({ statusCode }) => onInformation(statusCode));
-      request.once('upgrade', ({ statusCode }, socket) => {
-        onInformation(statusCode ?? 101);
-        socket.destroy();
-        request.destroy(new Error(`${url} answered with another protocol`));
-      });
-    }
     request.once('error', (error) => {
       clearTimeout(timer);
       reject(error);

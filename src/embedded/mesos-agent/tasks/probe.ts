@@ -4,7 +4,8 @@ import { retry } from '../../../support/async/retry.ts';
 import { systemCode } from '../../../support/errors.ts';
 import { buildEnterViewPrefix } from '../../../support/files/file-view.ts';
 import { isOutOfFiles } from '../../../support/files/open-files.ts';
-import { getRedirectLocation, httpStream } from '../../../support/http/client.ts';
+import { getRedirectLocation } from '../../../support/http/client.ts';
+import { probeHttp } from '../../../support/http/probe.ts';
 import type { Network } from '../../../support/net/network.ts';
 import { signalPid } from '../../../support/processes/process.ts';
 import type { Clock } from '../../../support/time/clock.ts';
@@ -70,18 +71,8 @@ export function createTaskProber({ hosts, network, clock, run }: TaskProberOptio
   const http = async (target: TaskProbeTarget & { kind: 'http' }, signal: AbortSignal): Promise<TaskProbeResult> =>
     tryEachHost(async (host) => {
       const path = target.path.startsWith('/') ? target.path : `/${target.path}`;
-      const response = await httpStream(`${target.scheme}://${host}:${target.port}${path}`, {
-        // A kept-alive connection could still get a response when the server no longer listens.
-        headers: { Connection: 'close', 'User-Agent': 'devcluster', Accept: '*/*' },
-        agent: network.httpAgent,
-        maxRedirects: 20,
-        verifyTls: false,
-        signal,
-      });
-      // Upstream's check uses curl, which also reads the whole body, and gives up after too many redirects.
-      for await (const _ of response);
-      if (getRedirectLocation(response) !== undefined) throw new Error('too many redirects');
-      return { kind: 'http', statusCode: response.statusCode ?? 0 };
+      const url = new URL(`${target.scheme}://${host}:${target.port}${path}`);
+      return { kind: 'http', statusCode: await fetchFinalStatus(url, network, signal) };
     });
 
   const tcp = (port: number, signal: AbortSignal): Promise<TaskProbeResult> =>
@@ -125,6 +116,26 @@ export function createTaskProber({ hosts, network, clock, run }: TaskProberOptio
     probe: (target, timeoutMs, signal) =>
       retry(() => probeOnce(target, timeoutMs, signal), { delayMs: 100, signal, retryable: isOutOfFiles }),
   };
+}
+
+const maxRedirects = 20;
+
+/** Upstream's check uses curl, which follows redirects up to a limit, and reads the whole body. */
+async function fetchFinalStatus(firstUrl: URL, network: Network, signal: AbortSignal): Promise<number> {
+  for (let url = firstUrl, redirects = 0; redirects <= maxRedirects; redirects++) {
+    const { status, location } = await probeHttp(
+      url,
+      { network, userAgent: 'devcluster', signal },
+      async (response) => {
+        const location = getRedirectLocation(response);
+        if (location === undefined) for await (const _ of response.body);
+        return { status: response.statusCode, location };
+      },
+    );
+    if (location === undefined) return status;
+    url = new URL(location, url);
+  }
+  throw new Error('too many redirects');
 }
 
 /** How long to wait for the rest of a command's output after it has exited. */

@@ -1,0 +1,90 @@
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { promisify } from 'node:util';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { createProber } from '../../../../src/embedded/marathon/probe.ts';
+import { createTaskProber } from '../../../../src/embedded/mesos-agent/tasks/probe.ts';
+import { createNetwork } from '../../../../src/support/net/network.ts';
+import { systemClock } from '../../../../src/support/time/clock.ts';
+import { skippedWithout } from '../../../support/skipped.ts';
+
+const ok = (headers: string, body = 'ok') => `HTTP/1.1 200 OK\r\n${headers}\r\n\r\n${body}`;
+const chunks = '2\r\nok\r\n0\r\n\r\n';
+const accepted = Object.entries({
+  'bare LF': 'HTTP/1.1 200 OK\n\nok',
+  'no reason': 'HTTP/1.0 200\r\n\r\nok',
+  'a folded header': ok('X-A: one\r\n two'),
+  'a space before a colon': ok('X-A : b'),
+  'a control character': ok('X-A: \x01'),
+  'large headers': ok(`X-A: ${'a'.repeat(30_000)}`),
+  'a repeated length': ok('Content-Length: 2\r\nContent-Length: 2'),
+  'two different lengths': ok('Content-Length: 9\r\nContent-Length: 2'),
+  'a length together with chunks': ok('Content-Length: 9\r\nTransfer-Encoding: chunked', chunks),
+  'bare LF in chunks': ok('Transfer-Encoding: chunked', chunks.replaceAll('\r', '')),
+  'more bytes than its length': ok('Content-Length: 2', 'ok\n'),
+  'a 103 before it': `HTTP/1.1 103 Early Hints\r\n\r\n${ok('Content-Length: 2')}`,
+});
+const refused = Object.entries({
+  nothing: '',
+  'another protocol': '-ERR unknown command\r\n',
+  'a truncated body': ok('Content-Length: 3'),
+  'truncated chunks': ok('Transfer-Encoding: chunked', '2\r\nok\r\n'),
+  'a length that is no number': ok('Content-Length: x'),
+  'endless redirects': 'HTTP/1.1 302 Found\nLocation: /\n\n',
+});
+
+async function startApp(respond: string | ((request: string, socket: Socket) => void)): Promise<number> {
+  const server = createServer((socket) => {
+    socket.on('error', () => {});
+    socket.once('data', (data) => (typeof respond === 'string' ? socket.end(respond) : respond(String(data), socket)));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+function checkAsMesos(port: number, timeoutMs = 30_000) {
+  const prober = createTaskProber({ hosts: ['127.0.0.1'], network: createNetwork(), clock: systemClock });
+  return prober.probe({ kind: 'http', scheme: 'http', port, path: '/' }, timeoutMs, new AbortController().signal);
+}
+
+describe("an agent's HTTP check", () => {
+  it.each(accepted)('accepts a response with %s', async (_, response) => {
+    expect(await checkAsMesos(await startApp(response))).toEqual({ kind: 'http', statusCode: 200 });
+  });
+
+  it.each(refused)('fails for %s', async (_, response) => {
+    await expect(checkAsMesos(await startApp(response))).rejects.toThrow();
+  });
+
+  it('follows a redirect with bare LF', async () => {
+    const port = await startApp((request, socket) =>
+      socket.end(request.startsWith('GET /%C3%A4?b ') ? 'HTTP/1.1 204\n\n' : 'HTTP/1.1 302\nLocation: /ä?b\n\n'),
+    );
+    expect(await checkAsMesos(port)).toEqual({ kind: 'http', statusCode: 204 });
+  });
+
+  it('times out if a body without a length never ends', async () => {
+    const port = await startApp((_, socket) => socket.write('HTTP/1.1 200 OK\n\nok'));
+    await expect(checkAsMesos(port, 200)).rejects.toThrow('no result in 200 ms');
+  });
+
+  it.skipIf(skippedWithout('curl', 'the comparison of health checks with curl'))('agrees with curl', async () => {
+    const runCurl = async (response: string) => {
+      const url = `http://127.0.0.1:${await startApp(response)}/`;
+      const options = ['-q', '--noproxy', '*', '-sSLk', '-w', '%{http_code}', '-o', '/dev/null'];
+      return promisify(execFile)('curl', [...options, url]).then(
+        ({ stdout }) => stdout,
+        () => 'failed',
+      );
+    };
+    for (const [name, response] of accepted) expect(await runCurl(response), name).toBe('200');
+    for (const [name, response] of refused) expect(await runCurl(response), name).toBe('failed');
+  });
+});
+
+it.each(accepted)("Marathon's HTTP check accepts a response with %s", async (_, response) => {
+  const url = `http://127.0.0.1:${await startApp(response)}/`;
+  expect(await createProber(createNetwork()).probe(url, 30_000, 100)).toMatchObject({ status: 200, body: 'ok' });
+});
