@@ -1,15 +1,17 @@
-// npm run bench balancer [-- SECONDS]: the load balancer beside HAProxy, both with one thread and in front of the same app:
-// requests per second, added latency and TCP throughput. Needs `haproxy` and `wrk`.
+// npm run bench balancer [-- SECONDS [PROGRAM]]: the load balancer beside HAProxy, both with one thread and in front of the
+// same app: requests per second, CPU time per request (on Linux), added latency and TCP throughput. PROGRAM is the
+// bin/devcluster.js of another built version, whose balancer is measured in turn with these. Needs `haproxy` and `wrk`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { findProgram } from '../support/find-program.mjs';
-import { median, run, sleep, until } from './measure.mjs';
+import { cpuSeconds, median, run, sleep, until } from './measure.mjs';
 import { withCluster } from './one-cluster.mjs';
 
 const seconds = Number(process.argv[2] ?? 3);
+const otherProgram = process.argv[3] && resolve(process.argv[3]);
 const rounds = 3;
 const [haproxy, wrk] = ['haproxy', 'wrk'].map(findProgram);
 const ports = { devcluster: { http: 10_000, tcp: 10_001 }, HAProxy: { http: 10_002, tcp: 10_003 } };
@@ -28,10 +30,13 @@ createServer((s) => {
 }).listen(PORT1, HOST);
 `;
 
-if (haproxy && wrk) await withCluster('nodes: 1\nloadBalancer: true', compare);
-else console.log('the load balancer is not measured: that needs haproxy and wrk');
+const config = 'nodes: 1\nloadBalancer: true';
+if (!haproxy || !wrk) console.log('the load balancer is not measured: that needs haproxy and wrk');
+else if (!otherProgram) await withCluster(config, compare);
+else await withCluster(config, (own) => withCluster(config, (other) => compare(own, other), 'process', otherProgram));
 
-async function compare({ folder, endpoints, addApp, report }) {
+/** @returns the app's task, and where the cluster's balancer serves it */
+async function startApp({ endpoints, nodes, addApp }) {
   await addApp({
     id: 'app',
     cmd: 'exec node -e "$PROGRAM"',
@@ -40,28 +45,44 @@ async function compare({ folder, endpoints, addApp, report }) {
     labels: { HAPROXY_GROUP: 'external', HAPROXY_0_MODE: 'http' },
   });
   const [task] = (await (await fetch(`${endpoints.marathon}/v2/tasks`)).json()).tasks;
-  const config = join(folder, 'haproxy.cfg');
-  writeFileSync(config, formatConfig(task));
-  const proxy = spawn(haproxy, ['-db', '-f', config], { stdio: 'ignore' });
+  return { task, balancer: { host: task.host, ...ports.devcluster, pid: nodes[0].services[0].pid } };
+}
+
+async function compare(cluster, otherCluster) {
+  const { folder, report } = cluster;
+  const { task, balancer } = await startApp(cluster);
+  const other = otherCluster && { 'other version': (await startApp(otherCluster)).balancer };
+  const file = join(folder, 'haproxy.cfg');
+  writeFileSync(file, formatConfig(task));
+  const proxy = spawn(haproxy, ['-db', '-f', file], { stdio: 'ignore' });
   try {
-    const ways = { ...ports, directly: { http: task.ports[0], tcp: task.ports[1] } };
-    const results = { devcluster: [], HAProxy: [], directly: [] };
+    const proxies = { devcluster: balancer, ...other, HAProxy: { host: task.host, ...ports.HAProxy, pid: proxy.pid } };
+    const ways = { ...proxies, directly: { host: task.host, http: task.ports[0], tcp: task.ports[1] } };
+    const results = Object.fromEntries(Object.keys(ways).map((name) => [name, []]));
     // The first round only warms up.
     for (let round = 0; round <= rounds; round++)
-      for (const [name, at] of Object.entries(ways)) results[name].push(await measure(task.host, at));
+      for (const [name, at] of Object.entries(ways)) results[name].push(await measure(at));
     const of = (name, figure) => median(results[name].slice(1).map((result) => result[figure]));
-    for (const name of Object.keys(ports)) {
+    for (const name of Object.keys(proxies)) {
       report(`balancer, requests, ${name}`, of(name, 'requests'), '/s');
+      if (process.platform === 'linux') report(`balancer, CPU time per request, ${name}`, of(name, 'cpu'), 'µs');
       const aim = name === 'devcluster' ? 'aim: under 1' : '';
       report(`balancer, added latency, ${name}`, of(name, 'latency') - of('directly', 'latency'), 'ms', aim);
       report(`balancer, TCP throughput, ${name}`, of(name, 'throughput'), 'MB/s');
     }
-    const ratio = (figure) => of('devcluster', figure) / of('HAProxy', figure);
+    const ratio = (figure, name = 'HAProxy') => of('devcluster', figure) / of(name, figure);
     report('balancer, requests, devcluster / HAProxy', ratio('requests'), '', 'aim: 0.25');
     report('balancer, TCP throughput, devcluster / HAProxy', ratio('throughput'), '', 'aim: 0.5');
+    if (other)
+      report('balancer, requests, devcluster / other version', ratio('requests', 'other version'), '', 'aim: 1');
   } finally {
     proxy.kill();
   }
+}
+
+/** In microseconds. */
+function readCpuTime(pid) {
+  return pid && process.platform === 'linux' ? cpuSeconds(pid) * 1e6 : 0;
 }
 
 function formatConfig({ host, ports: [http, tcp] }) {
@@ -83,7 +104,7 @@ listen tcp
 `;
 }
 
-async function measure(host, { http, tcp }) {
+async function measure({ host, http, tcp, pid }) {
   const url = `http://${host}:${http}/`;
   await until(
     () => fetch(url),
@@ -95,9 +116,12 @@ async function measure(host, { http, tcp }) {
     return stdout;
   };
   const [, value, unit] = /50%\s+([\d.]+)(us|ms|s)/.exec(await load(1, 1));
+  const cpuBefore = readCpuTime(pid);
+  const summary = await load(32, seconds);
   return {
     latency: value * { us: 0.001, ms: 1, s: 1000 }[unit],
-    requests: Number(/Requests\/sec:\s+([\d.]+)/.exec(await load(32, seconds))[1]),
+    requests: Number(/Requests\/sec:\s+([\d.]+)/.exec(summary)[1]),
+    cpu: (readCpuTime(pid) - cpuBefore) / Number(/(\d+) requests in/.exec(summary)[1]),
     throughput: await measureThroughput(host, tcp),
   };
 }

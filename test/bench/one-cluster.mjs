@@ -4,24 +4,27 @@ import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { bin, run, until } from './measure.mjs';
 
-/** @param config the text of its devcluster.yml */
-export async function withCluster(config, measure, runtime = 'process') {
+/**
+ * @param config the text of its devcluster.yml
+ * @param program the bin/devcluster.js that runs it
+ */
+export async function withCluster(config, measure, runtime = 'process', program = bin) {
   const folder = mkdtempSync(join(tmpdir(), 'bench-devcluster-'));
   const env = {
     ...process.env,
     XDG_STATE_HOME: folder,
-    DEVCLUSTER_NAME: `bench-${process.pid}`,
+    DEVCLUSTER_NAME: `bench-${process.pid}${program === bin ? '' : '-other'}`,
     DEVCLUSTER_RUNTIME: runtime,
     DEVCLUSTER_ENGINE: 'embedded',
   };
-  const devcluster = (...args) => run(process.execPath, [bin, ...args], { env, cwd: folder });
+  const devcluster = (...args) => run(process.execPath, [program, ...args], { env, cwd: folder });
   const report = (what, value, unit, aim = '') =>
     console.log(`${what.padEnd(56)}  ${`${value.toFixed(value < 10 ? 3 : 1)} ${unit}`.padEnd(9)}  ${aim}`.trimEnd());
   writeFileSync(join(folder, 'devcluster.yml'), config);
   try {
     await devcluster('up', '--no-samples');
-    const { endpoints } = JSON.parse((await devcluster('status', '--json')).stdout);
-    await measure({ folder, env, endpoints, report, addApp: (app) => addApp(endpoints.marathon, app) });
+    const { endpoints, nodes } = JSON.parse((await devcluster('status', '--json')).stdout);
+    await measure({ folder, env, endpoints, nodes, report, addApp: (app) => addApp(endpoints.marathon, app) });
     report('load average', loadavg()[0], '');
   } finally {
     await devcluster('down').catch(() => {});
