@@ -23,16 +23,16 @@ export interface Link {
   address: string;
   client: Socket;
   upstream: Socket;
-  /** A `tunnel` is a connection in TCP mode, or one that has switched protocols. */
-  kind(): 'request' | 'tunnel' | 'vip';
+  /** For how long no bytes may pass. Without a limit, the link may be idle forever. */
+  idleLimitMs(): number | undefined;
   /** Whether the instance was already lost at the last sweep. A second such sweep ends the link. */
   isSuspect?: boolean;
   /** The bytes that have passed, and when a sweep first saw that number. */
   activity?: { bytes: number; at: number };
 }
 
-/** This equals marathon-lb's `timeout tunnel`. DC/OS' VIPs have no such limit. */
-const tunnelTimeoutMs = 3_600_000;
+/** This equals marathon-lb's `timeout tunnel`, which applies in TCP mode and after a 101. */
+export const tunnelTimeoutMs = 3_600_000;
 /** This equals marathon-lb's `timeout connect`. */
 const connectTimeoutMs = 3_000;
 /** For how long other instances are preferred to one that refused a connection. */
@@ -71,7 +71,7 @@ export function sweepConnections(balancer: Balancer): void {
     if (isLost && link.isSuspect)
       link.upstream.destroy(Object.assign(new Error('Marathon has lost it'), { code: 'EHOSTUNREACH' }));
     link.isSuspect = isLost;
-    closeIfIdle(balancer, link);
+    closeIfIdle(link, context.clock.monotonic());
   }
   // Idle connections would keep an app from shutting down, and block one that serves a single connection at a time.
   closeIdleConnections(balancer);
@@ -84,10 +84,11 @@ export function closeIdleConnections({ idleConnections }: Balancer): void {
   idleConnections.clear();
 }
 
-function closeIfIdle({ settings: { silenceMs }, context: { clock } }: Balancer, link: Link): void {
-  if (!silenceMs || link.kind() === 'vip') return;
+function closeIfIdle(link: Link, now: number): void {
+  const limitMs = link.idleLimitMs();
+  if (!limitMs) return;
   const bytes = link.upstream.bytesRead + link.upstream.bytesWritten;
-  if (link.activity?.bytes !== bytes) link.activity = { bytes, at: clock.monotonic() };
-  if (clock.monotonic() - link.activity.at >= (link.kind() === 'tunnel' ? tunnelTimeoutMs : silenceMs))
+  if (link.activity?.bytes !== bytes) link.activity = { bytes, at: now };
+  if (now - link.activity.at >= limitMs)
     link.upstream.destroy(Object.assign(new Error('it is idle'), { code: 'ETIMEDOUT' }));
 }

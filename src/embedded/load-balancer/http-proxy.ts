@@ -5,10 +5,16 @@ import { type Forwarding, forwardRequest } from '../../support/http/relay/forwar
 import { createAppPeer, type Peer } from '../../support/http/relay/peer.ts';
 import { isRepeatable } from '../../support/http/relay/request-head.ts';
 import { type AttemptFailure, tryInstances } from './attempts.ts';
-import { type Balancer, connectToInstance, type Link } from './balancer.ts';
+import { type Balancer, connectToInstance, type Link, tunnelTimeoutMs } from './balancer.ts';
 import type { RouteTarget } from './frontends.ts';
 import { buildRequestHeaders, buildResponseHeaders, readStickyCookie } from './headers.ts';
 import type { BackendInstance } from './routes.ts';
+
+/**
+ * A client that has left can't be told from one that has only closed its sending side, until it is sent something.
+ * Without this limit, a silent event stream would stay open forever.
+ */
+const halfClosedTimeoutMs = 30_000;
 
 /** @returns the last instance that was tried */
 export async function proxyRequest(
@@ -46,12 +52,17 @@ async function sendToInstance(
   const reused = forwarding.keepConnection && takeIdleConnection(balancer, instance);
   const app = reused ?? (await openConnection(balancer, instance));
   if (app instanceof Error) return { error: app, kind: 'unsent' };
-  const kind = () => (exchange.status === 101 ? 'tunnel' : 'request');
-  const link: Link = { address: instance.address, client, upstream: app.socket, kind };
+  const idleLimitMs = () => findIdleLimit(balancer, exchange);
+  const link: Link = { address: instance.address, client, upstream: app.socket, idleLimitMs };
   balancer.links.add(link);
   const error = await forwardRequest(exchange, app, forwarding);
   balancer.links.delete(link);
   return error && classifyFailure(balancer, exchange, { instance, error, wasReused: reused !== undefined });
+}
+
+function findIdleLimit({ settings: { silenceMs } }: Balancer, { status, client }: Exchange): number | undefined {
+  if (status === 101) return silenceMs && tunnelTimeoutMs;
+  return silenceMs ?? (status !== undefined && client.isEnded ? halfClosedTimeoutMs : undefined);
 }
 
 function openConnection({ context }: Balancer, instance: BackendInstance): Promise<Peer | Error> {

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { joinSockets, readInto } from '../../support/net/port-forward.ts';
 import { tryInstances } from './attempts.ts';
-import { type Balancer, connectToInstance, type Link } from './balancer.ts';
+import { type Balancer, connectToInstance, type Link, tunnelTimeoutMs } from './balancer.ts';
 import type { Backend } from './routes.ts';
 
 /** Passes a connection's bytes unchanged to one instance and back. */
@@ -15,8 +15,9 @@ export async function proxyConnection(balancer: Balancer, backend: Backend, clie
       upstream.once('connect', () => {
         resolve(undefined);
         if (client.destroyed) return void upstream.destroy();
-        const kind = () => (backend.service ? 'tunnel' : 'vip');
-        const link: Link = { address: instance.address, client, upstream, kind };
+        // DC/OS' VIPs have no time limit.
+        const idleLimitMs = () => backend.service && balancer.settings.silenceMs && tunnelTimeoutMs;
+        const link: Link = { address: instance.address, client, upstream, idleLimitMs };
         balancer.links.add(link);
         upstream.once('close', () => balancer.links.delete(link));
         joinSockets(client, upstream);

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { start } from '../../../src/embedded/load-balancer/index.ts';
+import type { ServiceContext } from '../../../src/embedded/service.ts';
 import { type BalancerSettings, balancerVariable } from '../../../src/protocols/marathon-lb/settings.ts';
 import { retry } from '../../../src/support/async/retry.ts';
 import { httpJson } from '../../../src/support/http/client.ts';
@@ -58,7 +59,7 @@ export function appWith(id: string, servicePort: number, labels: object, tasks: 
 }
 
 /** A load balancer at free ports, whose Marathon has the apps of the last `setApps`. */
-export async function startBalancer(changes: Partial<BalancerSettings> = {}) {
+export async function startBalancer(changes: Partial<BalancerSettings> = {}, context: Partial<ServiceContext> = {}) {
   const [statusPort, browsers, http, https, admin, appId, markerPort, ...free] = (await freePorts(21)) as [
     number,
     number,
@@ -104,6 +105,7 @@ export async function startBalancer(changes: Partial<BalancerSettings> = {}) {
         agent.takePorts = listener;
         return () => {};
       },
+      ...context,
     });
   let service = await run();
   cleanUps.push(() => service.stop().then(network.close));

@@ -147,7 +147,7 @@ async function runTunnel(client: Peer, app: Peer): Promise<void> {
     if (from.isEnded) to.end();
   };
   const isOver = (from: Peer, to: Peer) => from.socket.destroyed && (from.input.length === 0 || !to.socket.writable);
-  app.socket.allowHalfOpen = true;
+  for (const { socket } of [client, app]) socket.allowHalfOpen = true;
   for (;;) {
     pass(client, app);
     pass(app, client);

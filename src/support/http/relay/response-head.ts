@@ -37,7 +37,7 @@ export function parseResponseHead(text: string, method: string): ResponseHead {
 
 /** An encoding overrides a length. Source: RFC 9112, 6.3. */
 function readFraming(lengths: string[], encodings: string[]): { framing: Framing; header: string[] } {
-  const codings = encodings.filter((name, i) => name !== 'identity' && name !== encodings[i - 1]);
+  const codings = encodings.filter((name, i) => name && name !== 'identity' && name !== encodings[i - 1]);
   if (codings.length > 0)
     return {
       framing: codings.at(-1) === 'chunked' ? 'chunked' : 'close',
