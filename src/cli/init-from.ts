@@ -1,69 +1,138 @@
 import { writeFile } from 'node:fs/promises';
-import { relative, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
+import { shellVariableOf } from '../apps/definitions/variables.ts';
+import type { ProposedVariable } from '../apps/discovery/variables.ts';
 import { findingToJson, formatFindings, formatInline } from '../apps/preflight/findings.ts';
+import { blockOutsideNames } from '../apps/preflight/propose-blocked.ts';
 import { applyDefaults } from '../config/defaults.ts';
+import { parseConfigFile } from '../config/file.ts';
 import { loadConfig } from '../config/load.ts';
+import { checkRules } from '../config/rules.ts';
 import { settings } from '../config/settings.ts';
-import { proposeConfigForFiles } from '../operations/definitions/propose-config.ts';
+import type { Build, ClusterConfig } from '../config/types.ts';
+import {
+  type ConfigProposal,
+  proposeConfigForFiles,
+  proposeConfigForSearch,
+} from '../operations/definitions/propose-config.ts';
+import { findUnusedFiles, searchRepository } from '../operations/definitions/search-repository.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { isOpenPipe } from '../support/files/text-file.ts';
 import type { InitSettings } from './init-file.ts';
-import { formatProposal } from './proposal-file.ts';
+import { formatApps, formatBuild, formatProposal, formatVariables } from './proposal-file.ts';
+import { reportSearch, reportUnusedFiles } from './search-report.ts';
 import type { CommandContext } from './spec.ts';
+
+type InitContext = CommandContext<{ build?: boolean | undefined }>;
+
+/** Everything that `init --from` proposes. */
+interface InitProposal extends ConfigProposal {
+  apps: string[];
+  build: Build[];
+  variables: ProposedVariable[];
+}
 
 /** `init --from`: writes a configuration with which these definitions run unchanged, and warns of what is unsolved. */
 export async function writeConfigFor(
-  context: CommandContext,
+  context: InitContext,
   file: string,
   paths: readonly string[],
   { name, nodes, runtime, engine }: InitSettings,
 ): Promise<void> {
-  const apps = toConfigPaths(context, paths);
-  const proposal = await proposeConfigForFiles(context, apps, applyDefaults({ nodes, runtime, engine }, name));
+  const proposal = await propose(context, paths, applyDefaults({ nodes, runtime, engine }, name));
+  const { apps, appCount } = proposal;
   const options = Object.entries({ runtime, engine, ...(!proposal.nodes && { nodes }) })
     .filter(([key, value]) => value !== settings[key as 'runtime' | 'engine' | 'nodes'].default)
     .map(([key, value]) => `${key}: ${value}`);
   const lines = [
-    '# The cluster on which these definitions run unchanged. Its patches never apply to `--target`.',
+    '# The cluster on which these definitions run unchanged. Nothing in this file applies to `--target`.',
     'version: 1',
     `name: ${formatInline(name)}`,
-    `apps: ${formatInline(apps)}`,
+    ...formatApps(apps),
     'samples: false',
     ...options,
+    ...formatBuild(proposal.build),
+    ...formatVariables(proposal.variables),
     ...formatProposal(proposal),
   ];
-  await writeFile(file, `${lines.join('\n')}\n`);
+  const text = `${lines.join('\n')}\n`;
+  assertLoadable(file, text, context.cwd);
+  await writeFile(file, text);
   const removedFiles = proposal.solved.filter(({ kind }) => kind === 'uri').map(({ field }) => field);
   for (const field of new Set(removedFiles))
     context.progress.note(`A patch removes ${field}, which nodes can't fetch.`);
   for (const paragraph of formatFindings(proposal.unsolved)) context.progress.warn(paragraph);
   if (proposal.unsolved.some(({ isExample }) => isExample))
-    context.progress.note('devcluster.yml has commented examples of these additions. Uncomment and complete them.');
-  const variables = proposal.solved.flatMap(({ kind, fix }) =>
-    kind === 'secret' && fix?.type === 'setting' ? Object.values(fix.value as object) : [],
-  );
-  const nextStepText =
-    variables.length > 0 ? `Set ${[...new Set(variables)].join(', ')} for the secrets, then run` : 'Next';
+    context.progress.note(`${basename(file)} has commented examples of these additions. Uncomment and complete them.`);
+  const secrets = listSecretVariables(proposal);
+  const nextStepText = secrets.length > 0 ? `Set ${secrets.join(', ')} for the secrets, then run` : 'Next';
   context.output.result(
     { file, name, nodes, runtime, engine, samples: false, apps, findings: proposal.unsolved.map(findingToJson) },
-    adaptCommands`Wrote devcluster.yml for ${proposal.appCount} ${proposal.appCount === 1 ? 'app' : 'apps'}. ${nextStepText}: devcluster up`,
+    adaptCommands`Wrote ${basename(file)} for ${appCount} ${appCount === 1 ? 'app' : 'apps'}. ${nextStepText}: devcluster up`,
   );
 }
 
 /** Prints what an existing configuration lacks for these definitions. */
-export async function printAdditions(context: CommandContext, file: string, paths: readonly string[]): Promise<void> {
-  const apps = toConfigPaths(context, paths);
+export async function printAdditions(context: InitContext, file: string, paths: readonly string[]): Promise<void> {
   const { config } = await loadConfig({ cwd: context.cwd, env: {}, file });
-  const proposal = await proposeConfigForFiles(context, apps, config);
-  const unlistedApps = apps.filter((path) => !config.apps.includes(resolve(context.cwd, path)));
+  const proposal = await propose(context, paths, config);
+  const isListed = (path: string) =>
+    [path, dirname(path)].some((each) => config.apps.includes(resolve(context.cwd, each)));
+  const builtApps = (config.build ?? []).flatMap(({ app }) => app);
   const lines = [
-    ...(unlistedApps.length > 0 ? [`apps: ${formatInline(unlistedApps)}`] : []),
+    ...formatApps(proposal.apps.filter((path) => !isListed(path))),
+    ...formatBuild(proposal.build.filter(({ app }) => !builtApps.includes(String(app)))),
+    ...formatVariables(proposal.variables),
     ...formatProposal(proposal),
   ];
   for (const paragraph of formatFindings(proposal.unsolved)) context.progress.warn(paragraph);
-  const additions = `Add this to devcluster.yml, under the keys that it has already:\n\n${lines.join('\n').trim()}\n`;
-  context.progress.note(lines.length > 0 ? additions : 'devcluster.yml has all that these definitions need.');
+  const additions = `Add this to ${basename(file)}, under the keys that it has already:\n\n${lines.join('\n').trim()}\n`;
+  context.progress.note(lines.length > 0 ? additions : `${basename(file)} has all that these definitions need.`);
+}
+
+/** Without --build, the paths mean what they mean to `deploy`, and the repository is searched only if that fails. */
+async function propose(context: InitContext, paths: readonly string[], config: ClusterConfig): Promise<InitProposal> {
+  const apps = toConfigPaths(context, paths);
+  const build = context.options.build === true;
+  const plain = build ? undefined : await proposeConfigForFiles(context, apps, config).catch(ignoreUsageError);
+  if (plain) {
+    const unused = await findUnusedFiles(context.cwd, apps, plain.files).catch(ignoreUsageError);
+    if (unused) reportUnusedFiles(context, unused);
+    return { ...blockOutsideNames(plain, config, true), apps, build: [], variables: [] };
+  }
+  const search = await searchRepository(context.cwd, apps, build);
+  const proposal = await proposeConfigForSearch(context, search, config);
+  const variables = search.variables.filter(({ name }) => !Object.hasOwn(config.variables ?? {}, name));
+  reportSearch(context, { ...search, variables }, build ? proposal.build : undefined);
+  return { ...blockOutsideNames(proposal, config, !build), apps: proposal.files, variables };
+}
+
+function ignoreUsageError(error: unknown): undefined {
+  if (!(error instanceof DevclusterError && error.kind === 'usage')) throw error;
+}
+
+/** The shell's variables that the user has to set. */
+function listSecretVariables({ solved, variables }: InitProposal): string[] {
+  const secrets = solved.flatMap(({ kind, fix }) =>
+    kind === 'secret' && fix?.type === 'setting' ? Object.values(fix.value as object) : [],
+  );
+  return [...new Set([...variables.flatMap(({ value }) => shellVariableOf(value) ?? []), ...secrets])];
+}
+
+/** Each fix is valid, but together they may exceed a limit of the file. */
+function assertLoadable(file: string, text: string, cwd: string): void {
+  const { raw, errors, locate } = parseConfigFile(file, text, cwd);
+  const [error] = errors.length > 0 ? errors : checkRules(raw).map(locate);
+  if (!error) return;
+  throw new DevclusterError(
+    'usage',
+    'CONFIG_INVALID',
+    `These definitions need a file that devcluster can't load: ${error.path}: ${error.message}`,
+    {
+      hint: 'Name fewer definitions, or leave out the one with this value.',
+    },
+  );
 }
 
 /** Paths relative to the folder of devcluster.yml, so that the file can be committed. */

@@ -1,9 +1,12 @@
 /** Writes what `init --from` proposes as YAML, with a comment on each entry that names the apps that need it. */
+
+import type { ProposedVariable } from '../apps/discovery/variables.ts';
 import { formatInline } from '../apps/preflight/findings.ts';
 import type { Proposal } from '../apps/preflight/propose.ts';
 import type { Finding } from '../apps/preflight/types.ts';
 import { nodeDefaults } from '../config/settings.ts';
-import type { NodeConfig } from '../config/types.ts';
+import type { Build, NodeConfig } from '../config/types.ts';
+import { groupBy } from '../support/values/group-by.ts';
 
 /** One value of the file, or one item of a list. */
 interface Entry {
@@ -16,7 +19,36 @@ interface Entry {
 
 /** The top-level keys and the keys of `network`, in the order in which they are written. */
 const order = ['platform', 'loadBalancer', 'nodes', 'ports', 'components', 'secrets', 'network', 'patches'];
-const networkOrder = ['fixedPorts', 'dockerNetworks', 'aliases'];
+const networkOrder = ['fixedPorts', 'dockerNetworks', 'blocked', 'aliases'];
+
+export function formatApps(paths: readonly string[]): string[] {
+  const line = `apps: ${formatInline(paths)}`;
+  if (line.length > 100) return ['apps:', ...paths.map((path) => `  - ${formatInline(path)}`)];
+  return paths.length > 0 ? [line] : [];
+}
+
+/** Apps that run the same image share one item. */
+export function formatBuild(builds: readonly Build[]): string[] {
+  const groups = groupBy(builds, ({ app: _app, ...image }) => JSON.stringify(image));
+  const lines = [...groups.values()].flatMap((group) => {
+    const { app, ...image } = group[0]!;
+    const apps = group.length > 1 ? group.map((each) => each.app) : app;
+    return [
+      `  - app: ${formatInline(apps)}`,
+      ...Object.entries(image).map(([key, value]) => `    ${key}: ${formatInline(value)}`),
+    ];
+  });
+  return lines.length > 0 ? ['', 'build:', ...lines] : [];
+}
+
+export function formatVariables(variables: readonly ProposedVariable[]): string[] {
+  const reasons = { guess: 'a guess', shell: 'looks like a secret' };
+  const lines = variables.map(({ name, value, origin }) => {
+    const reason = typeof origin === 'string' ? reasons[origin] : `from ${origin.file}`;
+    return `  ${formatInline(name)}: ${formatInline(value)} ${comment(reason)}`;
+  });
+  return lines.length > 0 ? ['', 'variables:', ...lines] : [];
+}
 
 /** The lines of the proposed settings; none if the definitions need nothing. */
 export function formatProposal({ solved, unsolved, nodes }: Proposal): string[] {
@@ -28,6 +60,10 @@ export function formatProposal({ solved, unsolved, nodes }: Proposal): string[] 
   // Entries are sorted by their top-level key, and then by their key within `network`.
   const rankOf = ({ parents: [top, inner = ''], lines: [first = ''] }: Entry) =>
     10 * order.indexOf(top ?? first.split(':')[0]!) + networkOrder.indexOf(inner);
+  // A heading is a comment if it has only examples below it.
+  const usedHeadings = new Set(
+    entries.flatMap(({ parents, isExample }) => (isExample ? [] : [parents[0], parents.join('.')])),
+  );
   const writtenHeadings = new Set<string>();
   return entries
     .toSorted((a, b) => rankOf(a) - rankOf(b))
@@ -36,11 +72,11 @@ export function formatProposal({ solved, unsolved, nodes }: Proposal): string[] 
         const path = parents.slice(0, depth + 1).join('.');
         if (writtenHeadings.has(path)) return [];
         writtenHeadings.add(path);
-        return [`${'  '.repeat(depth)}${key}:`];
+        return [`${usedHeadings.has(path) ? '' : '# '}${'  '.repeat(depth)}${key}:`];
       });
-      const block = [...headings, ...lines.map((line) => `${'  '.repeat(parents.length)}${line}`)];
+      const indent = `${isExample ? '# ' : ''}${'  '.repeat(parents.length)}`;
       const startsSection = headings.length === parents.length;
-      return [...(startsSection ? [''] : []), ...block.map((line) => (isExample ? `# ${line}` : line))];
+      return [...(startsSection ? [''] : []), ...headings, ...lines.map((line) => indent + line)];
     });
 }
 

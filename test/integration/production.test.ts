@@ -85,8 +85,8 @@ describe('a project with production definitions', () => {
   it('is told of definitions in a subfolder that it has not named', async () => {
     await save('top', {});
     const warningsOf = async (...paths: string[]) => (await workspace.spawn('init', '--from', ...paths)).stderr;
-    expect(await warningsOf('.')).toContain('count only if you name them: marathon\n');
-    expect(await warningsOf('.', 'marathon')).not.toContain('subfolders');
+    expect(await warningsOf('.')).toContain('count only if you name them or add --build:\n  marathon/api.json');
+    expect(await warningsOf('.', 'marathon')).not.toContain('count only');
   });
 
   it('keeps its devcluster.yml, and is told what a further app needs', async () => {

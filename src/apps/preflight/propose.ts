@@ -115,7 +115,7 @@ function proposePlatform(workload: Workload, { platform }: ClusterConfig): Findi
 }
 
 /** Whether devcluster.yml accepts a fix. A definition may have names that no setting allows. */
-function isValidFix({ fix }: Finding): boolean {
+export function isValidFix({ fix }: Finding): boolean {
   if (fix?.type !== 'setting') return true;
   const raw = fix.path.reduceRight((value, key) => ({ [key]: value }), fix.value) as RawConfig;
   return configSchema.safeParse(raw).success && checkRules(raw).length === 0;
@@ -154,7 +154,8 @@ function applySetting(config: ClusterConfig, { fix }: Finding): ClusterConfig {
   const before = valueAt(config, fix.path);
   const value = Array.isArray(fix.value) ? [...new Set([before ?? [], fix.value].flat())] : fix.value;
   if (key === undefined) return withSetting(config, section, value);
-  const inner = name === undefined ? value : { [name]: value, ...(valueAt(config, [section, key]) as object) };
+  const inner =
+    name === undefined ? value : { ...(valueAt(config, [section, key]) as object), [name]: before ?? value };
   return { ...config, [section]: { ...(valueAt(config, [section]) as object), [key]: inner } };
 }
 

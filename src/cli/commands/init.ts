@@ -15,7 +15,11 @@ export async function run(context: Context<'init'>): Promise<void> {
   // A new devcluster.yml would hide a devcluster.yaml.
   const paths = ['devcluster.yml', 'devcluster.yaml'].map((name) => join(context.cwd, name));
   const file = paths.find((path) => existsSync(path)) ?? paths[0]!;
-  const { from } = context.options;
+  const { from, build } = context.options;
+  if (build && !from)
+    throw new DevclusterError('usage', 'USAGE', '--build needs --from', {
+      hint: adaptCommands('Run `devcluster init --from . --build` at the top of your repository.'),
+    });
   try {
     await confirmReplacement(context, file);
   } catch (error) {

@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { projectNames } from '../../apps/definitions/files.ts';
-import { hasDefinitions } from '../../apps/definitions/folders.ts';
 import { extractSecret } from '../../apps/secrets/configured.ts';
 import { findFile } from '../../config/load.ts';
 import { storeSecrets } from '../../operations/secrets.ts';
@@ -67,7 +66,7 @@ export async function run(context: Context<'onboard'>): Promise<number> {
     context.progress.note(`${configuration.path} already exists.`);
     reports.push({ step: 'init', state: 'skipped' });
   } else if (from || (await confirmOrAssumeYes(context, 'Write a devcluster.yml into this folder?'))) {
-    await step('init', await import('./init.ts'), {}, { from });
+    await step('init', await import('./init.ts'), {}, { from, build: from !== undefined });
   } else reports.push({ step: 'init', state: 'skipped' });
 
   if (context.options.images === true) {
@@ -138,22 +137,20 @@ async function findExampleApp(context: Context<'onboard'>): Promise<string | und
   return ids.find((id) => !id.startsWith('/samples/')) ?? ids[0];
 }
 
-/** The folders in which projects usually keep their definitions. */
-const definitionFolders = ['.', 'marathon', 'dcos', 'apps', 'deploy', 'deployment'];
-
 /**
- * Offers to fit the cluster to the folder's definitions. They may be those of production, so only a person can agree.
- * @returns the paths for `init --from`
+ * Offers to run the repository's definitions. They may be those of production, so only a person can agree.
+ * @returns the paths for `init --from --build`
  */
 async function offerDefinitions(context: Context<'onboard'>): Promise<string[] | undefined> {
   if (context.globals.yes || !canPrompt(context)) return undefined;
-  for (const folder of definitionFolders) {
-    if (!(await hasDefinitions(join(context.cwd, folder)))) continue;
-    const where = folder === '.' ? 'This folder' : `The folder ${folder}`;
-    const message = `${where} has Marathon definitions. Configure the cluster for them, and run them on this machine?`;
-    return (await runPrompts((prompts, on) => prompts.confirm({ message, default: false }, on))) ? [folder] : undefined;
-  }
-  return undefined;
+  const { searchRepository } = await import('../../operations/definitions/search-repository.ts');
+  const search = await searchRepository(context.cwd, ['.'], true).catch(() => undefined);
+  if (!search) return undefined;
+  const [first, ...others] = search.files;
+  const files = others.length > 0 ? `${first?.path} and ${others.length} more` : first?.path;
+  const steps = search.built.length > 0 ? 'them, build their images' : 'them';
+  const message = `This folder has Marathon definitions (${files}). Configure the cluster for ${steps}, and run them on this machine?`;
+  return (await runPrompts((prompts, on) => prompts.confirm({ message, default: false }, on))) ? ['.'] : undefined;
 }
 
 /** Asks for consent, which scripts and --yes give automatically. */

@@ -1,37 +1,109 @@
 import { existsSync } from 'node:fs';
 import { allApps, type Definitions, imagesOf, toDefinitions } from '../../apps/definitions/definition.ts';
 import { type DefinitionFile, readDefinitionFiles } from '../../apps/definitions/files.ts';
-import { listSubfoldersWithDefinitions } from '../../apps/definitions/folders.ts';
+import { parseDefinitionText } from '../../apps/definitions/parse.ts';
 import { patchDocument } from '../../apps/definitions/patches.ts';
 import { renderDefinitions } from '../../apps/definitions/render.ts';
+import { shellVariableOf, type TemplateVariables } from '../../apps/definitions/variables.ts';
+import { isSecret } from '../../apps/discovery/defaults.ts';
+import { parseImage, repairId, toIdPart } from '../../apps/discovery/names.ts';
+import { createFinding, patch } from '../../apps/preflight/findings.ts';
 import { listPrerequisites } from '../../apps/preflight/prerequisites.ts';
 import { type Proposal, proposeConfig } from '../../apps/preflight/propose.ts';
 import { readWorkloads } from '../../apps/preflight/workloads.ts';
-import type { ClusterConfig } from '../../config/types.ts';
+import type { Build, ClusterConfig, Patch } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import { configuredValues, placeholderEndpoints } from './cluster-values.ts';
+import type { SearchResult } from './search-repository.ts';
+
+/** What a configuration lacks for some definitions. */
+export interface ConfigProposal extends Proposal {
+  appCount: number;
+  /** The paths of the files that define the apps. */
+  files: string[];
+}
 
 /**
- * Works out what a configuration lacks for the definitions in these files and folders. It only reads files: it builds no
- * image, and asks neither Docker nor a cluster.
+ * Works out what a configuration lacks for the definitions that `deploy` reads from these files and folders. It only
+ * reads files: it builds no image, and asks neither Docker nor a cluster.
  * @throws DevclusterError usage for files that can't be read, or that define no app
  */
 export async function proposeConfigForFiles(
   context: OperationContext,
   paths: readonly string[],
   config: ClusterConfig,
-): Promise<Proposal & { appCount: number }> {
-  // Subfolders often hold the same apps for several stages, so the user has to choose among them.
-  const subfolders = (await Promise.all(paths.map(listSubfoldersWithDefinitions))).flat();
-  const skipped = subfolders.filter((folder) => !paths.includes(folder));
-  if (skipped.length > 0)
-    context.progress.warn(
-      `these subfolders have definitions too, and count only if you name them: ${skipped.join(' ')}`,
-    );
-  const files = await readDefinitionFiles(paths);
+): Promise<ConfigProposal> {
+  return proposeForDefinitions(
+    context,
+    await readDefinitionFiles(paths, hideSecrets(context, config.variables)),
+    config,
+  );
+}
+
+/** Does the same for the result of a search. @returns `build` has an item for each of the search's `built` */
+export async function proposeConfigForSearch(
+  context: OperationContext,
+  search: SearchResult,
+  config: ClusterConfig,
+): Promise<ConfigProposal & { build: Build[] }> {
+  const proposed = Object.fromEntries(search.variables.map(({ name, value }) => [name, value]));
+  const variables = hideSecrets(context, config.variables, proposed);
+  const files = await Promise.all(search.files.map((file) => parseDefinitionText(file, variables)));
+  const ids = files.map(({ path, document }) => allApps(toDefinitions(path, document)).map(({ id }) => id));
+  const build = search.built.map(({ use, build: settings }) => {
+    const file = search.files.findIndex(({ path }) => path === use.file);
+    const app = ids[file]![search.files[file]!.apps.findIndex(({ id }) => id === use.app)]!;
+    return { app, ...(use.container && { container: use.container }), ...settings };
+  });
+  // A built image replaces the written one, with its placeholders.
+  const imagePatches = build.map(({ app, container }, i): Patch => {
+    const field = container ? `containers[name=${container}].image.id` : 'container.docker.image';
+    return { app, set: { [field]: toIdPart(parseImage(search.built[i]!.use.image).name) } };
+  });
+  const renames = files.flatMap(({ path: file }, i) =>
+    ids[i]!.map((id) => ({ file, id, newId: repairId(id, search.name) })).filter(({ id, newId }) => id !== newId),
+  );
+  const patches = [...imagePatches, ...renames.map(({ id, newId }) => ({ app: id, set: { id: newId } }))];
+  const patched = files.map((file) => ({ ...file, document: patchDocument(file.document, patches) }));
+  const proposal = await proposeForDefinitions(context, patched, config);
+  const problem = 'Marathon rejects this id, which a deployment script probably replaces';
+  const solved = [
+    ...renames.map((app) =>
+      createFinding(app, { kind: 'syntax', field: 'id', problem, fix: patch({ set: { id: app.newId } }) }),
+    ),
+    // Patches find an app by the id in its file.
+    ...proposal.solved.map((each) => ({
+      ...each,
+      app: renames.find(({ newId }) => newId === each.app)?.id ?? each.app,
+    })),
+  ];
+  return { ...proposal, solved, build };
+}
+
+/** Replaces the shell's secrets, and its unset variables, by a neutral word, so that no patch can repeat them. */
+function hideSecrets(
+  { env }: OperationContext,
+  configured: ClusterConfig['variables'] = {},
+  proposed: ClusterConfig['variables'] = {},
+): TemplateVariables {
+  const declared = { ...proposed, ...configured };
+  const values = Object.entries(declared).map(([key, value]) => {
+    const name = shellVariableOf(value) ?? '';
+    const isVisible = Object.hasOwn(configured, key) && !isSecret(name, env[name]);
+    return [name, (isVisible && env[name]) || 'hidden'];
+  });
+  return { declared, env: Object.fromEntries(values) };
+}
+
+async function proposeForDefinitions(
+  context: OperationContext,
+  files: readonly DefinitionFile[],
+  config: ClusterConfig,
+): Promise<ConfigProposal> {
   const definitions = await Promise.all(files.map((file) => renderOffline(context, file, config)));
   const apps = definitions.flatMap(allApps);
+  const paths = files.map(({ path }) => path);
   if (apps.length === 0)
     throw new DevclusterError('usage', 'NO_DEFINITIONS', `There is no app in ${paths.join(', ')}`, {
       hint: 'Name the files or folders with your Marathon definitions.',
@@ -39,7 +111,7 @@ export async function proposeConfigForFiles(
   const needed = listPrerequisites(readWorkloads(definitions).workloads);
   const needsDocker = config.runtime === 'docker' || apps.some(({ definition }) => imagesOf(definition).length > 0);
   const missing = { ...needed, files: new Set([...needed.files].filter((path) => needsDocker || !existsSync(path))) };
-  return { ...proposeConfig(definitions, { config }, missing), appCount: apps.length };
+  return { ...proposeConfig(definitions, { config }, missing), appCount: apps.length, files: paths };
 }
 
 /** Fills in placeholders without git or Docker. A file with an undefined placeholder is checked as it is written. */

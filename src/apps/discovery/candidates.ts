@@ -1,0 +1,113 @@
+// Recognises Marathon definitions and their templates by their content.
+import { basename } from 'node:path';
+import { appFields, legacyAppFields } from '../../protocols/marathon/app-fields.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { allApps, toDefinitions } from '../definitions/definition.ts';
+import { toDefinitionText } from '../definitions/files.ts';
+import { isLargeData } from '../definitions/large-yaml.ts';
+import type { Json } from '../definitions/map-strings.ts';
+import { type DefinitionText, parseDefinitionText } from '../definitions/parse.ts';
+import { findPlaceholders, type Placeholder } from '../definitions/placeholders.ts';
+import { maxFileBytes, type Repository, readStart, readText } from './repository.ts';
+
+/** A file that defines apps. In `document` and `apps`, every placeholder is written as `${NAME}`. */
+export interface Candidate extends DefinitionText {
+  /** Whether the user has named the file itself, rather than its folder. */
+  isNamed: boolean;
+  placeholders: Placeholder[];
+  document: Json;
+  apps: ReturnType<typeof allApps>;
+}
+
+/** A file that a user may expect among the definitions, and why it isn't. */
+export interface LeftOut {
+  path: string;
+  reason: string;
+  /** The chosen file that defines the same app. */
+  variantOf?: string;
+  error?: DevclusterError;
+}
+
+const dataFile = /\.(json|ya?ml)([._-][^/]*)?$|\.(te?mpl|tpl|template|mustache|j2|hbs|erb|marathon)$|marathonfile$/i;
+const otherFile = /\.(bak|orig|old|swp|gz|md|sh|[jt]s|py|rb|go|map|snap)$|~$|(^|\/)(\.[#_][^/]*|devcluster\.ya?ml)$/i;
+const likelyName = /(marathon|dcos)[^/]*\.(json|ya?ml)[^/]*$/i;
+
+const keyPattern = (names: string) => new RegExp(String.raw`\b(?:${names})["']?\s*:`);
+const [contentKey, idKey, resourceKey] = ['cmd|args|containers?|cpus', 'id', 'cpus|mem|instances'].map(keyPattern) as [
+  RegExp,
+  RegExp,
+  RegExp,
+];
+const topLevelYamlKey = /^(?:- +| {2})?["']?(?:id|apps?)["']?:/m;
+/** Chronos' jobs have a `command` with a `schedule` or `parents`, and Metronome's have `run`. */
+const isJob = (text: string) =>
+  /"run"\s*:\s*\{/.test(text) || (/"command"\s*:/.test(text) && /"(schedule|parents)"\s*:/.test(text));
+
+/** A definition has one of its content keys within this many bytes. Most files are rejected without reading more. */
+const startBytes = 16 << 10;
+
+const knownFields = new Set([
+  'id',
+  'containers',
+  'scaling',
+  'scheduling',
+  'volumes',
+  'environment',
+  ...Object.keys(appFields),
+  ...legacyAppFields,
+]);
+
+/** Finds the definitions among the files for which `isSearched` holds. */
+export async function findCandidates(
+  repository: Repository,
+  isSearched: (path: string) => boolean,
+): Promise<{ candidates: Candidate[]; leftOut: LeftOut[] }> {
+  const buffer = Buffer.allocUnsafe(startBytes);
+  const results: (Candidate | LeftOut | undefined)[] = repository.fixtures
+    .filter((path) => likelyName.test(path) && isSearched(path))
+    .map((path) => ({ path, reason: 'in a folder of tests' }));
+  for (const path of repository.files) {
+    if (!dataFile.test(path) || otherFile.test(path) || !isSearched(path)) continue;
+    if (likelyName.test(path) || contentKey.test(readStart(repository, path, buffer).toString('latin1')))
+      results.push(await inspectFile(path, readText(repository, path)));
+  }
+  return {
+    candidates: results.filter((result) => result !== undefined && 'apps' in result),
+    leftOut: results.filter((result) => result !== undefined && 'reason' in result),
+  };
+}
+
+async function inspectFile(path: string, text: string | undefined): Promise<Candidate | LeftOut | undefined> {
+  const hasLikelyName = likelyName.test(basename(path));
+  if (text === undefined)
+    return hasLikelyName ? { path, reason: `larger than ${maxFileBytes >> 20} MB; name it to use it` } : undefined;
+  const source = toDefinitionText(path, text);
+  const mayDefine = idKey.test(text) && (!source.isYaml || (topLevelYamlKey.test(text) && !isLargeData(text)));
+  const result = mayDefine || hasLikelyName ? await parseCandidate(source, false).catch(toLeftOut(path)) : undefined;
+  if (result && 'apps' in result && result.apps.length > 0 && result.apps.every(isApp)) return result;
+  if (resourceKey.test(text) && isJob(text)) return { path, reason: 'a job for Chronos or Metronome' };
+  if (result && 'reason' in result) return hasLikelyName || resourceKey.test(text) ? result : undefined;
+  return hasLikelyName ? { path, reason: 'it defines no app' } : undefined;
+}
+
+const toLeftOut = (path: string) => (error: unknown) => {
+  if (!(error instanceof DevclusterError)) throw error;
+  return { path, reason: error.message.split('\n')[0]!.replace(path, 'it'), error };
+};
+
+/** Mesos' tasks and other programs' records have an `id` and a `container` too, but mostly fields of their own. */
+function isApp({ definition }: Candidate['apps'][number]): boolean {
+  const keys = Object.keys(definition);
+  const has = (pattern: RegExp) => keys.some((key) => pattern.test(key));
+  const isTask = has(/^(state|statuses|(slave|agent|framework)_id|requestId)$/);
+  const runsSomething = has(/^(cmd|containers?)$/) || (has(/^args$/) && has(/^(cpus|mem|instances)$/));
+  return runsSomething && !isTask && keys.filter((key) => knownFields.has(key)).length > keys.length / 2;
+}
+
+/** @throws DevclusterError usage if the text isn't a definition, whatever its variables are */
+export async function parseCandidate(source: DefinitionText, isNamed: boolean): Promise<Candidate> {
+  const placeholders = findPlaceholders(source.text);
+  const declared = Object.fromEntries(placeholders.map(({ name }) => [name, `\${${name}}`]));
+  const { document } = await parseDefinitionText(source, { declared, env: {} });
+  return { ...source, isNamed, placeholders, document, apps: allApps(toDefinitions(source.path, document)) };
+}

@@ -1,0 +1,126 @@
+// Matches the images of apps to the Dockerfiles from which the repository builds them.
+import { basename, dirname, relative, resolve } from 'node:path';
+import type { Build } from '../../config/types.ts';
+import { groupBy } from '../../support/values/group-by.ts';
+import { valueAt } from '../../support/values/value-at.ts';
+import type { Candidate } from './candidates.ts';
+import { type Dockerfile, findContext } from './dockerfiles.ts';
+import { type KnownBuild, listKnownBuilds } from './known-builds.ts';
+import { isOfficialImage, isWellKnownImage, parseImage, toServiceName } from './names.ts';
+import type { Repository } from './repository.ts';
+
+/** An app, or a container of a pod, that runs an image. Placeholders are written as `${NAME}`. */
+export interface ImageUse {
+  file: string;
+  app: string;
+  container?: string | undefined;
+  image: string;
+  /** The service's name according to the image, and according to the app. One that is unknown is empty. */
+  names: [string, string];
+}
+
+export interface ImageMatch {
+  use: ImageUse;
+  dockerfile: Dockerfile;
+  /** The members of an item of `build`. */
+  build: Omit<Build, 'app'>;
+  /** The sources of `COPY` that the context lacks. */
+  missing: string[];
+}
+
+/** The kinds of evidence for a match, from the weakest to the strongest. */
+const evidence = { none: 0, sole: 1, similarName: 2, folder: 3, name: 4, service: 5, repository: 6, tag: 7 };
+
+interface Option {
+  use: ImageUse;
+  dockerfile: Dockerfile;
+  known?: KnownBuild;
+  score: number;
+}
+
+export function listImageUses({ path: file, apps }: Candidate): ImageUse[] {
+  // A name that is only a placeholder, such as `${API_IMAGE}`, still says which service it is.
+  const toName = (text: string) => toServiceName(text.replace(/\$\{[^}]*\}/g, ' ')) || toServiceName(text);
+  return apps.flatMap(({ id: app, definition }) =>
+    (Array.isArray(definition.containers) ? definition.containers : [undefined]).flatMap((member): ImageUse[] => {
+      const image = valueAt(member ?? definition, member ? ['image', 'id'] : ['container', 'docker', 'image']);
+      if (typeof image !== 'string') return [];
+      const container = member && String(member.name);
+      return [
+        { file, app, container, image, names: [toName(parseImage(image).name), toName(container ?? basename(app))] },
+      ];
+    }),
+  );
+}
+
+export function matchImages(repository: Repository, uses: ImageUse[], dockerfiles: Dockerfile[]): ImageMatch[] {
+  const buildsOf = groupBy(listKnownBuilds(repository), ({ dockerfile }) => dockerfile);
+  const ownUses = uses.filter(({ image }) => !isWellKnownImage(image) && !isBaseImage(image, dockerfiles));
+  const isSole = new Set(ownUses.map(({ image }) => parseImage(image).name)).size === 1;
+  const listOptions = (use: ImageUse, dockerfile: Dockerfile): Option[] => {
+    const builds = buildsOf.get(dockerfile.path) ?? [];
+    const known = builds.map((build) => ({ use, dockerfile, known: build, score: scoreKnownBuild(use, build) }));
+    return [...known, { use, dockerfile, score: scoreLocation(use, dockerfile, ownUses.includes(use), isSole) }];
+  };
+  // Among equals, a Dockerfile that the repository builds wins.
+  const rankOf = ({ score, dockerfile }: Option) =>
+    -1e6 * score + 2 * dockerfile.rank + Number(!buildsOf.has(dockerfile.path));
+  const chosen = uses.flatMap((use) => {
+    const options = dockerfiles.flatMap((each) => listOptions(use, each)).filter(({ score }) => score > evidence.none);
+    const [best, ...others] = options.sort((a, b) => rankOf(a) - rankOf(b));
+    const isAmbiguous = others.some((each) => each.dockerfile !== best?.dockerfile && rankOf(each) === rankOf(best!));
+    return best && !(isAmbiguous && best.score < evidence.folder) ? [best] : [];
+  });
+  return chosen
+    .filter((option) => !chosen.some((other) => isContestedBy(option, other)))
+    .map((option) => toMatch(repository, option, buildsOf.get(option.dockerfile.path)?.[0]));
+}
+
+const isBaseImage = (image: string, dockerfiles: Dockerfile[]) =>
+  dockerfiles.some(({ bases }) => bases.includes(image));
+
+/** Weak evidence doesn't give one Dockerfile to different images. */
+function isContestedBy({ use, dockerfile, score }: Option, other: Option): boolean {
+  if (score >= evidence.name || other.dockerfile !== dockerfile || other.score < score) return false;
+  return parseImage(other.use.image).name !== parseImage(use.image).name;
+}
+
+function scoreKnownBuild(use: ImageUse, { images, service }: KnownBuild): number {
+  const own = parseImage(use.image);
+  const namesakes = images.map(parseImage).filter(({ name }) => name === own.name && !name.includes('$'));
+  if (isOfficialImage(use.image)) return images.includes(use.image) ? evidence.tag : evidence.none;
+  if (namesakes.length > 0) return namesakes.some(({ tag }) => tag === own.tag) ? evidence.tag : evidence.repository;
+  const isService = service && use.names.includes(toServiceName(service) || service);
+  return isService && !isWellKnownImage(use.image) ? evidence.service : evidence.none;
+}
+
+function scoreLocation(use: ImageUse, dockerfile: Dockerfile, isOwn: boolean, isSole: boolean): number {
+  const { path, bases, folder, names } = dockerfile;
+  if (isOfficialImage(use.image) || bases.includes(use.image)) return evidence.none;
+  const image = parseImage(use.image).name;
+  // An app named after its project may still run a database.
+  const appNames = use.names.slice(0, isOwn ? 2 : 1).filter(Boolean);
+  if (appNames.some((name) => names.includes(name)) || basename(dirname(path)) === image) return evidence.name;
+  const extendsImage = bases.some((base) => parseImage(base).name === image);
+  if (!isOwn && !extendsImage) return evidence.none;
+  if (folder !== '.' && use.file.startsWith(`${folder}/`)) return evidence.folder;
+  const contains = (a: string, b: string) => `-${a}-`.includes(`-${b}-`);
+  const isSimilar = appNames.some((name) => contains(name, names[0]!) || contains(names[0]!, name));
+  // Every service of a project may have the project's name in its own, so that says less than a subfolder's name.
+  if (isSimilar && (folder !== '.' || names.length > 1)) return evidence.similarName;
+  return isSole || isSimilar || extendsImage ? evidence.sole : evidence.none;
+}
+
+/** @param usual a build of the same Dockerfile, whose stage may be for another purpose, such as tests */
+function toMatch(repository: Repository, { use, dockerfile, known }: Option, usual?: KnownBuild): ImageMatch {
+  const { context, missing } = findContext(repository, dockerfile, (known ?? usual)?.context);
+  const file = relative(resolve(repository.root, context), resolve(repository.root, dockerfile.path));
+  const args = (known ?? usual)?.args ?? {};
+  const build = {
+    context,
+    ...(file !== 'Dockerfile' && { dockerfile: file }),
+    ...(Object.keys(args).length > 0 && { args }),
+    ...(known?.target && { target: known.target }),
+  };
+  return { use, dockerfile, build, missing };
+}

@@ -1,0 +1,97 @@
+// Finds out how a repository builds its own images: in Compose files, and by `docker build` in scripts and CI files.
+import { dirname, join } from 'node:path';
+import { readYaml } from '../../config/yaml.ts';
+import { valueOr } from '../../support/errors.ts';
+import { isObject } from '../../support/values/is-object.ts';
+import { isSecret, listAssignments, scriptFile } from './defaults.ts';
+import { type Repository, readText } from './repository.ts';
+
+/** A build that the repository describes. Its paths may not exist. */
+export interface KnownBuild {
+  /** The names of its image, in which variables may be left. */
+  images: string[];
+  /** The name of the service in a Compose file. */
+  service?: string;
+  dockerfile: string;
+  context: string;
+  args: Record<string, string>;
+  target: string | undefined;
+}
+
+const composeFile = /(^|\/)((docker-)?compose|fig)[^/]*\.ya?ml$/i;
+const buildCommand =
+  /(?:\bcd\s+(\S+)\s*(?:&&|;)\s*(?:sudo\s+)?)?\b(?:docker|podman)[)}]?\s+(?:(?:buildx|image)\s+)?build\s([^\n;&|>]*)/gi;
+const optionsWithoutValue = /^(-q|--(pull|no-cache|rm|force-rm|quiet|squash|compress|load|push))$/;
+
+export function listKnownBuilds(repository: Repository): KnownBuild[] {
+  return repository.files.flatMap((path) => {
+    if (composeFile.test(path)) return readComposeFile(path, readText(repository, path) ?? '');
+    const isScript = scriptFile.test(path) || /(^|\/)(package\.json|readme(\.md)?)$/i.test(path);
+    return isScript ? readBuildCommands(path, readText(repository, path) ?? '') : [];
+  });
+}
+
+function readComposeFile(path: string, text: string): KnownBuild[] {
+  const document = text.includes('build') ? valueOr(() => readYaml(text).written, undefined) : undefined;
+  // The first version of the format has the services at the top.
+  const services = isObject(document) ? (document.services ?? document) : undefined;
+  return Object.entries(isObject(services) ? services : {}).flatMap(([service, settings]) => {
+    if (!isObject(settings) || !settings.build) return [];
+    const build = isObject(settings.build)
+      ? settings.build
+      : { context: settings.build, dockerfile: settings.dockerfile };
+    const context = join(dirname(path), String(build.context ?? '.'), '.');
+    const args = Array.isArray(build.args)
+      ? build.args
+      : Object.entries(build.args ?? {}).map(([name, value]) => `${name}=${value ?? '$'}`);
+    return {
+      service,
+      images: typeof settings.image === 'string' ? [settings.image] : [],
+      dockerfile: join(context, String(build.dockerfile ?? 'Dockerfile')),
+      context,
+      args: toBuildArgs(args.map(String)),
+      target: toLiteral(build.target),
+    };
+  });
+}
+
+function readBuildCommands(path: string, text: string): KnownBuild[] {
+  const commands = [...text.replace(/\\\n/g, ' ').matchAll(buildCommand)];
+  const values = new Map(commands.length > 0 ? listAssignments(text) : []);
+  const expand = (line: string) => line.replace(/\$[({]?(\w+)[)}]?/g, (whole, name) => values.get(name) ?? whole);
+  return commands.flatMap(([, folder = '.', line = '']) => {
+    // Variables may be defined by other variables. Spaces within a substitution don't separate words.
+    const expanded = expand(expand(expand(line))).replace(/\$\([^)]*\)|\$\{\{[^}]*\}\}|`[^`]*`/g, '$X');
+    const { options, operands } = parseArguments(expanded.replace(/["'`]\)?,?|\s#.*/g, '').match(/\S+/g) ?? []);
+    const valuesOf = (...names: string[]) => options.flatMap(([name, value]) => (names.includes(name) ? value : []));
+    const [context = '.'] = operands.filter((operand) => !operand.includes('$'));
+    // A script may run in its own folder, or in the repository's.
+    return [...new Set([dirname(path), '.'])].map((base) => ({
+      images: valuesOf('-t', '--tag'),
+      dockerfile: join(base, folder, valuesOf('-f', '--file')[0] ?? join(context, 'Dockerfile')),
+      context: join(base, folder, context, '.'),
+      args: toBuildArgs(valuesOf('--build-arg')),
+      target: toLiteral(valuesOf('--target')[0]),
+    }));
+  });
+}
+
+function parseArguments(words: readonly string[]): { options: [string, string][]; operands: string[] } {
+  const [options, operands]: [[string, string][], string[]] = [[], []];
+  for (let i = 0; i < words.length; i++) {
+    const [name = '', value] = words[i]!.split(/=(.*)/);
+    if (!name.startsWith('-')) operands.push(words[i]!);
+    else if (!optionsWithoutValue.test(name)) options.push([name, value ?? words[++i] ?? '']);
+  }
+  return { options, operands };
+}
+
+const toLiteral = (value: unknown) => (typeof value === 'string' && !/[$`]|\{\{/.test(value) ? value : undefined);
+
+/** Keeps the arguments whose values are known, and may be copied. A proxy belongs to the machine that builds. */
+function toBuildArgs(assignments: readonly string[]): Record<string, string> {
+  const pairs = assignments.map((assignment) => assignment.split(/=(.*)/, 2) as [string, string]);
+  return Object.fromEntries(
+    pairs.filter(([name, value]) => toLiteral(value) && !isSecret(name, value) && !/proxy/i.test(name)),
+  );
+}

@@ -1,0 +1,26 @@
+import type { ClusterConfig } from '../../config/types.ts';
+import { setting } from './findings.ts';
+import { isValidFix, type Proposal } from './propose.ts';
+
+/**
+ * Adds the host names that lead out of the cluster to `network.blocked`.
+ * @param isExample whether they are only written as comments
+ */
+export function blockOutsideNames<T extends Proposal>(proposal: T, { network }: ClusterConfig, isExample: boolean): T {
+  const blocked = proposal.unsolved.map((finding) => {
+    const { fix } = finding;
+    const host = finding.isExample && fix?.type === 'setting' && fix.path[1] === 'aliases' ? fix.path[2] : undefined;
+    if (host === undefined || host.endsWith(`.${network.domain}`) || network.blocked?.includes(host)) return undefined;
+    const problem = `${host} is blocked, since it may lead to production`;
+    const entry = { ...finding, problem, fix: setting(['network', 'blocked'], [host]), isExample };
+    return isValidFix(entry) ? entry : undefined;
+  });
+  return {
+    ...proposal,
+    solved: [...proposal.solved, ...blocked.filter((entry) => entry !== undefined)],
+    unsolved: proposal.unsolved.map((each, i) => ({
+      ...each,
+      problem: (!isExample && blocked[i]?.problem) || each.problem,
+    })),
+  };
+}

@@ -1,0 +1,82 @@
+// Searches a repository for what `init --from` needs. It only reads files, and runs nothing from the repository.
+import { statSync } from 'node:fs';
+import { basename, relative, resolve } from 'node:path';
+import { readTexts } from '../../apps/definitions/files.ts';
+import { type Candidate, findCandidates, type LeftOut, parseCandidate } from '../../apps/discovery/candidates.ts';
+import { createDefaultsFinder } from '../../apps/discovery/defaults.ts';
+import { type Dockerfile, listDockerfiles } from '../../apps/discovery/dockerfiles.ts';
+import { type ImageMatch, type ImageUse, listImageUses, matchImages } from '../../apps/discovery/images.ts';
+import { toIdPart } from '../../apps/discovery/names.ts';
+import { listRepository } from '../../apps/discovery/repository.ts';
+import { type ProposedVariable, proposeVariables } from '../../apps/discovery/variables.ts';
+import { chooseVariants } from '../../apps/discovery/variants.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
+
+export interface SearchResult {
+  /** The name of the repository's folder, as a part of an id. */
+  name: string;
+  files: Candidate[];
+  leftOut: LeftOut[];
+  dockerfiles: Dockerfile[];
+  built: ImageMatch[];
+  pulled: ImageUse[];
+  variables: ProposedVariable[];
+}
+
+/**
+ * Finds the definitions in these files and folders, their variables and, with `build`, their Dockerfiles.
+ * @param paths relative to `cwd`, as are the paths in the result
+ * @throws DevclusterError usage if there is no definition, or a named file isn't one
+ */
+export async function searchRepository(cwd: string, paths: readonly string[], build: boolean): Promise<SearchResult> {
+  const folders = paths.filter((path) => isFolder(cwd, path));
+  const repository = await listRepository(cwd, ['.', ...folders]);
+  const readNamed = async (path: string) =>
+    parseCandidate({ ...(await readTexts(resolve(cwd, path)))[0]!, path }, true);
+  const named = await Promise.all(paths.filter((path) => !folders.includes(path)).map(readNamed));
+  const found = await findCandidates(repository, (path) => isInside(folders, path) && !paths.includes(path));
+  const { chosen: files, leftOut } = chooseVariants([...named, ...found.candidates]);
+  if (files.every(({ apps }) => apps.length === 0)) throw explainEmptySearch(paths, found.leftOut);
+  const dockerfiles = listDockerfiles(repository);
+  const usable = dockerfiles.filter(({ isTemplate }) => !isTemplate);
+  const uses = files.flatMap(listImageUses);
+  const built = build && usable.length > 0 ? matchImages(repository, uses, usable) : [];
+  const pulled = uses.filter((use) => !built.some((match) => match.use === use));
+  const name = toIdPart(basename(cwd));
+  const findDefaults = createDefaultsFinder(repository, found.candidates.concat(named));
+  const variables = proposeVariables(files, { name, images: built, findDefaults });
+  return { name, files, leftOut: [...leftOut, ...found.leftOut], dockerfiles, built, pulled, variables };
+}
+
+function explainEmptySearch(paths: readonly string[], leftOut: readonly LeftOut[]): DevclusterError {
+  const lines = [`There is no app in ${paths.join(', ')}`, ...leftOut.slice(0, 10).map(describeLeftOut)];
+  const hint = 'Name the files or folders with your Marathon definitions.';
+  const firstError = leftOut.find(({ error }) => error)?.error;
+  return firstError ?? new DevclusterError('usage', 'NO_DEFINITIONS', lines.join('\n  '), { hint });
+}
+
+export const describeLeftOut = ({ path, reason }: LeftOut) => `${path}: ${reason}`;
+
+/**
+ * Finds what a search would add to the files that `deploy` reads for these paths: their variants, the other definitions
+ * in the named folders, and the Dockerfiles.
+ */
+export async function findUnusedFiles(
+  cwd: string,
+  paths: readonly string[],
+  usedFiles: readonly string[],
+): Promise<Pick<SearchResult, 'leftOut' | 'dockerfiles'>> {
+  const folders = paths.filter((path) => isFolder(cwd, path));
+  const repository = await listRepository(cwd, ['.', ...folders]);
+  const used = new Set(usedFiles.map((path) => relative(cwd, resolve(cwd, path))));
+  const { candidates } = await findCandidates(repository, () => true);
+  const { chosen, leftOut } = chooseVariants(candidates.map((each) => ({ ...each, isNamed: used.has(each.path) })));
+  const others = chosen.flatMap(({ path, isNamed }) => (isNamed ? [] : { path, reason: 'it defines other apps' }));
+  const isRelevant = ({ path, variantOf = '' }: LeftOut) => used.has(variantOf) || isInside(folders, path);
+  return { leftOut: [...others, ...leftOut].filter(isRelevant), dockerfiles: listDockerfiles(repository) };
+}
+
+const isFolder = (cwd: string, path: string) => valueOr(() => statSync(resolve(cwd, path)).isDirectory(), false);
+
+const isInside = (folders: readonly string[], path: string) =>
+  folders.some((folder) => (folder === '.' ? !path.startsWith('../') : path.startsWith(`${folder}/`)));

@@ -1,0 +1,414 @@
+// Runs `init --from` in small repositories, and reads the devcluster.yml that it writes.
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: The files are templates for a shell.
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
+import type { RawConfig } from '../../../src/config/types.ts';
+import { runInProcess } from '../../integration/in-process.ts';
+import { skippedWithout } from '../../support/skipped.ts';
+
+type Files = Record<string, string | object>;
+
+/** Creates a folder named `shop` with these files. */
+async function createRepository(files: Files): Promise<string> {
+  const parent = await mkdtemp(join(tmpdir(), 'devcluster-test-'));
+  onTestFinished(() => rm(parent, { recursive: true, force: true }));
+  for (const [name, content] of Object.entries(files)) {
+    const path = join(parent, 'shop', name);
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(path, typeof content === 'string' ? content : JSON.stringify(content));
+  }
+  return join(parent, 'shop');
+}
+
+async function initIn(folder: string, args = ['--from', '.', '--build']) {
+  const environment = { XDG_STATE_HOME: join(folder, '../state'), NO_COLOR: '1', DB_PASSWORD: 'from-the-shell' };
+  const result = await runInProcess({ folder, environment }, ['init', ...args]);
+  const text = await readFile(join(folder, 'devcluster.yml'), 'utf8').catch(() => '');
+  return { ...result, text, config: (parse(text) ?? {}) as RawConfig };
+}
+
+const init = async (files: Files, ...args: string[]) =>
+  initIn(await createRepository(files), args.length > 0 ? args : undefined);
+
+const app = (id: string, image = 'registry.example.com/team/code:1', fields: object = {}) => ({
+  id,
+  cpus: 0.1,
+  mem: 32,
+  container: { type: 'DOCKER', docker: { image } },
+  ...fields,
+});
+
+const dockerfile = (...lines: string[]) => ['FROM base:1', ...lines, ''].join('\n');
+
+describe('files', () => {
+  it('are found by their content, in any folder and language', async () => {
+    const { config, stderr } = await init({
+      'ops/a/web.json': app('/web', 'a/web'),
+      'ops/worker.yml.tmpl': 'id: /worker\ncmd: work\nmem: {{ mem }}\n',
+      'ops/all.json': { id: '/jobs', apps: [{ id: 'mail', cmd: 'send' }] },
+    });
+    expect(config.apps).toEqual(['ops/a/web.json', 'ops/all.json', 'ops/worker.yml.tmpl']);
+    expect(stderr).toContain('Definitions:\n  ops/a/web.json\n');
+  });
+
+  it("don't include vendored code, fixtures, examples, jobs or other programs' files", async () => {
+    const { config, stderr } = await init({
+      'marathon.json': app('/web'),
+      'vendor/lib/marathon.json': app('/vendored', 'a'),
+      'src/__tests__/marathon.json': app('/fixture', 'b'),
+      'examples/app.json': app('/example', 'c'),
+      'jobs/nightly.json': { name: 'nightly', command: 'x', schedule: 'R/2020-01-01T00:00:00Z/P1D', cpus: 1 },
+      'jobs/hourly.json': { id: 'hourly', run: { cmd: 'x', cpus: 1, mem: 32 } },
+      'data/task.json': { id: 'web.1', state: 'TASK_RUNNING', container: {} },
+      'data/widget.json': { id: 'box', container: 'div', width: 3, height: 4, color: 'red' },
+      '.gitlab-ci.yml': 'job:\n  script:\n    - !reference [.base, script]\n',
+      'k8s/pod.yml': 'apiVersion: v1\nspec:\n  containers:\n    - args: [x]\n',
+    });
+    expect(config.apps).toEqual(['marathon.json']);
+    expect(/^Left out:\n((?: .*\n)*)/m.exec(stderr)?.[1]?.trim().split('\n  ')).toEqual([
+      'examples/app.json: an example',
+      'src/__tests__/marathon.json: in a folder of tests',
+      'jobs/hourly.json: a job for Chronos or Metronome',
+      'jobs/nightly.json: a job for Chronos or Metronome',
+    ]);
+  });
+
+  it.skipIf(skippedWithout('git', 'ignored definitions'))(
+    "don't include what git ignores, and git runs no monitor",
+    async () => {
+      const folder = await createRepository({
+        'web.json': app('/web'),
+        'out/db.json': app('/db', 'db'),
+        '.gitignore': 'out\n',
+      });
+      execFileSync('git', ['init', '--quiet'], { cwd: folder });
+      execFileSync('git', ['add', 'web.json'], { cwd: folder });
+      execFileSync('git', ['config', 'core.fsmonitor', 'touch monitored; false'], { cwd: folder });
+      expect((await initIn(folder)).config.apps).toEqual(['web.json']);
+      expect(existsSync(join(folder, 'monitored'))).toBe(false);
+    },
+  );
+
+  it('are named if they are too large, broken, or need a template language', async () => {
+    const { config, stderr } = await init({
+      'web.json': app('/web'),
+      'dump/marathon.json': ' '.repeat(2 << 20),
+      'db.json': '{"id": "/db", "cpus": 1,',
+      'ops/marathon.json.j2': '{"id": "/x",\n{% if a %}"cmd": "a"{% endif %}}',
+    });
+    expect(config.apps).toEqual(['web.json']);
+    expect(stderr).toContain('dump/marathon.json: larger than 1 MB');
+    expect(stderr).toContain('db.json: it is not JSON, line 1');
+    expect(stderr).toContain('ops/marathon.json.j2: it is a template, line 2');
+  });
+
+  it("report the definition's error if there is no other, and never another program's", async () => {
+    const foreign = { '.travis.yml': 'language: go\n' };
+    const broken = await init({ ...foreign, 'ops/marathon.json': '{' });
+    expect(broken).toMatchObject({ code: 2, stderr: expect.stringContaining('ops/marathon.json is not JSON') });
+    expect(await init(foreign, '--from', '.')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('no app in .'),
+    });
+  });
+
+  it.each<[string, Files, string[]]>([
+    ['local first', { 'm-dev.json': app('/a'), 'm-local.json': app('/a'), 'm.json': app('/a') }, ['m-local.json']],
+    [
+      'staging before production',
+      { 'prod/a.json': app('/prod/a'), 'staging/a.json': app('/stg/a') },
+      ['staging/a.json'],
+    ],
+    ['the stage in the id', { 'one.json': app('/web'), 'two.json': app('/team-dev/web') }, ['two.json']],
+    [
+      'other ids and images',
+      { 'marathon.json': app('/www', 'shop'), 'marathon.dev.json': app('/try', 'shop-dev') },
+      ['marathon.dev.json'],
+    ],
+    ['a template before production', { 'app.tpl': app('${ID}', '${IMAGE}'), 'prod.json': app('/shop') }, ['app.tpl']],
+    [
+      'both of a server and its worker',
+      { 'dev.json': app('/web'), 'worker.json': app('/worker') },
+      ['dev.json', 'worker.json'],
+    ],
+    ['both of two groups', { 'a.json': app('/a/db', 'redis'), 'b.json': app('/b/db', 'redis') }, ['a.json', 'b.json']],
+    [
+      'both with generic names',
+      { 'build.json': { id: 'build', cmd: 'a' }, 'config.json': { id: 'config', cmd: 'b' } },
+      ['build.json', 'config.json'],
+    ],
+  ])('among variants: %s', async (_, files, expected) => {
+    expect((await init(files)).config.apps).toEqual(expected);
+  });
+
+  it('that the user names are all taken, also from a folder of tests', async () => {
+    const files = { 'dev.json': app('/dev/a'), 'prod.json': app('/prod/a'), 'test/b.json': app('/b', 'b') };
+    const { config } = await init(files, '--build', '--from', 'dev.json', 'prod.json', 'test');
+    expect(config.apps).toEqual(['dev.json', 'prod.json', 'test/b.json']);
+  });
+
+  it('with an id that a script replaces get a patch, which the other patches follow', async () => {
+    const { config } = await init({ 'marathon.json': app('APP_ID', 'a', { uris: ['/x'] }), Dockerfile: dockerfile() });
+    expect(config.build).toEqual([{ app: '/APP_ID', context: '.' }]);
+    expect(config.patches).toEqual([
+      { app: '/APP_ID', set: { id: '/shop' } },
+      { app: '/APP_ID', remove: ['uris[/x]'] },
+    ]);
+  });
+});
+
+describe('images', () => {
+  const two = { 'ops/apps.json': [app('/front', 'r.example.com/one:1'), app('/back', 'r.example.com/two:$TAG')] };
+  const both = { 'a/Dockerfile': dockerfile(), 'b/Dockerfile': dockerfile() };
+  const aAndB = [
+    { app: '/front', context: 'a' },
+    { app: '/back', context: 'b' },
+  ];
+
+  it.each<[string, Files, object[] | undefined]>([
+    [
+      'a Compose file',
+      { ...two, ...both, 'compose.yml': 'services:\n  x: {build: a, image: one}\n  back: {build: ./b/}' },
+      aAndB,
+    ],
+    [
+      'build commands',
+      {
+        ...two,
+        ...both,
+        Makefile: 'ONE = r/one\nall:\n\tdocker build --pull \\\n -t $(ONE):$(shell git describe) a',
+        'b/ship.sh': 'docker build -t "$R/two" .',
+      },
+      aAndB,
+    ],
+    [
+      'the names of folders and Dockerfiles',
+      { ...two, 'fronts/docker/Dockerfile': dockerfile(), 'Dockerfile.two': dockerfile() },
+      [
+        { app: '/front', context: 'fronts', dockerfile: 'docker/Dockerfile' },
+        { app: '/back', context: '.', dockerfile: 'Dockerfile.two' },
+      ],
+    ],
+    [
+      "the definitions' folders",
+      { ...both, 'a/marathon.json': app('/front', 'one'), 'b/deploy/app.json': app('/back', 'two') },
+      aAndB,
+    ],
+    [
+      'being the only one, for all apps with that image',
+      {
+        'all.json': [app('/web'), app('/worker'), app('/shop', 'redis:7')],
+        Dockerfile: dockerfile(),
+        'Dockerfile.dev': dockerfile(),
+      },
+      [{ app: ['/web', '/worker'], context: '.' }],
+    ],
+    [
+      "the name of a pod's container",
+      {
+        'pod.json': {
+          id: '/pod',
+          containers: [{ name: 'api', image: { kind: 'DOCKER', id: 'x' }, resources: { cpus: 1, mem: 32 } }],
+        },
+        'api/Dockerfile': dockerfile(),
+      },
+      [{ app: '/pod', container: 'api', context: 'api' }],
+    ],
+    [
+      'nothing, for a well-known image',
+      { 'marathon.json': app('/shop', 'redis:7'), Dockerfile: dockerfile() },
+      undefined,
+    ],
+    [
+      "nothing, for the Dockerfile's base",
+      { 'marathon.json': app('/shop', 'base:1'), Dockerfile: dockerfile() },
+      undefined,
+    ],
+    ['nothing, if two Dockerfiles fit equally', { 'marathon.json': app('/web'), ...both }, undefined],
+    ['nothing, if two images fit equally', { ...two, Dockerfile: dockerfile() }, undefined],
+  ])('are matched by %s', async (_, files, expected) => {
+    expect((await init(files)).config.build).toEqual(expected);
+  });
+
+  it("take a build's stage and arguments, but no secret", async () => {
+    const command =
+      'docker build -t code --target run --build-arg MODE=fast --build-arg NPM_TOKEN=abc --build-arg V=$V .';
+    const { config } = await init({
+      'marathon.json': app('/web'),
+      Dockerfile: dockerfile(),
+      '.travis.yml': `script:\n - ${command}`,
+    });
+    expect(config.build).toEqual([{ app: '/web', context: '.', args: { MODE: 'fast' }, target: 'run' }]);
+  });
+
+  it.each([
+    ['COPY run.sh /', 'docker'],
+    ['COPY --chown=1 ["src/*.js", "/app/"]\nCOPY --from=x run.sh /', '.'],
+    ['ADD \\\n  # The manifest.\n  go.mod /', 'service'],
+    ['COPY . /app', '.'],
+  ])('are built where the sources of %j exist', async (line, context) => {
+    const sources = { 'docker/run.sh': '', 'src/main.js': '', 'service/go.mod': '' };
+    const { config } = await init({ 'marathon.json': app('/web'), 'docker/Dockerfile': dockerfile(line), ...sources });
+    expect(config.build).toMatchObject([{ context }]);
+  });
+
+  it('that need a command first get a warning, and no command', async () => {
+    const files = { 'marathon.json': app('/web'), Makefile: 'image:\n\tmvn package && docker build .' };
+    const compiled = await init({ ...files, Dockerfile: dockerfile('COPY target/app.jar /') });
+    expect(compiled.stderr).toContain('Dockerfile: target/app.jar');
+    expect(compiled.config.build).toEqual([{ app: '/web', context: '.' }]);
+    const templated = await init({ ...files, 'Dockerfile.j2': 'FROM {{ base }}' });
+    expect(templated.stderr).toContain('Dockerfile.j2 is a template');
+    expect(templated.config.build).toBeUndefined();
+  });
+});
+
+describe('variables', () => {
+  it('get a stand-in by their position, marked as a guess', async () => {
+    const { config, text, stderr } = await init({
+      Dockerfile: dockerfile('EXPOSE 8000'),
+      'marathon.json': `{"id": "/\${NAME}", "mem": @@MEM@@, "instances": "{{ .Count }}", "labels": \${LABELS},
+        "env": {"MODE": "<MODE>"}, "networks": [{"mode": "container/bridge"}],
+        "container": {"docker": {"image": "{{registry}}/a:$TAG"}, "portMappings": [{"containerPort": $IN, "hostPort": $OUT}]}}`,
+    });
+    expect(config.variables).toEqual({ NAME: 'shop', MEM: 128, Count: 1, LABELS: {}, MODE: '', IN: 8000, OUT: 0 });
+    expect(config.build).toEqual([{ app: '/shop', context: '.' }]);
+    expect(text).toContain('MEM: 128 # a guess');
+    expect(stderr).toContain('these values are guesses; check them under `variables`:\n  NAME: shop\n');
+  });
+
+  it("get the repository's defaults, but not those of production", async () => {
+    const env = { A: '${A:-inline}', B: '${B}', C: '${C}', D: '{{app.d}}', E: '${E}', F: '${F}' };
+    const { config, text } = await init({
+      'ops/marathon.json': { id: '/web', cmd: 'serve', cpus: '${CPUS}', env },
+      'ops/dev.env': 'B="for dev" # A comment.\nCPUS=many',
+      'ops/prod.env': 'B=live\nE=live',
+      Makefile: 'B = general\nC ?= 3\nCPUS := 0.5\nF = $(shell date)',
+      'config.json': {
+        properties: { app: { type: 'object', properties: { d: { type: 'string', default: 'nested' } } } },
+      },
+    });
+    expect(config.variables).toEqual({ CPUS: 0.5, A: 'inline', B: 'for dev', C: '3', 'app.d': 'nested', E: '', F: '' });
+    expect(text).toContain('B: "for dev" # from ops/dev.env');
+  });
+
+  it('come from the shell if they look like secrets, whose values are never copied', async () => {
+    const env = { A: '${DB_PASSWORD}', API_TOKEN: '{{t-1}}', URL: '${DB_URL}', B: 'amqp://me:${MQ}@mq.example.com' };
+    const { config, text, stdout, stderr } = await init({
+      'marathon.json': { id: '/web', cmd: 'serve', env },
+      '.env': 'DB_PASSWORD=hunter2\nDB_URL=pg://me:hunter2@db/x\nMQ=hunter2',
+    });
+    expect(config.variables).toEqual({
+      DB_PASSWORD: { env: 'DB_PASSWORD' },
+      't-1': { env: 'T_1' },
+      DB_URL: { env: 'DB_URL' },
+      MQ: { env: 'MQ' },
+    });
+    expect(stdout).toContain('Set DB_PASSWORD, T_1, DB_URL, MQ for the secrets');
+    expect(text + stdout + stderr).not.toMatch(/hunter2|from-the-shell/);
+  });
+
+  it("don't come from a file behind a link", async () => {
+    const folder = await createRepository({
+      'marathon.json': { id: '/${NAME}', cmd: 'x' },
+      '../private': 'NAME=outside',
+    });
+    await symlink('../private', join(folder, '.env'));
+    expect((await initIn(folder)).config.variables).toEqual({ NAME: 'shop' });
+  });
+
+  it("don't include what the task's shell, Docker or devcluster fill in, nor plain text", async () => {
+    const { config } = await init({
+      'marathon.json': app('/web', 'redis', {
+        cmd: 'for f in $(ls); do serve $f $PORT0 $JAVA_OPTS {{folder}}; done',
+        env: {
+          DIR: '/data',
+          FILE: '$DIR/x',
+          SELF: 'http://${HOST}:$PORT0',
+          HTML: '<b>a</b>',
+          HASH: '$2a$10$abc',
+          STAGE: '$STAGE',
+        },
+        container: { docker: { image: 'redis', parameters: [{ key: 'log-opt', value: 'tag={{.Name}}' }] } },
+      }),
+    });
+    expect(config.variables).toEqual({ STAGE: '' });
+  });
+});
+
+describe('outside names', () => {
+  const files = {
+    'marathon.json': {
+      id: '/web',
+      cmd: 'get https://api.example.com 10.1.2.3:80',
+      env: { DB_HOST: 'db.example.com', SERVICE_NAME: 'web' },
+    },
+  };
+
+  it('are blocked with --build', async () => {
+    const { config, stderr } = await init(files);
+    expect(config.network?.blocked).toEqual(['db.example.com', 'api.example.com']);
+    expect(stderr).toContain('db.example.com is blocked');
+    expect(stderr).toContain('10.1.2.3 leads out of the cluster');
+  });
+
+  it('are a commented example without it', async () => {
+    const { config, text } = await init(files, '--from', '.');
+    expect(config.network).toEqual({ aliases: { 'web.service.consul': '/web' } });
+    expect(text).toContain('#   blocked:\n#     - db.example.com');
+  });
+});
+
+describe('without --build', () => {
+  it('takes the files that deploy reads, and names the others, the Dockerfile and the option', async () => {
+    const files = {
+      'm/marathon.json': app('/web', 'a:$TAG'),
+      'm/marathon-dev.json': app('/web'),
+      'm/worker.json': app('/worker'),
+    };
+    const { config, stderr } = await init({ ...files, Dockerfile: dockerfile() }, '--from', 'm');
+    expect(config).toEqual({ version: 1, name: 'shop', apps: ['m'], samples: false });
+    expect(stderr).toContain(
+      'm/worker.json: it defines other apps\n  m/marathon-dev.json: a variant of m/marathon.json',
+    );
+    expect(stderr).toMatch(/With --build.*\n {2}Dockerfile\n/);
+  });
+
+  it("searches if deploy couldn't read the folder, and still builds nothing", async () => {
+    const files = { '.gitlab-ci.yml': 'a: !reference [b]', 'web.json': '{"id": "/web", "cmd": "x", "mem": $MEM}' };
+    const { config } = await init({ ...files, Dockerfile: dockerfile() }, '--from', '.');
+    expect(config).toEqual({ version: 1, name: 'shop', apps: ['web.json'], samples: false, variables: { MEM: 128 } });
+  });
+});
+
+describe('an existing file', () => {
+  it('stays, and gets only what it lacks printed', async () => {
+    const existing = 'apps: [marathon.json]\nvariables: {NAME: mine}\n';
+    const definition = app('/${NAME}', 'a', { mem: '${MEM}' });
+    const { code, text, stderr } = await init({
+      'devcluster.yml': existing,
+      'marathon.json': definition,
+      Dockerfile: dockerfile(),
+    });
+    expect({ code, text }).toEqual({ code: 6, text: existing });
+    expect(stderr).toContain(
+      'already:\n\nbuild:\n  - app: /mine\n    context: "."\n\nvariables:\n  MEM: 128 # a guess\n',
+    );
+  });
+
+  it("isn't hidden if its name is devcluster.yaml", async () => {
+    const folder = await createRepository({ 'devcluster.yaml': 'nodes: 1\n', 'web.json': app('/web') });
+    expect(await initIn(folder)).toMatchObject({ code: 6, text: '' });
+    expect(await initIn(folder, ['--from', '.', '--yes'])).toMatchObject({ code: 0, text: '' });
+    expect(await readFile(join(folder, 'devcluster.yaml'), 'utf8')).toContain('apps:');
+  });
+});
+
+it('rejects --build without --from', async () => {
+  expect(await init({ Dockerfile: dockerfile() }, '--build')).toMatchObject({ code: 2, text: '' });
+});
