@@ -51,7 +51,10 @@ export function parseConfigFile(path: string, text: string, cwd: string): Config
     const { $schema: _, ...raw } = parsed.data as RawConfig & { $schema?: string };
     const resolveFromFile = (name: string) => resolve(dirname(path), name);
     const apps = raw.apps?.map((item) => (typeof item === 'string' ? resolveFromFile(item) : item));
-    const catalog = raw.catalog?.map((entry) => (isFolder(entry) ? resolveFromFile(entry) : entry));
+    const resolveEntry = (entry: string) => (isFolder(entry) ? resolveFromFile(entry) : entry);
+    const catalog = raw.catalog?.map((item) =>
+      typeof item === 'string' ? resolveEntry(item) : { ...item, entry: resolveEntry(item.entry) },
+    );
     return { path, raw: { ...raw, apps, catalog }, locate, errors: [] };
   }
   const errors = describeSchemaIssues({ schema: configSchema, root: value }, parsed.error.issues).map(

@@ -120,6 +120,13 @@ const appsCommand = z.strictObject({
   command: withDescription(filledText(), 'A shell command that prints definitions; it runs beside devcluster.yml'),
 });
 
+const entryName = () => z.string().check(z.minLength(1, 'must name an entry of the catalog'));
+
+const catalogItem = z.strictObject({
+  entry: withDescription(entryName(), 'The name, folder or git URL of the entry'),
+  options: z.optional(withDescription(z.record(key(), scalar()), 'The options that `catalog show` lists')),
+});
+
 const build = z.strictObject({
   app: withDescription(
     z.union([appPattern(), z.array(appPattern())]),
@@ -176,7 +183,7 @@ const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   build: z.array(build),
   variables: z.record(variableName(), z.unknown()),
   patches: z.array(patch),
-  catalog: z.array(z.string().check(z.minLength(1, 'must name an entry of the catalog'))),
+  catalog: z.array(z.union([entryName(), catalogItem])),
   secrets: z.record(key(), secretSource),
 };
 

@@ -259,7 +259,7 @@ export const settings = {
     kind: 'structure',
     default: [],
     description:
-      'Catalog entries that `up` adds before the apps, each by its name (such as postgres), folder or git URL',
+      'Catalog entries that `up` adds before the apps, each by its name (such as postgres), folder or git URL, or as `entry` with `options`',
   },
   samples: {
     kind: 'boolean',

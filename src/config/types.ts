@@ -112,7 +112,7 @@ export interface ClusterConfig {
   /** Local changes to the definitions of apps; they never reach a target. */
   patches?: readonly Patch[] | undefined;
   /** Entries of the catalog that the apps need, such as `postgres`: names, folders or git URLs. */
-  catalog: readonly string[];
+  catalog: readonly (string | CatalogItem)[];
   samples: boolean;
   secrets: Readonly<Record<string, SecretSource>>;
   /** Makes the random choices of embedded services repeatable. */
@@ -124,6 +124,14 @@ export interface ClusterConfig {
 /** A shell command that prints definitions in JSON or YAML. It runs in the folder of devcluster.yml. */
 export interface AppsCommand {
   command: string;
+}
+
+/** An entry of the catalog, with options. */
+export interface CatalogItem {
+  /** A name such as `postgres`, a folder or a git URL. */
+  entry: string;
+  /** The options that `catalog show` lists, such as `{ version: 16, database: 'shop' }`. */
+  options?: Readonly<Record<string, string | number | boolean>> | undefined;
 }
 
 /** An image that is built from this checkout, and replaces the image that these apps name. */

@@ -6,7 +6,7 @@ export interface StoredRecord {
   config: {
     components: Partial<Record<Component, object>>;
     network: object;
-    catalog?: readonly string[];
+    catalog?: readonly unknown[];
     budgets?: Budgets;
   };
   plan?: { endpoints: Readonly<Record<string, unknown>> };

@@ -7,10 +7,12 @@ import {
 } from '../apps/catalog/destination.ts';
 import { withEntry } from '../apps/catalog/find.ts';
 import { entryId, findInstalledEntry } from '../apps/catalog/installed.ts';
+import { readOptions } from '../apps/catalog/options.ts';
 import { type EntryChoices, type PreparedEntry, prepareEntry } from '../apps/catalog/prepare.ts';
 import { splitIntoChanges } from '../apps/deployments/defined-changes.ts';
 import { isFailedDeployment } from '../apps/deployments/deployment-error.ts';
 import { isInRepository } from '../config/entry-names.ts';
+import type { CatalogItem, ClusterConfig } from '../config/types.ts';
 import type { AppInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { adaptCommands, verbatim } from '../support/command-lines.ts';
@@ -39,14 +41,23 @@ export function describeEntryDestination(
     : describeTargetDestination(destination, env, apps);
 }
 
+/** Converts an item of the setting `catalog` to the arguments of `catalog add`. */
+export function readCatalogItem(item: string | CatalogItem): { entry: string; settings: string[] } {
+  const { entry, options = {} } = typeof item === 'string' ? { entry: item } : item;
+  return { entry, settings: Object.entries(options).map(([name, value]) => `${name}=${value}`) };
+}
+
 /**
- * Checks, before a cluster is created for them, that entries exist and that no two have the same name. Entries in git
- * repositories are skipped, so that they are fetched only once.
+ * Checks, before a cluster is created for them, that entries exist and have their options, and that no two have the
+ * same name. Entries in git repositories are skipped, so that they are fetched only once.
  */
-export async function checkEntries(context: OperationContext, entries: readonly string[]): Promise<void> {
+export async function checkEntries(context: OperationContext, items: ClusterConfig['catalog']): Promise<void> {
   const entriesByName = new Map<string, string>();
-  for (const entry of entries.filter((each) => !isInRepository(each))) {
-    const name = await withEntry(entry, context, async (catalogEntry) => catalogEntry.name);
+  for (const { entry, settings } of items.map(readCatalogItem).filter((each) => !isInRepository(each.entry))) {
+    const name = await withEntry(entry, context, async (catalogEntry) => {
+      readOptions(catalogEntry, settings, (option) => `options: { ${option}: … }`);
+      return catalogEntry.name;
+    });
     const sameNamedEntry = entriesByName.get(name);
     if (sameNamedEntry !== undefined)
       throw new DevclusterError(

@@ -1,11 +1,11 @@
 import { allApps, toDefinitions } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import type { Json } from '../apps/definitions/template.ts';
-import type { AppsCommand, ClusterConfig } from '../config/types.ts';
+import type { AppsCommand, CatalogItem, ClusterConfig } from '../config/types.ts';
 import { sourceLabels } from '../protocols/marathon/source-labels.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { isObject } from '../support/values/is-object.ts';
-import { addEntry, checkEntries, entryTimeoutSeconds } from './catalog.ts';
+import { addEntry, checkEntries, entryTimeoutSeconds, readCatalogItem } from './catalog.ts';
 import type { OperationContext } from './context.ts';
 import { checkDefinitions } from './definitions/check.ts';
 import {
@@ -88,7 +88,7 @@ function isPathOrCommand(item: string | object): item is string | AppsCommand {
 
 /** A project whose definitions are filled in for a running cluster, and accepted by it. */
 interface CheckedProject {
-  catalog: readonly string[];
+  catalog: ClusterConfig['catalog'];
   definitions: RenderedDefinitions[];
 }
 
@@ -138,7 +138,10 @@ export async function deployCheckedProject(
     timeoutSeconds: entryTimeoutSeconds,
     timeoutSetting: adaptCommands('only `devcluster catalog add --timeout`, on a cluster of your own,'),
   };
-  const add = async (entry: string) => (await addEntry(context, destination, entry, entryOptions)).deployed;
+  const add = async (item: string | CatalogItem) => {
+    const { entry, settings } = readCatalogItem(item);
+    return (await addEntry(context, destination, entry, { ...entryOptions, wish: { settings } })).deployed;
+  };
   const added: Deployed[] = [];
   if (together) added.push(...(await Promise.all(catalog.map(add))));
   else for (const entry of catalog) added.push(await add(entry));

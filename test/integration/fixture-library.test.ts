@@ -326,11 +326,15 @@ describe('a catalog entry that apps need', async () => {
   );
 
   it.skipIf(lacks)('is running before the apps, and has its data again after its node was killed', async () => {
-    await using cluster = await start({ catalog: ['postgres', 'redis'], apps: [job('app')] });
+    await using cluster = await start({
+      catalog: [{ entry: 'postgres', options: { database: 'shop' } }, 'redis'],
+      apps: [job('app')],
+    });
     const psql = async (sql: string) =>
       (await run('psql', [cluster.environment.POSTGRES_URL!, '-Atc', sql])).stdout.trim();
     const redis = async (...command: string[]) =>
       (await run('redis-cli', ['--no-auth-warning', '-u', cluster.environment.REDIS_URL!, ...command])).stdout.trim();
+    expect(await psql('select current_database()')).toBe('shop');
     await psql('create table colours as select 42 as green');
     expect(await redis('set', 'colour', 'green')).toBe('OK');
 
@@ -343,6 +347,10 @@ describe('a catalog entry that apps need', async () => {
   it('is refused with a hint if it is unknown, and leaves nothing behind', async () => {
     const before = await clusters();
     expect(await errorOf(start({ catalog: ['postgers'] }))).toMatchObject({ hint: 'Did you mean postgres?' });
+    expect(await errorOf(start({ catalog: [{ entry: 'postgres', options: { databse: 'shop' } }] }))).toMatchObject({
+      message: expect.stringContaining("postgres has no option 'databse'"),
+      hint: expect.stringContaining('options: { database: … }'),
+    });
     expect(await clusters()).toEqual(before);
   });
 });

@@ -6,9 +6,14 @@ export type EntryOptions = Readonly<Record<string, OptionValue>>;
 
 /**
  * Parses settings such as `mem=512` into an entry's options. A value gets the type of the option's default.
+ * @param formatExample shows in a hint how the user sets an option
  * @throws DevclusterError usage
  */
-export function readOptions({ name, options }: CatalogEntry, settings: readonly string[]): EntryOptions {
+export function readOptions(
+  { name, options }: CatalogEntry,
+  settings: readonly string[],
+  formatExample = (option: string) => `--set ${option}=…`,
+): EntryOptions {
   return Object.fromEntries(
     settings.map((setting) => {
       const equalsIndex = setting.indexOf('=');
@@ -18,7 +23,7 @@ export function readOptions({ name, options }: CatalogEntry, settings: readonly 
         const suggestion = findClosestWord(key, Object.keys(options));
         const optionNames = Object.keys(options).join(', ');
         const hint = optionNames
-          ? `It has ${optionNames}; for instance --set ${suggestion ?? Object.keys(options)[0]}=…`
+          ? `It has ${optionNames}; for instance ${formatExample(suggestion ?? Object.keys(options)[0]!)}`
           : undefined;
         const message = equalsIndex < 0 ? `'${setting}' is not a setting` : `${name} has no option '${key}'`;
         throw new DevclusterError('usage', 'USAGE', message, hint === undefined ? {} : { hint });

@@ -366,3 +366,19 @@ it.each([
   await write(`nodes: ${nodes}`);
   expect((await load(sources)).warning ?? '').toMatch(warning);
 });
+
+describe('an item of catalog', () => {
+  it('can have options, whose numbers keep their spelling', async () => {
+    await write('catalog:\n  - redis\n  - { entry: ./db, options: { version: 16.10, mem: 512 } }\n');
+    expect((await load()).config.catalog).toEqual([
+      'redis',
+      { entry: join(folder, 'db'), options: { version: '16.10', mem: 512 } },
+    ]);
+  });
+
+  it('is rejected if an option stands beside the entry', async () => {
+    expect(await mistakesOf('catalog:\n  - { entry: postgres, version: 16 }\n')).toEqual([
+      expect.stringContaining('version'),
+    ]);
+  });
+});
