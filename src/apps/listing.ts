@@ -1,6 +1,7 @@
 // Builds the entries of `devcluster apps` from Marathon's apps and pods.
 import type { PodContainerStatus, PodInstanceStatus, PodStatus } from '../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../protocols/marathon/types.ts';
+import type { LostNodes } from '../protocols/outage.ts';
 import { unhealthyTasks } from './diagnosis/cause.ts';
 import type { Diagnosis } from './diagnosis/diagnose.ts';
 
@@ -50,7 +51,20 @@ export type LocateTask = (
   agentId: string | undefined,
 ) => Pick<ListedTask, 'host' | 'node'>;
 
-export function toAppListing(app: AppInfo, diagnosis: Diagnosis | undefined, locate: LocateTask): AppListing {
+/** Marathon reports the tasks of a node that is down as running and healthy until Mesos notices, which may take minutes. */
+function isOnDownNode({ node }: Pick<ListedTask, 'node'>, lostNodes: LostNodes | undefined): boolean {
+  return node !== undefined && lostNodes?.has(node) === true && !lostNodes.partitioned?.includes(node);
+}
+
+export function toAppListing(
+  app: AppInfo,
+  diagnosis: Diagnosis | undefined,
+  locate: LocateTask,
+  lostNodes?: LostNodes,
+): AppListing {
+  const isDown = ({ host, ports, slaveId }: Task) => isOnDownNode(locate(host, ports, slaveId), lostNodes);
+  const isServing = (task: Task) => (isDown(task) ? undefined : isHealthy(task));
+  const downCount = (app.tasks ?? []).filter((task) => task.state === 'TASK_RUNNING' && isDown(task)).length;
   const tasksRunning = app.tasksRunning ?? 0;
   const unhealthy = unhealthyTasks(app);
   const document = {
@@ -59,7 +73,7 @@ export function toAppListing(app: AppInfo, diagnosis: Diagnosis | undefined, loc
     instances: app.instances,
     tasksRunning,
     // Marathon goes on counting the last results of unreachable tasks.
-    tasksHealthy: Math.min(app.tasksHealthy ?? 0, app.tasks?.filter(isHealthy).length ?? tasksRunning),
+    tasksHealthy: Math.min(app.tasksHealthy ?? 0, app.tasks?.filter(isServing).length ?? tasksRunning),
     tasksUnhealthy: unhealthy.length,
     version: app.version,
     deployments: (app.deployments ?? []).map(({ id }) => id),
@@ -69,11 +83,11 @@ export function toAppListing(app: AppInfo, diagnosis: Diagnosis | undefined, loc
       ports: task.ports,
       state: task.state,
       // Tasks that are being stopped fail their checks on purpose.
-      healthy: unhealthy.includes(task) ? false : isHealthy(task) || undefined,
+      healthy: unhealthy.includes(task) ? false : isServing(task) || undefined,
     })),
     trouble: diagnosis,
   };
-  return { document, instancesRunning: tasksRunning, checked: (app.healthChecks ?? []).length > 0 };
+  return { document, instancesRunning: tasksRunning - downCount, checked: (app.healthChecks ?? []).length > 0 };
 }
 
 function isHealthy(task: Task): boolean | undefined {
@@ -88,10 +102,15 @@ export function toPodListing(
   diagnosis: Diagnosis | undefined,
   deployments: readonly { readonly id: string; readonly affectedPods?: readonly string[] }[],
   locate: LocateTask,
+  lostNodes?: LostNodes,
 ): AppListing {
-  const tasks = pod.instances.flatMap((instance) =>
+  const tasksByInstance = pod.instances.map((instance) =>
     instance.containers.map((each) => toListedTask(instance, each, locate)),
   );
+  const tasks = tasksByInstance
+    .flat()
+    .map((task) => (isOnDownNode(task, lostNodes) ? { ...task, healthy: undefined } : task));
+  const isRunning = (task: ListedTask) => task.state === 'TASK_RUNNING' && !isOnDownNode(task, lostNodes);
   const count = (fits: (task: ListedTask) => boolean) => tasks.filter(fits).length;
   const document = {
     id: pod.id,
@@ -107,13 +126,10 @@ export function toPodListing(
   };
   return {
     document,
-    instancesRunning: pod.instances.filter(areAllContainersRunning).length,
+    instancesRunning: tasksByInstance.filter((containers) => containers.length > 0 && containers.every(isRunning))
+      .length,
     checked: pod.spec.containers.some(({ healthCheck }) => healthCheck !== undefined),
   };
-}
-
-function areAllContainersRunning({ containers }: PodInstanceStatus): boolean {
-  return containers.length > 0 && containers.every(({ status }) => status === 'TASK_RUNNING');
 }
 
 function toListedTask(instance: PodInstanceStatus, container: PodContainerStatus, locate: LocateTask): ListedTask {

@@ -49,12 +49,12 @@ async function fetchRows(destination: Destination, withTasks: boolean): Promise<
   const balancerUrls = cluster && (await findBalancerUrls(cluster.plan, responses.apps));
   return [
     ...responses.apps.map((app) => ({
-      ...toAppListing(app, diagnoses.get(app.id), locate),
+      ...toAppListing(app, diagnoses.get(app.id), locate, lostNodes),
       restarts: restartsOf(app, activity),
       balancerUrl: balancerUrls?.get(app.id),
     })),
     ...responses.pods.map((pod) => ({
-      ...toPodListing(pod, diagnoses.get(pod.id), responses.deployments, locate),
+      ...toPodListing(pod, diagnoses.get(pod.id), responses.deployments, locate, lostNodes),
       restarts: restartsOf(pod.spec, activity),
     })),
   ];

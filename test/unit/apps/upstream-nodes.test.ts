@@ -5,6 +5,7 @@ import { partialActivity } from '../../../src/apps/activity/partial.ts';
 import type { MarathonResponses } from '../../../src/apps/diagnosis/cause.ts';
 import { diagnoseApps } from '../../../src/apps/diagnosis/diagnose.ts';
 import { createEvidence } from '../../../src/apps/diagnosis/fetch.ts';
+import { toAppListing, toPodListing } from '../../../src/apps/listing.ts';
 import type { MesosClient } from '../../../src/clients/mesos.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../src/config/types.ts';
@@ -112,5 +113,27 @@ describe('an app on a node that was lost with the leading master', () => {
   it("isn't told so if the master waits only seconds, or for another agent", async () => {
     expect(await explain('embedded', {}, 'S1')).toBe(waits);
     expect(await explain('mesos', {}, 'S2')).toBe(waits);
+  });
+
+  it("isn't listed as running and healthy", () => {
+    const healthCheckResults = [{ alive: true }] as unknown as Task['healthCheckResults'];
+    const app = { ...restartedApp('', { healthCheckResults }), tasksHealthy: 1 };
+    const list = (down: string) => toAppListing(app, undefined, (host) => ({ host, node: 'node-1' }), new Set([down]));
+    expect(list('node-2')).toMatchObject({ instancesRunning: 1, document: { tasksHealthy: 1 } });
+    expect(list('node-1')).toMatchObject({
+      instancesRunning: 0,
+      document: { tasksHealthy: 0, tasks: [{ healthy: undefined }] },
+    });
+  });
+
+  it("isn't listed as running and healthy if it is a pod", () => {
+    const conditions = [{ name: 'healthy', value: 'true' }];
+    const containers = [{ name: 'web', status: 'TASK_RUNNING', conditions, endpoints: [] }];
+    const spec = { scaling: { instances: 1 }, containers: [] };
+    const pod = { id: '/pod', spec, instances: [{ agentHostname: 'host', containers }] } as unknown as PodStatus;
+    const list = (down: string) =>
+      toPodListing(pod, undefined, [], (host) => ({ host, node: 'node-1' }), new Set([down]));
+    expect(list('node-2')).toMatchObject({ instancesRunning: 1, document: { tasksHealthy: 1 } });
+    expect(list('node-1')).toMatchObject({ instancesRunning: 0, document: { tasksHealthy: 0 } });
   });
 });
