@@ -139,12 +139,16 @@ const maxNameservers = 3;
  * Tells an agent how to start Docker tasks: the cluster and the node for their labels, the cluster's own network, and
  * the container that owns the node's network namespace.
  */
-function dockerVariables({ config, node }: ComponentContext): Record<string, string> {
+function dockerVariables({ config, node, engines }: ComponentContext): Record<string, string> {
+  const { dockerNetworks = [], blocked = [] } = config.network;
+  const isDnsEmbedded = engines['mesos-dns'] === 'embedded' && !config.components['mesos-dns'].leftOut;
   return encodeServerSettings({
     cluster: config.name,
     node: node.name,
     network: networkName(config.name),
     nodeContainer: nodeContainerName(config.name, node.name),
+    ...(dockerNetworks.length > 0 ? { overlayNetworks: dockerNetworks } : {}),
+    ...(blocked.length > 0 && isDnsEmbedded ? { blockedNames: blocked } : {}),
   });
 }
 

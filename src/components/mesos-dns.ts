@@ -37,7 +37,7 @@ function plan(context: ComponentContext): ServicePlan<Question> {
   const { host, port } = nodeAllocation.published.dns;
   return buildServicePlan('mesos-dns', context, {
     args: [`-config=${configFile}`],
-    env: { ...taskDnsVariables(context), ...extraNameVariables(context) },
+    env: { ...taskDnsVariables(context), ...extraNameVariables(context), ...clientVariables(context) },
     container: { capabilities: { add: ['NET_BIND_SERVICE'], drop: ['ALL'] } },
     files: [{ path: configFile, content: `${JSON.stringify(settings, undefined, 2)}\n` }],
     url,
@@ -52,6 +52,15 @@ function extraNameVariables({ config, control, engine }: ComponentContext): Reco
   const hasBalancer = config.loadBalancer === true;
   if (engine !== 'embedded' || (!dcos && !hasBalancer && aliases.length === 0)) return {};
   return encodeServerSettings({ extraNames: { dcos, hasBalancer, aliases: Object.fromEntries(aliases) } });
+}
+
+/** Tells the embedded Mesos-DNS which names to refuse, and which client is the host machine. */
+function clientVariables({ config, allocation, engine }: ComponentContext): Record<string, string> {
+  if (engine !== 'embedded') return {};
+  const { blocked = [] } = config.network;
+  // The gateway has the subnet's first address.
+  const gateway = allocation.subnet?.replace(/(\d+)\/\d+$/, (_, last) => String(Number(last) + 1));
+  return encodeServerSettings({ ...(blocked.length > 0 && { blockedNames: blocked }), ...(gateway && { gateway }) });
 }
 
 /**

@@ -23,6 +23,8 @@ interface DnsServer {
 
 interface QueryOptions {
   transport?: 'tcp' | 'udp';
+  /** The code of an EDNS option without data. */
+  optionCode?: number;
   timeoutMs?: number;
   signal?: AbortSignal | undefined;
 }
@@ -45,12 +47,15 @@ export function parseDnsServer(address: string): DnsServer {
 export async function queryDns(
   server: DnsServer,
   { name, type }: { name: string; type: RecordType },
-  { transport = 'tcp', timeoutMs = 2000, signal }: QueryOptions = {},
+  { transport = 'tcp', timeoutMs = 2000, signal, optionCode }: QueryOptions = {},
 ): Promise<DnsReply> {
   const { decode, encode, RECURSION_DESIRED } = (await import('dns-packet')).default;
   signal?.throwIfAborted();
   const id = randomInt(0x10000);
-  const query = encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type, name }] });
+  // The types of dns-packet only know the standard options.
+  const edns = { type: 'OPT', name: '.', udpPayloadSize: 1232, options: [{ code: optionCode, data: Buffer.alloc(0) }] };
+  const additionals = optionCode === undefined ? [] : [edns as unknown as Answer];
+  const query = encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type, name }], additionals });
   const { promise, resolve, reject } = withResolvers<DnsReply>();
   const onError = (cause?: unknown) => {
     const message = `No DNS answer from ${server.host}:${server.port} for ${name} ${type}`;

@@ -26,6 +26,12 @@ export interface ServerSettings {
   fallbackHosts: string;
   /** DC/OS' names and the aliases, for Mesos-DNS. */
   extraNames: ExtraNames;
+  /** The patterns of `network.blocked`, for Mesos-DNS, and for an agent whose own resolver is Mesos-DNS. */
+  blockedNames: readonly string[];
+  /** In Docker, the gateway of the cluster's network. The host machine's queries reach Mesos-DNS from there. */
+  gateway: string;
+  /** The networks of `network.dockerNetworks`, which stand in for overlay networks. */
+  overlayNetworks: readonly string[];
   /**
    * The cluster and node that an agent's tasks belong to. Outside of a cluster, tasks run on the Docker engine's own
    * host.
@@ -57,6 +63,9 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   hostsFile: ['DEVCLUSTER_HOSTS_FILE', String],
   fallbackHosts: ['DEVCLUSTER_FALLBACK_HOSTS', String],
   extraNames: ['DEVCLUSTER_EXTRA_NAMES', JSON.parse],
+  blockedNames: ['DEVCLUSTER_BLOCKED_NAMES', splitWords],
+  gateway: ['DEVCLUSTER_GATEWAY', String],
+  overlayNetworks: ['DEVCLUSTER_OVERLAY_NETWORKS', splitWords],
   cluster: ['DEVCLUSTER_CLUSTER', String],
   node: ['DEVCLUSTER_NODE', String],
   network: ['DEVCLUSTER_NETWORK', String],

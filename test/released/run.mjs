@@ -2,12 +2,14 @@
 //
 // Builds each commit in docs/releases.md from this repository's history, makes clusters with it (as processes, and in
 // Docker where an engine answers; running, stopped, and removed with their data kept) and checks after `up` of this
-// version that everything is there.
+// version that everything is there. In Docker, it also runs the programs of behaviours.mjs with this version, and with
+// the release that they were written against.
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { behaviours, behavioursRelease, createWorkbench } from './behaviours.mjs';
 import { check, fill, tasksOf } from './contents.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -37,16 +39,35 @@ if (runtimes.length === 1) console.log('- Docker: skipped, since no engine answe
 for (const commit of wanted.length > 0 ? wanted : released) {
   const clone = build(commit);
   for (const runtime of runtimes)
-    for (const [state, meeting] of Object.entries(meetings)) {
-      const title = `${commit} ${runtime}, ${state}`;
-      try {
-        await open(clone, runtime, meeting, commit);
-        console.log(`✔ ${title}`);
-      } catch (error) {
-        console.log(`✖ ${title}\n  ${error.message.trim().replaceAll('\n', '\n  ')}`);
-        process.exitCode = 1;
-      }
-    }
+    for (const [state, meeting] of Object.entries(meetings))
+      await report(`${commit} ${runtime}, ${state}`, () => open(clone, runtime, meeting, commit));
+  if (commit === behavioursRelease) await checkBehaviours(clone, commit);
+}
+await checkBehaviours(root, 'this version');
+
+async function report(title, run) {
+  try {
+    await run();
+    console.log(`✔ ${title}`);
+  } catch (error) {
+    console.log(`✖ ${title}\n  ${error.message.trim().replaceAll('\n', '\n  ')}`);
+    process.exitCode = 1;
+  }
+}
+
+async function checkBehaviours(folder, version) {
+  if (!runtimes.includes('docker')) return;
+  const home = mkdtempSync(join(work, 'home-'));
+  const workbench = createWorkbench(home);
+  if (!workbench) return console.log('- Behaviours: skipped, since there is no static busybox in the PATH');
+  const devcluster = programIn(folder, home);
+  try {
+    await devcluster(['up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '1', '--no-samples']);
+    for (const [title, run] of Object.entries(behaviours))
+      await report(`${version}: ${title}`, () => run(devcluster, workbench));
+  } finally {
+    await devcluster(['down']).finally(workbench.close);
+  }
 }
 
 function hasEngine() {
@@ -96,7 +117,8 @@ function programIn(folder, home) {
       const all = [
         join(folder, 'bin/devcluster.js'),
         '-c',
-        'released',
+        // Docker's names are shared with other runs of this script.
+        `released-${process.pid}`,
         ...(args[0] === 'exec' ? [] : ['--json', '--yes']),
         ...args,
       ];

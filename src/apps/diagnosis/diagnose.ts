@@ -1,6 +1,8 @@
 // Explains why apps and pods don't run, for `status`, `apps`, `deploy` and the console. It finds each cause in
 // Marathon's responses, adds evidence from Mesos, and puts the result into one sentence.
+import type { BlockedLookup } from '../../protocols/blocked-names.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
 import { explainPortShortage, explainResourceShortage, fixedPorts, type NodeCapacity } from './capacity.ts';
 import { anOffer, type Cause, findAppCause, type MarathonResponses, type UnreachableNode } from './cause.ts';
 import { diagnoseLostNode, type FindTaskNode } from './lost-nodes.ts';
@@ -28,6 +30,8 @@ export interface Evidence {
   faultOf?(check: HttpCheck): Promise<string | undefined>;
   /** Returns the last failure of a health check that Mesos runs, if the task's agent has recorded it. */
   checkFailure?(taskId: string): Promise<string | undefined>;
+  /** Lists the names that `network.blocked` has kept from resolving. */
+  blockedLookups?(): Promise<readonly BlockedLookup[]>;
 }
 
 /** Why one app or pod doesn't run. JSON output has this object as `trouble` or in `diagnoses`, with all its fields. */
@@ -58,9 +62,30 @@ export async function diagnoseApps(responses: MarathonResponses, evidence: Evide
     ),
   );
   const findNode = await evidence.createNodeFinder?.();
-  return [...responses.apps, ...responses.pods].flatMap(
+  const all = [...responses.apps, ...responses.pods].flatMap(
     (item, i) => (findNode && diagnoseLostNode(item, diagnoses[i], findNode)) ?? diagnoses[i] ?? [],
   );
+  return withBlockedLookups(all, responses, evidence);
+}
+
+/** Adds the blocked names that may be why tasks end, or don't get healthy. */
+async function withBlockedLookups(
+  diagnoses: Diagnosis[],
+  { apps, pods }: MarathonResponses,
+  evidence: Evidence,
+): Promise<Diagnosis[]> {
+  const hasRun = ({ kind }: Diagnosis) => kind !== 'unplaced' && kind !== 'held';
+  const lookups = diagnoses.some(hasRun) ? await evidence.blockedLookups?.() : undefined;
+  if (!lookups?.length) return diagnoses;
+  const definitions = [...apps, ...pods.map(({ spec }) => spec)];
+  const allDefinitions = JSON.stringify(definitions);
+  return diagnoses.map((diagnosis) => {
+    const definition = definitions.find(({ id }) => id === diagnosis.app);
+    if (!definition || !hasRun(diagnosis)) return diagnosis;
+    const text = [JSON.stringify(definition), ...(diagnosis.kind === 'ended' ? diagnosis.lines : [])].join('\n');
+    const selected = selectBlockedLookups(lookups, { text, deployedAt: definition.version }, allDefinitions);
+    return { ...diagnosis, sentence: [diagnosis.sentence, ...selected.map(describeBlockedLookup)].join('; ') };
+  });
 }
 
 async function withEvidence(cause: Cause, demand: Demand, evidence: Evidence): Promise<Cause> {

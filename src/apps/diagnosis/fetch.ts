@@ -1,5 +1,6 @@
 // Fetches what a diagnosis needs from Marathon, Mesos and the apps themselves. The other files of this folder do no
 // I/O.
+
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
 import { servicesOf } from '../../plan/services.ts';
@@ -10,6 +11,7 @@ import { readServerSettings } from '../../protocols/server-settings.ts';
 import { systemCode } from '../../support/errors.ts';
 import { httpCall } from '../../support/http/client.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
+import { fetchBlockedLookups } from '../blocked-lookups.ts';
 import { lastCheckFailure } from '../tasks/files.ts';
 import { lastTaskLines } from '../tasks/logs.ts';
 import { readerOf } from '../tasks/stream-reader.ts';
@@ -91,6 +93,7 @@ export function createEvidence(
         isAll: names.length > 0 && names.length === plan?.nodes.length,
       };
     },
+    blockedLookups: async () => (plan ? fetchBlockedLookups(plan) : []),
     faultOf: (check) => probeHttpCheck(check, plan),
     async checkFailure(taskId) {
       const read = async (client: MesosClient) => [

@@ -6,6 +6,7 @@ import { parseAliasTarget } from '../../protocols/extra-names.ts';
 import { hostnameOf } from '../../protocols/marathon/definition/path-id.ts';
 import { dcosDomain, listLabelledPorts, type Vip } from '../../protocols/vips.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { checkBlocklist, describeBlocking } from './blocked.ts';
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
 import { createFinding, describeFix, patch, setting } from './findings.ts';
 import { dcosPlatform } from './roles.ts';
@@ -33,8 +34,9 @@ export function checkAddresses(
   workloads: readonly Workload[],
   all: readonly Workload[],
   vips: readonly Vip[],
-  { config, plan }: LocalCluster,
+  cluster: LocalCluster,
 ): Finding[] {
+  const { config, plan } = cluster;
   const { domain, aliases = {} } = config.network;
   const services = ['leader', 'master', 'slave', 'marathon'].map((name) => `${name}.${domain}`);
   const nodes = (plan?.nodes ?? []).flatMap(({ name, allocation }) => [name, allocation.address]);
@@ -47,12 +49,17 @@ export function checkAddresses(
     virtualHosts: new Set(all.flatMap(servicesOf).flatMap(({ virtualHosts }) => virtualHosts)),
     findService: createServiceFinder(all),
   };
-  return workloads.flatMap((workload) =>
+  const findings = workloads.flatMap((workload) =>
     listAddresses(workload).flatMap(({ field, value, ...address }) => {
       const verdict = judgeAddress(address, { workload, field, value }, directory);
-      return verdict ? [createFinding(workload, { kind: 'address', field, ...verdict })] : [];
+      if (!verdict) return [];
+      // An alias wins over `network.blocked`.
+      const isAlias = directory.aliases.has(address.host);
+      const problem = isAlias ? verdict.problem : describeBlocking(verdict.problem, address.host, workload, cluster);
+      return [createFinding(workload, { kind: 'address', field, ...verdict, problem })];
     }),
   );
+  return [...findings, ...checkBlocklist(workloads, cluster)];
 }
 
 function listAddresses(workload: Workload): (Address & Omit<Use, 'workload'>)[] {

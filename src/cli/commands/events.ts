@@ -7,6 +7,7 @@ import { sleep } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
+import { printBlockedLookups } from '../blocked-events.ts';
 import type { Context } from '../commands.ts';
 import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -34,11 +35,22 @@ export async function run(context: Context<'events'>): Promise<void> {
       },
     );
   const destination = await openDestination(context);
-  await failIfClusterRemoved(context, destination.cluster, () =>
-    since === undefined
-      ? printEvents(context, destination)
-      : printHistory(context, destination, { since, app: app === undefined ? undefined : toAbsoluteAppId(app) }),
-  );
+  // A blocked look-up belongs to no app, and has none of Marathon's types.
+  const plan = app === undefined && type.length === 0 ? destination.cluster?.plan : undefined;
+  const isEndless = since === undefined || context.options.follow;
+  const ended = new AbortController();
+  const following = plan && isEndless && printBlockedLookups(context, plan, since ?? Date.now(), ended.signal);
+  try {
+    await failIfClusterRemoved(context, destination.cluster, () =>
+      since === undefined
+        ? printEvents(context, destination)
+        : printHistory(context, destination, { since, app: app === undefined ? undefined : toAbsoluteAppId(app) }),
+    );
+  } finally {
+    ended.abort();
+    await following;
+  }
+  if (plan && !isEndless) await printBlockedLookups(context, plan, since);
 }
 
 /**

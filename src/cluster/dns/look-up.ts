@@ -1,8 +1,10 @@
 // `devcluster dns`: queries the cluster's Mesos-DNS, and explains why a name wasn't resolved.
+
 import type { RecordType } from 'dns-packet';
 import { createNotInClusterError } from '../../clients/http.ts';
 import { servicesOf } from '../../plan/services.ts';
 import type { Allocation, ClusterPlan } from '../../plan/types.ts';
+import { findBlockingPattern } from '../../protocols/blocked-names.ts';
 import { type DnsReply, parseDnsServer, queryDns } from '../../protocols/dns-query.ts';
 import { isDcosName, isExtraName } from '../../protocols/extra-names.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
@@ -57,6 +59,8 @@ export function explainLookupFailure(cluster: Cluster, name: string, rcode: stri
   const { plan, allocation } = cluster;
   const explanation = rcode === 'NOERROR' ? undefined : explainExtraName(plan, name.toLowerCase());
   if (explanation) return explanation;
+  const pattern = isForwarded(plan, name) && findBlockingPattern(name, readForwardingSettings(plan).blockedNames);
+  if (pattern) return `${name} is blocked by \`${pattern}\` in \`network.blocked\`.`;
   if (!['SERVFAIL', 'REFUSED'].includes(rcode) || !isForwarded(plan, name)) return undefined;
   if (!readForwardingSettings(plan).enabled)
     return allocation.resolvers?.length === 0
@@ -117,6 +121,7 @@ function readForwardingSettings(plan: ClusterPlan) {
     resolvers: settings.resolvers ?? ['8.8.8.8'],
     zones: settings.zoneresolvers ?? {},
     extraNames: readServerSettings(service?.env ?? {}).extraNames,
+    blockedNames: readServerSettings(service?.env ?? {}).blockedNames ?? [],
   };
 }
 

@@ -1,5 +1,6 @@
 import type { PodInstanceStatus, PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
+import { selectClosestAddress } from '../../support/net/closest-address.ts';
 
 /** What Marathon runs. Pods are only read for their VIPs. */
 export interface Workloads {
@@ -78,7 +79,8 @@ function listEndpoints(app: AppInfo, task: Task, reachesContainers: boolean): Ba
   const { host, ports = [], version = '' } = task;
   const mappings = app.container?.portMappings ?? [];
   if (mappings.length === 0) return ports.map((port) => ({ host, port }));
-  const containerAddress = task.ipAddresses?.[0]?.ipAddress;
+  // Of a container's addresses in several networks, nodes only reach the one in the network of its agent.
+  const containerAddress = selectClosestAddress(task.ipAddresses?.map(({ ipAddress }) => ipAddress) ?? [], host);
   // The definition's container ports only describe tasks that were started after its last change.
   const isDirect = reachesContainers && version >= (app.versionInfo?.lastConfigChangeAt ?? '');
   const hostPorts = [...ports];
@@ -92,7 +94,7 @@ function listEndpoints(app: AppInfo, task: Task, reachesContainers: boolean): Ba
 
 function listPodEndpoints({ spec }: PodStatus, instance: PodInstanceStatus): BackendTask['endpoints'] {
   const allocated = instance.containers.flatMap(({ endpoints }) => endpoints);
-  const containerAddress = instance.networks[0]?.addresses[0];
+  const containerAddress = selectClosestAddress(instance.networks[0]?.addresses ?? [], instance.agentHostname);
   return spec.containers
     .flatMap(({ endpoints = [] }) => endpoints)
     .map(({ name, containerPort }) => {

@@ -22,6 +22,7 @@ import { createProcessScans } from './processes/scans.ts';
 import { chownTree, createUserResolver } from './processes/users.ts';
 import { iterateExecutors, listEndedExecutors, listUsedPorts } from './records.ts';
 import { detectAgentResources } from './resources.ts';
+import { createFetchLookup } from './sandbox/fetch-lookup.ts';
 import { createFetcher, fetcherCacheBytes } from './sandbox/fetcher.ts';
 import { createSandboxGc, type SandboxGc } from './sandbox/gc.ts';
 import { createOutputBudget } from './sandbox/output-budget.ts';
@@ -102,7 +103,9 @@ function createTools({ context, flags, scope, resources }: AgentBase): TaskTools
   const taskNames = readTaskNameResolution(context.env);
   const namesView = taskNames && openNamesView(taskNames, { folder: join(metaFolder, 'names'), path, log });
   scope.defer(() => namesView?.close());
+  const { blockedNames } = readServerSettings(context.env);
   const fetcher = createFetcher({
+    ...(blockedNames && { lookup: createFetchLookup(blockedNames, { host: flags.ip, port: 53 }) }),
     cacheDir: flags.fetcherCacheDir,
     cacheBytes: fetcherCacheBytes,
     frameworksHome: flags.frameworksHome,

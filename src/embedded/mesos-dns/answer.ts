@@ -1,4 +1,5 @@
 import { type ExtraNames, isExtraName } from '../../protocols/extra-names.ts';
+import type { Blocklist } from './blocklist.ts';
 import type { MesosDnsConfig } from './config.ts';
 import type { Records } from './generator.ts';
 import { type DnsResponse, type Question, type ResourceRecord, rcodes, recordTypes } from './packet.ts';
@@ -10,6 +11,7 @@ export interface Zone {
   /** Unix time of the last reload, in seconds. */
   serial: number;
   extraNames?: ExtraNames | undefined;
+  blocklist?: Blocklist;
 }
 
 /** DC/OS' records live for five seconds. Aliases get the same limit, as their addresses change with the tasks. */

@@ -1,5 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { createServer, isIP, type Socket } from 'node:net';
+import { unblockOptionCode } from '../../protocols/blocked-names.ts';
 import { isExtraName } from '../../protocols/extra-names.ts';
 import { createScope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
@@ -16,8 +17,8 @@ import { getActiveResolvers } from './system-resolvers.ts';
 export interface DnsServerOptions {
   host: string;
   port: number;
-  /** The current zone. */
-  zone(): Zone;
+  /** The current zone, for a client with this address. */
+  zone(client: string | undefined): Zone;
   forward: DnsForwarder;
   network: Network;
   clock: Clock;
@@ -46,21 +47,25 @@ export async function respondToQuery(
   message: Buffer,
   transport: DnsTransport,
   options: Pick<DnsServerOptions, 'zone' | 'forward' | 'random'>,
+  client?: string,
 ): Promise<Buffer | undefined> {
   const query = readQuery(message);
   if (!query) return undefined;
   if (!('question' in query)) return encodeFailure(message, query.rcode);
-  const zone = options.zone();
+  const zone = options.zone(client);
   const { config } = zone;
   // The client's maximum size (EDNS0) is ignored. Upstream looks for it in its own response, which never has it.
   const maxBytes = transport === 'udp' ? maxUdpBytes : 0xffff;
-  if (isInZone(query.question.name, config.Domain) || isExtraName(query.question.name, zone.extraNames))
+  const isOwnName = (name: string) => isInZone(name, config.Domain) || isExtraName(name, zone.extraNames);
+  if (isOwnName(query.question.name))
     return encodeDnsResponse(
       query,
       answerQuestion(query.question, zone, options.random),
       maxBytes,
       config.SetTruncateBit,
     );
+  if (!query.optionCodes?.includes(unblockOptionCode) && zone.blocklist?.check(query.question.name, isOwnName))
+    return encodeEmptyResponse(query, rcodes.nameError);
   const resolvers = selectResolvers(query.question.name, zone);
   if (resolvers.length === 0) return encodeEmptyResponse(query, rcodes.refused);
   return (await options.forward(message, resolvers, transport)) ?? encodeEmptyResponse(query, rcodes.serverFailure);
@@ -69,7 +74,8 @@ export async function respondToQuery(
 function encodeEmptyResponse(query: DnsQuery, rcode: number): Buffer {
   const response = {
     rcode,
-    authoritative: false,
+    // Unless an NXDOMAIN is authoritative, Docker's resolver asks the container's next nameserver.
+    authoritative: rcode === rcodes.nameError,
     recursionAvailable: false,
     answers: [],
     authorities: [],
@@ -100,7 +106,7 @@ export async function startDnsServer(options: DnsServerOptions): Promise<DnsServ
     udp.on('message', (message, { address, port: clientPort }) => {
       // A datagram from port 0 can't be answered.
       if (clientPort === 0) return;
-      void respondToQuery(message, 'udp', options).then((reply) => {
+      void respondToQuery(message, 'udp', options, address).then((reply) => {
         if (reply && !scope.closed) udp.send(reply, clientPort, address, () => {});
       });
     });
@@ -143,7 +149,7 @@ function serveStream(socket: Socket, options: DnsServerOptions): void {
   const split = createStreamSplitter((message) => {
     pendingQuestions++;
     socket.pause();
-    void respondToQuery(message, 'tcp', options).then((reply) => {
+    void respondToQuery(message, 'tcp', options, socket.remoteAddress).then((reply) => {
       pendingQuestions--;
       if (socket.destroyed) return;
       const canWriteMore = !reply || socket.write(frameMessage(reply));

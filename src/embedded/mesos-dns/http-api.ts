@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { blockedLookupsPath } from '../../protocols/blocked-names.ts';
 import { componentTable } from '../../protocols/components.ts';
 import { createHttpServer, HttpError, type HttpServer } from '../../support/http/server.ts';
 import type { Logger } from '../../support/logging/logger.ts';
@@ -7,7 +8,7 @@ import type { RecordMap } from './generator.ts';
 import { getActiveResolvers } from './system-resolvers.ts';
 
 /** The HTTP API of Mesos-DNS. Source: its HTTP interface page, and recorded responses of the upstream server. */
-export function createHttpApi(zone: () => Zone, log: Logger): HttpServer {
+export function createHttpApi(zone: (client?: string) => Zone, log: Logger): HttpServer {
   const { config } = zone();
   const ifEnumerationOn = <T>(respond: () => T): T => {
     if (!config.EnumerationOn) throw new HttpError(404, '404: Page Not Found');
@@ -38,7 +39,10 @@ export function createHttpApi(zone: () => Zone, log: Logger): HttpServer {
       {
         method: 'GET',
         path: /^\/v1\/hosts\/(?<host>[^/]+)\/?$/,
-        handler: ({ params }) => ({ status: 200, body: lookUpHost(zone(), params.host ?? '') }),
+        handler: ({ params, remoteAddress }) => ({
+          status: 200,
+          body: lookUpHost(zone(remoteAddress), params.host ?? ''),
+        }),
       },
       {
         method: 'GET',
@@ -48,17 +52,27 @@ export function createHttpApi(zone: () => Zone, log: Logger): HttpServer {
       {
         method: 'GET',
         path: /^\/v1\/services\/(?<service>[^/]+)\/?$/,
-        handler: ({ params }) => ({ status: 200, body: lookUpService(zone(), params.service ?? '') }),
+        handler: ({ params, remoteAddress }) => ({
+          status: 200,
+          body: lookUpService(zone(remoteAddress), params.service ?? ''),
+        }),
       },
       {
         method: 'GET',
         path: /^\/v1\/enumerate\/?$/,
-        handler: () => ifEnumerationOn(() => ({ status: 200, body: { frameworks: zone().records.frameworks } })),
+        handler: ({ remoteAddress }) =>
+          ifEnumerationOn(() => ({ status: 200, body: { frameworks: zone(remoteAddress).records.frameworks } })),
       },
       {
         method: 'GET',
         path: /^\/v1\/axfr\/?$/,
-        handler: () => ifEnumerationOn(() => ({ status: 200, body: formatZoneTransfer(zone()) })),
+        handler: ({ remoteAddress }) =>
+          ifEnumerationOn(() => ({ status: 200, body: formatZoneTransfer(zone(remoteAddress)) })),
+      },
+      {
+        method: 'GET',
+        path: new RegExp(`^${blockedLookupsPath}$`),
+        handler: () => ({ status: 200, body: zone().blocklist?.listLookups() ?? [] }),
       },
     ],
   });

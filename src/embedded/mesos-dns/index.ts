@@ -23,6 +23,8 @@ import {
 } from '../service.ts';
 import type { Zone } from './answer.ts';
 import { parseDnsArguments } from './arguments.ts';
+import { type Blocklist, createBlocklist } from './blocklist.ts';
+import { preferClusterAddresses } from './cluster-addresses.ts';
 import { DnsConfigError, type MesosDnsConfig, parseDnsConfig } from './config.ts';
 import { startDnsServer } from './dns-server.ts';
 import { addExtraRecords, findBalancerAddresses } from './extra-records.ts';
@@ -80,6 +82,9 @@ interface Server {
   readonly update: () => void;
   /** The current records; undefined until a master's state was read. */
   zone: Zone | undefined;
+  /** The records for the host machine, with the addresses that Marathon reports first. Usually they are the same. */
+  machineRecords: Records | undefined;
+  readonly blocklist: Blocklist;
   /** The masters as `ip:port`, with the leader first. */
   masters: readonly string[];
   /** Whether ZooKeeper says that nobody leads. */
@@ -122,6 +127,8 @@ function startServer(context: ServiceContext, config: MesosDnsConfig): RunningSe
       if (!scope.closed) void refreshOnce();
     },
     zone: undefined,
+    machineRecords: undefined,
+    blocklist: createBlocklist(readServerSettings(context.env).blockedNames ?? [], context),
     masters: config.Masters,
     leaderless: config.Zk !== '',
     made: undefined,
@@ -243,9 +250,20 @@ async function loadStateAndUpdateZone(server: Server): Promise<void> {
 }
 
 function updateZone(server: Server, state: MesosState, masters: string): void {
-  const { context, config, hosts, writeHosts } = server;
+  const { context, config, blocklist, writeHosts } = server;
   server.stale = false;
   server.made = { state, masters };
+  const { extraNames, gateway } = readServerSettings(context.env);
+  const clusterState = gateway === undefined ? state : preferClusterAddresses(state, gateway);
+  const records = buildRecords(server, clusterState);
+  server.machineRecords = clusterState === state ? records : buildRecords(server, state);
+  server.zone = { config, records, serial: computeSerial(context.clock), extraNames, blocklist };
+  writeHosts(records);
+  context.log.debug('records made', { names: records.A.size, services: records.SRV.size });
+}
+
+function buildRecords(server: Server, state: MesosState): Records {
+  const { context, config, hosts } = server;
   const records = generateRecords(state, config, {
     masters: server.masters,
     resolve: hosts.resolve,
@@ -258,9 +276,7 @@ function updateZone(server: Server, state: MesosState, masters: string): void {
     const balancer = extraNames.hasBalancer ? findBalancerAddresses(tasks, records, config) : undefined;
     addExtraRecords(records, { names: extraNames, tasks, domain: config.Domain, balancer });
   }
-  server.zone = { config, records, serial: computeSerial(context.clock), extraNames };
-  writeHosts(records);
-  context.log.debug('records made', { names: records.A.size, services: records.SRV.size });
+  return records;
 }
 
 /** Refreshes what doesn't come from the masters' state: resolved host names, the zone's serial and the hosts file. */
@@ -278,7 +294,9 @@ function computeSerial(clock: Clock): number {
 async function startListening(server: Server): Promise<void> {
   const { context, config, scope } = server;
   const { clock, log, network, random } = context;
-  const zone = () => server.zone!;
+  const { gateway } = readServerSettings(context.env);
+  const zone = (client?: string): Zone =>
+    client !== undefined && client === gateway ? { ...server.zone!, records: server.machineRecords! } : server.zone!;
   if (config.DnsOn) {
     const timeoutMs = (config.Timeout || 5) * 1000;
     const dns = await startDnsServer({

@@ -25,6 +25,8 @@ export interface DnsQuery {
   labels: string[];
   /** The question's bytes, which the response repeats. */
   questionBytes: Buffer;
+  /** The codes of its EDNS options. */
+  optionCodes?: readonly number[];
 }
 
 export type ResourceRecord = { name: string; ttl: number } & (
@@ -72,8 +74,12 @@ export function readQuery(message: Buffer): DnsQuery | { rcode: number } | undef
   if (questionCount === 0) return { rcode: rcodes.serverFailure };
   const question = readQuestion(message);
   if (!question) return { rcode: rcodes.formatError };
+  let optionCodes: number[];
   try {
-    dnsPacket.decode(message);
+    const { additionals = [] } = dnsPacket.decode(message);
+    optionCodes = additionals.flatMap((record) =>
+      record.type === 'OPT' ? record.options.map(({ code }) => code) : [],
+    );
   } catch {
     return { rcode: rcodes.formatError };
   }
@@ -82,6 +88,7 @@ export function readQuery(message: Buffer): DnsQuery | { rcode: number } | undef
     flags,
     question: { name: `${question.labels.join('.')}.`, type: message.readUInt16BE(question.end - 4) },
     labels: question.labels,
+    optionCodes,
     questionBytes: message.subarray(12, question.end),
   };
 }

@@ -1,5 +1,6 @@
 // The HTTP client that all of devcluster uses instead of `fetch`, with Unix sockets, forward proxies, custom agents,
 // and redirects to a leader.
+
 import {
   type Agent,
   type ClientRequest,
@@ -8,6 +9,7 @@ import {
   request as startRequest,
 } from 'node:http';
 import { request as startTlsRequest } from 'node:https';
+import type { LookupFunction } from 'node:net';
 import type { Readable } from 'node:stream';
 import { systemCode, valueOr } from '../errors.ts';
 import { closeIdleConnections, findKnownServer, knownServersAgent, recordSocketUse } from '../net/known-servers.ts';
@@ -38,6 +40,8 @@ export interface HttpCall {
   findLeader?: (url: string, call: HttpCall) => Promise<string | undefined>;
   /** A unix socket to connect to instead of the URL's host. */
   socketPath?: string | undefined;
+  /** Resolves host names instead of the system. */
+  lookup?: LookupFunction | undefined;
   /** false: accept any certificate. */
   verifyTls?: boolean | undefined;
   /** Certificates to trust instead of the system's, as PEM. */
@@ -193,6 +197,7 @@ function sendRequest(url: string, call: HttpCall, route: RequestOptions): Promis
         ...(body ? { 'Content-Length': String(body.length) } : {}),
       },
       socketPath: call.socketPath,
+      lookup: call.lookup,
       signal: call.signal,
       ...(call.verifyTls === false ? { rejectUnauthorized: false } : {}),
       ca: call.ca,

@@ -1,5 +1,7 @@
 /** Finds the host and the port at which Marathon probes an instance for a health check or a readiness check. */
+
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from '../../../protocols/marathon/types.ts';
+import { selectClosestAddress } from '../../../support/net/closest-address.ts';
 import type { Instance } from './instance.ts';
 
 export interface ProbeTarget {
@@ -53,16 +55,21 @@ function portTarget(instance: Instance, port: ProbePort | undefined): ProbeTarge
   if (!port) return undefined;
   // A container with its own address and without a host port is probed at that address.
   if (port.hostPort === undefined) {
-    const host = instance.task?.ipAddresses[0]?.ipAddress;
+    const host = findTaskAddress(instance);
     return host === undefined || !port.containerPort ? undefined : { host, port: port.containerPort };
   }
   const host = instance.placement?.host;
   return host === undefined ? undefined : { host, port: port.hostPort };
 }
 
+/** Of a container's addresses in several networks, nodes only reach the one in the network of its agent. */
+function findTaskAddress({ task, placement }: Instance): string | undefined {
+  return selectClosestAddress(task?.ipAddresses.map(({ ipAddress }) => ipAddress) ?? [], placement?.host);
+}
+
 function hostOf(app: AppDefinition, instance: Instance): string | undefined {
   const ownAddress = app.networks.some((network) => network.mode === 'container');
-  return (ownAddress ? instance.task?.ipAddresses[0]?.ipAddress : undefined) ?? instance.placement?.host;
+  return (ownAddress ? findTaskAddress(instance) : undefined) ?? instance.placement?.host;
 }
 
 function probePorts(app: AppDefinition, instance: Instance): ProbePort[] {

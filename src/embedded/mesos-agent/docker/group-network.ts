@@ -85,7 +85,11 @@ async function openGroupNetwork(
     if (action === 'die') group.lost.abort();
   });
   if (signal.aborted) release(group);
-  return { mode: `container:${name}`, infos: buildNetworkInfos(info, taskNetwork.network, networks), reachedAt };
+  return {
+    mode: `container:${name}`,
+    infos: buildNetworkInfos(info, taskNetwork.network, networks, docker.placement),
+    reachedAt,
+  };
 }
 
 async function startHolderContainer(

@@ -173,7 +173,9 @@ async function superviseContainer(task: DockerTask, container: RunningContainer)
     checks: { prober, environment: {}, directory: spec.directory },
     networkInfos:
       groupNetwork?.infos ??
-      (info && !taskNetwork.network.shared ? buildNetworkInfos(info, taskNetwork.network, spec.networks) : []),
+      (info && !taskNetwork.network.shared
+        ? buildNetworkInfos(info, taskNetwork.network, spec.networks, docker.placement)
+        : []),
     ...(info && usesDockerContainerizer(spec.task) ? { data: encodeStatusData(info, spec.command) } : {}),
   };
 }

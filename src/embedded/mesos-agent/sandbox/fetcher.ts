@@ -1,4 +1,5 @@
 /** The Mesos fetcher: downloads or copies a task's URIs into its sandbox, and extracts archives. */
+import type { LookupFunction } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { sandboxVariable } from '../../../protocols/mesos/task-record.ts';
@@ -43,6 +44,8 @@ export interface FetcherOptions {
   /** The PATH for cp, tar, unzip and gzip. */
   path: string;
   network: Network;
+  /** Resolves host names instead of the system. */
+  lookup?: LookupFunction;
   clock: Clock;
 }
 
@@ -70,8 +73,10 @@ export function createFetcher(options: FetcherOptions): Fetcher {
   };
 
   const open = async (url: string, signal: AbortSignal): Promise<Readable> => {
-    const agent = options.network.httpAgent;
-    const response = await httpStream(url, { signal, agent, maxRedirects, timeoutMs: stallMs });
+    const { lookup, network } = options;
+    // The network's agent always uses the system's resolver.
+    const agent = lookup ? undefined : network.httpAgent;
+    const response = await httpStream(url, { signal, agent, lookup, maxRedirects, timeoutMs: stallMs });
     if (response.statusCode === 200) return response;
     response.destroy();
     if (getRedirectLocation(response) !== undefined) throw new FetchError(`more than ${maxRedirects} redirects`);

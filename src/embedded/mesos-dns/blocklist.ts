@@ -1,0 +1,52 @@
+import { readFileSync } from 'node:fs';
+import { type BlockedLookup, findBlockingPattern } from '../../protocols/blocked-names.ts';
+import { valueOr } from '../../support/errors.ts';
+import type { Logger } from '../../support/logging/logger.ts';
+import { parseSearchDomains } from '../../support/net/resolv-conf.ts';
+import type { Clock } from '../../support/time/clock.ts';
+
+/** Decides which names of `network.blocked` a query is for, and remembers them. */
+export interface Blocklist {
+  /**
+   * Whether a name outside the cluster is blocked.
+   * @param isOwnName tells the names that the cluster serves
+   */
+  check(queriedName: string, isOwnName: (name: string) => boolean): boolean;
+  listLookups(): BlockedLookup[];
+}
+
+/** When more names than this were looked up, the oldest is forgotten. */
+const maxLookups = 1000;
+
+export function createBlocklist(
+  patterns: readonly string[],
+  { clock, log }: { clock: Pick<Clock, 'now'>; log: Logger },
+  readResolvConf = () => valueOr(() => readFileSync('/etc/resolv.conf', 'utf8'), ''),
+): Blocklist {
+  const lookups = new Map<string, BlockedLookup>();
+  const record = (name: string, pattern: string) => {
+    const now = new Date(clock.now()).toISOString();
+    const earlier = lookups.get(name);
+    if (!earlier) log.info('a blocked name was looked up', { name, pattern });
+    lookups.set(name, { name, pattern, firstAt: earlier?.firstAt ?? now, lastAt: now });
+    if (lookups.size > maxLookups) lookups.delete(lookups.keys().next().value!);
+  };
+  return {
+    check(queriedName, isOwnName) {
+      if (patterns.length === 0) return false;
+      const fullName = queriedName.toLowerCase().replace(/\.$/, '');
+      // A resolver also tries a name with each search domain, by which a blocked `db` would be found as `db.corp`.
+      const shortNames = parseSearchDomains(readResolvConf())
+        .filter((domain) => fullName.endsWith(`.${domain}`))
+        .map((domain) => fullName.slice(0, -domain.length - 1));
+      for (const name of [...shortNames, fullName]) {
+        const pattern = findBlockingPattern(name, patterns);
+        if (pattern === undefined) continue;
+        if (!shortNames.some(isOwnName)) record(name, pattern);
+        return true;
+      }
+      return false;
+    },
+    listLookups: () => [...lookups.values()],
+  };
+}
