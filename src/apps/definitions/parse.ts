@@ -111,9 +111,12 @@ function explainTemplateFault(
   const lineText = text.split('\n', line).at(-1) ?? '';
   const unfilled = findPlaceholders(lineText)
     .filter((each) => !Object.hasOwn(declared, each.name) && !isBuiltIn(each))
-    // YAML's parser may notice the error anywhere in the value that begins with the placeholder.
+    // YAML's parser may notice the error anywhere in a value that begins with the placeholder, and JSON's at the start
+    // of a value that contains it.
     .find(({ start, end }) =>
-      isYaml ? /(?:^|[:\-[,]) *$/.test(lineText.slice(0, start)) : start < column && column <= end,
+      isYaml
+        ? /(?:^|[:\-[,]) *$/.test(lineText.slice(0, start))
+        : column <= end && !/[\s",:]/.test(lineText.slice(column - 1, start)),
     );
   if (unfilled) return { what: `nothing fills in ${unfilled.text}`, hint: hintOnUnfilled(unfilled.name) };
   if (!templateLogic.test(lineText)) return undefined;

@@ -23,16 +23,21 @@ export async function findAppsWithReplacedImages(
   const appsByTask = new Map((await liveTasks(marathon)).map(({ id, appId }) => [id, appId]));
   const engine = openEngine(context.env, busyEngineMs);
   const find = async (docker: Docker) => {
-    for (const { id, definition } of apps)
-      for (const name of listForcePulledImages(definition))
-        if (await isBuiltHere(docker, name)) context.progress.warn(describeForcePull(id, name));
+    const pulled = apps.flatMap(({ id, definition }) =>
+      listForcePulledImages(definition).map((name) => ({ id, name })),
+    );
+    for (const { id, name } of pulled)
+      if (await isBuiltHere(docker, name)) context.progress.warn(describeForcePull(id, name));
     const replaced = new Set<string>();
     for (const { Id, ImageID, Labels } of await docker.listContainers()) {
       // Marathon adds the second label, which the containers of upstream agents have too.
       const app = appsByTask.get(Labels[taskLabels.task] ?? Labels.MESOS_TASK_ID ?? '') ?? '';
       const names = imagesByApp.get(app) ?? [];
-      if (names.length > 0 && !replaced.has(app) && (await hasReplacedImage(docker, Id, ImageID, names)))
-        replaced.add(app);
+      if (names.length === 0 || replaced.has(app)) continue;
+      const name = await findReplacedImage(docker, Id, ImageID, names);
+      if (name === undefined) continue;
+      context.progress.note(`${app}: the image ${name} has changed since its tasks started`);
+      replaced.add(app);
     }
     return replaced;
   };
@@ -48,11 +53,17 @@ async function isBuiltHere(docker: Docker, name: string): Promise<boolean> {
   return image !== undefined && (!image.RepoDigests?.length || Boolean(image.Parent));
 }
 
-async function hasReplacedImage(docker: Docker, container: string, imageId: string, names: readonly string[]) {
+/** Returns the name that a container was started with, if it is one of these and now belongs to another image. */
+async function findReplacedImage(
+  docker: Docker,
+  container: string,
+  imageId: string,
+  names: readonly string[],
+): Promise<string | undefined> {
   const name = (await ignoreStatuses(docker.getContainer(container).inspect(), 404))?.Config.Image;
-  if (name === undefined || !names.some((each) => name === each || name === `${each}:latest`)) return false;
+  if (name === undefined || !names.some((each) => name === each || name === `${each}:latest`)) return undefined;
   const current = await inspectImage(docker, name);
-  return current !== undefined && current.Id !== imageId;
+  return current && current.Id !== imageId ? name : undefined;
 }
 
 function describeForcePull(app: string, image: string): string {

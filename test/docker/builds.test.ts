@@ -1,0 +1,121 @@
+import { execSync } from 'node:child_process';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { skipped } from '../support/skipped.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
+import { engineAnswers, testEngine } from './test-engine.ts';
+import { makeTinyImage, tinyImage } from './tiny-image.ts';
+
+/** One story of a checkout whose images are built here. */
+
+const none = skipped(await engineAnswers(), 'images built from a checkout', 'no Docker engine answers');
+
+describe.skipIf(none)('images built from a checkout', () => {
+  let workspace: DockerWorkspace;
+  let ownImage: string;
+
+  const shell = (script: string) => execSync(`set -e; ${script}`, { cwd: workspace.folder, stdio: 'pipe' });
+  const write = async (files: Record<string, unknown>) => {
+    for (const [name, content] of Object.entries(files)) {
+      await mkdir(dirname(join(workspace.folder, name)), { recursive: true });
+      await writeFile(join(workspace.folder, name), typeof content === 'string' ? content : JSON.stringify(content));
+    }
+  };
+  const app = (id: string, image: string, forcePullImage = true) => ({
+    id,
+    cpus: 0.1,
+    mem: 32,
+    cmd: 'trap "exit 0" TERM; sleep 1000 & wait',
+    container: { type: 'DOCKER', docker: { image, forcePullImage } },
+  });
+  const read = async (id: string) => (await workspace.spawn('exec', id, '--', 'cat', '/page')).stdout;
+  const listTasks = async () =>
+    (await workspace.run('apps', '--json').json<{ tasks: { id: string }[] }[]>())
+      .flatMap(({ tasks }) => tasks.map(({ id }) => id))
+      .sort();
+  const configuration = (word: string) => ({
+    apps: ['marathon.json'],
+    build: [
+      {
+        app: '/web',
+        context: 'web',
+        dockerfile: '../docker/web',
+        target: 'development',
+        args: { WORD: word },
+        before: 'mkdir -p web/out; cmp -s source web/out/page || cp source web/out/page',
+      },
+    ],
+  });
+
+  beforeAll(async () => {
+    workspace = await createDockerWorkspace();
+    ownImage = `devcluster-test/${workspace.cluster}:latest`;
+    await makeTinyImage(testEngine);
+    await write({
+      'devcluster.yml': configuration('one'),
+      'marathon.json': app('/web', 'registry.invalid/web:1'),
+      'docker/web': `FROM ${tinyImage} AS development\nARG WORD\nCOPY out/page /page\nRUN echo " $WORD" >>/page\nFROM development\nRUN exit 1\n`,
+      'web/README': '',
+      source: 'first',
+      'tool/Dockerfile': `FROM ${tinyImage}\nRUN echo tool >/page\n`,
+      'tool/marathon.json': app('/tool', '{{image}}'),
+      '.gitignore': 'out\n',
+    });
+    shell('git init -q; git add .; git -c user.name=t -c user.email=t@localhost commit -qm first');
+    await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+  });
+  afterAll(async () => {
+    await workspace?.close();
+    const built = `devcluster/${basename(workspace.folder).toLowerCase()}/`;
+    execSync(
+      `docker images --format '{{.Repository}}:{{.Tag}}' | grep -F -e ${built} -e ${ownImage} | xargs docker rmi`,
+      { stdio: 'pipe' },
+    );
+  });
+
+  it('run after `up`, with their command, stage and arguments, whatever forcePullImage says', async () => {
+    expect(await read('/web')).toBe('first one\n');
+    await workspace.run('deploy', 'tool', '--json').json();
+    expect(await read('/tool')).toBe('tool\n');
+  });
+
+  it('are not built again while nothing changes', async () => {
+    const before = await listTasks();
+    const { stderr } = await workspace.run('deploy');
+    expect(stderr).toMatch(/^\$ mkdir -p web\/out.*already exists/s);
+    expect(await listTasks()).toEqual(before);
+  });
+
+  it("follow their command's ignored output, and their arguments", async () => {
+    await write({ source: 'second' });
+    await workspace.run('diff', '--json').json();
+    expect(await readFile(join(workspace.folder, 'web/out/page'), 'utf8')).toBe('first');
+    await workspace.run('deploy', '--json').json();
+    expect(await read('/web')).toBe('second one\n');
+    await write({ 'devcluster.yml': configuration('two') });
+    await workspace.run('deploy', '--json').json();
+    expect(await read('/web')).toBe('second two\n');
+  });
+
+  it('show the end of a failed build, and leave the running app alone', async () => {
+    const before = await listTasks();
+    await write({ 'docker/web': `FROM ${tinyImage} AS development\nRUN echo no-such-$((6 * 7)); exit 1\n` });
+    const { code, stderr } = await workspace.run('deploy');
+    expect([code, stderr]).toEqual([7, expect.stringContaining('no-such-42')]);
+    expect(await listTasks()).toEqual(before);
+  });
+
+  it("replace the tasks after `docker build` under the definition's own tag", async () => {
+    const build = (word: string) =>
+      shell(`printf 'FROM ${tinyImage}\\nRUN echo ${word} >/page' | docker build --quiet --tag ${ownImage} -`);
+    await write({ 'own.json': app('/own', ownImage, false), 'pulled.json': app('/pulled', ownImage) });
+    build('first');
+    await workspace.run('deploy', 'own.json', '--json').json();
+    expect((await workspace.run('diff', 'own.json')).stdout).toContain('/own stays as it is');
+    build('second');
+    expect((await workspace.run('deploy', 'own.json')).stderr).toContain(`${ownImage} has changed`);
+    expect(await read('/own')).toBe('second\n');
+    expect((await workspace.run('diff', 'pulled.json')).stderr).toContain('will replace the one that was built here');
+  });
+});

@@ -1,0 +1,115 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are the placeholders of shell templates.
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { skippedWithout } from '../support/skipped.ts';
+import { bin, createWorkspace, type Workspace } from './workspace.ts';
+
+/** One story of a repository whose definitions are templates below its source. */
+
+const connection = 'ledger-7f3a-open-sesame';
+let workspace: Workspace;
+
+async function write(files: Record<string, string>): Promise<void> {
+  for (const [name, text] of Object.entries(files)) {
+    await mkdir(dirname(join(workspace.folder, name)), { recursive: true });
+    await writeFile(join(workspace.folder, name), text);
+  }
+}
+const listApps = () => workspace.run('apps', '--json').json<{ id: string; tasks: { id: string }[] }[]>();
+const listTasks = async () => (await listApps()).flatMap(({ tasks }) => tasks.map(({ id }) => id)).sort();
+const up = () => workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+const answer = () => readFile(join(workspace.folder, 'answer'), 'utf8');
+
+const configuration = (connectionSource: string) => `
+apps: [ops/web.json.tmpl, { command: touch rendered; cat ops/worker.txt }]
+variables: { STAGE: dev, COUNT: 1, CONNECTION: { env: ${connectionSource} } }
+`;
+
+describe.skipIf(skippedWithout('git', 'a repository with templates'))('a repository with templates', () => {
+  beforeAll(async () => {
+    workspace = await createWorkspace({ env: { LEDGER: connection, OTHER_LEDGER: 'another-ledger-9c' } });
+    await write({
+      'devcluster.yml': configuration('LEDGER'),
+      'marathon.json': '{"id": "/production", "cmd": "sleep 1000"}',
+      'ops/web.json.tmpl': `{"id": "/@@STAGE@@/web", "instances": @@COUNT@@, "cpus": 0.1, "mem": 16,
+        "env": {"LINK": "ledger \${CONNECTION}"},
+        "cmd": "cd {{folder}} && echo $(cat ../code/page) $LINK > ../answer && exec sleep 1000"}`,
+      'ops/worker.txt': '{"id": "/worker", "cpus": 0.1, "mem": 16, "cmd": "exec sleep 1000"}',
+      'code/page': 'first',
+      '.gitignore': '/*\n!/ops\n!/code\n',
+    });
+    const git = 'git -c user.name=t -c user.email=t@localhost';
+    execFileSync('sh', ['-c', `git init -q && git add . && ${git} commit -qm first`], { cwd: workspace.folder });
+    await up();
+  });
+  afterAll(() => workspace.close());
+
+  it('runs after `up`, and the record has no value from the shell', async () => {
+    expect(await answer()).toBe(`first ledger ${connection}\n`);
+    const record = await readFile(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'), 'utf8');
+    expect(record).toContain('"LEDGER"');
+    expect(record).not.toContain(connection);
+  });
+
+  it("runs an edit above the definition after a bare `deploy`, which leaves production's file out", async () => {
+    await workspace.run('deploy', '--json').json();
+    await write({ 'code/page': 'second' });
+    await workspace.run('deploy', '--json').json();
+    expect(await answer()).toMatch(/^second /);
+    expect((await listApps()).map(({ id }) => id)).toEqual(['/dev/web', '/worker']);
+  });
+
+  it('keeps its tasks in a plain `up` after `deploy`', async () => {
+    const before = await listTasks();
+    await up();
+    expect(await listTasks()).toEqual(before);
+  });
+
+  it('shows neither the old nor the new value from the shell', async () => {
+    await write({ 'devcluster.yml': configuration('OTHER_LEDGER') });
+    const diff = await workspace.run('diff');
+    expect(diff.stdout).toContain('~ env.LINK: "(secret)" → "(secret)"');
+    await workspace.run('support-bundle', '--output', 'bundle.tgz', '--yes', '--json').json();
+    const bundle = gunzipSync(await readFile(join(workspace.folder, 'bundle.tgz'))).toString();
+    expect(bundle).toContain('"LINK"');
+    const outputs = [await workspace.run('deploy'), await workspace.run('history', '/dev/web', '--json')];
+    expect(outputs[1]?.stdout).toContain('env.LINK');
+    expect([bundle, ...outputs.map(({ stdout, stderr }) => stdout + stderr)].join()).not.toMatch(/sesame|ledger-9c/);
+  });
+
+  it('names the patch that has set an invalid value', async () => {
+    const patches = 'patches: [{ app: /worker, set: { mem: 32 } }, { app: "*", set: { cpus: -1, env.DEBUG: True } }]';
+    await write({ 'devcluster.yml': configuration('LEDGER') + patches });
+    expect((await workspace.run('diff')).stderr).toMatch(/\/cpus: .* \(set by patches\[1\] in devcluster\.yml\)/);
+    await write({ 'devcluster.yml': configuration('LEDGER') + patches.replace('-1', '0.1') });
+    expect((await workspace.run('diff')).stdout).toContain('env.DEBUG: "True"');
+  });
+
+  it('gives a target none of its values, and runs no command for it', async () => {
+    const { MARATHON_URL: url = '' } = await workspace.run('env', '--json').json<Record<string, string>>();
+    await write({ 'devcluster.yml': configuration('LEDGER').replace('rendered', 'for-target') });
+    const refused = await workspace.run('deploy', '--target', url, 'ops/web.json.tmpl', '--json');
+    expect([refused.code, refused.stdout + refused.stderr]).toEqual([2, expect.stringContaining('LOCAL_VARIABLE')]);
+    expect((await workspace.run('diff', '--target', url)).stdout).toBe('+ /production is new\n');
+    expect(existsSync(join(workspace.folder, 'for-target'))).toBe(false);
+  });
+
+  it('takes marathon.json without `build` and `variables`, and the apps if there is none', async () => {
+    await write({ 'devcluster.yml': 'apps: [ops/worker.txt]' });
+    expect((await workspace.run('diff')).stdout).toBe('+ /production is new\n');
+    await write({
+      'devcluster.yml': 'apps: [ops/worker.txt]\nvariables: {}',
+      'sub/marathon.json': '{"id": "/sub", "cmd": "sleep 1"}',
+    });
+    const diffIn = (folder: string) =>
+      execFileSync(process.execPath, [bin, 'diff'], {
+        cwd: join(workspace.folder, folder),
+        env: workspace.environment,
+      });
+    expect([diffIn('sub'), diffIn('code')].map(String)).toEqual(['+ /sub is new\n', '  /worker stays as it is\n']);
+  });
+});

@@ -1,0 +1,166 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are the placeholders of shell templates.
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { toDefinitionText } from '../../../src/apps/definitions/files.ts';
+import { parseDefinitionText } from '../../../src/apps/definitions/parse.ts';
+import { renderDefinitions } from '../../../src/apps/definitions/render.ts';
+import { checkUnfilled } from '../../../src/apps/definitions/unfilled.ts';
+import type { TemplateVariables } from '../../../src/apps/definitions/variables.ts';
+
+type Declared = TemplateVariables['declared'];
+
+const parse = (name: string, text: string, declared: Declared = {}, env = {}) =>
+  parseDefinitionText(toDefinitionText(name, text), { declared, env });
+
+async function load(name: string, text: string, declared?: Declared, env = {}) {
+  const { file, warnings } = checkUnfilled(await parse(name, text, declared, env), declared !== undefined);
+  const sources = { values: { env }, lazy: {}, source: async () => undefined, now: new Date() };
+  const { apps, groups } = await renderDefinitions(file, sources);
+  return { app: apps[0] ?? groups[0], warnings };
+}
+
+describe('a declared variable', () => {
+  const spellings = [
+    ...['${NAME}', '${NAME:-x}', '$NAME', '$(NAME)', '${{ NAME }}', '{{NAME}}', '{{ NAME }}', '{{{NAME}}}'],
+    ...['{{ .NAME }}', '{{- .NAME -}}', '@@NAME@@', '@NAME@', '%NAME%', '%%NAME%%', '__NAME__', '<NAME>'],
+    ...['<%= NAME %>', '<%= @NAME %>', '#{NAME}', '##NAME##'],
+  ];
+
+  it.each(spellings)('is filled in as %s, inside and outside of quotes', async (name) => {
+    const expected = { id: '/a/2/b', instances: 2, env: { N: '2' } };
+    const json = `{"id": "/a/${name}/b", "instances": ${name}, "env": {"N": ${name}}}`;
+    expect((await load('marathon.json.tmpl', json, { NAME: 2 })).app).toEqual(expected);
+    const yaml = `id: /a/${name}/b\ninstances: ${name}\nenv:\n  N: "${name}"\n`;
+    expect((await load('marathon.yml.j2', yaml, { NAME: 2 })).app).toEqual(expected);
+  });
+
+  it("leaves other names alone, such as the task's own in a command", async () => {
+    const text = '{"id": "/a", "cmd": "serve $PORT0 ${HOST} $TAG_2 $TAG $$TAG"}';
+    expect(await load('a.json', text, { TAG: 'v1' })).toEqual({
+      app: { id: '/a', cmd: 'serve $PORT0 ${HOST} $TAG_2 v1 $$TAG' },
+      warnings: [],
+    });
+  });
+
+  it('stays one value, whatever it contains', async () => {
+    const parts = fc.constantFrom('"', "'", '\n', '\\', ': ', ' #', '{{', '}}', '{{folder}}', '${B}', '$&', ',', 'é😀');
+    const texts = fc.array(parts, { minLength: 1 }).map((list) => list.join(''));
+    const templates = [
+      ['a.json', '{"id": "/a", "env": {"A": "${A}", "B": ${A}, "C": "<${A}>"}}'],
+      ['a.yml', "id: /a\nenv:\n  A: '${A}'\n  B: ${A}\n  C: <${A}>\n"],
+    ] as const;
+    await fc.assert(
+      fc.asyncProperty(texts, fc.constantFrom(...templates), async (value, [name, text]) => {
+        expect(await load(name, text, { A: value, B: 'b' })).toEqual({
+          app: { id: '/a', env: { A: value, B: value, C: `<${value}>` } },
+          warnings: [],
+        });
+      }),
+    );
+  });
+
+  it('may be a number, a boolean, a list or a map, and gets the type of its field', async () => {
+    const text =
+      '{"id": "/a", "cpus": 0.$C, "mem": "$M", "requirePorts": $R, "constraints": $L, "labels": $B, "cmd": "$L"}';
+    const declared = { C: 5, M: '64', R: 'True', L: [['hostname', 'UNIQUE']], B: { tier: 1 } };
+    expect((await load('a.json', text, declared)).app).toEqual({
+      id: '/a',
+      cpus: 0.5,
+      mem: 64,
+      requirePorts: true,
+      constraints: [['hostname', 'UNIQUE']],
+      labels: { tier: '1' },
+      cmd: '[["hostname","UNIQUE"]]',
+    });
+  });
+
+  it('fills in the members of groups and pods, and names', async () => {
+    const text = 'id: /$G\npods:\n  - id: p\n    scaling: {instances: $N}\n    containers: []\n    labels: {$G: x}\n';
+    expect((await load('a.yml', text, { G: 'shop', N: '3' })).app).toEqual({
+      id: '/shop',
+      pods: [{ id: 'p', scaling: { instances: 3 }, containers: [], labels: { shop: 'x' } }],
+    });
+  });
+
+  it("keeps the template's lines in errors, although the value has several", async () => {
+    const declared = { A: 'one\ntwo\nthree' };
+    await expect(parse('a.json', '{"id": "${A}",\n"mem": ${A} oops}', declared)).rejects.toMatchObject({
+      message: expect.stringContaining('> 2 | "mem": ${A} oops}'),
+      details: { line: 2, column: 13 },
+    });
+    const file = await parse('a.json', '{"id": "/a", "cmd": "${A}",\n"mem": -1}', declared);
+    expect(file.findPosition?.('apps', 0, ['mem'])).toMatchObject({ line: 2 });
+  });
+});
+
+describe("a variable from the user's shell", () => {
+  const declared = { PW: { env: 'DB_PASSWORD' }, LIST: { env: 'LIST' } };
+
+  it('is filled in, and its fields are listed in a label', async () => {
+    const text = '{"id": "/a", "env": {"URL": "db://x:${PW}@db"}, "args": ${LIST}}';
+    expect((await load('a.json', text, declared, { DB_PASSWORD: 'hunter2', LIST: '["a"]' })).app).toEqual({
+      id: '/a',
+      env: { URL: 'db://x:hunter2@db' },
+      args: ['a'],
+      labels: { 'devcluster.masked': '[["env","URL"]]' },
+    });
+  });
+
+  it('is only needed by the files that use it without a default', async () => {
+    expect((await load('a.json', '{"id": "/a", "cmd": "${PW:-none}"}', declared)).app).toMatchObject({ cmd: 'none' });
+    await expect(parse('a.json', '{"id": "/a",\n"cmd": "${PW}"}', declared)).rejects.toMatchObject({
+      code: 'VARIABLE_NOT_SET',
+      message: "a.json:2: ${PW} comes from the shell's variable DB_PASSWORD, which isn't set",
+    });
+  });
+});
+
+describe('an unfilled placeholder', () => {
+  it.each([
+    ['a.json', '{"id": "/a",\n"mem": ${MEM}}', '${MEM}'],
+    ['a.json', '{"id": "/a",\n"mem": {{ mem }}}', '{{ mem }}'],
+    ['a.json.tmpl', '{"id": "/a",\n"cpus": 0.@@CPUS@@}', '@@CPUS@@'],
+    ['a.yml', 'id: /a\nmem: @@MEM@@\n', '@@MEM@@'],
+    ['a.yml', 'id: /a\nmem: {{ .Mem }}\n', '{{ .Mem }}'],
+  ])('outside of quotes is not called a syntax error: %s %j', async (name, text, placeholder) => {
+    await expect(parse(name, text)).rejects.toMatchObject({
+      code: 'NOT_A_DEFINITION',
+      message: expect.stringContaining(`${name} is a template, line 2`),
+      details: { what: `nothing fills in ${placeholder}` },
+      hint: expect.stringContaining('variables'),
+    });
+  });
+
+  it('is an error with its line if the configuration has variables', async () => {
+    const text = '{"id": "/a",\n"uris": ["${STORE}/a.tgz"],\n"container": {"docker": {"image": "web:$tag"}}}';
+    await expect(load('a.json', text, {})).rejects.toMatchObject({
+      code: 'TEMPLATE_ERROR',
+      message:
+        'a.json:2: nothing fills in ${STORE} in uris.0\na.json:3: nothing fills in $tag in container.docker.image',
+    });
+  });
+
+  it('is a warning in env and labels, and stays text', async () => {
+    const fields = { env: { A: '${A}', B: '{{b}}', C: '$HOST:$PORT0 $A 5$ <b>' }, labels: { D: '@@D@@' } };
+    const { app, warnings } = await load('a.json', JSON.stringify({ id: '/a', ...fields }), {});
+    expect(app).toEqual({ id: '/a', ...fields });
+    expect(warnings.map((each) => /nothing fills in (.*?),/.exec(each)?.[1])).toEqual([
+      '${A} in env.A',
+      '{{b}} in env.B',
+      '@@D@@ in labels.D',
+    ]);
+  });
+
+  it('is rejected without variables only where it always was', async () => {
+    expect((await load('a.json', '{"id": "/a", "uris": ["${STORE}/a"]}')).warnings).toHaveLength(1);
+    await expect(load('a.json', '{"id": "/a", "env": {"B": "{{b}}"}}')).rejects.toMatchObject({
+      code: 'TEMPLATE_ERROR',
+    });
+  });
+
+  it("is told from a template's logic, which needs a command", async () => {
+    await expect(parse('a.json.j2', '{"id": "/a",\n{% if big %}"mem": 9{% endif %}}')).rejects.toMatchObject({
+      hint: expect.stringContaining('command'),
+    });
+  });
+});

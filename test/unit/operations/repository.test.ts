@@ -1,0 +1,235 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are the placeholders of shell templates.
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { allApps, imagesOf } from '../../../src/apps/definitions/definition.ts';
+import { parseDockerignore } from '../../../src/apps/source/build-inputs.ts';
+import type { Build } from '../../../src/config/types.ts';
+import type { OperationContext } from '../../../src/operations/context.ts';
+import { type LoadOptions, loadDefinitions } from '../../../src/operations/definitions/load.ts';
+import type { LocalSettings } from '../../../src/operations/definitions/local-settings.ts';
+import { runRepositoryCommand } from '../../../src/operations/definitions/repository-command.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
+import { identifyProcess, isAlive } from '../../../src/support/processes/process.ts';
+import { skippedWithout } from '../../support/skipped.ts';
+
+let context: OperationContext;
+let interrupt: AbortController;
+let messages: string[];
+
+beforeEach(async () => {
+  messages = [];
+  interrupt = new AbortController();
+  const record = (text: string) => void messages.push(text);
+  context = {
+    cwd: join(await realpath(await mkdtemp(join(tmpdir(), 'repository-'))), 'shop'),
+    env: { PATH: process.env.PATH },
+    progress: { ...noProgress, warn: record, note: record },
+    signal: interrupt.signal,
+  };
+  await mkdir(context.cwd);
+});
+afterEach(() => rm(dirname(context.cwd), { recursive: true }));
+
+async function write(files: Record<string, unknown>): Promise<void> {
+  for (const [name, content] of Object.entries(files)) {
+    await mkdir(dirname(join(context.cwd, name)), { recursive: true });
+    await writeFile(join(context.cwd, name), typeof content === 'string' ? content : JSON.stringify(content));
+  }
+}
+
+function commit(): string {
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args], { cwd: context.cwd });
+  git('init', '-q');
+  git('add', '.');
+  git('commit', '-qm', 'test');
+  return git('rev-parse', 'HEAD').toString().trim();
+}
+
+function load(local: Partial<LocalSettings> | undefined, options: Partial<LoadOptions> = {}) {
+  return loadDefinitions(context, {
+    paths: [join(context.cwd, 'marathon.json')],
+    local: local && { apps: [], file: join(context.cwd, 'devcluster.yml'), ...local },
+    cluster: {},
+    containers: true,
+    image: { build: 'never' },
+    ...options,
+  });
+}
+
+const withImage = (id: string, image = 'registry.example.com/web:${TAG}') => ({
+  id,
+  container: { docker: { image, forcePullImage: true } },
+});
+
+describe.skipIf(skippedWithout('git', 'names of built images'))('build', () => {
+  const nameFor = async (build: Partial<Build> = {}) =>
+    (await load({ build: [{ app: '/web', ...build }] })).images[0]?.name;
+
+  it('gives matching apps one image with the name of {{image}}, which is never pulled', async () => {
+    const apps = [withImage('web'), withImage('worker'), withImage('own', '{{image}}'), withImage('db', 'redis:7')];
+    await write({ Dockerfile: '', 'marathon.json': { id: '/shop', apps } });
+    const image = `devcluster/shop:${commit()}`;
+    const { definitions, images } = await load({ build: [{ app: '/shop/w*' }], variables: {} });
+    expect(definitions.flatMap(allApps).map(({ definition }) => definition.container)).toEqual([
+      ...Array(3).fill({ docker: { image, forcePullImage: false } }),
+      { docker: { image: 'redis:7', forcePullImage: true } },
+    ]);
+    expect(images).toHaveLength(1);
+    expect(messages).toEqual([]);
+  });
+
+  it('leaves forcePullImage of {{image}} alone for a target, and with --image', async () => {
+    await write({ Dockerfile: '', 'marathon.json': withImage('/web', '{{image}}') });
+    commit();
+    const named = { image: { build: 'never', repository: 'registry.example.com/web' } } as const;
+    for (const { definitions } of [await load(undefined), await load({}, named)])
+      expect(definitions[0]?.apps).toMatchObject([{ container: { docker: { forcePullImage: true } } }]);
+  });
+
+  it("needs the container's name for a pod with several images", async () => {
+    const container = (name: string) => ({ name, image: { kind: 'DOCKER', id: name, forcePull: true } });
+    await write({
+      Dockerfile: '',
+      'marathon.json': { id: '/web', containers: [container('app'), container('proxy')] },
+    });
+    const version = commit();
+    await expect(nameFor()).rejects.toMatchObject({ hint: expect.stringContaining('app, proxy') });
+    const { definitions } = await load({ build: [{ app: '/web', container: 'app' }] });
+    expect(definitions[0]?.apps[0]?.containers).toMatchObject([
+      { image: { id: `devcluster/shop:${version}`, forcePull: false } },
+      { image: { id: 'proxy', forcePull: true } },
+    ]);
+  });
+
+  it('names another image exactly when an input has changed', async () => {
+    await write({
+      'marathon.json': withImage('/web'),
+      'web/Dockerfile': '',
+      'web/.dockerignore': '**/*.log',
+      'docker/Web.Dockerfile': '',
+      '.gitignore': 'target\n',
+    });
+    commit();
+    const names = [await nameFor({ context: 'web' })];
+    const expectNew = async (build: Partial<Build> = {}) => {
+      const name = await nameFor({ context: 'web', ...build });
+      expect(names).not.toContain(name);
+      expect(name).toMatch(/^devcluster\/[a-z0-9/.-]+:[\w.-]{40,128}$/);
+      names.push(name);
+    };
+    await write({ 'elsewhere.txt': '', 'web/target/test.log': '' });
+    expect(await nameFor({ context: 'web' })).toBe(names[0]);
+    for (const build of [{ args: { A: 1 } }, { args: { A: 2 } }, { target: 'dev' }]) await expectNew(build);
+    await expectNew({ dockerfile: '../docker/Web.Dockerfile' });
+    await write({ 'docker/Web.Dockerfile': 'FROM scratch' });
+    await expectNew({ dockerfile: '../docker/Web.Dockerfile' });
+    for (const content of ['first', 'second']) {
+      await write({ 'web/target/app.jar': content });
+      await expectNew();
+    }
+  });
+
+  it.each([
+    ['in a context that git ignores', true],
+    ['outside of git', false],
+  ])('notices changes %s', async (_, isVersioned) => {
+    await write({ 'marathon.json': withImage('/web'), 'out/image/Dockerfile': '', '.gitignore': 'out\n' });
+    if (isVersioned) commit();
+    const first = await nameFor({ context: 'out/image' });
+    expect(await nameFor({ context: 'out/image' })).toBe(first);
+    await write({ 'out/image/app': 'new' });
+    expect(await nameFor({ context: 'out/image' })).not.toBe(first);
+  });
+
+  it('runs no command only to name an image, and says what is missing', async () => {
+    await write({ 'marathon.json': withImage('/web') });
+    commit();
+    const { definitions } = await load({ build: [{ app: '/web', context: 'out', before: 'touch ran' }] });
+    expect(imagesOf(definitions[0]!.apps[0]!)).toEqual(['devcluster/unbuilt']);
+    expect(existsSync(join(context.cwd, 'ran'))).toBe(false);
+    await expect(nameFor()).rejects.toMatchObject({
+      code: 'NO_DOCKERFILE',
+      message: `build[0]: there is no ${context.cwd}/Dockerfile`,
+    });
+  });
+
+  it('warns of an item that matches no app of the project, without running its commands', async () => {
+    await write({
+      'marathon.json': { id: '/a', cmd: 'x' },
+      'ops/b.tmpl': '{"id": "/$B", "container": {"docker": {}}}',
+    });
+    const build = [{ app: '/b' }, { app: '/typo' }, { app: '/a' }];
+    await load({ build, variables: { B: 'b' }, apps: [join(context.cwd, 'ops/b.tmpl')] });
+    expect(messages).toEqual([
+      'devcluster.yml: build[1] (/typo) matches no app with an image',
+      'devcluster.yml: build[2] (/a) matches no app with an image',
+    ]);
+    messages = [];
+    await load({ build, apps: [{ command: 'touch ran' }] });
+    expect([messages, existsSync(join(context.cwd, 'ran'))]).toEqual([[], false]);
+  });
+});
+
+it.each([
+  ['node_modules', 'node_modules/a/b.js', true],
+  ['node_modules', 'web/node_modules/b.js', false],
+  ['**/*.log', 'a.log', true],
+  ['/target/', 'target/a.jar', true],
+  ['*\n!target/*.jar', 'target/a.jar', false],
+  ['*\r\n!target/*.jar\r\n', 'target/a.txt', true],
+  ['# target\n./a?[0-9]', 'ab1', true],
+  ['a.b', 'axb', false],
+])('a .dockerignore with %j excludes %s: %s', (rules, path, isExcluded) => {
+  expect(parseDockerignore(rules).isExcluded(path)).toBe(isExcluded);
+});
+
+it('names the patch that has set an undefined placeholder', async () => {
+  await write({ 'marathon.json': [{ id: '/a', cmd: 'x' }] });
+  const patches = [{ mem: 1 }, { 'env.A': '{{nothing}}' }, { cpus: 1 }].map((set) => ({ app: '/a', set }));
+  await expect(load({ patches })).rejects.toThrow('at /0/env/A (set by patches[1] in devcluster.yml)');
+});
+
+describe('a command of the repository', () => {
+  const run = (command: string, timeoutSeconds?: number) =>
+    runRepositoryCommand(context, { command, folder: context.cwd, timeoutSeconds, printsDefinitions: true });
+  const readChild = () => identifyProcess(Number(readFileSync(join(context.cwd, 'pid'), 'utf8')));
+  const startsChild = 'sleep 1000 & echo $! >next; mv next pid';
+
+  it('is printed first, and its output is read as definitions with variables', async () => {
+    await write({ 'render.sh': `echo noise >&2; echo 'id: /$NAME'; echo 'cmd: cd {{folder}}'` });
+    const { definitions } = await load({ variables: { NAME: 'web' } }, { paths: [{ command: 'sh render.sh' }] });
+    expect(messages).toEqual(['$ sh render.sh']);
+    expect(definitions[0]?.apps).toMatchObject([{ id: '/web' }]);
+  });
+
+  it('shows the end of its log if it fails', async () => {
+    await expect(run('seq 100 >&2; exit 3')).rejects.toMatchObject({
+      code: 'REPOSITORY_COMMAND_FAILED',
+      message: expect.stringMatching(/exited with 3. Its last lines:\n {2}86\n.*\n {2}100$/s),
+    });
+  });
+
+  it('is stopped at its timeout, and when it prints without end', async () => {
+    await expect(run('sleep 1000', 0.05)).rejects.toThrow("didn't end within 0.05 s");
+    await expect(run('yes')).rejects.toThrow('printed more than 16 MB');
+  });
+
+  it('ends with all its processes on Ctrl-C', async () => {
+    const running = run(`${startsChild}; wait`);
+    await expect.poll(readChild).toBeDefined();
+    const child = readChild()!;
+    interrupt.abort(new Error('interrupted'));
+    await expect(running).rejects.toThrow('interrupted');
+    await expect.poll(() => isAlive(child)).toBe(false);
+  });
+
+  it('may leave a daemon behind that holds its output open', async () => {
+    expect((await run(`${startsChild}; echo done`)).toString()).toBe('done\n');
+    process.kill(readChild()!.pid);
+  });
+});
