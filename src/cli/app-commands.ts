@@ -38,9 +38,10 @@ Otherwise it is 7, with the reason; if retrying can't help, at once. Correct the
 
 Values in definitions may hold {{git.commit}}, {{git.branch}}, {{git.dirty}}, {{env.NAME}}, {{cluster.name}},
 {{cluster.domain}}, {{secret.NAME}} (in env and volumes), {{folder}} (the definition's), and {{image}}, which is built
-from the nearest Dockerfile and tagged with the commit.
+from the nearest Dockerfile and tagged with the commit. For files that you can't edit, devcluster.yml has \`build\` and
+\`variables\`. With either, its \`apps\` are the default even beside a marathon.json, but never for --target.
 
---watch deploys again when a definition is saved, or a file that its apps use: what {{image}} is built from, and the
+--watch deploys again when a definition is saved, or a file that its apps use: what their images are built from, and the
 definition's folder if an app names a path in it. What git ignores doesn't count.`;
 
 /** The commands of the app life cycle. */
@@ -52,14 +53,14 @@ export const appCommands = [
     arguments: [
       {
         name: 'file',
-        summary: 'JSON or YAML files or folders, or - for stdin; default: marathon.json (.yml, .yaml)',
+        summary: 'JSON or YAML files or folders, or - for stdin; default: marathon.json, or the configured apps',
         variadic: true,
       },
     ],
     options: [
       { flags: '-w, --watch', summary: 'deploy again on every save, and stream the output' },
       { flags: '--dry-run', summary: 'only show what would change' },
-      { flags: '--build', summary: 'build {{image}} even if this commit has one' },
+      { flags: '--build', summary: 'build the images even if nothing has changed' },
       { flags: '--pull', summary: 'like --build, with the newest base images' },
       { flags: '--rollback', summary: 'on failure, go back to what ran before' },
       ...definitionOptions,
