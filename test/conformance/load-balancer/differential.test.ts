@@ -12,6 +12,7 @@ import { createScriptedApp, type Message, playScripts, type Split, type Stage } 
 const lacksHaproxy = skippedWithout('haproxy', 'the comparison with HAProxy');
 const manual = readFileSync(new URL('../../../docs/load-balancer.md', import.meta.url), 'utf8').replace(/\s+/g, ' ');
 const ports = { balancer: 0, console: 0, haproxy: 0 };
+let appPorts: { web: number; api: number };
 let stage: Stage;
 
 beforeAll(async () => {
@@ -25,7 +26,7 @@ beforeAll(async () => {
   ports.balancer = balancer.ports.http;
   const marathon = await startMarathon(() => ({ status: 200, body: { app: { id: '/web', tasks: [taskAt(web)] } } }));
   ports.console = (await startConsole({ marathon: [marathon.url] })).appsPort;
-  if (!lacksHaproxy) ports.haproxy = await startHaproxy(virtualHost, { web, api });
+  appPorts = { web, api };
 });
 afterAll(cleanUp);
 
@@ -75,7 +76,11 @@ describe("an app's address at the console", () => {
   });
 });
 
-describe.skipIf(lacksHaproxy)('HAProxy', () => {
+describe.skipIf(lacksHaproxy)('HAProxy', { tags: ['slow'] }, () => {
+  beforeAll(async () => {
+    ports.haproxy = await startHaproxy(virtualHost, appPorts);
+  });
+
   const equalRows = table.filter(([, { difference }]) => !difference);
 
   it.each(equalRows)('handles %s as the load balancer does', async (_, row) => {
@@ -110,7 +115,9 @@ describe.skipIf(lacksHaproxy)('HAProxy', () => {
         const places = [...new Set([0, ...cuts.map((cut) => cut % (text.length || 1))])].sort((a, b) => a - b);
         return places.map((from, i) => text.slice(from, places[i + 1]));
       };
-      expect(await play('balancer', batches, split)).toEqual(await play('haproxy', batches, split));
+      // HAProxy resets a connection whose request it rejects halfway, and the client may then lose the 400.
+      const expected = await play('haproxy', batches, rows[last]!.app === 'none' ? undefined : split);
+      expect(await play('balancer', batches, split)).toEqual(expected);
     });
     await fc.assert(property, { numRuns: 100 });
   });

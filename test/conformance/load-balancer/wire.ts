@@ -110,7 +110,10 @@ export function createScriptedApp(app: string, getStage: () => Stage): Server {
     const reader = createReader(socket);
     for (let request = await readHead(reader); request; request = await readHead(reader)) {
       const { scripts, split, received } = getStage();
-      const { response, early, appCloses, afterInterim = '' } = scripts[Number(findHeader(request, 'x-script'))]!;
+      const script = scripts[Number(findHeader(request, 'x-script'))];
+      // The head of a request with an invalid body may arrive when its stage is over.
+      if (!script) return;
+      const { response, early, appCloses, afterInterim = '' } = script;
       if (early === 'continue') await send(socket, split('HTTP/1.1 100 Continue\r\n\r\n'));
       if (early !== 'response') await readBody(reader, request, 0);
       if (request.isTruncated) return;
