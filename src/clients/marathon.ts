@@ -285,9 +285,6 @@ function formatErrorDetails({ details }: ErrorBody, sent: unknown): string[] {
   return typeof details === 'string' ? [`  ${details}`] : [];
 }
 
-/** @internal */
-export const shellVariablesHint = 'Variables of the shell are written in quotes, as in "{{env.INSTANCES}}".';
-
 const dcosHint = 'On a local cluster, `platform: dcos` in devcluster.yml runs the definition unchanged.';
 
 /** Chooses a hint for a rejected definition. Marathon's errors have no codes, so this goes by its message. @internal */
@@ -308,7 +305,8 @@ export function chooseRejectionHint(message: string, path: string): string {
     );
   if (/got \*, expected one of: \[slave_public/.test(message))
     return 'This Marathon has the role slave_public, as on DC/OS. Deploy the app again, from a definition without `role`.';
-  if (/expected, not "\$/.test(message)) return shellVariablesHint;
+  if (/expected, not "\$/.test(message))
+    return 'Give the placeholder a value under `variables` in devcluster.yml, or write "{{env.NAME}}" for a variable of your shell.';
   return 'Correct the definition; the paths name the fields at fault.';
 }
 
