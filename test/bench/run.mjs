@@ -15,10 +15,11 @@ const names = [
   'watch',
   'watch-docker',
   'preflight',
+  'search',
   'balancer',
 ];
 const args = process.argv.slice(2);
-const chosen = /^[a-z]/.test(args[0] ?? '') ? [args.shift()] : ['processes', 'logs', 'watch', 'balancer'];
+const chosen = /^[a-z]/.test(args[0] ?? '') ? [args.shift()] : ['processes', 'logs', 'watch', 'balancer', 'search'];
 if (!names.includes(chosen[0])) {
   console.error(`usage: npm run bench [${names.join('|')}] [-- OPTIONS]`);
   process.exit(2);

@@ -25,13 +25,12 @@ const maxValuesLength = 64 << 10;
 /** Only this many files are read: those that are nearest to the definitions. */
 const maxSources = 300;
 
-/** Whether a name or a value suggests a secret: a URL with a password, or a long run of letters and digits. */
+export const isSecretName = (name: string) =>
+  secretName.test(name) || /SECRET_?(KEY|ACCESS)|(ACCESS|API)_?KEY/i.test(name);
+
+/** Whether a value may be a secret, by its name, by a password in a URL, or by a long run of letters and digits. */
 export function isSecret(name: string, value: unknown = ''): boolean {
-  if (
-    secretName.test(name) ||
-    /SECRET|PASSW|CREDENTIAL|PRIVATE|(ACCESS|API)[_-]?KEY|TOKEN_?[^_a-z]|SALT|WEBHOOK|DSN/i.test(name)
-  )
-    return true;
+  if (isSecretName(name) || /SECRET|PASSW|CREDENTIAL|PRIVATE|TOKEN|SALT|WEBHOOK|DSN/i.test(name)) return true;
   if (typeof value === 'object') return Object.entries(value ?? {}).some(([key, member]) => isSecret(key, member));
   const hasToken = (String(value).match(/[A-Za-z\d+]{20,}/g) ?? []).some((run) => /\d/.test(run));
   return hasToken || /:\/\/[^\s/]*@|(pass(word|wd)?|pwd|secret|token|key)\s*[=:]|PRIVATE KEY/i.test(String(value));

@@ -18,7 +18,8 @@ export interface KnownBuild {
   target: string | undefined;
 }
 
-const composeFile = /(^|\/)((docker-)?compose|fig)[^/]*\.ya?ml$/i;
+/** A Compose file for tests builds other images under the same names. */
+const composeFile = /(^|\/)((docker-)?compose|fig)(?![^/]*test)[^/]*\.ya?ml$/i;
 const buildCommand =
   /(?:\bcd\s+(\S+)\s*(?:&&|;)\s*(?:sudo\s+)?)?\b(?:docker|podman)[)}]?\s+(?:(?:buildx|image)\s+)?build\s([^\n;&|>]*)/gi;
 const optionsWithoutValue = /^(-q|--(pull|no-cache|rm|force-rm|quiet|squash|compress|load|push))$/;

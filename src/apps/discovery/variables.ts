@@ -9,7 +9,7 @@ import { mapStrings } from '../definitions/map-strings.ts';
 import { isBuiltIn, type Placeholder } from '../definitions/placeholders.ts';
 import { nameSecretVariable } from '../preflight/secret-variables.ts';
 import type { Candidate } from './candidates.ts';
-import { type Default, isSecret } from './defaults.ts';
+import { type Default, isSecret, isSecretName } from './defaults.ts';
 import type { ImageMatch } from './images.ts';
 
 export interface ProposedVariable {
@@ -47,25 +47,26 @@ const idField = /^(\/(\d+|apps|pods|groups))*\/(id|dependencies\/\d+)$/;
 
 export function proposeVariables(files: readonly Candidate[], evidence: Evidence): ProposedVariable[] {
   const uses = groupBy(files.flatMap(listUses), ({ name }) => name);
-  const taken = new Set<string>();
-  return [...uses].flatMap(([name, all]): ProposedVariable[] => {
-    const needed = all.filter((use) => needsValue(use, evidence));
-    // A field that takes only certain values says most about the variable.
-    const use = needed.find(({ pointer }) => !isFreeText(pointer) && !imageField.test(pointer)) ?? needed[0];
-    if (!use) return [];
-    const guess = guessValue(use, evidence.name);
-    const found = listDefaults(use, evidence).find(({ value }) => isUsable(value, guess, use));
-    const mayBeSecret = isFreeText(use.pointer) || /\/(credential\/secret|env|environment)$/.test(use.pointer);
-    const isHidden = isSecret('', found?.value);
-    if (mayBeSecret && (isHidden || [name, ...needed.map(findKey)].some((each) => isSecret(each)))) {
-      const env = /^[A-Za-z_]\w*$/.test(name) && !taskVariable.test(name) ? name : nameSecretVariable(name, taken);
-      taken.add(env);
-      return [{ name, value: { env }, origin: 'shell' }];
-    }
-    if (!found || isHidden) return [{ name, value: guess, origin: 'guess' }];
-    const value = typeof guess === 'number' ? Number(found.value) : (found.value as VariableValue);
-    return [{ name, value, origin: { file: found.file } }];
-  });
+  return [...uses].flatMap(([name, all]) => proposeVariable(name, all, evidence) ?? []);
+}
+
+function proposeVariable(name: string, all: readonly Use[], evidence: Evidence): ProposedVariable | undefined {
+  const needed = all.filter((use) => needsValue(use, evidence));
+  // A field that takes only certain values says most about the variable.
+  const use = needed.find(({ pointer }) => !isFreeText(pointer) && !imageField.test(pointer)) ?? needed[0];
+  if (!use) return undefined;
+  const guess = guessValue(use, evidence.name);
+  if (typeof guess === 'string' && all.some(isReadByTask)) return undefined;
+  const found = listDefaults(needed, evidence).find(({ value }) => isUsable(value, guess, use));
+  const mayBeSecret = isFreeText(use.pointer) || /\/(credential\/secret|env|environment)$/.test(use.pointer);
+  const isHidden = found !== undefined && isSecret(mayBeSecret ? name : '', found.value);
+  if (mayBeSecret && (isHidden || [name, ...needed.map(findKey)].some(isSecretName))) {
+    const env = /^\w+$/.test(name) && !taskVariable.test(name) ? name : nameSecretVariable(name);
+    return { name, value: { env }, origin: 'shell' };
+  }
+  if (!found || isHidden) return { name, value: guess, origin: 'guess' };
+  const value = typeof guess === 'number' ? Number(found.value) : (found.value as VariableValue);
+  return { name, value, origin: { file: found.file } };
 }
 
 const isFreeText = (pointer: string) => textField.test(pointer) || commandField.test(pointer);
@@ -103,6 +104,12 @@ function needsValue(use: Use, { images }: Evidence): boolean {
   return !isForShell && !taskVariable.test(name) && !isSetForTask(use) && (isWhole || !name.includes('.'));
 }
 
+/** Whether a command reads one of the task's own variables, which a declared variable of that name would replace. */
+function isReadByTask(use: Use): boolean {
+  const hasShellSyntax = use.placeholders.some(({ text }) => text.startsWith('$'));
+  return hasShellSyntax && commandField.test(use.pointer) && (taskVariable.test(use.name) || isSetForTask(use));
+}
+
 /** Whether the app's own `env` has the variable. In `"STAGE": "${STAGE}"`, the value still has to come from outside. */
 function isSetForTask({ name, file }: Use): boolean {
   const values = file.apps.map(({ definition }) => valueAt(definition.env ?? definition.environment, [name]));
@@ -116,8 +123,10 @@ function findKey({ name, pointer, text }: Use): string {
   return /([\w.-]{1,100})[= ]$/.exec(before)?.[1] ?? (before === '' ? pointer.split('/').at(-1)! : '');
 }
 
-function listDefaults({ name, file, placeholders, pointer }: Use, { images, findDefaults }: Evidence): Default[] {
-  const dockerfiles = pointer.endsWith('/containerPort') ? images.filter(({ use }) => use.file === file.path) : [];
+function listDefaults(uses: readonly Use[], { images, findDefaults }: Evidence): Default[] {
+  const { name, file, placeholders } = uses[0]!;
+  const isTaskPort = uses.some(({ pointer }) => /\/(containerPort|healthChecks\/\d+\/port)$/.test(pointer));
+  const dockerfiles = isTaskPort ? images.filter(({ use }) => use.file === file.path) : [];
   return [
     ...placeholders.map(({ fallback }) => ({ value: fallback, file: file.path })),
     ...findDefaults(name),
@@ -152,6 +161,7 @@ const standIns: readonly (readonly [RegExp, VariableValue])[] = [
     [],
   ],
   [/\/network$/, 'BRIDGE'],
+  [/\/path$/, '/'],
   [/(Mappings|Definitions)\/\d+\/protocol$/, 'tcp'],
   [/Checks\/\d+\/protocol$/, 'TCP'],
   [/\/(role|acceptedResourceRoles\/\d+)$/, '*'],
@@ -160,10 +170,11 @@ const standIns: readonly (readonly [RegExp, VariableValue])[] = [
 ];
 
 function guessValue({ name, pointer, text }: Use, folderName: string): VariableValue {
-  if (/\/labels\/VIP_?\d+$/i.test(pointer) && text === `\${${name}}`) return `/${folderName}:80`;
+  const [isWhole, followsColon] = [text === `\${${name}}`, text.endsWith(`:\${${name}}`)];
+  if (/\/labels\/VIP_?\d+$/i.test(pointer)) return followsColon ? 80 : folderName + (isWhole ? ':80' : '');
   if (isFreeText(pointer)) return '';
-  if (imageField.test(pointer)) return text.endsWith(`:\${${name}}`) ? 'latest' : folderName;
-  const standIn = text === `\${${name}}` ? standIns.find(([pattern]) => pattern.test(pointer)) : undefined;
+  if (imageField.test(pointer)) return followsColon ? 'latest' : folderName;
+  const standIn = isWhole ? standIns.find(([pattern]) => pattern.test(pointer)) : undefined;
   if (standIn) return standIn[1];
   // Marathon rejects empty names.
   const isName = idField.test(pointer) || /\/(name|networkName|source|\w+Path|constraints\/\d+\/\d)$/.test(pointer);

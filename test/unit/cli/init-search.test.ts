@@ -313,6 +313,12 @@ describe('variables', () => {
     expect(text + stdout + stderr).not.toMatch(/hunter2|from-the-shell/);
   });
 
+  it("don't replace what a command reads from its task, even if another field has that name", async () => {
+    const constraints = [['hostname', 'CLUSTER', '${HOST}']];
+    const { config } = await init({ 'marathon.json': { id: '/web', cmd: 'serve $HOST', constraints } });
+    expect(config.variables).toBeUndefined();
+  });
+
   it("don't come from a file behind a link", async () => {
     const folder = await createRepository({
       'marathon.json': { id: '/${NAME}', cmd: 'x' },
