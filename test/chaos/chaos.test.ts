@@ -3,6 +3,7 @@ import { test } from 'vitest';
 import { skipped } from '../support/skipped.ts';
 import { goingThrough, laptopConditions } from './conditions.ts';
 import { playDay } from './day.ts';
+import { intercept } from './interceptions.ts';
 import type { Step } from './known.ts';
 import { repairBy, stopAndStart } from './nodes.ts';
 import { canCreateSandbox } from './sandbox.ts';
@@ -46,6 +47,14 @@ else {
 
   test('a pod with volumes runs after its node was missed, and after the next restart', { timeout: 0 }, () =>
     playDay('process', [stopAndStart('nothing', 'when it is missed'), repairBy('restart')]),
+  );
+
+  test('apps return from interceptions that are killed, also after a node was lost during one', { timeout: 0 }, () =>
+    playDay('process', [
+      intercept({ kind: 'data', loss: undefined, signal: 'SIGKILL' }),
+      intercept({ kind: 'checked', loss: { fault: 'pause', leader: 'marathon' }, signal: 'SIGKILL' }),
+      repairBy('start'),
+    ]),
   );
 
   test.skipIf(noLaptop)('a cluster recovers by itself from a lost network and a full disk', { timeout: 0 }, () =>

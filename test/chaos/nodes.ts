@@ -14,7 +14,12 @@ const leaders = ['mesos-master', 'marathon', 'zookeeper', 'nothing'] as const;
 const leader = fc.constantFrom(...leaders);
 const fault = fc.constantFrom('kill', 'pause', 'partition', 'stop');
 
-async function bringAway(known: Known, user: User, fault: string, leader: (typeof leaders)[number]): Promise<void> {
+export async function bringAway(
+  known: Known,
+  user: User,
+  fault: string,
+  leader: (typeof leaders)[number],
+): Promise<void> {
   const node = await user.nodeThatLeads(leader);
   await user.does(...(fault === 'stop' ? ['stop', node] : ['node', fault, node]));
   known.away = fault;

@@ -17,6 +17,8 @@ export async function seesEverything(known: Known, user: User): Promise<void> {
       ...apps.map((app) => [app.id, ofApp(app)] as const),
       ...pods.map((pod) => [pod.id, ofPod(pod)] as const),
     ]);
+    const intercepted = apps.find((app) => app.intercepted);
+    if (intercepted) return `${intercepted.id} is still intercepted`;
     const unknown = [...seen.keys()].find((id) => !known.runs.has(id));
     return unknown ? `${unknown} is there, though it was removed` : difference(expected, seen);
   });

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { deploying, removing, restarting, scaling } from './apps.ts';
 import { addingEntry, removingEntry } from './catalog.ts';
 import { correctingGroup, deployingGroup, removingGroup, rollBackGroup } from './groups.ts';
+import { intercepting } from './interceptions.ts';
 import { runningJob } from './jobs.ts';
 import {
   enlarging,
@@ -47,6 +48,9 @@ export const steps = [
 
 /** Steps that take too long for the short days. */
 export const slowSteps = [
+  intercepting,
+  intercepting,
+  intercepting,
   stoppingAndStarting,
   stoppingAndStarting,
   stoppingAndStarting,

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -11,11 +12,12 @@ import { imagePaths } from '../../src/runtime/docker/images/embedded-image.ts';
 import { httpCall } from '../../src/support/http/client.ts';
 import { bin } from '../integration/workspace.ts';
 import { until } from '../support/eventually.ts';
+import { interceptForIde, signalAndWait } from '../support/interception.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
-import { makeTinyImage, tinyImage } from './tiny-image.ts';
+import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 import { startVmEngine } from './vm-engine.ts';
 
 const none = skipped(await engineAnswers(), 'a single node in Docker', 'no Docker engine answers');
@@ -265,6 +267,35 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
     const addresses = Object.values(NetworkSettings.Ports).flatMap((ports) => ports ?? []);
     expect(addresses).toHaveLength(19);
     for (const { HostIp } of addresses) expect(HostIp).toMatch(/^127\./);
+  });
+
+  it('intercepts a container in a bridge network, and reaches another by a name without a port', async () => {
+    await makeTinyImage(testEngine);
+    const inBridge = (id: string, containerPort: number, env = {}) => ({
+      id,
+      cmd: httpServer(containerPort, id),
+      cpus: 0.1,
+      mem: 16,
+      env,
+      networks: [{ mode: 'container/bridge' }],
+      container: { type: 'DOCKER', docker: { image: tinyImage }, portMappings: [{ containerPort, hostPort: 0 }] },
+      healthChecks: [{ protocol: 'MESOS_TCP', intervalSeconds: 1 }],
+    });
+    const env = { DB_HOST: 'db.pair.marathon.mesos', SELF_URL: 'http://api.pair.marathon.mesos:3000' };
+    const apps = [inBridge('db', 5432), inBridge('api', 3000, env)];
+    await writeFile(join(workspace.folder, 'pair.json'), JSON.stringify({ id: '/pair', apps }));
+    await workspace.run('deploy', 'pair.json', '--json').json();
+    onTestFinished(async () => void (await workspace.run('remove', '/pair', '--yes')));
+
+    const { command, variables } = await interceptForIde(workspace, '/pair/api');
+    const server = createServer((_request, response) => response.end('local')).listen(Number(variables.PORT0));
+    onTestFinished(() => server.close().closeAllConnections());
+    onTestFinished(() => signalAndWait(command, 'SIGINT'));
+    const get = async (url: string) => String((await httpCall(url)).body);
+    await expect.poll(() => get(`http://${variables.DB_HOST}:5432`)).toBe('db');
+    await expect.poll(() => get(variables.SELF_URL!)).toBe('local');
+    const listed = (await workspace.run('apps', '--json').json<App[]>()).find(({ id }) => id === '/pair/api');
+    await expect.poll(() => get(`http://127.0.0.1:${listed?.tasks[0]?.ports[0]}`)).toBe('local');
   });
 
   it('resolves names, and says that other clients need TCP', async () => {

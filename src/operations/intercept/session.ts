@@ -33,6 +33,8 @@ export interface Session {
 const checkIntervalMs = 200;
 /** After this time without an event, another Marathon may have become the leader. */
 const maxSilenceMs = 2000;
+/** Marathon has just answered other requests, so it should accept the first interception soon. */
+const firstLeaderTimeoutMs = 5000;
 /** How long a connection waits for a command that is starting or reloading. */
 const listenTimeoutMs = 10_000;
 const socketOptions = { allowHalfOpen: true, noDelay: true };
@@ -59,6 +61,7 @@ export function trackSocket({ sockets, scope }: Session, socket: Socket): Socket
  * @throws DevclusterError if the app was removed, or another command intercepts it
  */
 export async function holdInterception(session: Session): Promise<never> {
+  const startedAt = performance.now();
   let isLost = false;
   for (; ; await sleep(checkIntervalMs, session.scope.signal)) {
     const { leader, marathons, progress, appId } = session;
@@ -67,6 +70,10 @@ export async function holdInterception(session: Session): Promise<never> {
     // An unresponsive leader may only be busy, so its connection stays until another Marathon takes over.
     const candidates = marathons.filter((address) => !isConnected || address !== leader.address);
     const hasLeader = await connectToLeader(session, candidates);
+    if (!session.leader) {
+      if (performance.now() - startedAt > firstLeaderTimeoutMs) throw createUnsupportedError(appId);
+      continue;
+    }
     if (hasLeader && isLost) progress.note(`${appId} is intercepted again`);
     if (!hasLeader && !isLost && !isConnected) progress.warn('Marathon has no leader that answers; waiting for one');
     isLost = !hasLeader && (isLost || !isConnected);
@@ -87,6 +94,17 @@ async function connectToLeader(session: Session, candidates: readonly string[]):
   const outcome = await Promise.any(attempts).catch(() => false);
   if (outcome instanceof Error) throw outcome;
   return outcome;
+}
+
+function createUnsupportedError(appId: string): DevclusterError {
+  return new DevclusterError(
+    'missing',
+    'INTERCEPT_NOT_POSSIBLE',
+    `Marathon doesn't accept the interception of ${appId}`,
+    {
+      hint: adaptCommands('If an older devcluster started the cluster, `devcluster up` updates it and keeps its data.'),
+    },
+  );
 }
 
 function explainRejection({ appId }: Session, { result, message }: HttpError): DevclusterError {

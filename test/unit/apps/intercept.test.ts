@@ -1,0 +1,88 @@
+import { describe, expect, it } from 'vitest';
+import { findPortsOfHost, replaceAddresses } from '../../../src/apps/intercept/addresses.ts';
+import {
+  buildCommandVariables,
+  formatEnvFile,
+  listMissingFeatures,
+  toAppDefinition,
+} from '../../../src/apps/intercept/environment.ts';
+import { parseDotenv } from '../../../src/apps/secrets/dotenv.ts';
+import type { AppJson } from '../../../src/protocols/marathon/types.ts';
+
+const inBridge = (id: string, portMappings: object[], container = {}) =>
+  toAppDefinition({
+    id,
+    cpus: 1,
+    mem: 32,
+    disk: 0,
+    gpus: 0,
+    labels: {},
+    networks: [{ mode: 'container/bridge' }],
+    container: { type: 'DOCKER', portMappings, ...container },
+  } as unknown as AppJson);
+
+describe("the addresses in an intercepted app's variables", () => {
+  const replace = (variables: Record<string, string>) =>
+    replaceAddresses(variables, ({ host, port }) =>
+      host === 'postgres' || host.endsWith('.mesos') ? { host: '127.0.0.1', port: port && port + 1 } : undefined,
+    );
+
+  it.each([
+    ['http://api.marathon.mesos/v1?x=1', 'http://127.0.0.1:81/v1?x=1'],
+    ['postgres://postgres:postgres@postgres:5432/postgres', 'postgres://postgres:postgres@127.0.0.1:5433/postgres'],
+    ['jdbc:postgresql://DB.marathon.mesos./shop', 'jdbc:postgresql://127.0.0.1/shop'],
+    ['zk://a.marathon.mesos:2181,b.marathon.mesos:2191/app', 'zk://127.0.0.1:2182,127.0.0.1:2192/app'],
+    ['user:$1$&@tcp(db.marathon.mesos:3306)/shop', 'user:$1$&@tcp(127.0.0.1:3307)/shop'],
+    ['-Ddb=db.marathon.mesos:1 -Dmail=mail.example.com:25', '-Ddb=127.0.0.1:2 -Dmail=mail.example.com:25'],
+    ['postgres', 'postgres'],
+  ])('are replaced in %s', (value, expected) => {
+    expect(replace({ VALUE: value })).toEqual({ VALUE: expected });
+  });
+
+  it('include the port in a variable of its own', () => {
+    expect(replace({ DB_PORT: '5432', DB_HOST: 'postgres', DB_USER: 'postgres' })).toEqual({
+      DB_PORT: '5433',
+      DB_HOST: '127.0.0.1',
+      DB_USER: 'postgres',
+    });
+    expect(replace({ PGHOST: 'db.marathon.mesos', PGPORT: '5432' })).toEqual({ PGHOST: '127.0.0.1', PGPORT: '5432' });
+  });
+
+  it.each([
+    ['db.shop.marathon.mesos', [5432]],
+    ['db-shop.marathon.slave.mesos', [31_000]],
+    ['db', [5432]],
+    ['shopdb.marathon.l4lb.thisdcos.directory', [7000]],
+    ['shop.marathon.mesos', []],
+  ])('have known ports at the name %s', (host, ports) => {
+    const db = inBridge('/shop/db', [{ containerPort: 5432, hostPort: 31_000, labels: { VIP_0: '/shop/db:7000' } }]);
+    expect(findPortsOfHost(host, [db], { aliases: { DB: '/shop/db' }, domain: 'mesos' })).toEqual(ports);
+  });
+});
+
+describe("an intercepted app's environment", () => {
+  const volumes = [{ containerPath: '/data', hostPath: '/srv', mode: 'RW' }];
+  const mappings = [
+    { containerPort: 8080, name: 'http' },
+    { containerPort: 8125, protocol: 'udp' },
+  ];
+  const app = inBridge('/api', mappings, { volumes, docker: { image: 'shop/api' } });
+
+  it("has the command's ports, and leaves PATH to the machine", () => {
+    const variables = buildCommandVariables(app, { PORT: '8080', ADMIN_PORT: '8080', PATH: '/app' }, [4000, 4001]);
+    expect(variables).toMatchObject({ HOST: '127.0.0.1', PORT: '4000', PORT_HTTP: '4000', PORT_8125: '4001' });
+    expect(variables.ADMIN_PORT).toBe('8080');
+    expect(variables).not.toHaveProperty('PATH');
+  });
+
+  it('lacks volumes, UDP and the image', () => {
+    expect(listMissingFeatures(app).join('; ')).toMatch(
+      /volume \/data; UDP on PORT1; .*shop\/api; .*configuration files/,
+    );
+  });
+
+  it('is read back unchanged from its file', () => {
+    const variables = { EMPTY: '', URL: 'http://a/?b=1&c', KEY: 'one\ntwo', MIXED: 'it\'s "$HOME" `x` \\n #' };
+    expect(Object.fromEntries(parseDotenv(formatEnvFile(variables), '.env'))).toEqual(variables);
+  });
+});
