@@ -51,7 +51,7 @@ export async function withInterception<T>(
   const app = await readInterceptableApp(destination, id);
   const ownVariables = await resolveSecrets(context, destination, app);
   const scope = createScope();
-  const session = createSession(id, cluster.plan.endpoints.marathon, scope, progress);
+  const session = createSession(id, cluster.plan, scope, progress);
   const failure = new AbortController();
   try {
     const apps = (await destination.marathon.apps()).map(toAppDefinition);
@@ -59,6 +59,8 @@ export async function withInterception<T>(
     const ports = await chooseCommandPorts(app, progress);
     session.ports = ports;
     progress.note(`Not provided on this machine: ${listMissingFeatures(app).join('; ')}`);
+    if (cluster.record.config.network.blocked?.length)
+      progress.warn('`network.blocked` applies only to tasks, so the app can reach those hosts from this machine');
     if (app.instances === 0) progress.warn(`${id} has no instances, so its addresses lead nowhere until you scale it`);
     failIfClusterRemoved(context, cluster, () => holdInterception(session)).catch((error) => failure.abort(error));
     const signal = AbortSignal.any([context.signal, failure.signal]);

@@ -1,8 +1,10 @@
 /** Holds an interception at Marathon's leader, follows the leader, and passes the relays' connections to the command. */
+
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import type { ClusterPlan } from '../../plan/types.ts';
 import { type InterceptionEvent, openTunnel, type TunnelRequest } from '../../protocols/marathon/interception.ts';
 import { withResolvers } from '../../support/async/promises.ts';
 import { retry, sleep } from '../../support/async/retry.ts';
@@ -16,6 +18,7 @@ import { spliceSockets } from '../../support/net/splice.ts';
 
 export interface Session {
   readonly appId: string;
+  readonly runtime: ClusterPlan['runtime'];
   /** The `host:port` of each Marathon. */
   readonly marathons: readonly string[];
   readonly token: string;
@@ -39,14 +42,32 @@ const firstLeaderTimeoutMs = 5000;
 const listenTimeoutMs = 10_000;
 const socketOptions = { allowHalfOpen: true, noDelay: true };
 
-export function createSession(appId: string, urls: readonly string[], scope: Scope, progress: Progress): Session {
+export function createSession(
+  appId: string,
+  { endpoints, runtime }: ClusterPlan,
+  scope: Scope,
+  progress: Progress,
+): Session {
   const sockets = new Set<Socket>();
   scope.defer(() => {
     for (const socket of sockets) socket.destroy();
   });
-  const marathons = urls.map((url) => new URL(url)).map(({ hostname, port }) => `${hostname}:${port || 80}`);
+  const marathons = endpoints.marathon
+    .map((url) => new URL(url))
+    .map(({ hostname, port }) => `${hostname}:${port || 80}`);
   const token = randomBytes(32).toString('hex');
-  return { appId, marathons, token, scope, progress, sockets, ready: withResolvers(), ports: [], leader: undefined };
+  return {
+    appId,
+    runtime,
+    marathons,
+    token,
+    scope,
+    progress,
+    sockets,
+    ready: withResolvers(),
+    ports: [],
+    leader: undefined,
+  };
 }
 
 /** Makes the session own a socket. */
@@ -84,7 +105,11 @@ export async function holdInterception(session: Session): Promise<never> {
 async function connectToLeader(session: Session, candidates: readonly string[]): Promise<boolean> {
   const attempts = candidates.map(async (address) => {
     try {
-      const control = await openTunnelAt(session, address, { action: 'hold', app: session.appId });
+      const control = await openTunnelAt(session, address, {
+        action: 'hold',
+        app: session.appId,
+        runtime: session.runtime,
+      });
       return followLeader(session, address, control);
     } catch (error) {
       if (error instanceof HttpError && error.result.status !== 503) return explainRejection(session, error);

@@ -4,7 +4,6 @@ import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import { isIPv4, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { type InterceptionEvent, interceptionPath, tokenHeader } from '../../../protocols/marathon/interception.ts';
-import { readServerSettings } from '../../../protocols/server-settings.ts';
 import { spliceSockets } from '../../../support/net/splice.ts';
 import { packageRoot } from '../../../support/package/package-root.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -56,7 +55,7 @@ export function createInterceptionListener(
       if (status !== 200) socket.destroySoon();
     };
     if (path !== interceptionPath) respond(404);
-    else if (query.get('action') === 'hold') respond(beginSession(server, sessions, request, query.get('app') ?? ''));
+    else if (query.get('action') === 'hold') respond(beginSession(server, sessions, request, query));
     else {
       const session = sessions.get(hashOf(tokenOf(request)));
       respond(session ? serveTunnel(server, session, socket, query) : 403);
@@ -68,10 +67,11 @@ const tokenOf = ({ headers }: IncomingMessage) => String(headers[tokenHeader] ??
 const hashOf = (token: string) => createHash('sha256').update(token).digest('hex');
 
 /** @returns the response's status */
-function beginSession(server: Server, sessions: Sessions, request: IncomingMessage, appId: string): number {
+function beginSession(server: Server, sessions: Sessions, request: IncomingMessage, query: URLSearchParams): number {
   const { scheduler, context, options, port } = server;
   const { socket: control } = request;
   const token = tokenOf(request);
+  const appId = query.get('app') ?? '';
   if (!isAuthorized(server, request)) return 401;
   if (token === '') return 400;
   if (!scheduler) return 503;
@@ -108,7 +108,7 @@ function beginSession(server: Server, sessions: Sessions, request: IncomingMessa
     marathon: { host: options.hostname, port },
     token,
     command: [process.execPath, join(packageRoot(), 'dist', 'node-host-relay.cjs')],
-    hasContainers: readServerSettings(context.env).nodeContainer !== undefined,
+    hasContainers: query.get('runtime') === 'docker',
   };
   scheduler.applyInput((marathon) => setInterception(marathon, appId, { id: randomUUID(), relays }));
   context.log.info('interception begins', { app: appId });
