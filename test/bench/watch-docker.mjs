@@ -70,9 +70,10 @@ async function measureByHand(folder, save) {
   const { port } = probe.address();
   probe.close();
   const replace = async () => {
-    await docker('build', '--tag', `${name}:by-hand`, '--label', `bench=${name}`, folder);
+    const image = `${name}:${crypto.randomUUID()}`;
+    await docker('build', '--tag', image, folder);
     await docker('rm', '--force', name);
-    await docker('run', '--detach', '--name', name, '--publish', `127.0.0.1:${port}:8080`, `${name}:by-hand`);
+    await docker('run', '--detach', '--name', name, '--publish', `127.0.0.1:${port}:8080`, image);
   };
   try {
     save(crypto.randomUUID());
@@ -138,9 +139,6 @@ async function makeBaseImage(folder) {
 }
 
 async function removeImages() {
-  const ids = new Set();
-  for (const label of [`bench=${name}`, `devcluster.deploy.source=${name}`])
-    for (const id of (await docker('images', '--quiet', '--filter', `label=${label}`)).stdout.match(/\w+/g) ?? [])
-      ids.add(id);
-  if (ids.size > 0) await docker('rmi', '--force', ...ids);
+  const images = (await docker('images', '--format', '{{.Repository}}:{{.Tag}}', name)).stdout.match(/\S+/g);
+  if (images) await docker('rmi', '--force', ...images);
 }

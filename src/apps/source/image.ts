@@ -11,6 +11,7 @@ import type { GitInfo } from './git-info.ts';
 export const imageLabels = {
   /** The repository's name, without a tag. */
   source: 'devcluster.deploy.source',
+  /** Only earlier releases set it: it repeats the tag, and each label costs the classic builder a step. */
   version: 'devcluster.deploy.version',
 } as const;
 
@@ -104,19 +105,29 @@ const lastLines = 15;
  * BuildKit. An existing image with the same name has the same content, and is only rebuilt on request.
  * @throws DevclusterError missing: no docker, or it doesn't answer; deployment: the Dockerfile fails
  */
-export async function buildImage(name: string, source: ImageSource, options: BuildOptions): Promise<BuildResult> {
+export async function buildImage(
+  name: string,
+  source: ImageSource,
+  options: BuildOptions,
+): Promise<{ result: BuildResult; content: string }> {
+  const before = await inspectImage(name, options.signal);
+  if (before && !options.rebuild) return { result: 'present', content: before.content };
+  await runBuild(name, source, options);
+  const { id, content = '' } = (await inspectImage(name, options.signal)) ?? {};
+  if (!before) return { result: 'built', content };
+  return { result: before.id === id ? 'same' : 'rebuilt', content };
+}
+
+async function runBuild(name: string, source: ImageSource, options: BuildOptions): Promise<void> {
   const { folder, dockerfile, args = {}, target } = source;
-  const before = await idOf(name, options.signal);
-  if (before !== undefined && !options.rebuild) return 'present';
-  const tag = name.lastIndexOf(':');
-  const labels = [`${imageLabels.source}=${name.slice(0, tag)}`, `${imageLabels.version}=${name.slice(tag + 1)}`];
   const { code, lines } = await docker(
     [
       'build',
       ...(options.pull ? ['--pull'] : []),
       '--tag',
       name,
-      ...labels.flatMap((label) => ['--label', label]),
+      '--label',
+      `${imageLabels.source}=${name.slice(0, name.lastIndexOf(':'))}`,
       ...Object.entries(args).map(([key, value]) => `--build-arg=${key}=${value}`),
       ...(target === undefined ? [] : [`--target=${target}`]),
       '--file',
@@ -125,8 +136,7 @@ export async function buildImage(name: string, source: ImageSource, options: Bui
     ],
     options,
   );
-  if (code === 0 && before === undefined) return 'built';
-  if (code === 0) return before === (await idOf(name, options.signal)) ? 'same' : 'rebuilt';
+  if (code === 0) return;
   const last = lines.slice(-lastLines);
   if (last.some((line) => engineUnreachable.test(line)))
     throw new DevclusterError('missing', 'NO_DOCKER', `The image can't be built: ${last.join(' ')}`, {
@@ -143,31 +153,27 @@ export async function buildImage(name: string, source: ImageSource, options: Bui
   );
 }
 
-function idOf(name: string, signal: AbortSignal): Promise<string | undefined> {
-  return inspect(name, '{{.Id}}', signal);
-}
-
-async function inspect(name: string, format: string, signal: AbortSignal): Promise<string | undefined> {
-  const { code, lines } = await docker(['image', 'inspect', '--format', format, name], { signal, onLine: () => {} });
-  return code === 0 ? lines[0] : undefined;
-}
-
 /**
- * Hashes an image's files and settings. The hash ignores the image's name, and the labels with the version that it was
- * built from.
+ * Reads an image's id, and hashes its files and settings. The hash ignores the image's name and devcluster's labels.
  * @returns undefined if there is no such image
  */
-export async function contentOfImage(name: string, signal: AbortSignal): Promise<string | undefined> {
-  const described = await inspect(name, '[{{json .RootFS}},{{json .Config}}]', signal);
-  if (described === undefined) return undefined;
+export async function inspectImage(
+  name: string,
+  signal: AbortSignal,
+): Promise<{ id: string; content: string } | undefined> {
+  const format = '[{{json .Id}},{{json .RootFS}},{{json .Config}}]';
+  const { code, lines } = await docker(['image', 'inspect', '--format', format, name], { signal, onLine: () => {} });
+  if (code !== 0 || lines[0] === undefined) return undefined;
   // `Image` is the id of the previous build step, which says nothing about the content.
-  const [files, { Image: _, Labels, ...settings }] = JSON.parse(described) as [object, Record<string, unknown>];
+  const [id, files, { Image: _, Labels, ...settings }] = JSON.parse(lines[0]) as [
+    string,
+    object,
+    Record<string, unknown>,
+  ];
   const own: readonly string[] = Object.values(imageLabels);
   const labels = Object.entries(Labels ?? {}).filter(([label]) => !own.includes(label));
-  return createHash('sha256')
-    .update(JSON.stringify([files, settings, labels]))
-    .digest('hex')
-    .slice(0, 12);
+  const hash = createHash('sha256').update(JSON.stringify([files, settings, labels]));
+  return { id, content: hash.digest('hex').slice(0, 12) };
 }
 
 /** Pushes an image to its registry, where the agents of another cluster find it. @throws DevclusterError */

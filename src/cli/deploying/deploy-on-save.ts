@@ -1,7 +1,10 @@
 /** The loop of `deploy --watch`: decides which changes of files start a deployment, and when. */
+import { createHash } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import { isTracked, withoutIgnored } from '../../apps/source/ignored.ts';
 import { untilAborted } from '../../support/async/promises.ts';
+import { valueOr } from '../../support/errors.ts';
 import type { FileWatch } from '../../support/files/file-watch.ts';
 import type { Progress } from '../../support/logging/progress.ts';
 import { type AppWriteDetector, createAppWriteDetector, type FileChange } from './app-written-files.ts';
@@ -27,7 +30,11 @@ interface SaveLoop extends SaveLoopOptions {
   detector: AppWriteDetector;
   /** The folders in which a change of a file that git ignores has been reported. */
   reportedFolders: Set<string>;
+  /** The hashes of the writable files at their latest change. */
+  hashes: Map<string, string>;
 }
+
+const maxComparedBytes = 10_000_000;
 
 /** A file that an app seems to write, and the time at which it will have stayed unchanged for long enough. */
 type HeldFiles = Map<string, { action: 'postpone' | 'ignore'; dueAt: number }>;
@@ -35,7 +42,12 @@ type HeldFiles = Map<string, { action: 'postpone' | 'ignore'; dueAt: number }>;
 /** Deploys now and after each save. It only ends when the signal aborts, and rejects with its reason. */
 export async function deployOnSave(options: SaveLoopOptions): Promise<never> {
   const undeployedFiles = new Set<string>();
-  const loop = { ...options, detector: createAppWriteDetector(isTracked), reportedFolders: new Set<string>() };
+  const loop = {
+    ...options,
+    detector: createAppWriteDetector(isTracked),
+    reportedFolders: new Set<string>(),
+    hashes: new Map<string, string>(),
+  };
   for (let number = 1; ; number++) {
     const deployment = { number, startedAt: performance.now(), hasEnded: false };
     const replaced = new AbortController();
@@ -56,18 +68,35 @@ async function waitForSaves(loop: SaveLoop, deployment: FileChange['deployment']
     const dueAt = [...held.values()].reduce((earliest, each) => Math.min(earliest, each.dueAt), Infinity);
     const timeoutMs = held.size > 0 ? Math.max(0, dueAt - performance.now()) : undefined;
     const changed = await untilAborted(loop.files.next(timeoutMs), loop.signal);
-    const change = { at: performance.now(), deployment: { ...deployment } };
-    for (const file of await selectSources(loop, changed)) {
-      const verdict = loop.isWritable(file) ? await loop.detector.judge({ ...change, file }) : undefined;
-      if (!verdict || verdict.action === 'deploy') saved.push(file);
-      else {
-        if (!held.has(file)) loop.progress.warn(describeHeldFile(relative(loop.cwd, file), verdict));
-        held.set(file, { action: verdict.action, dueAt: change.at + verdict.pauseMs });
-      }
-    }
-    saved.push(...releaseDueFiles(loop, held, change.at));
+    const moment = { at: performance.now(), deployment: { ...deployment } };
+    for (const file of await selectSources(loop, changed))
+      if (await handleChange(loop, held, { ...moment, file })) saved.push(file);
+    saved.push(...releaseDueFiles(loop, held, moment.at));
   }
   return [...saved, ...[...held].flatMap(([file, { action }]) => (action === 'postpone' ? [file] : []))];
+}
+
+/** Holds a file back if an app seems to write it. @returns whether the change is deployed at once */
+async function handleChange(loop: SaveLoop, held: HeldFiles, change: FileChange): Promise<boolean> {
+  const { file, at, deployment } = change;
+  if (!loop.isWritable(file)) return true;
+  // Builds often write the same content again.
+  if (hasSameContent(loop, file) && !deployment.hasEnded) return false;
+  const verdict = await loop.detector.judge(change);
+  if (verdict.action === 'deploy') return true;
+  if (!held.has(file)) loop.progress.warn(describeHeldFile(relative(loop.cwd, file), verdict));
+  held.set(file, { action: verdict.action, dueAt: at + verdict.pauseMs });
+  return false;
+}
+
+/** Whether a file has the content that it had at its previous change. */
+function hasSameContent({ hashes }: SaveLoop, file: string): boolean {
+  const previous = hashes.get(file);
+  const stats = valueOr(() => statSync(file), undefined);
+  const content = stats?.isFile() && stats.size <= maxComparedBytes && valueOr(() => readFileSync(file), undefined);
+  if (content) hashes.set(file, createHash('sha256').update(content).digest('base64'));
+  else hashes.delete(file);
+  return previous !== undefined && previous === hashes.get(file);
 }
 
 /** Removes the files whose pause is over, and returns those of them that are deployed now. */
@@ -97,7 +126,7 @@ async function selectSources(loop: SaveLoop, changed: readonly string[]): Promis
   const unreported = changed.filter((file) => !isSource(file) && !loop.reportedFolders.has(dirname(file)));
   for (const file of unreported) loop.reportedFolders.add(dirname(file));
   if (unreported.length > 0)
-    loop.progress.note(`not deployed, because git ignores it: ${listFiles(loop.cwd, unreported, 3)}`);
+    loop.progress.note(`not watched, because git ignores it: ${listFiles(loop.cwd, unreported, 3)}`);
   return changed.filter(isSource);
 }
 

@@ -1,17 +1,15 @@
-import { dirname, resolve } from 'node:path';
-import { mentionsFolder } from '../../apps/source/named-paths.ts';
+import type { ImageSource } from '../../apps/source/image.ts';
 import { createTaskFinder, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import { readTaskLogs } from '../../apps/tasks/logs.ts';
-import { folderOf, type LocalSettings } from '../../operations/definitions/local-settings.ts';
 import { deployDefinitions } from '../../operations/deploy/deploy-definitions.ts';
-import { type PlannedDeployment, planDeployment, pushImages } from '../../operations/deploy/plan.ts';
+import { planDeployment, pushImages } from '../../operations/deploy/plan.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { type FileWatch, watchFiles } from '../../support/files/file-watch.ts';
+import { watchFiles } from '../../support/files/file-watch.ts';
 import { isWithin } from '../../support/files/links.ts';
-import { isOpenPipe, resolveUserPath } from '../../support/files/text-file.ts';
+import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { Context } from '../commands.ts';
 import { formatError } from '../errors.ts';
 import { createStyle } from '../terminal/style.ts';
@@ -21,6 +19,13 @@ import { formatChanges } from './changes-text.ts';
 import { deployOnSave, listFiles } from './deploy-on-save.ts';
 import { confirmChange } from './destination.ts';
 import { readPlanOptions } from './plan-options.ts';
+import {
+  listImageInputs,
+  resolveDefinitionPaths,
+  type WatchedSources,
+  watchConfiguredSources,
+  watchPlannedSources,
+} from './watched-sources.ts';
 
 /** How many lines of earlier output to show. */
 const earlierLines = 10;
@@ -32,18 +37,14 @@ const maxNamedFiles = 10;
  * deployment replaces the previous one if that is still running. Meanwhile, the output of the tasks is shown.
  */
 export async function watchDeployment(context: Context<'deploy'>, destination: Destination): Promise<number> {
-  const { paths: items } = await readPlanOptions(context, destination, true);
-  const paths = items.filter((item) => typeof item === 'string').map((path) => resolveUserPath(context.cwd, path));
+  const paths = resolveDefinitionPaths(context, await readPlanOptions(context, destination, true));
   if (paths.some(isOpenPipe))
     throw new DevclusterError('usage', 'USAGE', 'A pipe can be read only once, so there is nothing to watch', {
       hint: 'Name a file or a folder, or leave out --watch.',
     });
-  const local = await destination.readLocalSettings?.();
-  const patchFile = local?.file;
-  const definitionFiles = new Set(patchFile === undefined || isOpenPipe(patchFile) ? paths : [...paths, patchFile]);
-  const files = watchFiles([...definitionFiles], statePaths(context.env).root, (text) => context.progress.warn(text));
-  const watch: DeploymentWatch = { files, definitionFiles, followedApps: new Set(), writableFolders: new Set() };
-  if (local) files.add(listBuildFolders(context, local), new Date());
+  const files = watchFiles([], statePaths(context.env).root, (text) => context.progress.warn(text));
+  const definitionFiles = new Set<string>();
+  const watch: DeploymentWatch = { files, definitionFiles, writableFolders: new Set(), followedApps: new Set() };
   try {
     // Only the first deployment asks for confirmation.
     await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
@@ -68,24 +69,12 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
   }
 }
 
-/**
- * Lists the folders that must be watched even if the first build fails. A command of `apps` or `build` may read any file
- * of the project.
- */
-function listBuildFolders(context: Context<'deploy'>, { build = [], apps, file }: LocalSettings): string[] {
-  const folder = folderOf(context, { file });
-  const hasCommands = build.some(({ before }) => before) || apps.some((item) => typeof item !== 'string');
-  return [...(hasCommands ? [folder] : []), ...build.map((each) => resolve(folder, each.context ?? '.'))];
-}
-
-/** What `deploy --watch` has learned from its definitions so far. */
-interface DeploymentWatch {
-  files: FileWatch;
-  definitionFiles: Set<string>;
+/** The state that the deployments of `deploy --watch` share. */
+interface DeploymentWatch extends WatchedSources {
   /** The apps and groups whose output is shown. */
   followedApps: Set<string>;
-  /** The folders that apps run from, and so may write into. */
-  writableFolders: Set<string>;
+  /** The latest change that was sent to Marathon. */
+  submission?: Promise<unknown>;
 }
 
 /**
@@ -99,21 +88,18 @@ async function deployAgain(
   saved: readonly string[],
 ): Promise<boolean> {
   const startedAt = new Date();
-  const planned = await planDeployment(context, destination, {
-    ...(await readPlanOptions(context, destination, true)),
-    saved,
-  });
-  const { definitions, images } = planned;
-  for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) watch.followedApps.add(id);
-  for (const { source } of definitions) watch.definitionFiles.add(resolve(context.cwd, source));
-  for (const folder of listRunFolders(planned)) watch.writableFolders.add(folder);
-  // A file may be saved during the first build, before its folder is known.
-  watch.files.add(
-    [...watch.writableFolders, ...images.flatMap(({ folder, dockerfile }) => [folder, dirname(dockerfile)])],
-    startedAt,
-  );
+  if (saved.length > 0) context.progress.note(`saved: ${listFiles(context.cwd, saved, maxNamedFiles)}`);
+  // The change of a replaced deployment may still be on its way, and must not overtake this one.
+  await watch.submission?.catch(() => {});
+  const planOptions = await readPlanOptions(context, destination, true);
+  await watchConfiguredSources(context, destination, watch, planOptions);
+  const onImage = (source: ImageSource) => watch.files.add(listImageInputs(source), startedAt);
+  const image = { ...planOptions.image, saved, onImage };
+  const planned = await planDeployment(context, destination, { ...planOptions, image, saved });
+  watchPlannedSources(context, watch, planned, startedAt);
+  for (const { id } of planned.definitions.flatMap((each) => [...each.apps, ...each.groups]))
+    watch.followedApps.add(id);
   if (saved.length > 0) {
-    context.progress.note(`saved: ${listFiles(context.cwd, saved, maxNamedFiles)}`);
     const changed = planned.changes.filter(({ change }) => change !== 'none');
     for (const line of formatChanges(changed, createStyle(false)).split('\n')) context.progress.note(line);
   }
@@ -132,16 +118,13 @@ async function deployAgain(
   }
   const options = await readDeployOptions(context, destination);
   await pushImages(context, destination, planned.images);
-  const outcomes = await deployDefinitions(context, destination, planned.definitions, { ...options, verb: 'deploy ' });
+  const outcomes = await deployDefinitions(context, destination, planned.definitions, {
+    ...options,
+    verb: 'deploy ',
+    onSubmit: (submission) => (watch.submission = submission),
+  });
   if (context.output.json) for (const outcome of outcomes) context.output.event({ deployment: outcome }, '');
   return outcomes.every((outcome) => !('state' in outcome) || outcome.state === 'success');
-}
-
-/** The folders whose files apps run directly, and not from an image. */
-function listRunFolders({ definitions }: PlannedDeployment): string[] {
-  return definitions.flatMap(({ sources, apps, groups }) =>
-    sources && mentionsFolder(sources, [apps, groups]) ? [sources] : [],
-  );
 }
 
 async function followOutput(

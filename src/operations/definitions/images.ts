@@ -7,10 +7,11 @@ import { mapApps } from '../../apps/definitions/labels.ts';
 import { hashUnversionedInputs } from '../../apps/source/build-inputs.ts';
 import { isUnversioned, readGitInfo } from '../../apps/source/git.ts';
 import type { GitInfo } from '../../apps/source/git-info.ts';
-import { buildImage, contentOfImage, findDockerfile, type ImageSource, imageName } from '../../apps/source/image.ts';
+import { buildImage, findDockerfile, type ImageSource, imageName, inspectImage } from '../../apps/source/image.ts';
 import type { Build } from '../../config/types.ts';
 import { createLimiter } from '../../support/async/limiter.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
+import { isWithin } from '../../support/files/links.ts';
 import type { OperationContext } from '../context.ts';
 import { folderOf, type LocalSettings } from './local-settings.ts';
 import { runRepositoryCommand } from './repository-command.ts';
@@ -21,6 +22,10 @@ export interface ImageOptions {
   build: 'never' | 'missing' | 'always' | 'pull';
   /** The name of `{{image}}` without a tag. By default, it is named after its folder. */
   repository?: string | undefined;
+  /** Images from the folders of these files are always built, since a save during an earlier build falsifies its name. */
+  saved?: readonly string[];
+  /** Is called for each image before it is built. */
+  onImage?: (source: ImageSource) => void;
 }
 
 export interface BuiltImage extends ImageSource {
@@ -123,7 +128,8 @@ export async function nameImageOfFile(set: ImageSet, file: string): Promise<stri
   return name;
 }
 
-function addImage({ images }: ImageSet, name: string, source: ImageSource): void {
+function addImage({ images, options }: ImageSet, name: string, source: ImageSource): void {
+  options.onImage?.(source);
   const other = images.find((each) => each.name === name);
   if (!other) images.push({ ...source, name, content: '', isRebuilt: false });
   else if (other.folder !== source.folder) {
@@ -154,29 +160,34 @@ export async function buildImages({ context, options, images }: ImageSet): Promi
   const failure = new AbortController();
   const signal = AbortSignal.any([context.signal, failure.signal]);
   const limit = createLimiter(maxParallelBuilds);
-  const build = (image: BuiltImage) => limit(() => buildOne({ ...context, signal }, image, options.build));
+  const build = (image: BuiltImage) =>
+    limit(() => buildOne({ ...context, signal }, image, selectPolicy(options, image)));
   await Promise.all(images.map((image) => build(image).catch((error: unknown) => failure.abort(error))));
   signal.throwIfAborted();
+}
+
+function selectPolicy({ build, saved = [] }: ImageOptions, { folder }: ImageSource): ImageOptions['build'] {
+  return build === 'missing' && saved.some((file) => isWithin(folder, file)) ? 'always' : build;
 }
 
 async function buildOne({ progress, signal }: OperationContext, image: BuiltImage, policy: ImageOptions['build']) {
   signal.throwIfAborted();
   if (policy === 'never') {
     // Showing the changes must work without Docker.
-    image.content = (await contentOfImage(image.name, signal).catch(() => '')) ?? '';
+    image.content = (await inspectImage(image.name, signal).catch(() => undefined))?.content ?? '';
     return;
   }
   const [step] = progress.steps([`image ${image.name}`]);
   try {
     const onLine = (line: string) => step?.update(line);
-    const result = await buildImage(image.name, image, {
+    const { result, content } = await buildImage(image.name, image, {
       rebuild: policy !== 'missing',
       pull: policy === 'pull',
       signal,
       onLine,
     });
     image.isRebuilt = result === 'rebuilt';
-    image.content = (await contentOfImage(image.name, signal)) ?? '';
+    image.content = content;
     step?.done(
       { present: 'already exists', built: 'built', rebuilt: 'built again', same: 'built again, the same' }[result],
     );

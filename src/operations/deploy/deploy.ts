@@ -68,6 +68,8 @@ export interface DeployOptions {
   throwsIfReplaced?: boolean;
   /** Whether the definitions are objects of a program, where hints about `{{folder}}` don't apply. */
   isLiteral?: boolean;
+  /** Is given each change as it is sent. An abort doesn't stop the request. */
+  onSubmit?: (submission: Promise<unknown>) => void;
 }
 
 /** This is short, but long enough to catch programs that crash at start-up. The help of `deploy` states it. */
@@ -126,7 +128,9 @@ export async function runDeployment(
 async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Promise<DeploymentResult> {
   const { context, options } = run;
   const { ownDeployments } = run.destination;
-  const result = await submitChange(change, ownDeployments.isAbandoned, options.force === true);
+  const submission = submitChange(change, ownDeployments.isAbandoned, options.force === true);
+  options.onSubmit?.(submission);
+  const result = await submission;
   if (run.deploymentId) ownDeployments.end(run.deploymentId);
   run.deploymentId = result.deploymentId;
   ownDeployments.begin(run.deploymentId);

@@ -13,7 +13,7 @@ export interface FileWatch {
 }
 
 /** Editors and programs write several files together, or one in several steps. */
-const debounceMs = 50;
+const debounceMs = 25;
 /** A file that is written all the time, such as a log, must not hold back the others. */
 const maxDebounceMs = 1000;
 

@@ -104,9 +104,24 @@ describe.concurrent('deploy --watch', () => {
     await context.expect.poll(() => calls[count]).toContain(join(folder, 'tracked.txt'));
   });
 
-  it('says that a file which git ignores is not deployed', async (context) => {
+  it('lets a deployment finish whose build writes the same content again', async (context) => {
+    const calls: string[][] = [];
+    const { folder, messages } = watchProject(context, (folder) => async (saved, signal) => {
+      calls.push([...saved]);
+      writeFileSync(join(folder, 'tracked.txt'), 'generated');
+      // The note about this file shows that the other change has been read.
+      if (calls.length === 2) writeFileSync(join(folder, 'build.log'), '');
+      await sleep(60_000, signal).catch(() => {});
+      return true;
+    });
+    await context.expect.poll(() => messages).toHaveLength(1);
+    writeFileSync(join(folder, 'untracked.txt'), '1');
+    await context.expect.poll(() => calls[2]).toEqual([join(folder, 'untracked.txt')]);
+  });
+
+  it('says that a file which git ignores is not watched', async (context) => {
     const { folder, messages } = watchProject(context, () => async () => true);
     writeFileSync(join(folder, 'app.log'), 'started');
-    await context.expect.poll(() => messages).toEqual(['not deployed, because git ignores it: app.log']);
+    await context.expect.poll(() => messages).toEqual(['not watched, because git ignores it: app.log']);
   });
 });

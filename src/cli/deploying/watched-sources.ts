@@ -1,0 +1,62 @@
+/** What `deploy --watch` watches. Each deployment may add paths, as early as possible, since it may then fail. */
+import { dirname, join, resolve } from 'node:path';
+import type { ImageSource } from '../../apps/source/image.ts';
+import { mentionsFolder } from '../../apps/source/named-paths.ts';
+import { findFile } from '../../config/load.ts';
+import { folderOf } from '../../operations/definitions/local-settings.ts';
+import type { PlannedDeployment, PlanOptions } from '../../operations/deploy/plan.ts';
+import type { Destination } from '../../operations/destination.ts';
+import type { FileWatch } from '../../support/files/file-watch.ts';
+import { isOpenPipe, resolveUserPath } from '../../support/files/text-file.ts';
+import { configSources } from '../configuration.ts';
+import type { CommandContext } from '../spec.ts';
+
+export interface WatchedSources {
+  files: FileWatch;
+  /** The definitions and devcluster.yml. */
+  definitionFiles: Set<string>;
+  /** The folders that apps or the commands of devcluster.yml run in, and so may write into. */
+  writableFolders: Set<string>;
+}
+
+export function resolveDefinitionPaths({ cwd }: CommandContext, { paths }: Pick<PlanOptions, 'paths'>): string[] {
+  return paths.filter((item) => typeof item === 'string').map((path) => resolveUserPath(cwd, path));
+}
+
+/** Watches the definitions, devcluster.yml, and the folders of its builds and commands. */
+export async function watchConfiguredSources(
+  context: CommandContext,
+  { cluster, readLocalSettings }: Destination,
+  { files, definitionFiles, writableFolders }: WatchedSources,
+  options: Pick<PlanOptions, 'paths'>,
+): Promise<void> {
+  const ownFile = cluster && (await findFile(configSources(context)).catch(() => undefined));
+  const configFiles = [ownFile?.path, cluster?.record.configFile].flatMap((file) => file ?? []);
+  const paths = [...resolveDefinitionPaths(context, options), ...configFiles].filter((path) => !isOpenPipe(path));
+  for (const path of paths) definitionFiles.add(path);
+  files.add(paths);
+  const { build = [], apps = [], file } = (await readLocalSettings?.()) ?? {};
+  const folder = folderOf(context, { file });
+  // A command may read any file of the project.
+  if (build.some(({ before }) => before) || apps.some((item) => typeof item !== 'string')) writableFolders.add(folder);
+  files.add([...writableFolders, ...build.map((each) => resolve(folder, each.context ?? '.'))]);
+}
+
+/** Lists the paths that an image is built from. Names that begin with a dot are only watched if they are listed. */
+export function listImageInputs({ folder, dockerfile }: ImageSource): string[] {
+  return [folder, dirname(dockerfile), join(folder, '.dockerignore')];
+}
+
+/** Watches the folders that the planned apps run from. @param since the time at which the planning began */
+export function watchPlannedSources(
+  { cwd }: CommandContext,
+  { files, definitionFiles, writableFolders }: WatchedSources,
+  { definitions }: PlannedDeployment,
+  since: Date,
+): void {
+  for (const { source, sources, apps, groups } of definitions) {
+    definitionFiles.add(resolve(cwd, source));
+    if (sources && mentionsFolder(sources, [apps, groups])) writableFolders.add(sources);
+  }
+  files.add([...writableFolders], since);
+}

@@ -1,0 +1,130 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { sleep } from '../../src/support/async/retry.ts';
+import { httpCall } from '../../src/support/http/client.ts';
+import { seededRandom } from '../../src/support/values/random.ts';
+import { until } from '../support/eventually.ts';
+import { skipped } from '../support/skipped.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
+import { engineAnswers, testEngine } from './test-engine.ts';
+import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
+
+const hasProgram = spawnSync('docker', ['version']).status === 0;
+const none = skipped((await engineAnswers()) && hasProgram, 'deploy --watch in Docker', 'no docker program or engine');
+
+/** As PID 1 without a handler, this server ignores SIGTERM. */
+const serverScript = (word: string) => httpServer(8080, `${word}$ENV{SUFFIX}`).replace(/\$SIG\{TERM\} = .*?\};/, '');
+
+/** The command stands for a compiler: it rejects a broken source, and writes into a folder that git ignores. */
+const config = (suffix: string) => `
+apps: [marathon.json]
+build:
+  - app: /web
+    context: out
+    dockerfile: ../docker/Dockerfile
+    args: { SUFFIX: "${suffix}" }
+    before: "! grep -q broken src/server.sh && mkdir -p out && cp src/server.sh out/"
+`;
+const dockerfile = `FROM ${tinyImage}\nARG SUFFIX\nENV SUFFIX=$SUFFIX\nCOPY server.sh /\nCMD ["sh", "/server.sh"]\n`;
+
+const app = (image: string) => ({
+  id: '/web',
+  cpus: 0.1,
+  mem: 32,
+  networks: [{ mode: 'container/bridge' }],
+  container: { type: 'DOCKER', docker: { image }, portMappings: [{ containerPort: 8080, hostPort: 0 }] },
+  healthChecks: [{ protocol: 'HTTP', path: '/' }],
+  // No replaced task ends during the test, so each one would answer forever or hold back the next save.
+  taskKillGracePeriodSeconds: 3600,
+});
+
+describe.skipIf(none)('deploy --watch in Docker', () => {
+  let workspace: DockerWorkspace;
+  /** The images' names begin with that of the repository's folder. */
+  const project = () => join(workspace.folder, workspace.cluster);
+  const write = (name: string, content: string) => {
+    const file = join(project(), name);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, content);
+  };
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-C', project(), '-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args]);
+
+  const startWatch = () => {
+    const { child, ended } = workspace.with({ folder: project() }).spawn('deploy', '--watch');
+    const watch = {
+      stderr: '',
+      async stop() {
+        child.kill('SIGINT');
+        await ended;
+      },
+    };
+    child.stderr!.on('data', (chunk) => (watch.stderr += chunk));
+    return watch;
+  };
+  const expectResponse = async (text: string) => {
+    const open = async () => (await workspace.run('open', '/web', '--json')).stdout;
+    const { host, port } = new URL(JSON.parse(await until(open, (json) => json.includes('named'))).named);
+    const fetchText = async () => `${(await httpCall(`http://127.0.0.1:${port}/`, { headers: { Host: host } })).body}`;
+    await until(fetchText, (body) => body === text);
+  };
+
+  beforeAll(async () => {
+    workspace = await createDockerWorkspace();
+    await makeTinyImage(testEngine);
+    await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+    write('.gitignore', 'out\n');
+    git('init', '-q');
+    git('add', '.');
+    git('commit', '-qm', 'first');
+  });
+
+  afterAll(async () => {
+    await workspace?.close();
+    if (!workspace) return;
+    const tags = execFileSync('docker', ['images', '--format', '{{.Repository}}:{{.Tag}}'], { encoding: 'utf8' });
+    const own = tags.split('\n').filter((tag) => tag.startsWith(`devcluster/${workspace.cluster}`));
+    if (own.length > 0) spawnSync('docker', ['rmi', '--force', ...own]);
+  });
+
+  it('runs the last save, whenever the saves come', async ({ onTestFinished }) => {
+    write('marathon.json', JSON.stringify(app('{{image}}')));
+    write('Dockerfile', `FROM ${tinyImage}\nCOPY src/server.sh /\nCMD ["sh", "/server.sh"]\n`);
+    const watch = startWatch();
+    onTestFinished(watch.stop);
+    await expect.poll(() => watch.stderr).toContain('failed. Its last lines');
+    write('src/server.sh', serverScript('first'));
+    await expectResponse('first');
+
+    const random = seededRandom(process.env.DEVCLUSTER_TEST_SEED ?? '1');
+    for (let i = 1; i <= 6; i++) {
+      const script = i === 2 || i === 5 ? 'exit 1' : serverScript(`save-${i}`);
+      const isRenamed = random() < 0.5;
+      write(isRenamed ? 'src/server.sh~' : 'src/server.sh', script);
+      if (isRenamed) renameSync(join(project(), 'src/server.sh~'), join(project(), 'src/server.sh'));
+      await sleep(random() * 1200);
+    }
+    await expectResponse('save-6');
+  });
+
+  it('follows the sources, the Dockerfile and the settings of `build`, but not its output', async ({
+    onTestFinished,
+  }) => {
+    write('marathon.json', JSON.stringify(app('registry.invalid/web:1')));
+    write('devcluster.yml', config('-a'));
+    write('docker/Dockerfile', dockerfile);
+    write('src/server.sh', 'broken');
+    const watch = startWatch();
+    onTestFinished(watch.stop);
+    await expect.poll(() => watch.stderr).toContain('error:');
+    write('src/server.sh', serverScript('built'));
+    await expectResponse('built-a');
+    write('devcluster.yml', config('-b'));
+    await expectResponse('built-b');
+    write('docker/Dockerfile', dockerfile.replace('=$SUFFIX', '=$SUFFIX-c'));
+    await expectResponse('built-b-c');
+    expect(watch.stderr).not.toMatch(/^saved: .*\bout\//m);
+  });
+});
