@@ -198,24 +198,6 @@ describe('other data', () => {
     expect((await marathon.app('/keep/empty')).instances).toBe(1);
   });
 
-  test('apps are restored on their nodes after the cluster was stopped and started', async () => {
-    const ids = ['/stopped/a', '/stopped/b'];
-    const marathon = await readMarathon();
-    const hostsOf = () => Promise.all(ids.map(async (id) => (await marathon.app(id)).tasks?.[0]?.host));
-    // The first app fills its node, so that the two have their data on different nodes.
-    for (const id of ids) {
-      await keeper(id, 'echo row >> data/rows', { role: 'stopped', mem: 2100 });
-      await workspace.run('deploy', 'keeper.json', '--json').json();
-    }
-    const hosts = await hostsOf();
-    await workspace.run('remove', '/stopped', '--yes', '--json').json();
-    await workspace.run('stop', '--json').json();
-    await workspace.run('start', '--json').json();
-    for (const id of ids.toReversed()) await workspace.run('trash', 'restore', id, '--json').json();
-    expect(await hostsOf()).toEqual(hosts);
-    await workspace.run('remove', '/stopped', '--yes', '--json').json();
-  });
-
   test('a restore to another node says so, and keeps holes and exact times', async () => {
     const on = (node: string) => ({ constraints: [['node', 'IS', node]] });
     const inspect = async (index: number) => {

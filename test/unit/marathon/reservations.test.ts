@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { putInstance } from '../../../src/embedded/marathon/core/instances.ts';
 import { decommissionInstances, stopOrDecommissionInstances } from '../../../src/embedded/marathon/core/kills.ts';
 import { handleAcceptOutcome } from '../../../src/embedded/marathon/core/launches.ts';
+import { receiveOffers } from '../../../src/embedded/marathon/core/offers.ts';
 import type { Instance } from '../../../src/embedded/marathon/model/instance.ts';
 import { matchOffer } from '../../../src/embedded/marathon/model/offer-match.ts';
 import {
@@ -10,10 +11,11 @@ import {
   findReleasableResources,
   hasVolumesOf,
 } from '../../../src/embedded/marathon/model/reservation.ts';
+import { emptyState, type LoadedState, loadState } from '../../../src/embedded/marathon/store/state.ts';
 import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
 import type { Offer, Resource } from '../../../src/protocols/mesos/types.ts';
 import { config, makeApp, makeInstance, makeRoot, seeded, t0 } from '../marathon-model/make.ts';
-import { lead } from './leading.ts';
+import { createDocuments, elect, lead } from './leading.ts';
 
 const keeper = (persistent: object = { size: 10 }, more: Partial<AppDefinition> = {}): AppDefinition =>
   makeApp('/keeper', {
@@ -207,6 +209,31 @@ describe('reservations', () => {
     };
     expect(isKnownAfter(scalar('cpus', 1))).toBe(true);
     expect(isKnownAfter(scalar('disk', 5, { disk: { persistence: { id: 'v' } } }))).toBe(false);
+  });
+
+  test('make the next leader prefer the agent whose trash has the data of a removed app', async () => {
+    const documents = createDocuments();
+    const takeOver = (loaded: LoadedState) => {
+      const { writer, storeNext } = documents.open();
+      return { storeNext, ...elect({ loaded, writer, reader: documents.reader, time: () => 0, random: seeded(1) }) };
+    };
+    const removed = waiting({ condition: 'Killed', goal: 'Decommissioned', reservation: { volumes: [] } });
+    const labels = [
+      { key: 'marathon_framework_id', value: 'F1' },
+      { key: 'marathon_task_id', value: removed.id },
+    ];
+    const first = takeOver({ ...emptyState(t0), instances: [removed] });
+    receiveOffers(first.marathon, [offer([scalar('cpus', 1, { role: 'dev', reservation: { labels: { labels } } })])]);
+    while (first.storeNext());
+
+    const stored = await loadState(documents.reader, t0, (path) => expect.fail(path));
+    const { marathon } = takeOver({
+      ...stored,
+      root: makeRoot(keeper()),
+      instances: [waiting({ id: 'keeper.instance-2' })],
+    });
+    receiveOffers(marathon, [{ ...offer(usual), id: { value: 'O2' }, agent_id: { value: 'S2' } }, offer(usual)]);
+    expect(marathon.offers.map((each) => each.offer.agent_id.value)).toEqual(['S1', 'S2']);
   });
 
   test("time out if they don't appear in an offer", () => {
