@@ -8,6 +8,7 @@ import type { TemplateTag } from '../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../support/errors.ts';
 import { createCommandLineAdapter } from './command-name.ts';
 import { commands } from './commands.ts';
+import { configSources } from './configuration.ts';
 import { formatError, toErrorReport } from './errors.ts';
 import { loadCommand } from './load-command.ts';
 import { type CommandRequest, parseArguments } from './parse.ts';
@@ -16,6 +17,7 @@ import { createOutput, jsonText } from './terminal/output.ts';
 import { type CliProgress, canRedrawSteps, createPlainProgress } from './terminal/progress.ts';
 import type { InterruptHandlers } from './terminal/signals.ts';
 import { createStyle, type OutputStream, sanitizeFor, wantsColor } from './terminal/style.ts';
+import { needsUnknownKeyWarning, warnOfUnknownKeys } from './unknown-keys.ts';
 
 /** What `runCli` needs from the process that it runs in. */
 export interface CliIo {
@@ -135,6 +137,7 @@ async function runCommand(io: CliIo, { command, options }: CommandRequest, conte
     const { assertNoOptionKeptByNpx } = await import('./npx-options.ts');
     await assertNoOptionKeptByNpx(context, command);
   }
+  if (needsUnknownKeyWarning(command.name)) await warnOfUnknownKeys(context, configSources(context));
   const module = await loadCommand(command.name);
   io.setFollowing?.(options.follow === true || options.watch === true || command.name === 'events');
   try {

@@ -97,7 +97,19 @@ describe.concurrent('the hint of a failed deployment', () => {
   });
 });
 
+it('a misspelled `patches` is warned of with --quiet, also from another folder, and changes no exit code', async () => {
+  await write('typo.json', { id: 'typo', ...healthy, instances: 0 });
+  await configure({ patch: [] });
+  const warning = `warning: ${workspace.folder}/devcluster.yml:1: the unknown key 'patch' has no effect (did you mean 'patches'?)\n`;
+  for (const folder of [workspace.folder, '/']) {
+    const result = await workspace.with({ folder }).run('deploy', join(workspace.folder, 'typo.json'), '--quiet');
+    expect(result).toMatchObject({ code: 0, stderr: warning });
+  }
+  expect(await workspace.run('apps', '--quiet')).toMatchObject({ code: 0, stderr: warning });
+});
+
 it('the patch in the hint places an app whose constraint no node satisfies', async () => {
+  await configure({});
   const app = { ...healthy, constraints: [['hostname', 'IS', 'prod-1']] };
   const { stderr } = await deploy('placed', app);
   const [, patch = ''] = /hint: .*Add `(.*?)` to `patches`/.exec(stderr) ?? expect.fail(stderr);

@@ -8,7 +8,6 @@ import type { LoadedConfig } from '../../config/load.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../operations/up.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { exitCodes } from '../../support/errors.ts';
-import { isOpenPipe } from '../../support/files/text-file.ts';
 import { trace } from '../../support/logging/trace.ts';
 import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
@@ -42,9 +41,7 @@ async function loadConfiguration(context: Context<'up'>): Promise<LoadedConfig> 
 }
 
 /** Warns before this project's settings and apps replace those of another project's cluster. */
-async function warnOfOtherProject(context: Context<'up'>, { config, file }: LoadedConfig): Promise<void> {
-  // The file may be a pipe, which can't be read again.
-  if (file === undefined || isOpenPipe(file)) return;
+async function warnOfOtherProject(context: Context<'up'>, { config }: LoadedConfig): Promise<void> {
   const conflict = await findNameConflict(context, config.name);
   if (!conflict?.isOfOtherProject) return;
   context.progress.warn(conflict.warning);

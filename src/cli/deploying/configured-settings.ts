@@ -9,6 +9,9 @@ import { type LocalSettings, toLocalSettings } from '../../operations/definition
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { valueAt } from '../../support/values/value-at.ts';
+import { configSources } from '../configuration.ts';
+import type { CommandContext } from '../spec.ts';
+import { warnOfUnknownKeys } from '../unknown-keys.ts';
 
 type ConfigText = { path: string; text: string };
 
@@ -17,13 +20,18 @@ type ConfigText = { path: string; text: string };
  * file that `up` used. If `up` used no file, or that file is gone, they come from the cluster's record.
  * @throws DevclusterError usage if a file with such settings is invalid, since the apps must not run without them
  */
-export async function readLocalSettings(sources: ConfigSources, record: ClusterRecord): Promise<LocalSettings> {
+export async function readLocalSettings(context: CommandContext, record: ClusterRecord): Promise<LocalSettings> {
+  const sources = configSources(context);
   const { config, configFile } = record;
   const ofCommand = await readIfAdapting(sources);
   if (ofCommand) return ofCommand;
   if (configFile === undefined || isOpenPipe(configFile) || !existsSync(configFile))
     return toLocalSettings(config, configFile);
-  return (await readIfAdapting({ ...sources, file: configFile })) ?? { apps: [] };
+  const sourcesOfUp = { ...sources, file: configFile };
+  // Every command has already warned of its own file.
+  if ((await findFile(sources).catch(() => undefined))?.path !== configFile)
+    await warnOfUnknownKeys(context, sourcesOfUp);
+  return (await readIfAdapting(sourcesOfUp)) ?? { apps: [] };
 }
 
 async function readIfAdapting(sources: ConfigSources): Promise<LocalSettings | undefined> {

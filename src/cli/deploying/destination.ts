@@ -10,7 +10,7 @@ import {
 } from '../../apps/targets.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { createClusterDestination, type Destination, openTarget, withTimeout } from '../../operations/destination.ts';
-import { configSources, readConfiguration } from '../configuration.ts';
+import { readConfiguration } from '../configuration.ts';
 import { openCluster } from '../open-cluster.ts';
 import type { CommandContext } from '../spec.ts';
 import { confirm } from '../terminal/user-input.ts';
@@ -34,7 +34,7 @@ async function openTargetOrCluster(context: TargetContext): Promise<Destination>
   if (target) return openTarget(context, target);
   const cluster = await openCluster(context);
   const readLocalSettings = async () =>
-    (await import('./configured-settings.ts')).readLocalSettings(configSources(context), cluster.record);
+    (await import('./configured-settings.ts')).readLocalSettings(context, cluster.record);
   return {
     ...createClusterDestination(context, cluster, () => readSecretSources(context, cluster)),
     readLocalSettings,
