@@ -38,13 +38,6 @@ const library = {
   external: ['vitest', 'vitest/node'],
 };
 
-/** Only a load balancer's first certificate needs this library, and every node would hold it in memory. */
-const separateForge = {
-  name: 'separate-forge',
-  setup: (bundler) =>
-    bundler.onResolve({ filter: /^node-forge$/ }, () => ({ path: './node-host-forge.cjs', external: true })),
-};
-
 try {
   await mkdir(fresh, { recursive: true });
   const bundles = await Promise.all([
@@ -54,7 +47,6 @@ try {
       name: 'node-host',
       dist: fresh,
       earlier: dist,
-      plugins: [separateForge],
     }),
     build({
       ...library,
@@ -77,7 +69,6 @@ try {
       entryPoints: {
         'port-forwarder': 'src/embedded/forwarder/main.ts',
         'node-host-relay': 'src/embedded/relay/main.ts',
-        'node-host-forge': 'node-forge',
       },
       outExtension: { '.js': '.cjs' },
       format: 'cjs',

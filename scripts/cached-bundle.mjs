@@ -30,15 +30,14 @@ const options = {
 };
 
 /**
- * @param {{ entry: string, name: string, dist: string, earlier: string, plugins?: import('esbuild').Plugin[] }} program
+ * @param {{ entry: string, name: string, dist: string, earlier: string }} program
  *   entry: the program, exporting `loadAll` which evaluates what is loaded later; name: of the loader, `<name>.cjs`;
  *   dist: folder to build to; earlier: folder of the last build, whose code cache is kept where the bundle is the same
  * @returns {Promise<{ metafile: import('esbuild').Metafile }>} what is in the bundle
  */
-export async function buildCachedBundle({ entry, name, dist, earlier, plugins = [] }) {
+export async function buildCachedBundle({ entry, name, dist, earlier }) {
   const { outputFiles, metafile } = await build({
     ...options,
-    plugins,
     metafile: true,
     entryPoints: [entry],
     outfile: join(dist, `${name}-main.cjs`),

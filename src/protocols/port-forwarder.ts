@@ -40,6 +40,13 @@ export interface ForwarderSpec {
   /** The path of Perl, which needn't exist. With Perl, looking up a connection's owner takes only microseconds. */
   perl: string;
   nodes: readonly ForwardedNode[];
+  failoverPorts?: readonly FailoverPort[];
+}
+
+/** A port of the apps' URLs. It leads to the first candidate whose `api` says that it is ready. */
+export interface FailoverPort {
+  at: Endpoint;
+  candidates: readonly { api: Endpoint; to: Endpoint }[];
 }
 
 export interface ForwardedNode {

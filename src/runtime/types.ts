@@ -239,7 +239,7 @@ export interface Runtime {
    */
   exec(plan: ClusterPlan, node: NodePlan, command: readonly string[], task?: TaskSandbox): Promise<number>;
   /**
-   * Updates the cluster's secrets on running agents that don't read them from its folder.
+   * Updates the cluster's secrets and `nodeFiles` on running nodes that don't read them from its folder.
    * @param removed names of secrets that were removed
    */
   refreshSecrets?(plan: ClusterPlan, removed: readonly string[]): Promise<void>;

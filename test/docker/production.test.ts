@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { signalAndWait, waitForOutput } from '../support/interception.ts';
+import { fetchLocalStatus } from '../support/local-urls.ts';
 import { expectProductionExampleRunning, runProductionExample } from '../support/production-example.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
@@ -91,6 +92,18 @@ describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
       await signalAndWait(command, 'SIGINT');
       await expectProductionExampleRunning(workspace);
       await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
+    });
+
+    it('keep their URLs while the first node is paused, or `status` says why not', async () => {
+      const apps = await workspace.run('apps', '--json').json<{ balancerUrl?: string }[]>();
+      // No app has this name, so the response doesn't depend on which tasks are paused.
+      const url = `https://unknown.${new URL(apps.find(({ balancerUrl }) => balancerUrl)!.balancerUrl!).host}/`;
+      expect(await fetchLocalStatus(workspace, url)).toBe(503);
+      await workspace.spawn('node', 'pause', 'node-1', '--json').json();
+      onTestFinished(() => workspace.spawn('node', 'resume', 'node-1', '--json').json<void>());
+      const readStatus = async () => (await workspace.run('status')).stdout.replace(/\s+/g, ' ');
+      if (engine) await expect.poll(readStatus, { interval: 500 }).toContain('publishes that port only for node-1');
+      else await expect.poll(() => fetchLocalStatus(workspace, url), { interval: 500 }).toBe(503);
     });
   },
 );

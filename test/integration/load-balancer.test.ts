@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { get, type IncomingMessage, request } from 'node:http';
-import { get as getWithTls } from 'node:https';
+import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -12,6 +11,7 @@ import type { Allocation } from '../../src/plan/types.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { askAs, refusals } from '../docker/ask-as.ts';
+import { fetchLocalStatus } from '../support/local-urls.ts';
 import { freePorts } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -48,15 +48,6 @@ describe('a cluster that gets a load balancer', () => {
     });
     return `${reply.status} ${reply.body}`;
   };
-
-  /** Requests a URL below `.localhost`, which not every system resolves, and trusts only the cluster's authority. */
-  async function fetchStatus(url: string): Promise<number | undefined> {
-    const { protocol, host, hostname, port } = new URL(url);
-    const ca = readFileSync(join(paths().folder, 'ca.pem'));
-    const options = { host: '127.0.0.1', port, servername: hostname, headers: { host }, ca, agent: false };
-    const [response] = await once((protocol === 'https:' ? getWithTls : get)(options), 'response');
-    return (response as IncomingMessage).resume().statusCode;
-  }
 
   async function deploy(version: string) {
     const app = {
@@ -133,7 +124,10 @@ describe('a cluster that gets a load balancer', () => {
   it("serves the apps' URLs, with a trusted certificate, while the first node is lost and after its return", async () => {
     const findUrls = () => workspace.run('open', '/shop', '--json').json<{ named: string; balancerUrl: string }>();
     const { named, balancerUrl } = await findUrls();
-    const fetchAll = () => Promise.all([named, balancerUrl, balancerUrl.replace('http', 'https')].map(fetchStatus));
+    const fetchAll = () =>
+      Promise.all(
+        [named, balancerUrl, balancerUrl.replace('http', 'https')].map((url) => fetchLocalStatus(workspace, url)),
+      );
     expect(await fetchAll()).toEqual([200, 200, 200]);
     await workspace.spawn('node', 'kill', 'node-1', '--json').json();
     try {

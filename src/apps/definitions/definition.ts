@@ -29,6 +29,8 @@ export interface Definitions {
   ) => TextPosition | undefined;
   /** Names the patch that has set a value, if one has. */
   findPatch?: (kind: 'apps' | 'groups', index: number, steps: readonly (string | number)[]) => string | undefined;
+  /** The paths that patches have set or removed, by the id of the app or pod. */
+  patchedFields?: Readonly<Record<string, readonly string[]>>;
   /** The values that have come from the shell, and must not be shown. */
   shellValues?: readonly string[];
   /** The apps and the pods, which `isPod` tells apart. */

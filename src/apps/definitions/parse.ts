@@ -25,6 +25,8 @@ export interface DefinitionFile {
   unfilled?: ReadonlySet<string>;
   /** Names the patch that has set the value at a path of the document, if one has. */
   findPatch?: (steps: readonly (string | number)[]) => string | undefined;
+  /** The paths that patches have set or removed, for each app and pod in the order of the document. */
+  patchedPaths?: readonly (readonly string[])[];
 }
 
 export interface DefinitionText {

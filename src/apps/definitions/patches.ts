@@ -36,6 +36,18 @@ export function patchDocument(document: Json, patches: readonly Patch[], options
   );
 }
 
+/** Lists for each app and pod of a file's content, in their order, the paths at which patches set or remove a field. */
+export function listPatchedPaths(document: Json, patches: readonly Patch[], { aliasOf }: PatchOptions): string[][] {
+  const pathsOfApps: string[][] = [];
+  mapDocumentApps(document, (app, id) => {
+    const usage: PatchUsage = new Map();
+    patchApp(app, id, patches, { usage, ...(aliasOf && { aliasOf }) });
+    pathsOfApps.push([...new Set([...usage.values()].flatMap((paths) => [...paths]))]);
+    return app;
+  });
+  return pathsOfApps;
+}
+
 type Change = (definition: Definition, id: string) => Definition;
 
 /** Changes the apps, pods and groups of a file's content that hasn't been checked yet. Each comes with its absolute id. */

@@ -7,6 +7,7 @@ import type { DefinitionFile } from './files.ts';
 import { labelSource, mapApps } from './labels.ts';
 import { labelMaskedFields } from './masked-values.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
+import { mapDocumentApps } from './patches.ts';
 import { quoteFolder } from './quote-folder.ts';
 import { bracketSecrets, referenceSecrets } from './secret-references.ts';
 import { escapeGoTemplates, type Json, listTemplateRoots, renderStrings } from './template.ts';
@@ -66,10 +67,10 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     const patch = file.findPatch?.(pointer.split('/').slice(1));
     return `${path}, at ${pointer || '/'}${patch ? ` (set by ${patch})` : ''}`;
   };
-  const rendered = toDefinitions(
-    path,
-    restoreBraces(convertRenderedTypes(document, renderStrings(document, values, describeLocation, suggestedNames))),
+  const content = restoreBraces(
+    convertRenderedTypes(document, renderStrings(document, values, describeLocation, suggestedNames)),
   );
+  const rendered = toDefinitions(path, content);
   const { folder: sourceFolder, git } = await findSourceFolder(rendered, folder, sources);
   const labelled = git ? labelSource(rendered, sourceFolder, git, sources.now) : rendered;
   // Everything shows an app's id, so a part of it can't be kept secret.
@@ -82,6 +83,7 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     ...(file.findPatch && {
       findPatch: (kind, index, steps) => file.findPatch?.([...stepsToEntry(file.document, kind, index), ...steps]),
     }),
+    ...(file.patchedPaths && { patchedFields: keyByAppId(content, file.patchedPaths) }),
     sources: sourceFolder,
     secrets: new Map(
       [...secretLocations].map(([name, at]) => [String(renderStrings(name, values, path, suggestedNames)), at]),
@@ -89,6 +91,16 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
     isUnversioned: !git,
     ...(file.findPosition ? { findPosition: file.findPosition } : {}),
   };
+}
+
+/** Patches and templates may change ids, so the values are matched with the document's apps by their order. */
+function keyByAppId<T>(document: Json, values: readonly T[]): Record<string, T> {
+  const ids: string[] = [];
+  mapDocumentApps(document, (app, id) => {
+    ids.push(id);
+    return app;
+  });
+  return Object.fromEntries(values.map((value, i) => [ids[i], value]));
 }
 
 /** Finds an app or a group, by its index among its kind, in a document that may be a list of both. */

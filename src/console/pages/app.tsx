@@ -19,6 +19,7 @@ import { DiagnosisText, toneOf } from '../parts/sentence.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import { DefinitionTab } from './app-definition.tsx';
 import { DiagnosisPanel } from './app-diagnosis.tsx';
+import { LocalFacts } from './app-local-facts.tsx';
 import { OutputTab } from './app-output.tsx';
 import { TasksTab } from './app-tasks.tsx';
 import { VersionsTab } from './app-versions.tsx';
@@ -48,6 +49,7 @@ export function AppPage({ route }: { route: AppRoute }) {
   return (
     <div class="page app-page">
       <Heading workload={workload} />
+      <LocalFacts id={id} />
       <DiagnosisPanel id={id} remembered={tasks ?? []} />
       <nav class="choices tabs" aria-label="About the app">
         {appTabs.map((each) => (

@@ -17,6 +17,7 @@ import { createSocketLookup } from '../../support/net/socket-lookup.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import { createNetlinkLookup } from '../access/netlink-lookup.ts';
 import { createOwnerAccess } from '../access/owner-access.ts';
+import { followReadyNode } from './failover.ts';
 import { createNodePorts, type NodePorts } from './node-ports.ts';
 
 export interface PortForwarder {
@@ -46,11 +47,12 @@ export async function startForwarder(
     const listProblems = (ports: (node: NodeForwarding) => NodePorts) =>
       [...nodes.values()].flatMap((node) => ports(node).problems());
     const status: ForwarderStatus = {
-      services: listProblems(({ services }) => services),
+      services: [...listProblems(({ services }) => services), ...failoverPorts.problems()],
       tasks: listProblems(({ tasks }) => tasks),
     };
     report(status);
   };
+  const failoverPorts = createNodePorts(options, reportStatus);
   const isServed = (key: string): boolean => [...nodes.values()].some(({ tasks }) => tasks.holds(key));
   const createPorts = () => ({
     services: createNodePorts(options, reportStatus),
@@ -71,11 +73,18 @@ export async function startForwarder(
   const closeLinks = await listenForHosts(spec.socketPath, handleRequest, log, (host) => {
     for (const node of nodes.values()) node.onHostDisconnected(host);
   });
-  await Promise.all([...nodes.values()].map((node) => node.openInitialPorts()));
+  const probing = new AbortController();
+  const probeOptions = { connect: dialler.connect, clock, signal: probing.signal };
+  await Promise.all([
+    ...[...nodes.values()].map((node) => node.openInitialPorts()),
+    failoverPorts.set((spec.failoverPorts ?? []).map((port) => followReadyNode(port, probeOptions))),
+  ]);
   reportStatus();
   return {
     close() {
       closeLinks();
+      probing.abort();
+      void failoverPorts.set([]);
       admission.close();
       for (const { services, tasks } of nodes.values()) void Promise.all([services.set([]), tasks.set([])]);
       network.close();

@@ -6,6 +6,7 @@ import {
   describeUnusedBuilds,
   describeUnusedPatches,
   findLastPatch,
+  listPatchedPaths,
   type PatchOptions,
   patchDocument,
 } from '../../apps/definitions/patches.ts';
@@ -36,7 +37,8 @@ export async function patchFiles(
       const index = findLastPatch(marked, patches, steps, { aliasOf });
       return index < 0 ? undefined : `patches[${index}] in ${source}`;
     };
-    return { ...file, document: patchDocument(marked, patches, { usage, aliasOf }), findPatch };
+    const patchedPaths = listPatchedPaths(marked, patches, { aliasOf });
+    return { ...file, document: patchDocument(marked, patches, { usage, aliasOf }), findPatch, patchedPaths };
   };
   const patched = files.map(patch);
   const count = patches.filter((each) => usage.has(each)).length;

@@ -10,6 +10,7 @@ import { withMaskedOutput } from '../definitions/masked-output.ts';
 import type { Destination } from '../destination.ts';
 import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notices.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy.ts';
+import { recordPatchedFields } from './patched-fields.ts';
 
 /**
  * Deploys definitions, one deployment after the other, in the order of their dependencies.
@@ -18,12 +19,13 @@ import { type Deployed, type DeployOptions, runDeployment } from './deploy.ts';
 export async function deployDefinitions(
   context: OperationContext,
   destination: Destination,
-  definitions: readonly Pick<Definitions, 'apps' | 'groups' | 'shellValues'>[],
+  definitions: readonly Pick<Definitions, 'apps' | 'groups' | 'shellValues' | 'patchedFields'>[],
   { verb = '', ...options }: DeployOptions & { verb?: string },
 ): Promise<Deployed[]> {
   const deployed: Deployed[] = [];
   const changes = orderByDependencies(definitions).flatMap((each) => splitIntoChanges(destination.marathon, each));
   await noteEarlierData(context, destination, definitions);
+  await recordPatchedFields(context, destination, definitions);
   for (const [i, next] of changes.entries())
     try {
       const siblings = changes.slice(0, i).flatMap((each) => each.apps);

@@ -28,7 +28,7 @@ import { findNetworks } from './network/named-networks.ts';
 import { closeIdlePorts, forwarderContainer, inspectPorts, openPorts } from './network/port-forwarder.ts';
 import { removeFromDocker } from './remove.ts';
 import { reserveInDocker } from './reserve.ts';
-import { putSecrets, readSecrets } from './secrets.ts';
+import { putSecrets, readUnhashedFiles } from './secrets.ts';
 import { findTaskContainer, readTaskEnvironment, readUpstreamTaskEnvironment } from './task-exec.ts';
 import {
   createContainerContext,
@@ -65,7 +65,7 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
     samplesImage: () => embeddedImage(runtimeState),
     ensureImages: (request) => pullImages(runtimeState, options.env, request),
     async refreshSecrets(plan, removed) {
-      const secrets = await readSecrets(paths.cluster(plan.name).secretsDir);
+      const secrets = await readUnhashedFiles(paths.cluster(plan.name));
       await engine.with((docker) => putSecrets(docker, plan, secrets, removed));
     },
     async openPorts(plan, limits) {

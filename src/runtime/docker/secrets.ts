@@ -6,10 +6,16 @@ import { nodeFiles, nodeFilesDirInContainers } from '../../protocols/node-files.
 import { settleAll } from '../../support/async/promises.ts';
 import { systemCode } from '../../support/errors.ts';
 import { readTextIfExists } from '../../support/files/file-io.ts';
+import type { ClusterPaths } from '../paths.ts';
 import { containerName, isHost } from './container-specs.ts';
 import { packToBuffer, type TarEntry } from './engine/archive.ts';
 import { statusOf } from './engine/errors.ts';
 import { secretsDir } from './reserve.ts';
+
+/** The files that nodes get at each start and by `putSecrets`. They may change without a container being replaced. */
+export async function readUnhashedFiles({ secretsDir, folder }: ClusterPaths): Promise<TarEntry[]> {
+  return [...(await readSecrets(secretsDir)), ...(await readNodeFiles(folder))];
+}
 
 /** The cluster's secrets as files for its nodes. */
 export async function readSecrets(folder: string): Promise<TarEntry[]> {
@@ -34,7 +40,7 @@ export async function readSecrets(folder: string): Promise<TarEntry[]> {
 }
 
 /** The `nodeFiles` that a cluster has, as files for its containers. */
-export async function readNodeFiles(clusterFolder: string): Promise<TarEntry[]> {
+async function readNodeFiles(clusterFolder: string): Promise<TarEntry[]> {
   const files: TarEntry[] = [];
   for (const name of Object.values(nodeFiles)) {
     const text = await readTextIfExists(join(clusterFolder, name));

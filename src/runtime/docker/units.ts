@@ -11,7 +11,7 @@ import type { ImageOptions } from './images/embedded-image.ts';
 import { ensureEmbeddedImage } from './images/ensure-embedded.ts';
 import { type Holder, startContainer } from './lifecycle.ts';
 import { fillProgramsVolume } from './programs.ts';
-import { readNodeFiles, readSecrets } from './secrets.ts';
+import { readUnhashedFiles } from './secrets.ts';
 
 /** The state that a runtime's calls share while units are started and watched. */
 export interface DockerRuntimeState {
@@ -65,7 +65,7 @@ export async function createContainerContext(
     embeddedImage: await embeddedImage(runtimeState, { existing: { name: plan.name } }),
     engineSocket: (await runtimeState.engine.machine()).socketPath,
     folder: cluster.folder,
-    secrets: [...(await readSecrets(cluster.secretsDir)), ...(await readNodeFiles(cluster.folder))],
+    secrets: await readUnhashedFiles(cluster),
   };
 }
 

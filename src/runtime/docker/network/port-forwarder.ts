@@ -1,9 +1,10 @@
 import type Docker from 'dockerode';
 import type { ContainerCreateOptions } from 'dockerode';
 import { labels, portForwarderName } from '../../../components/docker-names.ts';
+import { hasService } from '../../../plan/services.ts';
 import { publishedTaskHost } from '../../../plan/task-address.ts';
 import type { ClusterPlan, NodePlan } from '../../../plan/types.ts';
-import type { ForwardedNode, ForwarderSpec, ForwarderStatus } from '../../../protocols/port-forwarder.ts';
+import type { FailoverPort, ForwardedNode, ForwarderSpec, ForwarderStatus } from '../../../protocols/port-forwarder.ts';
 import { retry } from '../../../support/async/retry.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
@@ -34,12 +35,14 @@ export function forwarderContainer(context: ContainerContext): ContainerSpec {
   const { plan, embeddedImage } = context;
   // The user who starts a cluster is its owner.
   const owner = plan.portForwarder?.shared ? undefined : process.getuid?.();
+  const failoverPorts = listFailoverPorts(plan);
   const spec: ForwarderSpec = {
     cluster: plan.name,
     socketPath: containerPaths.forwarderSocket,
     ...(owner === undefined ? {} : { owner }),
     perl: imagePaths.perl,
-    nodes: plan.nodes.map(forwardedNode),
+    nodes: plan.nodes.map((node) => forwardedNode(node, failoverPorts)),
+    ...(failoverPorts.length > 0 ? { failoverPorts } : {}),
   };
   const options: ContainerCreateOptions = {
     Image: embeddedImage,
@@ -59,13 +62,28 @@ export function forwarderContainer(context: ContainerContext): ContainerSpec {
 /** These Node.js options keep the forwarder small, since it only copies data. */
 const smallMemory = ['--v8-pool-size=1', '--max-semi-space-size=1'];
 
-function forwardedNode(node: NodePlan): ForwardedNode {
+/** The apps' URLs have the first node's ports, which other nodes serve while that node is lost. */
+function listFailoverPorts({ nodes }: ClusterPlan): FailoverPort[] {
+  return (['console', 'load-balancer'] as const).flatMap((component) => {
+    const allocations = nodes.filter((node) => hasService(node, component)).map(({ allocation }) => allocation);
+    if (allocations.length < 2) return [];
+    const { host, port } = allocations[0]!.published[`${component}-apps`];
+    const candidates = allocations.map(({ address, ports }) => ({
+      api: { address, port: ports[component] },
+      to: { address, port: ports[`${component}-apps`] },
+    }));
+    return { at: { address: host, port }, candidates };
+  });
+}
+
+function forwardedNode(node: NodePlan, failoverPorts: readonly FailoverPort[]): ForwardedNode {
   const { address, ports, published, taskPorts } = node.allocation;
   return {
     name: node.name,
     address,
-    services: publishedPorts(node).map(({ name, protocol }) => {
+    services: publishedPorts(node).flatMap(({ name, protocol }) => {
       const { host, port } = published[name];
+      if (failoverPorts.some(({ at }) => at.address === host && at.port === port)) return [];
       return { protocol, at: { address: host, port }, port: ports[name] };
     }),
     tasksAt: publishedTaskHost(node.allocation),

@@ -1,0 +1,21 @@
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { get, type IncomingMessage } from 'node:http';
+import { get as getWithTls } from 'node:https';
+import { join } from 'node:path';
+import { statePaths } from '../../src/runtime/paths.ts';
+import type { Workspace } from '../integration/workspace.ts';
+
+/** Requests a URL below `.localhost`, which not every system resolves, and trusts only the cluster's authority. */
+export async function fetchLocalStatus(
+  { environment, cluster }: Pick<Workspace, 'environment' | 'cluster'>,
+  url: string,
+): Promise<number | undefined> {
+  const { protocol, host, hostname, port } = new URL(url);
+  const ca = readFileSync(join(statePaths(environment).cluster(cluster).folder, 'ca.pem'));
+  // A lost node may never respond, and the caller is expected to try again.
+  const signal = AbortSignal.timeout(5000);
+  const options = { host: '127.0.0.1', port, servername: hostname, headers: { host }, ca, agent: false, signal };
+  const [response] = await once((protocol === 'https:' ? getWithTls : get)(options), 'response');
+  return (response as IncomingMessage).resume().statusCode;
+}
