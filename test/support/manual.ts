@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 
+const dailyLoop = 'docs/guides/daily-loop.md';
 const firstApp = 'docs/guides/first-app.md';
 const production = 'docs/guides/production-definitions.md';
 const team = 'docs/guides/team.md';
@@ -11,6 +12,7 @@ export const pages = [
   'README.md',
   'docs/apps.md',
   'docs/testing.md',
+  dailyLoop,
   firstApp,
   production,
   team,
@@ -37,6 +39,17 @@ export const runBlocks = {
   deployHello: [firstApp, 'devcluster apps'],
   changeHello: [firstApp, 'devcluster diff'],
   addDatabase: [firstApp, 'catalog add'],
+  shopServer: [dailyLoop, 'createServer'],
+  shopDockerfile: [dailyLoop, 'FROM node'],
+  shopDefinition: [dailyLoop, '"id": "/shop"'],
+  shopConfig: [dailyLoop, 'runtime: docker'],
+  startShop: [dailyLoop, '$ devcluster up'],
+  watchShop: [dailyLoop, 'deploy --watch'],
+  inspectShop: [dailyLoop, 'devcluster exec'],
+  interceptShop: [dailyLoop, 'devcluster intercept'],
+  seedRows: [dailyLoop, 'create table'],
+  seedDatabase: [dailyLoop, '--stdin'],
+  resetDatabase: [dailyLoop, 'catalog remove'],
   initBuild: [production, '--build'],
   writtenBuild: [production, 'variables:\n  INSTANCES'],
   runSource: [production, 'Measure twice'],

@@ -1,0 +1,105 @@
+// Follows the guide "The daily loop" from top to bottom.
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { openReaderShell } from '../integration/reader-shell.ts';
+import { until } from '../support/eventually.ts';
+import { block, findMissingLines, parseTranscript } from '../support/manual.ts';
+import { skipped } from '../support/skipped.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
+import { makeGuideImages, nodeStandIn, postgresStandInVersion, postgresVersion } from './guide-images.ts';
+import { engineAnswers, testEngine } from './test-engine.ts';
+
+const title = 'the guide to the daily loop';
+const hasDocker = (await engineAnswers()) && spawnSync('docker', ['version']).status === 0;
+const none =
+  skipped(hasDocker, title, 'no docker program or engine') ||
+  skipped(postgresVersion !== undefined, title, 'install postgresql');
+
+/** Tests pull no images and use no fixed ports. */
+const localized = (text: string) =>
+  text
+    .replace('node:20', nodeStandIn)
+    .replaceAll(/(postgres:|version: )16/g, `$1${postgresStandInVersion}`)
+    .replace('--inspect', '--inspect=0');
+
+describe.skipIf(none)(title, () => {
+  let workspace: DockerWorkspace;
+  let shell: ReturnType<typeof openReaderShell>;
+  /** The image's name begins with that of the repository's folder. */
+  const project = () => join(workspace.folder, workspace.cluster);
+  const save = (name: string, text: string) => writeFileSync(join(project(), name), localized(text));
+  const saveGreeting = (greeting: string) => save('server.js', block('shopServer').replace('hello', greeting));
+  const expectGreeting = (greeting: string) =>
+    until(
+      async () => shell.run('curl -s "$(devcluster open /shop)" || true'),
+      (text) => text === `${greeting}\n`,
+    );
+
+  /** Starts a command that goes on until Ctrl-C. */
+  const start = (command: string) => {
+    const [, ...args] = localized(command).trim().split(' ');
+    const { child, ended } = workspace.with({ folder: project() }).spawn(...args);
+    const running = {
+      output: '',
+      async interrupt() {
+        child.kill('SIGINT');
+        await ended;
+      },
+    };
+    for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (chunk) => (running.output += chunk));
+    onTestFinished(running.interrupt);
+    return running;
+  };
+
+  beforeAll(async () => {
+    workspace = await createDockerWorkspace();
+    await makeGuideImages(testEngine);
+    mkdirSync(project());
+    shell = openReaderShell(workspace, { cwd: project() });
+    save('server.js', block('shopServer'));
+    save('Dockerfile', block('shopDockerfile'));
+    save('marathon.json', block('shopDefinition'));
+    save('devcluster.yml', block('shopConfig'));
+    shell.run('git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm first');
+    shell.replay(block('startShop'));
+  });
+
+  afterAll(async () => {
+    await workspace?.close();
+    const list = `docker images --format '{{.Repository}}:{{.Tag}}' devcluster/${workspace?.cluster}`;
+    spawnSync('sh', ['-c', `${list} | xargs docker rmi --force`]);
+  });
+
+  it('deploys a save', async () => {
+    const [{ command, shown } = { command: '', shown: '' }] = parseTranscript(block('watchShop'));
+    const watch = start(command);
+    await expect.poll(() => watch.output, { timeout: 120_000 }).toContain('✔ deploy /shop');
+    saveGreeting('saved');
+    await expectGreeting('saved');
+    await expect.poll(() => findMissingLines(shown, watch.output)).toEqual([]);
+  });
+
+  it("shows a task's output and files", () => {
+    shell.replay(block('inspectShop'));
+  });
+
+  it('runs the app on this machine with a debugger, and then in the cluster again', async () => {
+    saveGreeting('local');
+    const interception = start(block('interceptShop'));
+    await expectGreeting('local');
+    await expect.poll(() => interception.output).toContain('Debugger listening on ws://');
+    await interception.interrupt();
+    await expectGreeting('saved');
+  });
+
+  it('seeds the database, and seeds it again after a reset', () => {
+    save('seed.sql', block('seedRows'));
+    // The seed creates a table, so it fails on a database that isn't empty.
+    const seed = () => shell.run(`set -e\n${localized(block('seedDatabase'))}`);
+    expect(seed()).toMatch(/tea\n coffee\n\(2 rows\)/);
+    shell.follow(block('resetDatabase'));
+    expect(seed()).toMatch(/tea\n coffee\n\(2 rows\)/);
+  });
+});

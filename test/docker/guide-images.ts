@@ -1,0 +1,56 @@
+// Stand-ins for the published images of Node.js and PostgreSQL, made of this machine's programs.
+import { existsSync, readdirSync } from 'node:fs';
+import { withArchive } from './images/archive.ts';
+import { folder, program, script, text, tool, topLinks, tree } from './images/laptop-files.ts';
+import type { TestEngine } from './test-engine.ts';
+
+export const nodeStandIn = 'devcluster-test/node:latest';
+/** The catalog names its image `postgres:VERSION`, so this stand-in has a version that no published image has. */
+export const postgresStandInVersion = 'devcluster-test';
+
+/** The major version of this machine's PostgreSQL server, if it has one. */
+export const postgresVersion = (existsSync('/usr/lib/postgresql') ? readdirSync('/usr/lib/postgresql') : []).find(
+  (version) => existsSync(`/usr/lib/postgresql/${version}/bin/postgres`),
+);
+
+/** Like the published image's entrypoint, this creates the database at the first start, and drops root's rights. */
+const entrypoint = `#!/bin/sh
+set -e
+[ "$1" = postgres ] || exec "$@"
+as="setpriv --reuid 999 --regid 999 --clear-groups"
+chown 999:999 "$PGDATA"
+if [ ! -f "$PGDATA/PG_VERSION" ]; then
+  $as initdb --no-sync --auth trust
+  echo 'host all all all trust' >> "$PGDATA/pg_hba.conf"
+  echo "create database $POSTGRES_DB" | $as postgres --single postgres
+fi
+exec $as "$@" -c listen_addresses='*' -k /tmp
+`;
+
+/** Makes the images in the engine unless they are there. */
+export async function makeGuideImages(engine: TestEngine): Promise<void> {
+  const postgresStandIn = `postgres:${postgresStandInVersion}`;
+  const found = await Promise.all(
+    [nodeStandIn, postgresStandIn].map((tag) => engine.call('GET', `/images/${tag}/json`)),
+  );
+  if (found.every(({ status }) => status === 200)) return;
+  const home = `/usr/lib/postgresql/${postgresVersion}`;
+  const layers = {
+    base: [...topLinks(), folder('tmp', 0o1777), ...['sh', 'ls', 'chown', 'setpriv'].flatMap(tool)],
+    node: program(process.execPath, 'usr/bin/node'),
+    postgres: [
+      ...['postgres', 'initdb', 'psql', 'pg_isready'].flatMap((name) => program(`${home}/bin/${name}`)),
+      ...['plpgsql', 'dict_snowball'].flatMap((name) => program(`${home}/lib/${name}.so`)),
+      ...tree(`/usr/share/postgresql/${postgresVersion}`, undefined, ['man']),
+      folder('usr/share/zoneinfo'),
+      text('etc/passwd', 'root:x:0:0::/:/bin/sh\npostgres:x:999:999::/tmp:/bin/sh\n'),
+      script('entrypoint', entrypoint),
+    ],
+  };
+  const Env = [`PATH=${home}/bin:/usr/bin:/bin`];
+  const images = [
+    { tag: nodeStandIn, layers: ['base', 'node'], config: { Env } },
+    { tag: postgresStandIn, layers: ['base', 'postgres'], config: { Env, Entrypoint: ['/entrypoint'] } },
+  ];
+  await withArchive(images, layers, (archive) => engine.load(archive));
+}
