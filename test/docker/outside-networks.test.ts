@@ -120,7 +120,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
         env: { DB: 'http://db.prod.test:8099' },
         backoffSeconds: 0,
       });
-      const advice = 'db.prod.test is blocked: to allow it, remove `*.prod.test` from `network.blocked`';
+      const advice = 'db.prod.test is blocked: add `db.prod.test: /APP` to `network.aliases`';
       expect([code, stderr]).toEqual([7, expect.stringContaining(advice)]);
       await workspace.run('remove', '/caller');
       const { stdout } = await workspace.run('events', '--since', '1h');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findProgram } from '../support/find-program.mjs';
 
@@ -10,13 +10,17 @@ export const behavioursRelease = '3dd9372';
 
 const docker = (...args) => execFileSync('docker', args, { encoding: 'utf8' }).trim();
 
-/** Makes an image with BusyBox, and a network as a compose project has one. Returns undefined without a static busybox. */
+/** Makes an image with BusyBox, and a network as a compose project has one. Returns undefined without busybox. */
 export function createWorkbench(folder) {
   const busybox = findProgram('busybox');
-  if (!busybox || spawnSync('ldd', [busybox]).status === 0) return undefined;
+  if (!busybox) return undefined;
   const files = join(folder, 'image');
   for (const name of ['bin', 'tmp']) mkdirSync(join(files, name), { recursive: true });
   copyFileSync(busybox, join(files, 'bin/busybox'));
+  for (const library of spawnSync('ldd', [busybox], { encoding: 'utf8' }).stdout?.match(/\/\S+/g) ?? []) {
+    mkdirSync(join(files, dirname(library)), { recursive: true });
+    copyFileSync(library, join(files, library));
+  }
   for (const name of ['sh', 'env', 'sleep', 'timeout', 'httpd', 'wget', 'touch'])
     symlinkSync('busybox', join(files, 'bin', name));
   execFileSync('tar', ['-C', files, '-cf', `${files}.tar`, '.']);

@@ -59,7 +59,7 @@ async function checkBehaviours(folder, version) {
   if (!runtimes.includes('docker')) return;
   const home = mkdtempSync(join(work, 'home-'));
   const workbench = createWorkbench(home);
-  if (!workbench) return console.log('- Behaviours: skipped, since there is no static busybox in the PATH');
+  if (!workbench) return console.log('- Behaviours: skipped, since there is no busybox in the PATH');
   const devcluster = programIn(folder, home);
   try {
     await devcluster(['up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '1', '--no-samples']);

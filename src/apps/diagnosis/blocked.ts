@@ -7,7 +7,7 @@ const maxNames = 3;
 
 /** Says that a name is blocked, and which lines of devcluster.yml let it resolve. */
 export function describeBlockedLookup({ name, pattern }: Pick<BlockedLookup, 'name' | 'pattern'>): string {
-  return adaptCommands`${name} is blocked: to allow it, remove \`${pattern}\` from \`network.blocked\`, or add \`${name}: /APP\` to \`network.aliases\`, and run \`devcluster up\``;
+  return adaptCommands`${name} is blocked: add \`${name}: /APP\` to \`network.aliases\` for a stand-in, or remove \`${pattern}\` from \`network.blocked\` to reach the real host, and run \`devcluster up\``;
 }
 
 /**
