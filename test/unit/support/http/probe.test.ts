@@ -1,11 +1,13 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createProber } from '../../../../src/embedded/marathon/probe.ts';
 import { createTaskProber } from '../../../../src/embedded/mesos-agent/tasks/probe.ts';
 import { createNetwork } from '../../../../src/support/net/network.ts';
+import { createSelfSigned } from '../../../../src/support/secrets/x509.ts';
 import { systemClock } from '../../../../src/support/time/clock.ts';
 import { skippedWithout } from '../../../support/skipped.ts';
 
@@ -63,6 +65,24 @@ describe("an agent's HTTP check", () => {
       socket.end(request.startsWith('GET /%C3%A4?b ') ? 'HTTP/1.1 204\n\n' : 'HTTP/1.1 302\nLocation: /ä?b\n\n'),
     );
     expect(await checkAsMesos(port)).toEqual({ kind: 'http', statusCode: 204 });
+  });
+
+  it('accepts any certificate, and keeps the reason why a connection for HTTPS fails', async () => {
+    const pem = await createSelfSigned('other.test');
+    const server = createTlsServer({ key: pem, cert: pem }, (socket) =>
+      socket.on('error', () => {}).once('data', () => socket.end('HTTP/1.1 200 OK\n\nok')),
+    );
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const target = { kind: 'http', scheme: 'https', port: (server.address() as AddressInfo).port, path: '/' } as const;
+    const network = createNetwork();
+    const prober = createTaskProber({ hosts: ['127.0.0.1'], network, clock: systemClock });
+    const check = () => prober.probe(target, 30_000, new AbortController().signal);
+    expect(await check()).toEqual({ kind: 'http', statusCode: 200 });
+    await once(server.close(), 'close');
+    await expect(check()).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+    network.cut(['127.0.0.1']);
+    await expect(check()).rejects.toMatchObject({ code: 'EHOSTUNREACH' });
   });
 
   it('times out if a body without a length never ends', async () => {
