@@ -2,6 +2,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
+import { interceptForIde, signalAndWait } from '../support/interception.ts';
 import { skipped } from '../support/skipped.ts';
 import { barriers, keepPicture, startBrowser, writeDefinition } from './browser.ts';
 
@@ -123,6 +124,13 @@ describe.skipIf(
     await page.getByRole('link', { name: 'Versions' }).click();
     await page.getByRole('button', { name: 'Restore it' }).waitFor();
     await page.locator('.cm-changedText, .cm-deletedChunk, .cm-changedLine').first().waitFor();
+  });
+
+  step('the app is marked while it is intercepted', async () => {
+    const badge = page.getByText('intercepted', { exact: true });
+    const { command } = await interceptForIde(workspace, '/shop/checkout');
+    await badge.waitFor().finally(() => signalAndWait(command, 'SIGINT'));
+    await badge.waitFor({ state: 'detached' });
   });
 
   for (const [name, seen] of [

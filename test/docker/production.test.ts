@@ -21,9 +21,9 @@ const localApi = `require('node:http').createServer(async (request, response) =>
 }).listen(process.env.PORT0, process.env.HOST);
 `;
 
-/** The example's health check ends a task after its fourth failure in a row, each of which takes a second here. */
-const checkTimeoutSeconds = 1;
-const longerThanCheckAllowsMs = 10_000;
+/** This check kills a task at its second failure in a row, which comes after at most four seconds. */
+const strictCheck = ['--set', 'healthChecks.0.timeoutSeconds=1', '--set', 'healthChecks.0.maxConsecutiveFailures=1'];
+const longerThanCheckAllowsMs = 6000;
 
 /** Attaches to `node --inspect`, as an IDE does. */
 async function attachDebugger(url: string) {
@@ -70,8 +70,7 @@ describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
     });
 
     it('let a request wait at a breakpoint in the intercepted middle app', async () => {
-      const check = `healthChecks.0.timeoutSeconds=${checkTimeoutSeconds}`;
-      await workspace.run('update', '/library/api', '--set', check, '--json').json();
+      await workspace.run('update', '/library/api', ...strictCheck, '--json').json();
       await writeFile(join(workspace.folder, 'api.cjs'), localApi);
       const command = workspace.spawn('intercept', '/library/api', '--', process.execPath, '--inspect=0', 'api.cjs');
       onTestFinished(() => signalAndWait(command, 'SIGTERM'));

@@ -9,6 +9,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { openTunnel } from '../../src/protocols/marathon/interception.ts';
 import { httpCall } from '../../src/support/http/client.ts';
+import { listProcesses } from '../../src/support/processes/process-tree.ts';
 import { interceptForIde, signalAndWait, waitForOutput } from '../support/interception.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -24,7 +25,7 @@ interface ListedApp {
   version: string;
   intercepted?: true;
   tasksHealthy: number;
-  tasks: { host: string; ports: number[] }[];
+  tasks: { id: string; host: string; ports: number[] }[];
 }
 
 const serve = (body: string) =>
@@ -175,6 +176,17 @@ describe('intercept', () => {
     await intercept('/shop/api');
     const socket = connect(Number(marathon.port), marathon.hostname);
     await expect(openTunnel(socket, 'wrong', { action: 'relay', portIndex: '0' })).rejects.toThrow('Forbidden');
+  });
+
+  it('replaces a relay that dies, and counts that as no crash of the app', async () => {
+    const { variables } = await intercept('/data/db');
+    await startLocalApp(variables);
+    const [relay] = (await readApp('/data/db')).tasks;
+    const { pid } = (await listProcesses('MESOS_TASK_ID')).findLast(({ tag }) => tag === relay?.id)!;
+    process.kill(pid, 'SIGKILL');
+    await expect.poll(async () => (await readApp('/data/db')).tasks[0]?.id).not.toBe(relay?.id);
+    await expect.poll(() => getFromTasks('/data/db')).toEqual(['local']);
+    expect(await readApp('/data/db')).not.toHaveProperty('restarts');
   });
 
   it('refuses targets and pods', async () => {

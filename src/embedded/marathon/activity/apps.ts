@@ -146,6 +146,8 @@ export function recordStatus(
   const spec = instance && runSpecOf(marathon, instance);
   // A removed app gets no more entries: eviction recognises it by the removal being its last entry.
   if (!spec || !marathon.specs.has(spec.id)) return false;
+  // The end of a relay says nothing about the app's version.
+  if (instance.task?.interceptionId !== undefined) return false;
   markVersionWorked(log, marathon, spec, instance);
   if (taskId === drainedTaskId || !['TASK_FAILED', 'TASK_ERROR', 'TASK_FINISHED', 'TASK_KILLED'].includes(state))
     return false;
