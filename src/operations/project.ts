@@ -147,6 +147,7 @@ export async function deployCheckedProject(
   else for (const entry of catalog) added.push(await add(entry));
   const all = definitions.flatMap(({ apps, groups }) => [...apps, ...groups]);
   const shellValues = definitions.flatMap((each) => each.shellValues ?? []);
-  const files = together ? [{ ...toDefinitions('definition', all as Json), shellValues }] : definitions;
+  const patchedFields = Object.fromEntries(definitions.flatMap((each) => Object.entries(each.patchedFields ?? {})));
+  const files = together ? [{ ...toDefinitions('definition', all as Json), shellValues, patchedFields }] : definitions;
   return [...added, ...(await deployDefinitions(context, destination, files, options))];
 }

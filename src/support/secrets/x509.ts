@@ -71,11 +71,11 @@ async function generateKey(): Promise<string> {
 /** The name is unique to the key, so that a trust store can hold the authorities of several clusters of one name. */
 function toAuthorityParty(domain: string, pem: string): Party {
   const key = createPrivateKey(pem);
-  return { name: `devcluster ${domain.slice(0, 40)} ${keyId(key).toString('hex', 0, 4)}`, key };
+  return { name: `${domain.slice(0, 40)} ${keyId(key).toString('hex', 0, 4)} (devcluster)`, key };
 }
 
 function signServerCertificate(key: string, name: string, validity: readonly [number, number], issuer?: Party): string {
-  const subject = { name: 'devcluster load balancer', key: createPrivateKey(key) };
+  const subject = { name: 'load balancer of devcluster', key: createPrivateKey(key) };
   return signCertificate(subject, issuer ?? subject, validity, [
     extension(oids.basicConstraints, sequence(), true),
     extension(oids.subjectAltName, sequence(dnsName(name))),
