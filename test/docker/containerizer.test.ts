@@ -452,22 +452,29 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
     expect((await master.update('mesos-noimage', 'TASK_FAILED')).message).toContain('localhost:1/no/such');
   });
 
-  test('sends SIGTERM to every process of a Mesos container, and waits until they have ended', async () => {
-    const child = (name: string) =>
-      `sh -c 'trap "sleep 0.3; echo ${name} >> ended; exit" TERM; echo ready; sleep 1000 & wait'`;
-    const value = `perl -e 'setpgrp; exec @ARGV' ${child('daemon')} & ${child('child')}; echo unreached`;
-    const container = { type: 'MESOS', mesos: { image: { type: 'DOCKER', docker: { name: tinyImage } } } } as const;
-    master.launch('tree', '', {
-      command: { shell: true, value },
-      container,
-      kill_policy: { grace_period: { nanoseconds: 60e9 } },
-    });
-    await eventually(async () => expect(await output('tree')).toBe('ready\nready\n'));
-    kill('tree');
-    expect((await master.update('tree', 'TASK_KILLED')).message).toBe('Command terminated with signal Terminated');
-    expect((await output('tree', 'ended')).split('\n').sort()).toEqual(['', 'child', 'daemon']);
-    expect(await output('tree')).toBe('ready\nready\n');
-  });
+  test.each([
+    ['with', '/usr/bin:/bin'],
+    ['without', '/nowhere'],
+  ])(
+    "sends SIGTERM to every process of a Mesos container %s GNU's env, and waits until they have ended",
+    async (variant, path) => {
+      const id = `tree-${variant}-env`;
+      const child = (name: string) =>
+        `sh -c 'trap "sleep 0.3; echo ${name} >> ended; exit" TERM; echo ready; sleep 1000 & wait'`;
+      const value = `PATH=/usr/bin:/bin; perl -e 'setpgrp; exec @ARGV' ${child('daemon')} & ${child('child')}; echo unreached`;
+      const container = { type: 'MESOS', mesos: { image: { type: 'DOCKER', docker: { name: tinyImage } } } } as const;
+      master.launch(id, '', {
+        command: { shell: true, value, environment: { variables: [{ name: 'PATH', value: path }] } },
+        container,
+        kill_policy: { grace_period: { nanoseconds: 60e9 } },
+      });
+      await eventually(async () => expect(await output(id)).toBe('ready\nready\n'));
+      kill(id);
+      expect((await master.update(id, 'TASK_KILLED')).message).toBe('Command terminated with signal Terminated');
+      expect((await output(id, 'ended')).split('\n').sort()).toEqual(['', 'child', 'daemon']);
+      expect(await output(id)).toBe('ready\nready\n');
+    },
+  );
 
   test('still runs commands as processes', async () => {
     master.send({ type: 'LAUNCH', framework: framework(), task: commandTask('plain', 'echo $MESOS_SANDBOX') });
