@@ -2,6 +2,7 @@ import { execSync } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { joinCluster, type TestRun } from '../../src/fixture/index.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
@@ -85,6 +86,15 @@ describe.skipIf(none)('images built from a checkout', () => {
     const { stderr } = await workspace.run('deploy');
     expect(stderr).toMatch(/^\$ mkdir -p web\/out.*already exists/s);
     expect(await listTasks()).toEqual(before);
+  });
+
+  it('are built beside devcluster.yml for tests that run in another folder', async ({ onTestFinished }) => {
+    const run = { workers: 'namespace', name: workspace.cluster, options: { stateHome: workspace.stateHome } };
+    const cluster = await joinCluster({ run: run as TestRun, worker: 'one' });
+    onTestFinished(() => cluster.stop());
+    expect(await cluster.deploy({ ...app('web', 'registry.invalid/web:1'), instances: 0 })).toMatchObject([
+      { state: 'success' },
+    ]);
   });
 
   it("follow their command's ignored output, and their arguments", async () => {

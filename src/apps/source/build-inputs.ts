@@ -6,6 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { valueOr } from '../../support/errors.ts';
 import type { ImageSource } from './image.ts';
 import { gitIn } from './run-git.ts';
+import { listFiles } from './uncommitted.ts';
 
 /**
  * Hashes the build's settings, and the files of its context that git ignores and Docker doesn't, such as `target/app.jar`.
@@ -32,18 +33,24 @@ const readText = (file: string) => valueOr(() => readFileSync(file, 'utf8'), und
 /** Lists the outermost ignored files and folders. If git can't list them, as in an ignored context, all files count. */
 async function listIgnored(folder: string): Promise<string[]> {
   const args = ['ls-files', '--others', '--ignored', '--exclude-standard', '--directory', '-z'];
-  const output = await gitIn(folder)(args).catch(() => './');
-  return output
-    .toString()
-    .split('\0')
-    .filter(Boolean)
-    .map((path) => path.replace(/^\.\/$|\/$/, ''));
+  const git = gitIn(folder);
+  const listed = await Promise.all([git(args), listFiles(git, folder, folder)]).catch(() => undefined);
+  if (!listed) return [''];
+  const [output, { submodules, untracked }] = listed;
+  const paths = output.toString().split('\0').filter(Boolean);
+  // git lists nothing in a submodule or a nested repository.
+  for (const nested of [...submodules, ...untracked.filter((name) => name.endsWith('/'))])
+    if (existsSync(join(folder, nested, '.git')))
+      paths.push(...(await listIgnored(join(folder, nested))).map((path) => posix.join(nested, path)));
+  return paths.map((path) => path.replace(/^\.\/$|\/$/, ''));
 }
 
 async function describeFiles({ folder, dockerfile }: ImageSource, roots: readonly string[]): Promise<string[]> {
   // Only BuildKit reads a Dockerfile's own ignore file, so with one it is unknown which rules hold.
   const rules = existsSync(`${dockerfile}.dockerignore`) ? '' : (readText(join(folder, '.dockerignore')) ?? '');
-  const { isExcluded, hasExceptions } = parseDockerignore(rules);
+  const { isExcluded: isListed, hasExceptions } = parseDockerignore(rules);
+  // Docker reads these two files even if the rules list them.
+  const isExcluded = (path: string) => isListed(path) && !['Dockerfile', '.dockerignore'].includes(path);
   const descriptions: string[] = [];
   const pending = [...roots];
   for (let count = 0; pending.length > 0; count++) {

@@ -49,11 +49,13 @@ export async function readGitInfo(folder: string, warn = (_text: string) => {}):
  */
 export function isUnversioned(error: unknown, folder: string): boolean {
   const code = error instanceof DevclusterError ? error.code : undefined;
-  return code === 'NO_COMMIT' || ((code === 'NOT_A_REPOSITORY' || code === 'NO_GIT') && !isInCheckout(folder));
+  return code === 'NO_COMMIT' || ((code === 'NOT_A_REPOSITORY' || code === 'NO_GIT') && !findCheckout(folder));
 }
 
-function isInCheckout(folder: string): boolean {
-  return existsSync(join(folder, '.git')) || (dirname(folder) !== folder && isInCheckout(dirname(folder)));
+/** Finds the top of the working tree that contains a folder, without running git. */
+export function findCheckout(folder: string): string | undefined {
+  if (existsSync(join(folder, '.git'))) return folder;
+  return dirname(folder) === folder ? undefined : findCheckout(dirname(folder));
 }
 
 /** Whether a folder is in a repository that has this commit. */

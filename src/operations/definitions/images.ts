@@ -5,7 +5,7 @@ import { markerOfBuild, withoutForcePull } from '../../apps/definitions/builds.t
 import { allApps, type Definitions, imagesOf, replaceImage } from '../../apps/definitions/definition.ts';
 import { mapApps } from '../../apps/definitions/labels.ts';
 import { hashUnversionedInputs } from '../../apps/source/build-inputs.ts';
-import { isUnversioned, readGitInfo } from '../../apps/source/git.ts';
+import { findCheckout, isUnversioned, readGitInfo } from '../../apps/source/git.ts';
 import type { GitInfo } from '../../apps/source/git-info.ts';
 import { buildImage, findDockerfile, type ImageSource, imageName, inspectImage } from '../../apps/source/image.ts';
 import type { Build } from '../../config/types.ts';
@@ -81,6 +81,18 @@ export async function prepareBuilds(set: ImageSet, definitions: readonly Definit
     set.names.set(marker, name);
     if (source) addImage(set, name, source);
   }
+  warnOfOtherCheckout(set);
+}
+
+/** A second worktree lacks an untracked devcluster.yml, so the file that `up` used applies, with its contexts. */
+function warnOfOtherCheckout({ context, local, images }: ImageSet): void {
+  const checkout = findCheckout(context.cwd);
+  const folder = folderOf(context, local);
+  if (!checkout || isWithin(checkout, folder)) return;
+  for (const image of images.filter((each) => !isWithin(checkout, each.folder)))
+    context.progress.warn(
+      `${image.name} is built from ${image.folder}, not from this checkout. To run the code here, copy ${local?.file} to ${checkout}.`,
+    );
 }
 
 async function nameBuild(set: ImageSet, build: Build, index: number) {

@@ -41,11 +41,13 @@ async function write(files: Record<string, unknown>): Promise<void> {
   }
 }
 
-function commit(): string {
+function commit(folder = '.'): string {
   const git = (...args: string[]) =>
-    execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args], { cwd: context.cwd });
+    execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args], {
+      cwd: join(context.cwd, folder),
+    });
   git('init', '-q');
-  git('add', '.');
+  git('add', '--no-warn-embedded-repo', '.');
   git('commit', '-qm', 'test');
   return git('rev-parse', 'HEAD').toString().trim();
 }
@@ -144,6 +146,37 @@ describe.skipIf(skippedWithout('git', 'names of built images'))('build', () => {
     expect(await nameFor({ context: 'out/image' })).toBe(first);
     await write({ 'out/image/app': 'new' });
     expect(await nameFor({ context: 'out/image' })).not.toBe(first);
+  });
+
+  it.each([
+    ['a generated Dockerfile that Docker ignores too', 'Dockerfile'],
+    ['ignored output in a submodule', 'library/target/library.jar'],
+  ])('notices a change of %s', async (_, file) => {
+    await write({ 'marathon.json': withImage('/web'), Dockerfile: '', 'library/.gitignore': 'target\n' });
+    await write({ '.gitignore': 'Dockerfile\n', '.dockerignore': 'Dockerfile\n', [file]: 'first' });
+    commit('library');
+    commit();
+    const first = await nameFor();
+    await write({ [file]: 'second' });
+    expect(await nameFor()).not.toBe(first);
+  });
+
+  it("warns in another checkout that the image isn't built from there", async () => {
+    await write({ 'marathon.json': withImage('/web'), Dockerfile: '', '.gitignore': 'feature\n' });
+    commit();
+    execFileSync('git', ['worktree', 'add', '-q', 'feature'], { cwd: context.cwd });
+    const { cwd: main } = context;
+    await loadDefinitions(
+      { ...context, cwd: join(main, 'feature') },
+      {
+        paths: [join(main, 'feature/marathon.json')],
+        local: { apps: [], file: join(main, 'devcluster.yml'), build: [{ app: '/web' }] },
+        cluster: {},
+        containers: true,
+        image: { build: 'never' },
+      },
+    );
+    expect(messages).toEqual([expect.stringContaining(`is built from ${main}, not from this checkout`)]);
   });
 
   it('runs no command only to name an image, and says what is missing', async () => {
