@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { toDefinitions } from '../apps/definitions/definition.ts';
+import { listMaskedValues, maskValues } from '../apps/definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import { extractDefinitions } from '../apps/definitions/responses.ts';
 import type { Json } from '../apps/definitions/template.ts';
@@ -66,7 +67,10 @@ async function fetchRunningApps(context: Context<'generate'>, ids: readonly stri
     ids.map(async (given) => {
       const id = given.startsWith('/') ? given : `/${given}`;
       const pod = pods.find(({ spec }) => spec.id === id)?.spec;
-      return toDefinitions(name, extractDefinitions((pod ?? (await marathon.app(id))) as unknown as Json));
+      const definition = extractDefinitions((pod ?? (await marathon.app(id))) as unknown as Json);
+      const shellValues = listMaskedValues(definition);
+      if (shellValues.length > 0) context.progress.warn(`${id}: fields with values from your shell are masked`);
+      return toDefinitions(name, maskValues(definition, shellValues));
     }),
   );
 }

@@ -1,13 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { arch, platform, release } from 'node:os';
 import { join } from 'node:path';
-import { listMaskedValues } from '../apps/definitions/masked-values.ts';
-import { shellVariableOf } from '../apps/definitions/variables.ts';
+import { findMaskedValues } from '../apps/definitions/masked-values.ts';
+import { listShellValues } from '../apps/definitions/variables.ts';
 import { fetchDiagnoses } from '../apps/diagnosis/fetch.ts';
 import { storedValues } from '../apps/secrets/store.ts';
 import { runChecks } from '../cluster/doctor/doctor.ts';
 import { listClusters } from '../cluster/list.ts';
-import { isPlanned } from '../cluster/state/record.ts';
+import { type ClusterRecord, isPlanned } from '../cluster/state/record.ts';
 import { toStoredNames } from '../cluster/state/stored-names.ts';
 import { fetchClusterStatus } from '../cluster/status.ts';
 import { openSecretStore } from '../operations/secrets.ts';
@@ -16,7 +16,6 @@ import { messageOf } from '../support/errors.ts';
 import { httpCall } from '../support/http/client.ts';
 import { packageRoot } from '../support/package/package-root.ts';
 import { redact } from '../support/secrets/redact.ts';
-import { valueAt } from '../support/values/value-at.ts';
 import { toClusterContext } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
 import { jsonText } from './terminal/output.ts';
@@ -53,31 +52,28 @@ const apiPaths = {
  * the error instead, since bundles are made when things are broken.
  */
 export async function collectBundle(context: CommandContext, name: string): Promise<BundleFile[]> {
-  const [files, secrets] = await Promise.all([collectRaw(context, name), storedValues(openSecretStore(context, name))]);
+  const record = await toClusterContext(context)
+    .records.read(name)
+    .catch(() => undefined);
+  const [files, secrets] = await Promise.all([
+    collectRaw(context, name, record),
+    storedValues(openSecretStore(context, name)),
+  ]);
   const contents = files.map(({ content }) => content);
-  const redacted = redact(contents, [...secrets, ...listShellValues(context, files)]).map(
-    ({ content, removed }, i): BundleFile => {
-      const text = typeof content === 'string' ? content : jsonText(content, 2);
-      return { name: files[i]!.name, content: `${text}\n`, removed };
-    },
-  );
+  const shellValues = [...listShellValues(record?.config.variables, context.env), ...findMaskedValues(contents)];
+  const redacted = redact(contents, [...secrets, ...shellValues]).map(({ content, removed }, i): BundleFile => {
+    const text = typeof content === 'string' ? content : jsonText(content, 2);
+    return { name: files[i]!.name, content: `${text}\n`, removed };
+  });
   return redacted.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Lists the values of `{ env: NAME }` variables: those of this shell, and those that the apps were deployed with. */
-function listShellValues({ env }: CommandContext, files: readonly RawFile[]): string[] {
-  const read = (file: string, steps: string[]) =>
-    Object.values(valueAt(files.find(({ name }) => name === file)?.content, steps) ?? {});
-  const names = read('record.json', ['config', 'variables']).flatMap((value) => shellVariableOf(value) ?? []);
-  return [
-    ...names.flatMap((name) => env[name] ?? []),
-    ...read('marathon/apps.json', ['apps']).flatMap(listMaskedValues),
-  ];
-}
-
-async function collectRaw(context: CommandContext, name: string): Promise<RawFile[]> {
+async function collectRaw(
+  context: CommandContext,
+  name: string,
+  record: ClusterRecord | undefined,
+): Promise<RawFile[]> {
   const clusterContext = toClusterContext(context);
-  const record = await clusterContext.records.read(name).catch(() => undefined);
   const collectDocument = async (file: string, fetchContent: () => Promise<unknown>): Promise<RawFile> => ({
     name: file,
     content: await fetchContent().catch((error: unknown) => ({ error: messageOf(error) })),

@@ -215,6 +215,22 @@ describe('a cluster of three nodes', () => {
     await cluster.marathon.removeApp('/crash', { force: true });
   });
 
+  it("keeps a value from the shell out of reports and of a crashing app's diagnosis", async ({ onTestFinished }) => {
+    vi.stubEnv('LEDGER', 'ledger-open-sesame');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const command = `echo '${JSON.stringify(job('linked', { env: { LINK: '@@LINK@@' } }))}'`;
+    const own = await start({ apps: [{ command }], variables: { LINK: { env: 'LEDGER' } } });
+    onTestFinished(() => own.stop());
+    const { env, labels } = (await own.marathon.app('/linked'))!;
+    await own.deploy(job('crash', { cmd: 'echo no $LINK >&2; exit 1', env, labels }), { mayEnd: true });
+    const readDiagnoses = async () => JSON.stringify((await own.status()).troubles);
+    await expect.poll(readDiagnoses, { timeout: 30_000 }).toContain('no (secret)');
+    const files = await own.report(join(stateHome, 'masked-report'));
+    const text = (await Promise.all(files.map((file) => readFile(file, 'utf8')))).join('');
+    expect(text).toContain('"LINK"');
+    expect(text).not.toContain('sesame');
+  });
+
   it('writes a report with the history of calls', async () => {
     const folder = join(stateHome, 'report');
     await cluster.deploy(job('job', { env: { DB_PASSWORD: 'tell-nobody-7' } }));

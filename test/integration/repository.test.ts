@@ -76,7 +76,12 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
     await workspace.run('support-bundle', '--output', 'bundle.tgz', '--yes', '--json').json();
     const bundle = gunzipSync(await readFile(join(workspace.folder, 'bundle.tgz'))).toString();
     expect(bundle).toContain('"LINK"');
-    const outputs = [await workspace.run('deploy'), await workspace.run('history', '/dev/web', '--json')];
+    const outputs = [
+      await workspace.run('deploy'),
+      await workspace.run('history', '/dev/web', '--json'),
+      await workspace.run('generate', 'kubernetes', '--app', '/dev/web'),
+    ];
+    expect(outputs[2]?.stdout).toContain('LINK');
     expect(outputs[1]?.stdout).toContain('env.LINK');
     expect([bundle, ...outputs.map(({ stdout, stderr }) => stdout + stderr)].join()).not.toMatch(/sesame|ledger-9c/);
   });

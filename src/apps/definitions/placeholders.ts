@@ -20,7 +20,7 @@ const shellName = String.raw`[A-Za-z_]\w{0,99}`;
 /** The syntaxes, each with one group for the name. Of two that begin alike, the longer one comes first. */
 const syntaxes: readonly (readonly [pattern: string, isAmbiguous: boolean])[] = [
   [String.raw`\$\{\{ *(${name}) *\}\}`, false],
-  [String.raw`\$\{(${name})(?::?[-=?][^}\n]{0,200})?\}`, false],
+  [String.raw`\$\{(${name})(?::?[-=?](?:\$\{[^{}\n]{1,200}\}|[^}\n]){0,200})?\}`, false],
   [String.raw`(?<!\$)\$([A-Z_][A-Z0-9_]{1,99})(?!\w)`, false],
   [String.raw`(?<!\$)\$(${shellName})`, true],
   [String.raw`\$\((${shellName})\)`, true],

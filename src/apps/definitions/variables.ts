@@ -5,6 +5,7 @@ import type { VariableValue } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { offsetToPosition } from '../../support/text/code-frame.ts';
 import { isObject } from '../../support/values/is-object.ts';
+import { listStrings } from '../../support/values/list-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import { type Json, mapStrings } from './map-strings.ts';
 import { convertToExpectedType, replaceMistypedValues } from './mistyped-values.ts';
@@ -43,9 +44,30 @@ export function shellVariableOf(value: VariableValue): string | undefined {
   return isObject(value) && Object.keys(value).length === 1 && typeof value.env === 'string' ? value.env : undefined;
 }
 
+/** Lists the texts to mask for the variables that this shell has a value for. */
+export function listShellValues(declared: TemplateVariables['declared'] = {}, env: TemplateVariables['env']): string[] {
+  return Object.values(declared).flatMap((value) => listTextsToMask(env[shellVariableOf(value) ?? ''] ?? ''));
+}
+
+/** The members of a list or a map end up in fields of their own, so each is masked like the whole. */
+function listTextsToMask(value: Json): string[] {
+  const members = listStrings(toBareValue({ value, isFromShell: true })).map(({ text }) => text);
+  return [...new Set([String(value), ...members])].filter(Boolean);
+}
+
 export function findDeclaredPlaceholders(text: string, declared: TemplateVariables['declared']): Placeholder[] {
   if (Object.keys(declared).length === 0) return [];
-  return findPlaceholders(text).filter(({ name }) => Object.hasOwn(declared, name));
+  return findPlaceholders(text).flatMap((each) => {
+    if (Object.hasOwn(declared, each.name)) return each;
+    // The default of another name may be a declared one, as in `${PORT:-$DEFAULT_PORT}`.
+    const { fallback = '' } = each;
+    const offset = each.end - 1 - fallback.length;
+    return findDeclaredPlaceholders(fallback, declared).map((inner) => ({
+      ...inner,
+      start: offset + inner.start,
+      end: offset + inner.end,
+    }));
+  });
 }
 
 /**
@@ -74,7 +96,7 @@ export function markVariables(
   marked += text.slice(marked.length);
   return {
     text: isYaml ? marked : quoteBareMarkers(marked),
-    shellValues: values.flatMap(({ value, isFromShell }) => (isFromShell && value !== '' ? String(value) : [])),
+    shellValues: values.flatMap(({ value, isFromShell }) => (isFromShell ? listTextsToMask(value) : [])),
     fill: (document) => fillMarkers(document, values),
   };
 }
@@ -88,12 +110,17 @@ interface FilledValue {
 
 function readValue(
   { name, text, fallback }: Placeholder,
-  { declared, env, unset }: TemplateVariables,
+  variables: TemplateVariables,
   describeLocation: () => string,
 ): FilledValue {
+  const { declared, env, unset } = variables;
   const shellVariable = shellVariableOf(declared[name]!);
   const value = shellVariable === undefined ? (declared[name] as Json) : (env[shellVariable] ?? unset);
-  if (fallback !== undefined && (value ?? '') === '') return { value: fallback, isFromShell: false };
+  if (fallback !== undefined && (value ?? '') === '') {
+    const [inner] = findDeclaredPlaceholders(fallback, declared);
+    if (inner?.text === fallback) return readValue(inner, variables, describeLocation);
+    return { value: fallback, isFromShell: false };
+  }
   if (value !== undefined) return { value, isFromShell: shellVariable !== undefined };
   const message = `${describeLocation()}: ${text} comes from the shell's variable ${shellVariable}, which isn't set`;
   throw new DevclusterError('usage', 'VARIABLE_NOT_SET', message, {

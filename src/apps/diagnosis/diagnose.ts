@@ -1,7 +1,9 @@
 // Explains why apps and pods don't run, for `status`, `apps`, `deploy` and the console. It finds each cause in
 // Marathon's responses, adds evidence from Mesos, and puts the result into one sentence.
+
 import type { BlockedLookup } from '../../protocols/blocked-names.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { findMaskedValues, maskValues } from '../definitions/masked-values.ts';
 import { describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
 import { explainPortShortage, explainResourceShortage, fixedPorts, type NodeCapacity } from './capacity.ts';
 import { anOffer, type Cause, findAppCause, type MarathonResponses, type UnreachableNode } from './cause.ts';
@@ -65,7 +67,12 @@ export async function diagnoseApps(responses: MarathonResponses, evidence: Evide
   const all = [...responses.apps, ...responses.pods].flatMap(
     (item, i) => (findNode && diagnoseLostNode(item, diagnoses[i], findNode)) ?? diagnoses[i] ?? [],
   );
-  return withBlockedLookups(all, responses, evidence);
+  // A task's last lines may have a value from the user's shell.
+  const masked = all.map(({ app, kind, ...texts }) => {
+    const values = findMaskedValues([...responses.apps, ...responses.pods].find(({ id }) => id === app));
+    return { app, kind, ...maskValues(texts, values) } as Diagnosis;
+  });
+  return withBlockedLookups(masked, responses, evidence);
 }
 
 /** Adds the blocked names that may be why tasks end, or don't get healthy. */

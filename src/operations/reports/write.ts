@@ -2,6 +2,8 @@
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { findMaskedValues } from '../../apps/definitions/masked-values.ts';
+import { listShellValues } from '../../apps/definitions/variables.ts';
 import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
 import { storedValues } from '../../apps/secrets/store.ts';
 import { isTaskOf } from '../../apps/tasks/app-tasks.ts';
@@ -69,7 +71,8 @@ export async function collectReport(
   ]);
   // Everything is redacted in one call, so that a secret that is recognised in one part is removed from all of them.
   const unredacted = { tasks, lines, contents: namedContents.map(([, content]) => content) };
-  const redacted = redact([unredacted], secrets)[0]!.content;
+  const shellValues = [...listShellValues(record.config.variables, subject.env), ...findMaskedValues(unredacted)];
+  const redacted = redact([unredacted], [...secrets, ...shellValues])[0]!.content;
   const files = namedContents.map(([name], i) => [name, asText(redacted.contents[i])]);
   return {
     files: { ...Object.fromEntries(files), 'tasks.log': formatTasksLog(redacted.tasks) },

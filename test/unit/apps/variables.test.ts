@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toDefinitionText } from '../../../src/apps/definitions/files.ts';
+import { findMaskedValues, maskValues } from '../../../src/apps/definitions/masked-values.ts';
 import { parseDefinitionText } from '../../../src/apps/definitions/parse.ts';
 import { renderDefinitions } from '../../../src/apps/definitions/render.ts';
 import { checkUnfilled } from '../../../src/apps/definitions/unfilled.ts';
@@ -40,6 +41,12 @@ describe('a declared variable', () => {
       app: { id: '/a', cmd: 'serve $PORT0 ${HOST} $TAG_2 v1 $$TAG' },
       warnings: [],
     });
+  });
+
+  it('may be the default of another name', async () => {
+    const text = '{"id": "/a", "cmd": "${A:-${B}} ${EMPTY:-${B}} ${PORT0:-${B}} ${PORT1:-$B}"}';
+    const { app } = await load('a.json', text, { A: 'a', B: 'b', EMPTY: '' });
+    expect(app).toMatchObject({ cmd: 'a b ${PORT0:-b} ${PORT1:-b}' });
   });
 
   it('stays one value, whatever it contains', async () => {
@@ -98,12 +105,24 @@ describe("a variable from the user's shell", () => {
 
   it('is filled in, and its fields are listed in a label', async () => {
     const text = '{"id": "/a", "env": {"URL": "db://x:${PW}@db"}, "args": ${LIST}}';
-    expect((await load('a.json', text, declared, { DB_PASSWORD: 'hunter2', LIST: '["a"]' })).app).toEqual({
+    expect((await load('a.json', text, declared, { DB_PASSWORD: 'hunter2', LIST: '["token"]' })).app).toEqual({
       id: '/a',
       env: { URL: 'db://x:hunter2@db' },
-      args: ['a'],
-      labels: { 'devcluster.masked': '[["env","URL"]]' },
+      args: ['token'],
+      labels: { 'devcluster.masked': '[["env","URL"],["args",0]]' },
     });
+  });
+
+  it('is masked where a message quotes it', () => {
+    expect(maskValues(`not ${JSON.stringify('a"b\\c')}`, ['a"b\\c'])).toBe('not "(secret)"');
+  });
+
+  it('is found in the labels of a task that has ended', () => {
+    const labels = [
+      { key: 'devcluster.masked', value: '[["labels","LINK"]]' },
+      { key: 'LINK', value: 'earlier' },
+    ];
+    expect(findMaskedValues({ frameworks: [{ completed_tasks: [{ labels }] }] })).toEqual(['earlier']);
   });
 
   it('is only needed by the files that use it without a default', async () => {
