@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
 import type { RouteTable } from '../../../src/protocols/marathon-lb/route-table.ts';
 import { cleanUp } from '../console/harness.ts';
 import { appWith, call, echo, serveHttp, startBalancer, taskAt } from './harness.ts';
@@ -25,6 +26,21 @@ describe('the routes', () => {
     await setApps(shop);
     expect((await call(free[1]!)).text).toContain('"app":"pod"');
     expect(await listProblems()).toEqual([]);
+  });
+
+  it('leave out a pod that Marathon is killing, which it has to be asked for', async () => {
+    const { state, free, shop, setApps, marathon } = await prepareShop();
+    const endpoints = [{ name: 'http', hostPort: 0, labels: { VIP_0: `/db:${free[1]}` } }];
+    const startInstance = async (status: string) => {
+      const containers = [{ status, endpoints: [{ name: 'http', allocatedHostPort: await serveHttp(echo(status)) }] }];
+      return { id: status, status: 'STABLE', agentHostname: '127.0.0.1', networks: [], containers };
+    };
+    const instances = await Promise.all(['TASK_KILLING', 'TASK_RUNNING'].map(startInstance));
+    state.pods = [{ id: '/pod', spec: { id: '/pod', containers: [{ endpoints }] }, instances }];
+    await setApps(shop);
+    for (let i = 0; i < 4; i++) expect((await call(free[1]!)).text).toContain('"app":"TASK_RUNNING"');
+    const askedPaths = marathon.requests.filter(({ query }) => query.has(showKillingParameter)).map(({ path }) => path);
+    expect(new Set(askedPaths)).toEqual(new Set(['/v2/apps', '/v2/pods/::status']));
   });
 
   it('leave out only the definitions that cannot be read, and name them', async () => {
