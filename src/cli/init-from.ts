@@ -97,7 +97,8 @@ async function propose(context: InitContext, paths: readonly string[], config: C
   const build = context.options.build === true;
   const plain = build ? undefined : await proposeConfigForFiles(context, apps, config).catch(ignoreUsageError);
   if (plain) {
-    const unused = await findUnusedFiles(context.cwd, apps, plain.files).catch(ignoreUsageError);
+    // This search only adds advice, so the call succeeds without it.
+    const unused = await findUnusedFiles(context.cwd, apps, plain.files).catch(() => undefined);
     if (unused) reportUnusedFiles(context, unused);
     return { ...blockOutsideNames(plain, config, true), apps, build: [], variables: [] };
   }

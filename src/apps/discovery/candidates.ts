@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import { appFields, legacyAppFields } from '../../protocols/marathon/app-fields.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { isObject } from '../../support/values/is-object.ts';
 import { allApps, toDefinitions } from '../definitions/definition.ts';
 import { toDefinitionText } from '../definitions/files.ts';
 import { isLargeData } from '../definitions/large-yaml.ts';
@@ -99,6 +100,8 @@ const toLeftOut = (path: string) => (error: unknown) => {
 function isApp({ definition }: Candidate['apps'][number]): boolean {
   const keys = Object.keys(definition);
   const has = (pattern: RegExp) => keys.some((key) => pattern.test(key));
+  const { containers = [] } = definition;
+  if (!Array.isArray(containers) || !containers.every(isObject)) return false;
   const isTask = has(/^(state|statuses|(slave|agent|framework)_id|requestId)$/);
   const runsSomething = has(/^(cmd|containers?)$/) || (has(/^args$/) && has(/^(cpus|mem|instances)$/));
   return runsSomething && !isTask && keys.filter((key) => knownFields.has(key)).length > keys.length / 2;

@@ -22,6 +22,8 @@ export interface KnownBuild {
 const composeFile = /(^|\/)((docker-)?compose|fig)(?![^/]*test)[^/]*\.ya?ml$/i;
 const buildCommand =
   /(?:\bcd\s+(\S+)\s*(?:&&|;)\s*(?:sudo\s+)?)?\b(?:docker|podman)[)}]?\s+(?:(?:buildx|image)\s+)?build\s([^\n;&|>]*)/gi;
+/** Variables that repeat each other can't make a command longer than this. */
+const maxCommandLength = 2000;
 const optionsWithoutValue = /^(-q|--(pull|no-cache|rm|force-rm|quiet|squash|compress|load|push))$/;
 
 export function listKnownBuilds(repository: Repository): KnownBuild[] {
@@ -58,11 +60,16 @@ function readComposeFile(path: string, text: string): KnownBuild[] {
 
 function readBuildCommands(path: string, text: string): KnownBuild[] {
   const commands = [...text.replace(/\\\n/g, ' ').matchAll(buildCommand)];
-  const values = new Map(commands.length > 0 ? listAssignments(text) : []);
-  const expand = (line: string) => line.replace(/\$[({]?(\w+)[)}]?/g, (whole, name) => values.get(name) ?? whole);
+  const values = new Map(
+    commands.length > 0 ? listAssignments(text).filter(([, value]) => value.length < maxCommandLength) : [],
+  );
+  const expand = (line: string) =>
+    line.slice(0, maxCommandLength).replace(/\$[({]?(\w+)[)}]?/g, (whole, name) => values.get(name) ?? whole);
   return commands.flatMap(([, folder = '.', line = '']) => {
     // Variables may be defined by other variables. Spaces within a substitution don't separate words.
-    const expanded = expand(expand(expand(line))).replace(/\$\([^)]*\)|\$\{\{[^}]*\}\}|`[^`]*`/g, '$X');
+    const expanded = expand(expand(expand(line)))
+      .slice(0, maxCommandLength)
+      .replace(/\$\([^)]*\)|\$\{\{[^}]*\}\}|`[^`]*`/g, '$X');
     const { options, operands } = parseArguments(expanded.replace(/["'`]\)?,?|\s#.*/g, '').match(/\S+/g) ?? []);
     const valuesOf = (...names: string[]) => options.flatMap(([name, value]) => (names.includes(name) ? value : []));
     const [context = '.'] = operands.filter((operand) => !operand.includes('$'));

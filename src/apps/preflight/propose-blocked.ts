@@ -1,4 +1,5 @@
 import type { ClusterConfig } from '../../config/types.ts';
+import { findBlockingPattern } from '../../protocols/blocked-names.ts';
 import { setting } from './findings.ts';
 import { isValidFix, type Proposal } from './propose.ts';
 
@@ -10,8 +11,9 @@ export function blockOutsideNames<T extends Proposal>(proposal: T, { network }: 
   const blocked = proposal.unsolved.map((finding) => {
     const { fix } = finding;
     const host = finding.isExample && fix?.type === 'setting' && fix.path[1] === 'aliases' ? fix.path[2] : undefined;
-    if (host === undefined || host.endsWith(`.${network.domain}`) || network.blocked?.includes(host)) return undefined;
-    const problem = `${host} is blocked, since it may lead to production`;
+    if (host === undefined || host.endsWith(`.${network.domain}`)) return undefined;
+    if (findBlockingPattern(host, network.blocked ?? []) !== undefined) return undefined;
+    const problem = `${host} goes under network.blocked, since it may lead to production`;
     const entry = { ...finding, problem, fix: setting(['network', 'blocked'], [host]), isExample };
     return isValidFix(entry) ? entry : undefined;
   });

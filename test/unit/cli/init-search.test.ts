@@ -66,6 +66,7 @@ describe('files', () => {
       'jobs/hourly.json': { id: 'hourly', run: { cmd: 'x', cpus: 1, mem: 32 } },
       'data/task.json': { id: 'web.1', state: 'TASK_RUNNING', container: {} },
       'data/widget.json': { id: 'box', container: 'div', width: 3, height: 4, color: 'red' },
+      'data/ship.json': { id: 'ship', containers: 12 },
       '.gitlab-ci.yml': 'job:\n  script:\n    - !reference [.base, script]\n',
       'k8s/pod.yml': 'apiVersion: v1\nspec:\n  containers:\n    - args: [x]\n',
     });
@@ -232,7 +233,8 @@ describe('images', () => {
     ['nothing, if two Dockerfiles fit equally', { 'marathon.json': app('/web'), ...both }, undefined],
     ['nothing, if two images fit equally', { ...two, Dockerfile: dockerfile() }, undefined],
   ])('are matched by %s', async (_, files, expected) => {
-    expect((await init(files)).config.build).toEqual(expected);
+    const { code, config } = await init(files);
+    expect({ code, build: config.build }).toEqual({ code: 0, build: expected });
   });
 
   it("take a build's stage and arguments, but no secret", async () => {
@@ -316,6 +318,7 @@ describe('variables', () => {
   it("don't replace what a command reads from its task, even if another field has that name", async () => {
     const constraints = [['hostname', 'CLUSTER', '${HOST}']];
     const { config } = await init({ 'marathon.json': { id: '/web', cmd: 'serve $HOST', constraints } });
+    expect(config.apps).toEqual(['marathon.json']);
     expect(config.variables).toBeUndefined();
   });
 
@@ -359,7 +362,7 @@ describe('outside names', () => {
   it('are blocked with --build', async () => {
     const { config, stderr } = await init(files);
     expect(config.network?.blocked).toEqual(['db.example.com', 'api.example.com']);
-    expect(stderr).toContain('db.example.com is blocked');
+    expect(stderr).toContain('db.example.com goes under network.blocked');
     expect(stderr).toContain('10.1.2.3 leads out of the cluster');
   });
 
@@ -416,5 +419,8 @@ describe('an existing file', () => {
 });
 
 it('rejects --build without --from', async () => {
-  expect(await init({ Dockerfile: dockerfile() }, '--build')).toMatchObject({ code: 2, text: '' });
+  expect(await init({ Dockerfile: dockerfile() }, '--build')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('--build needs --from'),
+  });
 });

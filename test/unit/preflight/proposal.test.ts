@@ -228,10 +228,11 @@ describe('names', () => {
     const registered = (i: number) =>
       app({ id: `/s${i}`, instances: 0, env: { SERVICE_NAME: `s${i}`, SERVICE_TAGS: 'a,b,c,d,e,f,g,h,i' } });
     const apps = [...Array.from({ length: 110 }, (_, i) => registered(i)), app({ cmd: 'curl i.s109.service.consul' })];
-    const names = Object.keys(configFor(apps).network?.aliases ?? {});
+    const { solved, unsolved } = propose(apps);
+    const names = solved.map(({ fix }) => fix?.type === 'setting' && fix.path[2]);
     expect(names).toHaveLength(1000);
     expect(names).toEqual(expect.arrayContaining(['i.s109.service.consul', 's109.service.consul']));
-    expect(propose(apps).unsolved).toMatchObject([{ problem: expect.stringContaining('100 names') }]);
+    expect(unsolved).toMatchObject([{ problem: expect.stringContaining('100 names') }]);
   });
 
   it("lead to the load balancer if they are used with the app's service port", () => {
