@@ -49,7 +49,9 @@ for (const count of [500, 1000, 2000]) {
   const validation = measure(() => sources.readWorkloads(definitions));
   const check = measure(() => {
     const { workloads } = sources.readWorkloads(definitions);
-    sources.formatFindings(sources.runPreflight({ workloads, cluster, missing: sources.listPrerequisites(workloads) }));
+    sources.formatFindings(
+      sources.runPreflight({ workloads, peers: [], cluster, missing: sources.listPrerequisites(workloads) }),
+    );
   });
   console.log(`${count} apps: ${check} ms, ${(check / validation).toFixed(1)} times their validation`);
 }

@@ -16,6 +16,7 @@ import {
 import { checkClusterSize, checkDisks, checkNodeSize } from './resources.ts';
 import { checkRoles } from './roles.ts';
 import { balancerId, checkBalancerLabels, checkForeignDns, checkVips, listVips } from './routing.ts';
+import { checkServicePorts, listYieldedPorts } from './service-ports.ts';
 import type { Finding, LocalCluster, Prerequisites, Workload } from './types.ts';
 
 export interface PreflightInput {
@@ -23,16 +24,15 @@ export interface PreflightInput {
   cluster: LocalCluster;
   /** What the definitions need and the machine lacks. */
   missing: Prerequisites;
-  /** The cluster's other apps, to which addresses may lead. */
-  peers?: readonly Workload[];
+  /** The cluster's other apps, to which addresses may lead, and whose ports may be in the way. */
+  peers: readonly Workload[];
 }
 
 /** Finds everything that keeps definitions from working on the local cluster as they do in production. */
-export function runPreflight({ workloads, cluster, missing, peers = [] }: PreflightInput): Finding[] {
+export function runPreflight({ workloads, cluster, missing, peers }: PreflightInput): Finding[] {
   const all = [...peers, ...workloads];
   const activeWorkloads = workloads.filter(({ spec }) => spec.instances > 0);
   const vips = listVips(all);
-  const hasOwnBalancer = all.some(({ id }) => id === balancerId);
   const hasEmbeddedAgents = usesEmbedded(cluster, 'mesos-agent');
   const nodeAddresses = (cluster.plan?.nodes ?? []).map(({ allocation }) => allocation.address);
   return [
@@ -50,10 +50,20 @@ export function runPreflight({ workloads, cluster, missing, peers = [] }: Prefli
       : activeWorkloads.flatMap(checkNodeJsCommands)),
     ...activeWorkloads.flatMap(checkLogDriver),
     ...activeWorkloads.flatMap((workload) => checkResolverParameters(workload, nodeAddresses)),
-    ...workloads.flatMap((workload) => checkBalancerLabels(workload, cluster, hasOwnBalancer)),
+    ...checkBalancer(workloads, all, cluster),
     ...checkVips(workloads, vips, cluster),
     ...(usesEmbedded(cluster, 'mesos-dns') ? [] : workloads.flatMap(checkForeignDns)),
     ...checkAddresses(activeWorkloads, all, vips, cluster),
+  ];
+}
+
+function checkBalancer(workloads: readonly Workload[], all: readonly Workload[], cluster: LocalCluster): Finding[] {
+  // If the user deploys marathon-lb as an app, that app reads all labels itself.
+  if (all.some(({ id }) => id === balancerId)) return [];
+  const fixedPorts = new Set(all.flatMap(listYieldedPorts).map(({ port }) => port));
+  return [
+    ...workloads.flatMap((workload) => checkBalancerLabels(workload, cluster, fixedPorts)),
+    ...(cluster.config.loadBalancer ? checkServicePorts(workloads, all) : []),
   ];
 }
 

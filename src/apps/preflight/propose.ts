@@ -47,6 +47,7 @@ export function proposeConfig(
     const { workloads, repairs, invalid } = readWorkloads(definitions);
     const preflightFindings = runPreflight({
       workloads,
+      peers: [],
       cluster: { ...initialCluster, config },
       missing: stillMissing(missing, config),
     });

@@ -42,10 +42,13 @@ export function listVips(workloads: readonly Workload[]): Vip[] {
   return planVips(ports, { hasBalancer: true, takenPorts });
 }
 
-/** @param hasOwnBalancer whether the user deploys marathon-lb as an app, which reads all labels itself */
-export function checkBalancerLabels(workload: Workload, cluster: LocalCluster, hasOwnBalancer: boolean): Finding[] {
+/** @param fixedPorts the host ports that apps name. `checkServicePorts` reports service ports among them. */
+export function checkBalancerLabels(
+  workload: Workload,
+  cluster: LocalCluster,
+  fixedPorts: ReadonlySet<number>,
+): Finding[] {
   const services = servicesOf(workload);
-  if (hasOwnBalancer) return [];
   const deadHostFindings = cluster.config.loadBalancer ? checkVirtualHosts(workload) : [];
   if (services.length === 0) return deadHostFindings;
   const problem = 'nothing serves its HAPROXY_ labels';
@@ -57,9 +60,10 @@ export function checkBalancerLabels(workload: Workload, cluster: LocalCluster, h
   });
   return [
     ...(cluster.config.loadBalancer ? checkServedHere(workload, services, cluster) : [balancerOffFinding]),
-    ...services.flatMap(({ port, opensPort }) =>
-      opensPort ? checkBalancerPort(workload, { port, field: 'servicePort' }, cluster) : [],
-    ),
+    ...services.flatMap(({ port, opensPort }) => {
+      const check = fixedPorts.has(port) && cluster.config.loadBalancer ? checkPortIsFree : checkBalancerPort;
+      return opensPort ? check(workload, { port, field: 'servicePort' }, cluster) : [];
+    }),
     ...deadHostFindings,
     ...listUnsupportedLabels(workload.spec.labels).map(({ label, reason }) =>
       createFinding(workload, {

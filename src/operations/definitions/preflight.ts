@@ -2,11 +2,12 @@
 import { existsSync } from 'node:fs';
 import type { Definitions } from '../../apps/definitions/definition.ts';
 import { toAppDefinition } from '../../apps/definitions/responses.ts';
+import { listRemovedByGroup } from '../../apps/deployments/plan-changes.ts';
 import { runPreflight } from '../../apps/preflight/preflight.ts';
 import { listPrerequisites } from '../../apps/preflight/prerequisites.ts';
 import type { Finding, Prerequisites, Workload } from '../../apps/preflight/types.ts';
 import { readWorkloads } from '../../apps/preflight/workloads.ts';
-import type { MarathonClient } from '../../clients/marathon.ts';
+import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
@@ -22,13 +23,13 @@ export async function findProblems(
 ): Promise<Finding[]> {
   if (!cluster) return [];
   const { workloads, repairs } = readWorkloads(definitions);
-  const input = await createInput(context, cluster, workloads);
-  const findings = runPreflight(input);
-  // Only findings about host names depend on the cluster's other apps, so those apps are fetched only then.
-  if (!findings.some(({ kind }) => kind === 'address' || kind === 'balancer')) return [...repairs, ...findings];
-  const ids = new Set(workloads.map(({ id }) => id));
-  const peers = (await fetchWorkloads(marathon).catch(() => [])).filter(({ id }) => !ids.has(id));
-  return [...repairs, ...runPreflight({ ...input, peers })];
+  // If Marathon doesn't list its apps, the check goes on without them, since it must not stop a deployment.
+  const [running, removedIds] = await Promise.all([
+    fetchWorkloads(marathon).catch(() => []),
+    fetchRemovedIds(marathon, definitions),
+  ]);
+  const remaining = running.filter(({ id }) => !removedIds.has(id));
+  return [...repairs, ...(await checkWorkloads(context, cluster, workloads, remaining))];
 }
 
 /**
@@ -46,11 +47,9 @@ export async function findDeploymentProblems(
   const isIn = (ids: readonly string[], id: string) => ids.some((root) => isWithin(id, root));
   const workloads = await fetchWorkloads(marathon);
   const siblingWorkloads = workloads.filter(({ id }) => isIn(siblings, id) && !isIn(roots, id));
-  const input = await createInput(context, cluster, [
-    ...siblingWorkloads,
-    ...workloads.filter(({ id }) => isIn(roots, id)),
-  ]);
-  return runPreflight(input).filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
+  const deployedWorkloads = [...siblingWorkloads, ...workloads.filter(({ id }) => isIn(roots, id))];
+  const findings = await checkWorkloads(context, cluster, deployedWorkloads, workloads);
+  return findings.filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
 }
 
 async function fetchWorkloads(marathon: MarathonClient): Promise<Workload[]> {
@@ -58,10 +57,28 @@ async function fetchWorkloads(marathon: MarathonClient): Promise<Workload[]> {
   return readWorkloads([{ source: 'Marathon', apps: [...apps, ...pods].map(toAppDefinition), groups: [] }]).workloads;
 }
 
-async function createInput(context: OperationContext, cluster: Cluster, workloads: readonly Workload[]) {
+/** Fetches the ids of the apps and pods that the definitions of their groups no longer have. */
+async function fetchRemovedIds(marathon: MarathonClient, definitions: readonly Definitions[]): Promise<Set<string>> {
+  const listRemoved = async (group: GroupInput) => listRemovedByGroup(group, await marathon.group(group.id));
+  const groups = definitions.flatMap((each) => each.groups);
+  return new Set((await Promise.all(groups.map((group) => listRemoved(group).catch(() => [])))).flat());
+}
+
+/** @param running the cluster's apps and pods. Those that the workloads don't replace are their peers. */
+async function checkWorkloads(
+  context: OperationContext,
+  cluster: Cluster,
+  workloads: readonly Workload[],
+  running: readonly Workload[],
+): Promise<Finding[]> {
   const { record, plan } = cluster;
-  const missing = await findMissing(context, cluster, listPrerequisites(workloads));
-  return { workloads, missing, cluster: { config: record.config, plan, isRoot: process.getuid?.() === 0 } };
+  const ids = new Set(workloads.map(({ id }) => id));
+  return runPreflight({
+    workloads,
+    peers: running.filter(({ id }) => !ids.has(id)),
+    missing: await findMissing(context, cluster, listPrerequisites(workloads)),
+    cluster: { config: record.config, plan, isRoot: process.getuid?.() === 0 },
+  });
 }
 
 async function findMissing(

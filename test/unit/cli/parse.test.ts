@@ -67,9 +67,9 @@ describe('the command line', () => {
     [['node', 'kill'], "missing required argument 'node'", '`devcluster node --help`'],
     [['node', 'explode', 'node-1'], 'kill', '`devcluster node --help`'],
     [['up', '--timeout', 'soon'], 'seconds', '`devcluster up --help`'],
-    [['up', '--nodes', '-1'], '', ''],
-    [['status', 'surplus'], 'too many arguments', ''],
-    [['-c'], 'argument missing', ''],
+    [['up', '--nodes', '-1'], '--nodes', '`devcluster up --help`'],
+    [['status', 'surplus'], 'too many arguments', '`devcluster status --help`'],
+    [['-c'], 'argument missing', '`devcluster --help`'],
     [['-c', 'mine', 'scale'], "missing required argument 'app'", '`devcluster scale --help`'],
     [['pu', '--help'], "unknown command 'pu'", 'Did you mean up?'],
   ])('refuses %j and says what was meant', (argv, message, hint) => {

@@ -21,7 +21,11 @@ const read = (apps: readonly object[]) => [toDefinitions('apps.json', apps as Js
 export function check(apps: readonly object[], config: RawConfig = {}): Finding[] {
   const { workloads, repairs, invalid } = readWorkloads(read(apps));
   const cluster = { config: applyDefaults(config, 'test') };
-  return [...repairs, ...invalid, ...runPreflight({ workloads, cluster, missing: listPrerequisites(workloads) })];
+  return [
+    ...repairs,
+    ...invalid,
+    ...runPreflight({ workloads, peers: [], cluster, missing: listPrerequisites(workloads) }),
+  ];
 }
 
 export function propose(apps: readonly object[]): Proposal {
