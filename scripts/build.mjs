@@ -34,6 +34,8 @@ const library = {
   legalComments: 'none',
   minifySyntax: true,
   alias: stubbedPackages,
+  // With this constant, hints name the library's options and methods; see src/support/wording.ts.
+  define: { isLibraryBundle: 'true' },
   // Whoever uses the helper for a test runner has the test runner.
   external: ['vitest', 'vitest/node'],
 };
@@ -85,7 +87,7 @@ try {
       outfile: join(fresh, 'fixture-main.cjs'),
       format: 'cjs',
       banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href;" },
-      define: { 'import.meta.url': 'bundleUrl' },
+      define: { ...library.define, 'import.meta.url': 'bundleUrl' },
     }),
   ]);
   await writeVersionCheck(root, fresh);

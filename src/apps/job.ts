@@ -22,6 +22,7 @@ import { retry, sleep } from '../support/async/retry.ts';
 import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
 import { ownUserName } from '../support/processes/user.ts';
+import { nameStatusCommand } from '../support/wording.ts';
 import { explainResourceShortage, listNodeCapacities } from './diagnosis/capacity.ts';
 import { copyTaskOutput, type OnOutput } from './tasks/output.ts';
 
@@ -411,7 +412,7 @@ function exitCodeOf({ state, message = '', reason }: TaskStatus): number {
   if (/^TASK_(UNREACHABLE|GONE|GONE_BY_OPERATOR|LOST)$/.test(state)) {
     const nodeState = state === 'TASK_UNREACHABLE' ? "can't be reached" : 'was lost while it ran';
     throw new DevclusterError('deployment', 'JOB_NOT_RUN', `The job's node ${nodeState}, so its end is unknown`, {
-      hint: adaptCommands('Run it again, if it may run twice; `devcluster status` shows the nodes.'),
+      hint: `Run it again, if it may run twice; ${nameStatusCommand()} shows the nodes.`,
     });
   }
   throw new DevclusterError(

@@ -28,6 +28,7 @@ import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
 import { httpStream } from '../support/http/client.ts';
 import { type Cancel, systemClock } from '../support/time/clock.ts';
+import { nameSettings, nameStatusCommand } from '../support/wording.ts';
 import { splitGroupDefinition } from './group-parts.ts';
 import {
   buildAuthHeaders,
@@ -285,7 +286,7 @@ function formatErrorDetails({ details }: ErrorBody, sent: unknown): string[] {
   return typeof details === 'string' ? [`  ${details}`] : [];
 }
 
-const dcosHint = 'On a local cluster, `platform: dcos` in devcluster.yml runs the definition unchanged.';
+const dcosHint = `On a local cluster, \`platform: dcos\` in ${nameSettings()} runs the definition unchanged.`;
 
 /** Chooses a hint for a rejected definition. Marathon's errors have no codes, so this goes by its message. @internal */
 export function chooseRejectionHint(message: string, path: string): string {
@@ -306,7 +307,7 @@ export function chooseRejectionHint(message: string, path: string): string {
   if (/got \*, expected one of: \[slave_public/.test(message))
     return 'This Marathon has the role slave_public, as on DC/OS. Deploy the app again, from a definition without `role`.';
   if (/expected, not "\$/.test(message))
-    return 'Give the placeholder a value under `variables` in devcluster.yml, or write "{{env.NAME}}" for a variable of your shell.';
+    return `Give the placeholder a value under \`variables\` in ${nameSettings()}, or write "{{env.NAME}}" for a variable of your shell.`;
   return 'Correct the definition; the paths name the fields at fault.';
 }
 
@@ -392,7 +393,7 @@ async function* readEvents(
   if (signal.aborted) return;
   if (!stream)
     throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'No Marathon serves its event stream', {
-      hint: endpoint.hint ?? adaptCommands('See `devcluster status`; `devcluster up` repairs what failed.'),
+      hint: endpoint.hint ?? adaptCommands`See ${nameStatusCommand()}; \`devcluster up\` repairs what failed.`,
       cause: failure,
     });
   const stopPolling = endOnLeaderChange(endpoint, stream);

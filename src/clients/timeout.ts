@@ -1,13 +1,13 @@
 import { graceMs, withDeadline } from '../support/async/deadline.ts';
-import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
+import { nameStatusCommand } from '../support/wording.ts';
 import type { MarathonClient } from './marathon.ts';
 
 /** Creates the error for a service that hasn't responded when the user's timeout ends. */
 export function createNoResponseError(service: string, timeoutMs: number): DevclusterError {
   const message = `${service} does not answer within the timeout of ${timeoutMs / 1000} s`;
   return new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, {
-    hint: adaptCommands('Check that it runs, on a cluster with `devcluster status`, or allow more time.'),
+    hint: `Check that it runs, on a cluster with ${nameStatusCommand()}, or allow more time.`,
   });
 }
 

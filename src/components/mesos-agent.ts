@@ -4,6 +4,7 @@ import { formatRanges, mergeRanges } from '../protocols/mesos/ranges.ts';
 import { encodeServerSettings } from '../protocols/server-settings.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { httpJson } from '../support/http/client.ts';
+import { formatEngineOption } from '../support/wording.ts';
 import {
   buildServicePlan,
   type ComponentContext,
@@ -240,9 +241,7 @@ const listSigns = (): KnownFailure[] => [
   {
     code: 'AGENT_WITHOUT_CGROUPS',
     text: /Failed to find a mounted cgroups hierarchy|cgroups? ?v2 is (mandatory|required)|Failed to (determine|prepare|create) .*cgroup/i,
-    hint: adaptCommands(
-      "This Mesos can't work with the cgroups of the Docker host. On cgroup v2 use the set 'clusterd' (images.set), on v1 'apache', or --engine embedded; `devcluster doctor` shows which it has.",
-    ),
+    hint: adaptCommands`This Mesos can't work with the cgroups of the Docker host. On cgroup v2 use the set 'clusterd' (images.set), on v1 'apache', or ${formatEngineOption('embedded')}; \`devcluster doctor\` shows which it has.`,
   },
   {
     code: 'AGENT_CHANGED',

@@ -17,6 +17,7 @@ import type { AppInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
+import { nameSettings } from '../support/wording.ts';
 import { withAppLock } from './app-lock.ts';
 import type { OperationContext } from './context.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
@@ -65,7 +66,7 @@ export async function checkEntries(context: OperationContext, items: ClusterConf
         'NAME_TAKEN',
         `${sameNamedEntry} and ${entry} would both be ${entryId(name)}`,
         {
-          hint: 'Rename the folder of one of them; `catalog` in devcluster.yml lists both.',
+          hint: `Rename the folder of one of them; \`catalog\` in ${nameSettings()} lists both.`,
         },
       );
     entriesByName.set(name, entry);

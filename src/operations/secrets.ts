@@ -12,6 +12,7 @@ import { servicesOf } from '../plan/services.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
+import { nameSettings } from '../support/wording.ts';
 import type { OperationContext } from './context.ts';
 import type { Destination } from './destination.ts';
 
@@ -83,7 +84,7 @@ export async function checkSecrets(
   // `run` and the library have no `secretSources`; `secret set` would change another cluster than their temporary one.
   const advice = destination.secretSources ? `Set it with ${commands}, or name` : 'Name';
   throw new DevclusterError('usage', 'SECRET_MISSING', [...messagesByMissingName.values(), ...problems].join('\n'), {
-    hint: `${advice} where it is under \`secrets\` in devcluster.yml.`,
+    hint: `${advice} where it is under \`secrets\` in ${nameSettings()}.`,
     details: { secrets: names },
   });
 }

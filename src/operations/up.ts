@@ -15,6 +15,7 @@ import type { ClusterConfig } from '../config/types.ts';
 import { componentsIn } from '../plan/services.ts';
 import { appComponents, componentTable } from '../protocols/components.ts';
 import { trace } from '../support/logging/trace.ts';
+import { nameSettings } from '../support/wording.ts';
 import type { OperationContext } from './context.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
 import { createClusterDestination, type Destination } from './destination.ts';
@@ -149,7 +150,10 @@ async function undoInterruptedUp({ context, cluster }: DeployPhase): Promise<voi
 }
 
 export function configuredTimeout({ timeouts }: ClusterConfig): DeployOptions {
-  return { timeoutSeconds: timeouts.deployment, timeoutSetting: 'a larger `timeouts.deployment` in devcluster.yml' };
+  return {
+    timeoutSeconds: timeouts.deployment,
+    timeoutSetting: `a larger \`timeouts.deployment\` in ${nameSettings()}`,
+  };
 }
 
 /**

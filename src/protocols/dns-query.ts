@@ -4,9 +4,9 @@ import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
 import type { Answer, RecordType } from 'dns-packet';
 import { withResolvers } from '../support/async/promises.ts';
-import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../support/errors.ts';
 import { connectToServer } from '../support/net/known-servers.ts';
+import { nameStatusCommand } from '../support/wording.ts';
 
 export interface DnsReply {
   /** `NOERROR`, `NXDOMAIN`, … */
@@ -59,7 +59,7 @@ export async function queryDns(
   const { promise, resolve, reject } = withResolvers<DnsReply>();
   const onError = (cause?: unknown) => {
     const message = `No DNS answer from ${server.host}:${server.port} for ${name} ${type}`;
-    const hint = adaptCommands('See `devcluster status` for the state of mesos-dns.');
+    const hint = `See ${nameStatusCommand()} for the state of mesos-dns.`;
     reject(new DevclusterError('timeout', 'DNS_NO_ANSWER', message, { cause, hint }));
   };
   const onMessage = (message: Buffer) => {

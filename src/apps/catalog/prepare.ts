@@ -5,6 +5,7 @@ import { keptDefaults } from '../../migrations/catalog-options.ts';
 import { findBindError } from '../../runtime/allocation/free-port.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { chooseWording, formatRuntimeOption } from '../../support/wording.ts';
 import { isPod } from '../definitions/definition.ts';
 import { readDefinitionFiles } from '../definitions/files.ts';
 import { mapApps } from '../definitions/labels.ts';
@@ -89,7 +90,7 @@ function requirePrograms(entry: CatalogEntry, { env }: EntryDestination): Record
     'PROGRAM_MISSING',
     `${entry.name} needs ${missing.length > 1 ? 'programs that are' : 'a program that is'} not on this machine: ${missing.join(', ')}`,
     {
-      hint: adaptCommands`${install ? `Install it: ${install}. Or` : 'Install it, or'} let the cluster run in Docker: devcluster up --runtime docker`,
+      hint: `${install ? `Install it: ${install}. Or` : 'Install it, or'} let the cluster run in Docker: ${describeNewCluster('docker')}`,
       details: { programs: missing, install },
     },
   );
@@ -161,7 +162,7 @@ async function findDefinitionFile({ name, folder }: CatalogEntry, runtime: 'dock
         'OTHER_RUNTIME',
         `${name} runs only on clusters of the runtime '${otherRuntime}'`,
         {
-          hint: adaptCommands`Make one: devcluster up --runtime ${otherRuntime}`,
+          hint: `Make one: ${describeNewCluster(otherRuntime)}`,
         },
       )
     : new DevclusterError('usage', 'BAD_CATALOG_ENTRY', `${folder} holds no marathon.json (.yml, .yaml)`, {
@@ -199,4 +200,11 @@ function memoryOf(definitions: RenderedDefinitions): number {
     return app;
   });
   return sum;
+}
+
+function describeNewCluster(runtime: string): string {
+  return chooseWording({
+    cli: adaptCommands`devcluster up --runtime ${runtime}`,
+    library: formatRuntimeOption(runtime),
+  });
 }

@@ -6,6 +6,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { formatCodeFrame, offsetToPosition, type TextPosition } from '../../support/text/code-frame.ts';
 import { findJsonSyntaxError } from '../../support/text/json-syntax.ts';
 import { valueAt } from '../../support/values/value-at.ts';
+import { nameSettings } from '../../support/wording.ts';
 import { type Definitions, isGroup } from './definition.ts';
 import type { Json } from './map-strings.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
@@ -124,12 +125,12 @@ function explainTemplateFault(
   if (!templateLogic.test(lineText)) return undefined;
   return {
     what: `${lineText.includes('{%') ? '{% … %}' : 'this expression'} is for another program; devcluster only fills in variables`,
-    hint: 'Under `apps` in devcluster.yml, add a command that prints the definitions: `- command: ./render.sh`.',
+    hint: `Under \`apps\` in ${nameSettings()}, add a command that prints the definitions: \`- command: ./render.sh\`.`,
   };
 }
 
 export function hintOnUnfilled(name: string): string {
-  return `Declare it in devcluster.yml, as \`variables: { ${name}: VALUE }\`, or as \`${name}: { env: NAME }\` for a variable of your shell.`;
+  return `Declare it in ${nameSettings()}, as \`variables: { ${name}: VALUE }\`, or as \`${name}: { env: NAME }\` for a variable of your shell.`;
 }
 
 /**

@@ -4,6 +4,7 @@ import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { findClosestWord } from '../../support/text/closest-word.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { valueAt } from '../../support/values/value-at.ts';
+import { nameSettings } from '../../support/wording.ts';
 import { type Json, mapStrings } from './map-strings.ts';
 
 export type { Json };
@@ -134,5 +135,5 @@ function hintFor(
   const suggestion = closestName === undefined ? variable : lastParts.get(closestName);
   const guess = suggestion ? `Did you mean {{${suggestion}}}?` : `Known values: ${suggestedNames.join(', ')}.`;
   if (mapName) return `${suggestion ? `${guess} Otherwise set` : 'Set'} the variable in this shell.`;
-  return `${guess} \`variables\` in devcluster.yml adds others. If it is for another program, put a backslash before it, in JSON two.`;
+  return `${guess} \`variables\` in ${nameSettings()} adds others. If it is for another program, put a backslash before it, in JSON two.`;
 }

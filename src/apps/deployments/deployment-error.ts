@@ -1,6 +1,6 @@
 // The error of a deployment that failed or timed out, with its diagnoses and its hint.
-import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { chooseWording, nameStatusCommand } from '../../support/wording.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import { hintOnFindings } from './dead-end.ts';
 import type { DeploymentState, DeploymentWaitOptions } from './deployment-state.ts';
@@ -64,10 +64,11 @@ export function createDeploymentError(
   });
 }
 
-function hintOnTimeout(hasResponded: boolean, { timeoutSetting = '--timeout' }: DeploymentWaitOptions): string {
+function hintOnTimeout(hasResponded: boolean, options: DeploymentWaitOptions): string {
+  const { timeoutSetting = chooseWording({ cli: '--timeout', library: 'the option `timeoutMs`' }) } = options;
   return hasResponded
     ? `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
-    : adaptCommands('No Marathon answers; the deployment goes on when one does. See `devcluster status`.');
+    : `No Marathon answers; the deployment goes on when one does. See ${nameStatusCommand()}.`;
 }
 
 /** Builds the deprecated `details.log` from the output of the first crashed task. */

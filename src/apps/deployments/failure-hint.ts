@@ -3,6 +3,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { chooseWording } from '../../support/wording.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import { differInSourceOnly } from './restore-plan.ts';
 
@@ -46,10 +47,15 @@ export function hintOnFailure(diagnoses: readonly Diagnosis[], earlierTasks: Ear
     return 'Its data stays there, and Marathon starts it when the node is back.';
   const advice = 'Correct the program or its definition and deploy it again';
   if (!failing) return `Marathon goes on trying. ${advice}.`;
-  if (!earlierTasks)
-    return adaptCommands`Marathon goes on trying. ${advice}, or stop it with \`devcluster scale ${failing.app} 0\`, which keeps its data.`;
-  const rollback = earlierTasks.canRollBack
-    ? adaptCommands`, or go back with \`devcluster rollback ${failing.app}\``
-    : '';
+  const stop = chooseWording({
+    cli: adaptCommands`devcluster scale ${failing.app} 0`,
+    library: `cluster.marathon.patchApp('${failing.app}', { instances: 0 }, { force: true })`,
+  });
+  if (!earlierTasks) return `Marathon goes on trying. ${advice}, or stop it with \`${stop}\`, which keeps its data.`;
+  const goBack = chooseWording({
+    cli: adaptCommands`go back with \`devcluster rollback ${failing.app}\``,
+    library: 'deploy its earlier definition',
+  });
+  const rollback = earlierTasks.canRollBack ? `, or ${goBack}` : '';
   return `Earlier tasks of ${failing.app} still run, and Marathon goes on trying. ${advice}${rollback}.`;
 }

@@ -6,6 +6,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { registerKnownServer } from '../../support/net/known-servers.ts';
 import { createPeerKeys } from '../../support/net/peer-keys.ts';
 import type { Credentials } from '../../support/secrets/credentials.ts';
+import { formatRuntimeOption } from '../../support/wording.ts';
 
 /**
  * Adds credentials for clients to the allocation, if the configuration requires them. An existing cluster keeps the
@@ -25,7 +26,7 @@ export function withCredentials(
       'CREDENTIALS_NOT_POSSIBLE',
       'Only clusters of local processes can require credentials',
       {
-        hint: 'Leave out network.credentials, or use --runtime process.',
+        hint: `Leave out network.credentials, or use ${formatRuntimeOption('process')}.`,
       },
     );
   const generateCredentials = () => ({ user: 'devcluster', password: randomBytes(16).toString('hex') });

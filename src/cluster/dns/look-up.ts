@@ -10,6 +10,7 @@ import { isDcosName, isExtraName } from '../../protocols/extra-names.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { nameSettings, nameStatusCommand } from '../../support/wording.ts';
 import { mayLackUdp } from './udp-check.ts';
 
 interface Cluster {
@@ -41,7 +42,7 @@ export async function lookUpName(cluster: Cluster, name: string, type: RecordTyp
       await queryOwnName();
     } catch (error) {
       const message = `No DNS answer for ${name} ${type}: Mesos-DNS at ${address} doesn't answer`;
-      const hint = adaptCommands('See `devcluster status`.');
+      const hint = `See ${nameStatusCommand()}.`;
       failure = isForwarded(plan, name)
         ? new DevclusterError('timeout', 'DNS_NO_ANSWER', message, { hint, cause: error })
         : error;
@@ -78,7 +79,7 @@ function explainExtraName(plan: ClusterPlan, name: string): string | undefined {
   if (Object.hasOwn(aliases, name))
     return adaptCommands`${name} is an alias of ${aliases[name]}, which has no running task. See \`devcluster apps\`.`;
   if (!dcos && isDcosName(name))
-    return "DC/OS' names need `platform: dcos` in devcluster.yml, and the embedded Mesos-DNS.";
+    return `DC/OS' names need \`platform: dcos\` in ${nameSettings()}, and the embedded Mesos-DNS.`;
   return undefined;
 }
 
@@ -102,7 +103,7 @@ function describeUpstream({ plan, allocation }: Cluster, name: string): { upstre
           "Check this machine's network. If it has changed, `devcluster up` takes its new nameservers.",
         ),
       }
-    : { upstream, hint: "Check this machine's network, and the resolvers in devcluster.yml." };
+    : { upstream, hint: `Check this machine's network, and the resolvers in ${nameSettings()}.` };
 }
 
 /** Reads the settings from the planned `config.json` of Mesos-DNS, whose keys may have any case. */

@@ -3,6 +3,7 @@ import type { Runtime } from '../../runtime/types.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { nameStartTimeout, nameStatusCommand } from '../../support/wording.ts';
 
 /**
  * Turns a start's timeout into a hard deadline, which isn't extended on a busy machine. The returned runtime gives up
@@ -14,9 +15,7 @@ export function enforceHardDeadline(runtime: Runtime, seconds: number): { runtim
   const awaitInTime = (node: NodePlan, what: string, request: () => Promise<void>) => {
     const createTimeoutError = () =>
       new DevclusterError('timeout', 'NOT_READY', `${node.name} did not ${what} within the timeout of ${seconds} s`, {
-        hint: adaptCommands(
-          'Give it longer with --timeout. `devcluster status` shows what runs now, and `devcluster start` starts the rest.',
-        ),
+        hint: adaptCommands`Give it longer with ${nameStartTimeout()}. ${nameStatusCommand()} shows what runs now, and \`devcluster start\` starts the rest.`,
         details: { service: node.name, reason: `it did not ${what} in time`, pending: [], log: [] },
       });
     return withDeadline(request(), deadline + graceMs, createTimeoutError);

@@ -2,6 +2,7 @@ import type { KnownFailure } from '../../components/definition.ts';
 import { componentDefinitions } from '../../components/index.ts';
 import type { Component } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { formatEngineOption } from '../../support/wording.ts';
 
 /** Lists messages of Mesos, JVMs and Docker that reveal a cause, whichever component runs. The first match counts. */
 const listGeneralSigns = (): KnownFailure[] => [
@@ -27,7 +28,7 @@ const listGeneralSigns = (): KnownFailure[] => [
   {
     code: 'EMULATION_FAILED',
     text: /qemu: uncaught target signal|rosetta error|exec format error/i,
-    hint: "The image is built for another architecture, and emulating it failed. Use one for this machine (the set 'native-arm64' on arm64), or --engine embedded for this component.",
+    hint: `The image is built for another architecture, and emulating it failed. Use one for this machine (the set 'native-arm64' on arm64), or ${formatEngineOption('embedded')} for this component.`,
   },
   {
     code: 'NO_SUCH_PROGRAM',

@@ -7,6 +7,7 @@ import { withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { describeContention, readCpuContention } from '../../support/time/cpu-contention.ts';
+import { describeNextStart, nameSettings, nameStartTimeout } from '../../support/wording.ts';
 import { findFullDisk } from '../state/full-disk.ts';
 import { findKnownCause, removeLogNoise } from './known-causes.ts';
 import type { ReadinessFailure, ReadinessOptions } from './state.ts';
@@ -79,7 +80,7 @@ async function isDiskFull(runtime: Runtime, node: NodePlan): Promise<boolean> {
 }
 
 function diskFullCause() {
-  const hint = adaptCommands('The disk is full. Free some space, then run `devcluster up` again.');
+  const hint = `The disk is full. Free some space, then ${describeNextStart()}.`;
   return { kind: 'missing', code: 'DISK_FULL', hint } as const;
 }
 
@@ -91,17 +92,13 @@ function findCause(failure: ReadinessFailure, knownCause: ReturnType<typeof find
   const { reason } = failure;
   if (knownCause) return { kind: 'missing', ...knownCause } as const;
   if (/EADDRINUSE|address already in use/i.test(reason)) {
-    const hint = adaptCommands(
-      'Another program has taken the port; stop that process, then run `devcluster up` again.',
-    );
+    const hint = `Another program has taken the port; stop that process, then ${describeNextStart()}.`;
     return { kind: 'conflict', code: 'PORT_IN_USE', hint } as const;
   }
   if (/ENOSPC|no space left/.test(reason)) return diskFullCause();
   // Embedded services write this sentence when they reject their stored data.
   if (/Nothing was changed/.test(reason)) {
-    const hint = adaptCommands(
-      'Do what the reason says, then run `devcluster up` again. `devcluster down` is no repair: it deletes all apps and data of the cluster.',
-    );
+    const hint = adaptCommands`Do what the reason says, then ${describeNextStart()}. \`devcluster down\` is no repair: it deletes all apps and data of the cluster.`;
     return { kind: 'missing', code: 'DATA_DAMAGED', hint } as const;
   }
   return generalCause(failure);
@@ -113,7 +110,7 @@ function generalCause({ limit }: ReadinessFailure) {
     return { kind: 'timeout', code: 'SERVICE_FAILED', hint } as const;
   }
   const timeoutSetting =
-    limit.of === 'service' ? `timeouts.service above ${limit.seconds} in devcluster.yml` : '--timeout';
+    limit.of === 'service' ? `timeouts.service above ${limit.seconds} in ${nameSettings()}` : nameStartTimeout();
   const hint = adaptCommands`Give it longer with ${timeoutSetting}, or look closer with \`devcluster up --keep-failed\` and \`devcluster logs\`.`;
   return { kind: 'timeout', code: 'NOT_READY', hint } as const;
 }

@@ -6,6 +6,7 @@ import type { Component } from '../../protocols/components.ts';
 import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
 import { localPrograms } from '../../runtime/process/programs.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { formatEngineOption, formatRuntimeOption } from '../../support/wording.ts';
 
 export interface RuntimeChoice {
   runtime: RuntimeKind;
@@ -82,7 +83,7 @@ function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefi
       'ENGINE_WITHOUT_CGROUPS',
       "Upstream agents need cgroups, which the Docker engine can't use: it could not end all of their processes",
       {
-        hint: 'Rootless Docker can use them on a machine with cgroup v2 whose systemd delegates them to the user. Or use --engine embedded.',
+        hint: `Rootless Docker can use them on a machine with cgroup v2 whose systemd delegates them to the user. Or use ${formatEngineOption('embedded')}.`,
       },
     );
   const autoChoices: string[] = [];
@@ -159,7 +160,7 @@ function needsDockerError(what: string, docker: DockerDetection | undefined): De
     'ENGINE_MISSING',
     `The upstream programs (${what}) only run in Docker${why}; only the upstream ZooKeeper also runs as a local process`,
     {
-      hint: 'Use --runtime docker, or --engine embedded, whose servers implement the same protocols.',
+      hint: `Use ${formatRuntimeOption('docker')}, or ${formatEngineOption('embedded')}, whose servers implement the same protocols.`,
     },
   );
 }

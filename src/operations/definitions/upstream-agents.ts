@@ -6,6 +6,7 @@ import { allApps, type Definitions, imagesOf, isPod } from '../../apps/definitio
 import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan, ServicePlan } from '../../plan/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { formatEngineOption } from '../../support/wording.ts';
 
 /** The fields of a valid app or pod that matter here. */
 interface RunSpec {
@@ -28,7 +29,7 @@ export function assertAgentsSupport(plan: ClusterPlan, definitions: readonly Def
   if (problems.length === 0) return;
   const message = ["This cluster's upstream agents can't run:", ...problems].join('\n');
   throw new DevclusterError('usage', 'UNSUPPORTED_BY_AGENTS', message, {
-    hint: 'Use apps with "type": "DOCKER", or a cluster with --engine embedded, which runs these as they are.',
+    hint: `Use apps with "type": "DOCKER", or a cluster with ${formatEngineOption('embedded')}, which runs these as they are.`,
   });
 }
 

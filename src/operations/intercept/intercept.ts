@@ -15,6 +15,7 @@ import { createScope } from '../../support/async/scope.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { runAsStep } from '../../support/logging/progress.ts';
+import { formatEngineOption, nameStatusCommand } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterDestination } from '../destination.ts';
 import { failIfClusterRemoved } from '../removed-cluster.ts';
@@ -80,7 +81,7 @@ function assertEmbedded({ nodes }: ClusterPlan): void {
   if (!upstream) return;
   const message = `Apps can't be intercepted with the upstream ${upstream.component}`;
   throw new DevclusterError('missing', 'INTERCEPT_NOT_POSSIBLE', message, {
-    hint: 'Use a cluster with `--engine embedded`.',
+    hint: `Use a cluster with ${formatEngineOption('embedded')}.`,
   });
 }
 
@@ -114,7 +115,7 @@ async function waitForRelays(
     () => {},
   );
   throw new DevclusterError('timeout', 'INTERCEPT_TIMEOUT', `No relay has started in place of ${id}`, {
-    hint: reason ? `Why: ${reason}` : adaptCommands`See \`devcluster status\` and \`devcluster logs ${id}\`.`,
+    hint: reason ? `Why: ${reason}` : adaptCommands`See ${nameStatusCommand()} and \`devcluster logs ${id}\`.`,
   });
 }
 

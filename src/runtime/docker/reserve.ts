@@ -5,6 +5,7 @@ import type { Allocation, ImageSetName, NodeAllocation, PortName } from '../../p
 import { portNames } from '../../protocols/components.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { formatRuntimeOption } from '../../support/wording.ts';
 import { reserveAllocation } from '../allocation/reserve.ts';
 import type { ClusterPaths } from '../paths.ts';
 import type { AllocationRequest } from '../types.ts';
@@ -283,7 +284,7 @@ function publishAddress(
       'REMOTE_ENGINE',
       `The Docker engine is on another machine (${host}), whose loopback addresses can't be reached from here`,
       {
-        hint: "Set network.publish to '0.0.0.0' if everybody who reaches that machine may use the cluster, choose a Docker engine on this machine (DOCKER_HOST, `docker context use`), or use --runtime process.",
+        hint: `Set network.publish to '0.0.0.0' if everybody who reaches that machine may use the cluster, choose a Docker engine on this machine (DOCKER_HOST, \`docker context use\`), or use ${formatRuntimeOption('process')}.`,
       },
     );
   return { addresses: 'port-blocks', reach: { host, publishedAt: request.publish } };

@@ -3,6 +3,7 @@ import { delimiter, isAbsolute, join } from 'node:path';
 import type { Allocation, Program } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { formatEngineOption } from '../../support/wording.ts';
 import type { ProgramRequest } from '../types.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -41,7 +42,7 @@ export function findPrograms(
 /** Creates the error for an upstream program that can't run as a local process. */
 export function needsDockerError(component: Component): DevclusterError {
   return new DevclusterError('missing', 'NEEDS_DOCKER', `The upstream ${component} can't run as a local process`, {
-    hint: "Use '--engine embedded'. With the runtime 'process', only ZooKeeper can be the upstream program.",
+    hint: `Use ${formatEngineOption('embedded')}. With the runtime 'process', only ZooKeeper can be the upstream program.`,
   });
 }
 

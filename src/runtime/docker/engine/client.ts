@@ -4,6 +4,7 @@ import { Agent as TlsAgent } from 'node:https';
 import { inspect } from 'node:util';
 import type Docker from 'dockerode';
 import { DevclusterError } from '../../../support/errors.ts';
+import { formatRuntimeOption } from '../../../support/wording.ts';
 import { describeEndpoint, type EngineEndpoint, type EngineTls } from './endpoint.ts';
 import { engineError, engineMessage, statusOf } from './errors.ts';
 
@@ -49,7 +50,7 @@ export async function fetchEngineInfo(endpoint: EngineEndpoint, timeoutMs: numbe
 function notAnEngineError(endpoint: EngineEndpoint, response: string): DevclusterError {
   const where = describeEndpoint(endpoint);
   return new DevclusterError('missing', 'NO_DOCKER', `The server at ${where} is not a Docker engine: ${response}`, {
-    hint: 'Check DOCKER_HOST and `docker context ls`, or use --runtime process, which needs no Docker.',
+    hint: `Check DOCKER_HOST and \`docker context ls\`, or use ${formatRuntimeOption('process')}, which needs no Docker.`,
   });
 }
 
@@ -60,11 +61,11 @@ function assertSupportedEngine({ version, apiVersion, os }: EngineInfo): void {
       'missing',
       'DOCKER_TOO_OLD',
       `The Docker engine is too old: it is ${version} with API ${apiVersion}, and ${oldestApi.join('.')} is needed`,
-      { hint: 'Install Docker 20.10 or newer, or use --runtime process, which needs no Docker.' },
+      { hint: `Install Docker 20.10 or newer, or use ${formatRuntimeOption('process')}, which needs no Docker.` },
     );
   if (os !== 'linux')
     throw new DevclusterError('missing', 'DOCKER_NOT_LINUX', `The Docker engine runs ${os} containers`, {
-      hint: 'Switch it to Linux containers, or use --runtime process.',
+      hint: `Switch it to Linux containers, or use ${formatRuntimeOption('process')}.`,
     });
 }
 

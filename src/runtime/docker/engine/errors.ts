@@ -2,9 +2,10 @@
 // recognised by their text.
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, type ErrorCode, messageOf, systemCode } from '../../../support/errors.ts';
+import { formatEngineOption, formatRuntimeOption } from '../../../support/wording.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 
-const processRuntimeHint = 'or use --runtime process for a new cluster, which needs no Docker.';
+const processRuntimeHint = `or use ${formatRuntimeOption('process')} for a new cluster, which needs no Docker.`;
 
 /**
  * Returns the hint for an unreachable engine. If a setting names the engine, Docker may well be installed and running.
@@ -152,25 +153,21 @@ function responseError(error: unknown, status: number): unknown {
       'missing',
       'NO_SUCH_PROGRAM',
       `The image doesn't have the program that it should start: ${programOf(text)}`,
-      adaptCommands(
-        "It isn't what its name says, or starts differently. Use an image of one of the sets (`devcluster images list`), or --engine embedded for this component.",
-      ),
+      adaptCommands`It isn't what its name says, or starts differently. Use an image of one of the sets (\`devcluster images list\`), or ${formatEngineOption('embedded')} for this component.`,
     );
   if (/unable to find user|no matching entries in passwd/i.test(text))
     return createError(
       'missing',
       'NO_SUCH_USER',
       `The image doesn't have the user that its program should run as: ${text}`,
-      adaptCommands(
-        "It isn't what its name says. Use an image of one of the sets (`devcluster images list`), or --engine embedded for this component.",
-      ),
+      adaptCommands`It isn't what its name says. Use an image of one of the sets (\`devcluster images list\`), or ${formatEngineOption('embedded')} for this component.`,
     );
   if (/exec format error|does not match the (specified|detected) (host )?platform|no matching manifest/i.test(text))
     return createError(
       'missing',
       'WRONG_PLATFORM',
       `The image is for another architecture: ${text}`,
-      'Use an image for this platform, or --engine embedded.',
+      `Use an image for this platform, or ${formatEngineOption('embedded')}.`,
     );
   if (/volume is in use/i.test(text))
     return createError(
@@ -184,7 +181,7 @@ function responseError(error: unknown, status: number): unknown {
       'missing',
       'NO_SUCH_IMAGE',
       text,
-      adaptCommands('Fetch it with `devcluster images pull`, or use --engine embedded.'),
+      adaptCommands`Fetch it with \`devcluster images pull\`, or use ${formatEngineOption('embedded')}.`,
     );
   if (status === 500 && /cannot connect|connection refused|shutting down/i.test(text))
     return createError(

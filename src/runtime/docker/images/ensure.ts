@@ -3,6 +3,7 @@ import { createLimiter } from '../../../support/async/limiter.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
 import type { Progress, Step } from '../../../support/logging/progress.ts';
+import { formatEngineOption } from '../../../support/wording.ts';
 import type { PullPolicy } from '../../types.ts';
 import { credentialsFor } from './credentials.ts';
 import { describePullState, megabytes, type PullState } from './layers.ts';
@@ -192,7 +193,7 @@ function imagesMissingError(missing: readonly RequiredImage[]): DevclusterError 
     'IMAGES_MISSING',
     `${names.length === 1 ? 'An image is' : 'Images are'} not on the Docker host: ${names.join(', ')}`,
     {
-      hint: adaptCommands('Pull them with `devcluster images pull`, leave out --pull never, or use --engine embedded.'),
+      hint: adaptCommands`Pull them with \`devcluster images pull\`, leave out --pull never, or use ${formatEngineOption('embedded')}.`,
       details: { missing: names },
     },
   );

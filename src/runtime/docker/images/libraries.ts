@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
 import { promisify } from 'node:util';
 import { DevclusterError } from '../../../support/errors.ts';
+import { formatRuntimeOption } from '../../../support/wording.ts';
 
 /** A file of this machine, and its path in an image. */
 export interface ImageFile {
@@ -36,7 +37,7 @@ export async function findSharedLibraries(
     .filter(({ source }) => existsSync(source));
   if (libraries.length === 0)
     throw new DevclusterError('missing', 'NO_LDD', "`ldd` can't list the libraries that Node.js needs", {
-      hint: 'Use --runtime process.',
+      hint: `Use ${formatRuntimeOption('process')}.`,
     });
   const libc = libraries.find(({ source }) => basename(source).startsWith('libc.so'));
   const runtimeLibraryPaths = (libc ? runtimeLibraries.map((name) => join(dirname(libc.source), name)) : []).filter(

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { DevclusterError } from '../../../support/errors.ts';
+import { formatRuntimeOption } from '../../../support/wording.ts';
 import type { TarEntry } from '../engine/archive.ts';
 import { findSharedLibraries } from './libraries.ts';
 import { nodeDataFiles } from './node-data.ts';
@@ -67,7 +68,7 @@ export async function collectMachineFiles(
   const others = [...tools.flatMap((name) => find(name, `/usr/bin/${name}`)), ...find('perl', targets.perl)];
   if (!others.some(({ path }) => path === '/usr/bin/sh'))
     throw new DevclusterError('missing', 'NO_SHELL', 'This machine has no shell to put into an image', {
-      hint: 'Use --runtime process.',
+      hint: `Use ${formatRuntimeOption('process')}.`,
     });
   const libraries = await findSharedLibraries([{ source: machine.node, path: targets.node }, ...others]);
   const sources = libraries.files.map(({ source }) => source);

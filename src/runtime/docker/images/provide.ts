@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type Docker from 'dockerode';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
 import { withLock } from '../../../support/files/lock.ts';
+import { formatRuntimeOption } from '../../../support/wording.ts';
 import { listClusterContainers } from '../cluster-containers.ts';
 import type { EngineInfo } from '../engine/client.ts';
 import { engineMessage, ignoreStatuses } from '../engine/errors.ts';
@@ -42,7 +43,7 @@ export async function provideImage(
   const problem = describeUnusable(failureReason);
   if (options.canFallBack)
     throw new DevclusterError('missing', 'IMAGE_UNUSABLE', problem, {
-      hint: `With --runtime docker, nodes are based on ${officialSource.base}.`,
+      hint: `With ${formatRuntimeOption('docker')}, nodes are based on ${officialSource.base}.`,
     });
   const lastImage = await lastWorkingImage(builder, preferred);
   options.progress.warn(
@@ -72,7 +73,7 @@ async function provideOfficial(builder: Builder, image: NodeImage): Promise<stri
 }
 
 function processRuntimeHint({ existing }: Builder): string {
-  return existing ? '' : ', or use --runtime process';
+  return existing ? '' : `, or use ${formatRuntimeOption('process')}`;
 }
 
 /** Returns the cluster's last image. If that holds another build of devcluster, this build is layered on top of it. */

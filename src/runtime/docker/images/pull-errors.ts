@@ -1,5 +1,6 @@
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, type ErrorCode } from '../../../support/errors.ts';
+import { formatEngineOption } from '../../../support/wording.ts';
 import { parseReference } from './reference.ts';
 
 export interface PullRequest {
@@ -52,7 +53,7 @@ const unreachable: Reason = {
   code: 'REGISTRY_UNREACHABLE',
   message: ({ registry, text }) => `Docker can't reach ${registry}: ${text}`,
   hint: () =>
-    "Check the network and Docker's proxy settings (docker info). Without a registry, --engine embedded works.",
+    `Check the network and Docker's proxy settings (docker info). Without a registry, ${formatEngineOption('embedded')} works.`,
 };
 
 /** The first match counts. */
@@ -79,7 +80,7 @@ const reasons: readonly Reason[] = [
     message: ({ reference, platform, text }) =>
       `${reference} doesn't exist for ${platform ?? "Docker's platform"}: ${text}`,
     hint: ({ instead }) =>
-      `Pull it for another platform that Docker can emulate (--platform linux/amd64), or use --engine embedded for this component.${instead}`,
+      `Pull it for another platform that Docker can emulate (--platform linux/amd64), or use ${formatEngineOption('embedded')} for this component.${instead}`,
   },
   {
     matches: /manifest version 1|schema.?1|application\/vnd\.docker\.distribution\.manifest\.v1/i,
@@ -132,7 +133,7 @@ const reasons: readonly Reason[] = [
     code: 'REGISTRY_UNREACHABLE',
     message: ({ registry, text }) => `${registry} has a problem: ${text}`,
     hint: () =>
-      'Try again later, or use a mirror: images.registry in the configuration, or DEVCLUSTER_REGISTRY. Without a registry, --engine embedded works.',
+      `Try again later, or use a mirror: images.registry in the configuration, or DEVCLUSTER_REGISTRY. Without a registry, ${formatEngineOption('embedded')} works.`,
   },
   unreachable,
 ];

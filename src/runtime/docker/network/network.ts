@@ -5,6 +5,7 @@ import { labels, networkName } from '../../../components/docker-names.ts';
 import { settleAll } from '../../../support/async/promises.ts';
 import { retry } from '../../../support/async/retry.ts';
 import { DevclusterError, valueOr } from '../../../support/errors.ts';
+import { formatRuntimeOption } from '../../../support/wording.ts';
 import { busyEngineMs } from '../engine/engine.ts';
 import { engineMessage, ignoreStatuses } from '../engine/errors.ts';
 import { upstreamResolvers } from './resolvers.ts';
@@ -65,7 +66,7 @@ export async function ensureNetwork(docker: Docker, request: NetworkRequest): Pr
     failure = rejection;
   }
   throw new DevclusterError('missing', 'NO_SUBNET_LEFT', `There is no free subnet for the cluster: ${failure}`, {
-    hint: 'Set network.subnet to one that is free, or use --runtime process, which needs no subnet.',
+    hint: `Set network.subnet to one that is free, or use ${formatRuntimeOption('process')}, which needs no subnet.`,
   });
 }
 

@@ -8,6 +8,7 @@ import type { FailoverPort, ForwardedNode, ForwarderSpec, ForwarderStatus } from
 import { retry } from '../../../support/async/retry.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
+import { nameSettings } from '../../../support/wording.ts';
 import type { PortsStatus } from '../../types.ts';
 import { forEachContainer, isContainerAlive, listClusterContainers, removeContainer } from '../cluster-containers.ts';
 import {
@@ -146,9 +147,7 @@ async function describeTimeout(docker: Docker, name: string, timeoutMs: number):
   const lines = [`The port forwarder did not open its ports within ${timeoutMs / 1000} s`];
   if (log.length > 0) lines.push('Its last log lines:', ...log);
   return new DevclusterError('timeout', 'NOT_READY', lines.join('\n'), {
-    hint: adaptCommands(
-      'Give it longer with timeouts.service and timeouts.up in devcluster.yml, or look closer with `devcluster up --keep-failed`.',
-    ),
+    hint: adaptCommands`Give it longer with timeouts.service and timeouts.up in ${nameSettings()}, or look closer with \`devcluster up --keep-failed\`.`,
   });
 }
 

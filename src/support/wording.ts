@@ -1,0 +1,41 @@
+// Hints are shown by the command line and by the library, whose users have neither its options nor its commands. A hint
+// takes the phrases that differ from here.
+import { adaptCommands } from './command-lines.ts';
+
+/** The build defines this in the library's bundles only. */
+declare const isLibraryBundle: true | undefined;
+
+/** Chooses the text for the program that is running. */
+export function chooseWording(texts: { cli: string; library: string }): string {
+  return typeof isLibraryBundle === 'undefined' ? texts.cli : texts.library;
+}
+
+/** Formats how the user selects a runtime: as `--runtime docker`, or as `runtime: 'docker'`. */
+export function formatRuntimeOption(runtime: string): string {
+  return chooseWording({ cli: `--runtime ${runtime}`, library: `\`runtime: '${runtime}'\`` });
+}
+
+/** Formats how the user selects an engine: as `--engine mesos`, or as `engine: 'mesos'`. */
+export function formatEngineOption(engine: string): string {
+  return chooseWording({ cli: `--engine ${engine}`, library: `\`engine: '${engine}'\`` });
+}
+
+/** Names the place of the cluster's settings. */
+export function nameSettings(): string {
+  return chooseWording({ cli: 'devcluster.yml', library: "the cluster's options" });
+}
+
+/** Names what shows the state of nodes and services. */
+export function nameStatusCommand(): string {
+  return chooseWording({ cli: adaptCommands('`devcluster status`'), library: 'cluster.status()' });
+}
+
+/** Names what limits the time for starting a cluster. */
+export function nameStartTimeout(): string {
+  return chooseWording({ cli: '--timeout', library: '`timeouts.up`' });
+}
+
+/** Says how to repeat a start that has failed. */
+export function describeNextStart(): string {
+  return chooseWording({ cli: adaptCommands('run `devcluster up` again'), library: 'start the cluster again' });
+}
