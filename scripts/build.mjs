@@ -3,13 +3,14 @@
 //
 //   node scripts/build.mjs              code caches as they are after loading the bundles
 //   node scripts/build.mjs --rehearse   code caches as they are after a cluster's life; see rehearsal.mjs
+//   node scripts/build.mjs --source-maps   source maps instead of code caches, for debugging
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { writeBuildStamp } from './build-stamp.mjs';
 import { bundledPackages } from './bundled-packages.mjs';
-import { buildCachedBundle } from './cached-bundle.mjs';
+import { buildCachedBundle, buildMappedBundle } from './cached-bundle.mjs';
 import { buildConsole } from './console.mjs';
 import { writeLicences } from './licences.mjs';
 import { rehearse } from './rehearsal.mjs';
@@ -22,6 +23,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = join(root, 'dist');
 const fresh = join(root, '.tmp', `dist-${process.pid}`);
 const old = join(root, '.tmp', `old-dist-${process.pid}`);
+const buildProgram = process.argv.includes('--source-maps') ? buildMappedBundle : buildCachedBundle;
 
 const library = {
   absWorkingDir: root,
@@ -43,8 +45,8 @@ const library = {
 try {
   await mkdir(fresh, { recursive: true });
   const bundles = await Promise.all([
-    buildCachedBundle({ entry: 'src/cli/main.ts', name: 'cli', dist: fresh, earlier: dist }),
-    buildCachedBundle({
+    buildProgram({ entry: 'src/cli/main.ts', name: 'cli', dist: fresh, earlier: dist }),
+    buildProgram({
       entry: 'src/embedded/node-host/main.ts',
       name: 'node-host',
       dist: fresh,

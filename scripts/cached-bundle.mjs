@@ -66,3 +66,27 @@ export async function buildCachedBundle({ entry, name, dist, earlier }) {
   else await promisify(execFile)(process.execPath, [join(dist, `${name}.cjs`), '--write-cache', join(dist, cacheFile)]);
   return { metafile };
 }
+
+/**
+ * Builds the same program for debugging: one file with a source map in it, and no code cache. Node.js only applies
+ * source maps to modules that it loads itself, and only to those that it loads after they were enabled.
+ * @type {typeof buildCachedBundle}
+ */
+export async function buildMappedBundle({ entry, name, dist, earlier }) {
+  const bundleFile = `${name}-main.cjs`;
+  const { outputFiles, metafile } = await build({
+    ...options,
+    minifySyntax: false,
+    minifyWhitespace: false,
+    sourcemap: 'inline',
+    sourcesContent: false,
+    metafile: true,
+    entryPoints: [entry],
+    // The map's paths are relative to the folder that the finished build is moved to.
+    outfile: join(earlier, bundleFile),
+    write: false,
+  });
+  await writeFile(join(dist, bundleFile), outputFiles[0].contents);
+  await writeFile(join(dist, `${name}.cjs`), `process.setSourceMapsEnabled(true);\nrequire('./${bundleFile}');\n`);
+  return { metafile };
+}
