@@ -1,7 +1,7 @@
 /** Parses a command line with Commander, according to the table of commands. Nothing here prints or exits. */
 
 import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'commander';
-import { adaptCommands } from '../support/command-lines.ts';
+import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { findClosestWord } from '../support/text/closest-word.ts';
 import {
@@ -84,6 +84,11 @@ export function parseArguments(argv: readonly string[], commands: readonly Comma
   return request ?? { kind: 'text', text: helpText || program.helpInformation() };
 }
 
+/** The help is adapted to the program's name as a whole, when it is printed. */
+const whereToStart = verbatim(
+  'New here? Run `devcluster onboard` in your repository: it checks this machine, starts a cluster and deploys your apps. Later, `devcluster up` is enough.',
+);
+
 /** Creates the root command. Subcommands inherit its handling of output, exits and --help. */
 function createProgram(writeOut: (chunk: string) => void): Command {
   const program = addGlobalOptions(new Command('devcluster'))
@@ -91,7 +96,7 @@ function createProgram(writeOut: (chunk: string) => void): Command {
     // Errors are thrown, and printed by the caller.
     .configureOutput({ writeOut, writeErr: () => {}, outputError: () => {} })
     .helpOption('-h, --help', 'show help')
-    .description('A Mesos cluster of your own: ZooKeeper, Mesos, Marathon and Mesos-DNS')
+    .description(`A Mesos cluster of your own: ZooKeeper, Mesos, Marathon and Mesos-DNS\n\n${whereToStart}`)
     .commandsGroup(`${commandGroups.setup}:`)
     .usage('[options] <command>')
     .helpCommand('help [command]', 'show help for a command')

@@ -366,7 +366,7 @@ describe.skipIf(
       const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 60 }];
       await deploy({ ...sleeper, id: '/upgraded', cmd: web(), healthChecks });
       const page = await visit('#/apps/%2Fupgraded');
-      await seen(page, '1 of 1 are healthy');
+      await seen(page, '1 of 1 healthy');
       await page.getByText('upgraded.marathon.mesos').waitFor();
       await ask('PUT', 'apps/upgraded', { cmd: 'echo "Error: no config" >&2; exit 4' });
       await page.getByRole('link', { name: 'Deployments' }).click();
@@ -696,7 +696,7 @@ describe.skipIf(
     const constraints = [['node', 'LIKE', 'node-[23]']];
     await deploy({ ...sleeper, id: '/moved', cmd: web(), healthChecks, constraints });
     const page = await visit('#/apps/%2Fmoved');
-    await seen(page, '1 of 1 are healthy');
+    await seen(page, '1 of 1 healthy');
     const row = await page.getByRole('row', { name: /healthy/ }).textContent();
     const node = /node-\d/.exec(row!)![0];
     await deploy({ ...sleeper, id: '/unchecked', constraints: [['node', 'LIKE', node]] });

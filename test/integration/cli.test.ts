@@ -198,7 +198,7 @@ describe('up', () => {
     expect(stdout).toContain(`Cluster '${workspace.cluster}' is ready`);
     expect(stdout).toContain('Try next:');
     expect(stdout).toMatch(/Marathon +http:\/\/127\.\d+\.\d+\.\d+:\d+ +led by node-\d/);
-    expect(stderr).toMatch(/^Using the embedded servers/m);
+    expect(stderr).toMatch(/^Using the embedded servers$/m);
     expect(stderr).toMatch(/^✔ ZooKeeper led by node-\d$/m);
     expect(stdout + stderr).not.toContain('\u001b');
   });

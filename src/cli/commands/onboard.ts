@@ -78,7 +78,8 @@ export async function run(context: Context<'onboard'>): Promise<number> {
   heading('3. Cluster');
   const up = await import('./up.ts');
   const definition = from ? undefined : findProjectDefinition(context);
-  const down = await step('up', { run: (stepContext) => up.run(stepContext, definition) }, {});
+  const upOptions = { labelledFile: definition, suggestsCommands: false };
+  const down = await step('up', { run: (stepContext) => up.run(stepContext, upOptions) }, {});
   if (down !== 0) return printConclusion(context, reports, down);
   if (canPrompt(context)) await promptForSecrets(context);
 

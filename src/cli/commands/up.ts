@@ -13,21 +13,28 @@ import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
 import { toClusterContext } from '../open-cluster.ts';
 import { settingValues } from '../setting-options.ts';
-import { formatUpSummary } from '../status/up-summary.ts';
+import { formatSuggestions, formatUpSummary } from '../status/up-summary.ts';
 import { findNameConflict, shouldWaitForCtrlC, waitBeforeChangingOtherProject } from '../wrong-cluster.ts';
 
-/**
- * `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it.
- * @param labelledFile a definition whose apps get the labels with their commit, so that `onboard`'s following `deploy`
- *   doesn't restart them to add these
- */
-export async function run(context: Context<'up'>, labelledFile?: string): Promise<number> {
+/** What differs when `up` runs as a step of `onboard`. */
+interface StepOptions {
+  /** A definition whose apps get the labels with their commit, so that the following `deploy` doesn't restart them. */
+  labelledFile?: string | undefined;
+  /** `onboard` suggests commands itself, after its last step. */
+  suggestsCommands?: boolean;
+}
+
+/** `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it. */
+export async function run(
+  context: Context<'up'>,
+  { labelledFile, suggestsCommands = true }: StepOptions = {},
+): Promise<number> {
   trace('up begins');
   const loaded = await loadConfiguration(context);
   await warnOfOtherProject(context, loaded);
   const result = await bringUp(context, { ...toBringUpOptions(context, loaded), labelledFile });
   await warnOfLostResolver(toClusterContext(context), result.record.name);
-  await printResult(context, result);
+  await printResult(context, result, suggestsCommands);
   trace('done');
   return hasFailedDeployment(result) ? exitCodes.deployment : exitCodes.ok;
 }
@@ -55,7 +62,7 @@ function toBringUpOptions({ options }: Context<'up'>, loaded: LoadedConfig): Bri
 }
 
 /** Prints the full status with --json, and otherwise a summary, which saves a request to every service. */
-async function printResult({ output }: Context<'up'>, result: BringUpResult): Promise<void> {
+async function printResult({ output }: Context<'up'>, result: BringUpResult, suggestsCommands: boolean): Promise<void> {
   if (output.json) {
     // `troubles` is the JSON field with the apps' diagnoses. `ready` allows slow responses, since all services just
     // worked.
@@ -63,7 +70,8 @@ async function printResult({ output }: Context<'up'>, result: BringUpResult): Pr
     output.result(status, '');
   } else {
     const diagnoses = await diagnoseExistingApps(result);
-    output.result(undefined, formatUpSummary(result, diagnoses, output.style));
+    const summary = formatUpSummary(result, diagnoses, output.style);
+    output.result(undefined, suggestsCommands ? `${summary}\n\n${formatSuggestions(result)}` : summary);
   }
 }
 

@@ -11,7 +11,7 @@ import type { Style } from '../spec.ts';
 import { formatList } from '../terminal/table.ts';
 import { formatAccessNotes, formatDiagnoses, formatEndpoints } from './text.ts';
 
-/** The text that `up` prints at its end: the outcome, the addresses, the changed apps, and commands to try next. */
+/** The text that `up` prints at its end: the outcome, the addresses and the changed apps. */
 export function formatUpSummary(result: BringUpResult, diagnoses: readonly Diagnosis[], style: Style): string {
   const { record, runtime, leaders, outcome } = result;
   const { apps, removed } = listChangedApps(result.deployed);
@@ -26,10 +26,12 @@ export function formatUpSummary(result: BringUpResult, diagnoses: readonly Diagn
     ...(apps.length > 0 ? ['', formatList('Apps:', apps)] : []),
     ...(removed.length > 0 ? ['', formatList('Removed:', removed)] : []),
     ...(diagnoses.length > 0 ? ['', ...formatDiagnoses(diagnoses, style)] : []),
-    '',
-    'Try next:',
-    ...suggestCommands(result, apps[0]),
   ].join('\n');
+}
+
+/** The commands to try next, which follow the summary. */
+export function formatSuggestions(result: BringUpResult): string {
+  return ['Try next:', ...suggestCommands(result, listChangedApps(result.deployed).apps[0])].join('\n');
 }
 
 function listChangedApps(deployed: readonly Deployed[]): { apps: string[]; removed: string[] } {
@@ -45,19 +47,16 @@ function describeOutcome({ outcome, seconds }: UpResult, hasChangedApps: boolean
   return `is ready${outcome === 'created' ? '' : ` (${outcome})`} in ${seconds.toFixed(2)} s`;
 }
 
-/** Says whether embedded or upstream servers run. The other kind is suggested for a second cluster, so no data is lost. */
+/** Says whether embedded or upstream servers run. Embedded ones are suggested for a second cluster, so no data is lost. */
 function describeEngine({ name, runtime, nodes }: ClusterPlan): string {
   const services = nodes.flatMap(servicesOf).filter(({ component }) => !componentTable[component].own);
   const upstream = [...new Set(services.filter(({ engine }) => engine === 'mesos').map(({ component }) => component))];
   const where = runtime === 'docker' ? 'in Docker' : 'as local processes';
-  const suggestEngine = (engine: string) =>
-    adaptCommands`can run in a second cluster: \`devcluster -c ${name}-${engine} up --engine ${engine}\``;
-  if (upstream.length === 0)
-    return `These are devcluster's embedded servers ${where}; the upstream programs ${suggestEngine('mesos')}`;
+  if (upstream.length === 0) return `These are devcluster's embedded servers ${where}`;
   const isAllUpstream = services.every(({ engine }) => engine === 'mesos');
   const titles = upstream.map((component) => componentTable[component].title).join(', ');
   const subject = isAllUpstream ? 'These are the upstream programs' : `The upstream programs run for ${titles}`;
-  return `${subject} ${where}; the embedded servers ${suggestEngine('embedded')}`;
+  return adaptCommands`${subject} ${where}; the embedded servers can run in a second cluster: \`devcluster -c ${name}-embedded up --engine embedded\``;
 }
 
 function suggestCommands({ record, outcome }: UpResult, deployedApp: string | undefined): string[] {

@@ -11,7 +11,7 @@ import { formatEngineOption, formatRuntimeOption } from '../../support/wording.t
 export interface RuntimeChoice {
   runtime: RuntimeKind;
   engine: Engine;
-  /** Tells the user what `auto` chose, why, and how to get the alternative; undefined if nothing was left to choose. */
+  /** Tells the user what `auto` chose, and why; undefined if nothing was left to choose. */
   explanation: string | undefined;
 }
 
@@ -89,14 +89,15 @@ function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefi
   const autoChoices: string[] = [];
   if (config.runtime === 'auto')
     autoChoices.push(`Docker${usableDocker ? ` ${usableDocker.version}` : ''} (or --runtime process)`);
-  if (config.engine === 'auto') autoChoices.push(describeEngineInDocker(engine, lacksCgroups));
+  if (config.engine === 'auto') autoChoices.push(describeEngineInDocker(engine, hasAllImages));
   return { runtime: 'docker', engine, explanation: explainChoice(autoChoices) };
 }
 
-function describeEngineInDocker(engine: Engine, lacksCgroups: boolean): string {
+/** Mentions the upstream programs only to users who have pulled their images. */
+function describeEngineInDocker(engine: Engine, hasAllImages: boolean): string {
   if (engine === 'mesos') return 'the upstream programs (or --engine embedded, which starts faster)';
-  if (lacksCgroups) return "the embedded servers (the Docker engine can't use cgroups, which upstream agents need)";
-  return 'the embedded servers (or --engine mesos, which pulls the upstream ones)';
+  if (hasAllImages) return "the embedded servers (the Docker engine can't use cgroups, which upstream agents need)";
+  return 'the embedded servers';
 }
 
 /** The images that the engine `mesos` would need and the Docker engine doesn't have. */
@@ -124,7 +125,7 @@ function chooseAsProcess(config: ChoiceSettings, docker: DockerDetection | undef
   if (config.runtime === 'auto') autoChoices.push(`local processes (${whyNotDocker(docker)})`);
   if (config.engine === 'auto') {
     const exceptions = upstreamComponents.length > 0 ? ` for all but ${upstreamComponents.join(', ')}` : '';
-    autoChoices.push(`the embedded servers${exceptions} (the upstream ones run in Docker)`);
+    autoChoices.push(`the embedded servers${exceptions}`);
   }
   return { runtime: 'process', engine, explanation: explainChoice(autoChoices) };
 }

@@ -115,7 +115,7 @@ function Heading({ workload }: { workload: Workload }) {
       </header>
       <p class="facts-line">
         <span class="soft">
-          {healthy ?? running} of {instances} {healthy === undefined ? 'run' : 'are healthy'}, {formatCpus(cpus)} cpu
+          {healthy ?? running} of {instances} {healthy === undefined ? 'running' : 'healthy'}, {formatCpus(cpus)} cpu
           and {formatMemory(mem)} each
         </span>
         {name && <Copyable text={name} />}

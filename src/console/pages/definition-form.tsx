@@ -130,7 +130,7 @@ export function DefinitionForm({
             Draft, not saved{baseText !== text && '; the definition has been changed elsewhere since'}
           </strong>
         )}
-        <span class="soft small">Ctrl+Space offers what else there is, Ctrl+S saves</span>
+        <span class="soft small">Ctrl+Space suggests fields and values, Ctrl+S saves</span>
       </header>
       {saveError && (
         <SaveErrorPanel saveError={saveError} action={action} written={draftText} onSave={save} onReset={reset} />

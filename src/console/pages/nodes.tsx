@@ -166,7 +166,11 @@ const actions: Readonly<Record<NodeAction, { title: string; means: string; done:
   kill: { title: 'Kill', means: 'Ends everything on it at once, as a power cut does', done: 'was killed' },
   pause: { title: 'Pause', means: 'Freezes everything on it, as on a machine that hangs', done: 'is paused' },
   resume: { title: 'Resume', means: 'Everything on it continues', done: 'continues' },
-  partition: { title: 'Cut off', means: 'Keeps it running, but out of reach of the other nodes', done: 'is cut off' },
+  partition: {
+    title: 'Partition',
+    means: 'Keeps it running, but out of reach of the other nodes',
+    done: 'is partitioned',
+  },
   heal: { title: 'Heal', means: 'Reconnects it to the other nodes', done: 'reaches the others again' },
   start: { title: 'Start', means: 'Starts whatever isn’t running', done: 'is being started' },
 };

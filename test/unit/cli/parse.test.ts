@@ -79,6 +79,11 @@ describe('the command line', () => {
     expect(error.hint).toContain(hint);
   });
 
+  it('says in the help where to start, before the list of commands', () => {
+    const request = parseArguments(['--help'], commands);
+    expect(request.kind === 'text' && request.text).toMatch(/New here\? Run `devcluster onboard`.*Everyday:/s);
+  });
+
   it('shows help as a result, for the program and for each command', () => {
     for (const argv of [[], ['--help'], ['help'], ...commands.map(({ name }) => [name, '--help'])]) {
       const request = parseArguments(argv, commands);

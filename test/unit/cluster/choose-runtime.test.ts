@@ -49,12 +49,12 @@ describe('the choice of runtime and engine', () => {
     expect(chosen({ network, engine: 'mesos' }, everyImage).runtime).toBe('docker');
   });
 
-  it('reports the choice with its reason and the alternative', () => {
+  it('reports the choice with its reason, without advertising the upstream programs', () => {
     expect(chosen({}, docker('zookeeper:3.9')).explanation).toBe(
-      'Using Docker 27.1.0 (or --runtime process) and the embedded servers (or --engine mesos, which pulls the upstream ones)',
+      'Using Docker 27.1.0 (or --runtime process) and the embedded servers',
     );
     expect(chosen({}).explanation).toBe(
-      'Using local processes (no Docker engine answers at unix:///var/run/docker.sock) and the embedded servers (the upstream ones run in Docker)',
+      'Using local processes (no Docker engine answers at unix:///var/run/docker.sock) and the embedded servers',
     );
   });
 

@@ -92,9 +92,7 @@ describe('up', () => {
 
   it('says in one line what auto picked', async () => {
     await bringUp();
-    expect(notes).toEqual([
-      'Using local processes (no Docker engine answers) and the embedded servers (the upstream ones run in Docker)',
-    ]);
+    expect(notes).toEqual(['Using local processes (no Docker engine answers) and the embedded servers']);
   });
 
   describe('where a Docker engine answers', () => {
