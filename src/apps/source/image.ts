@@ -88,6 +88,8 @@ export interface BuildOptions extends ProgramOptions {
   rebuild: boolean;
   /** Checks for newer base images. */
   pull: boolean;
+  /** Builds in any case, while it looks for an image of that name. If the build is quicker, `rebuilt` becomes `same`. */
+  startsAtOnce: boolean;
 }
 
 /** `rebuilt`: the name now refers to another image; `same`: the build resulted in the same image. */
@@ -110,9 +112,10 @@ export async function buildImage(
   source: ImageSource,
   options: BuildOptions,
 ): Promise<{ result: BuildResult; content: string }> {
-  const before = await inspectImage(name, options.signal);
-  if (before && !options.rebuild) return { result: 'present', content: before.content };
-  await runBuild(name, source, options);
+  const inspection = inspectImage(name, options.signal);
+  const existing = options.startsAtOnce ? undefined : await inspection;
+  if (existing && !options.rebuild) return { result: 'present', content: existing.content };
+  const [before] = await Promise.all([inspection, runBuild(name, source, options)]);
   const { id, content = '' } = (await inspectImage(name, options.signal)) ?? {};
   if (!before) return { result: 'built', content };
   return { result: before.id === id ? 'same' : 'rebuilt', content };

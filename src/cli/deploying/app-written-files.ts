@@ -14,7 +14,7 @@ export interface FileChange {
 }
 
 /** What happens to a change. `postpone` deploys it once the file has stayed unchanged for `pauseMs`. */
-export type Verdict = { action: 'deploy' } | { action: 'postpone' | 'ignore'; pauseMs: number };
+type Verdict = { action: 'deploy' } | { action: 'postpone' | 'ignore'; pauseMs: number };
 
 export interface AppWriteDetector {
   judge(change: FileChange): Promise<Verdict>;

@@ -172,17 +172,13 @@ export async function buildImages({ context, options, images }: ImageSet): Promi
   const failure = new AbortController();
   const signal = AbortSignal.any([context.signal, failure.signal]);
   const limit = createLimiter(maxParallelBuilds);
-  const build = (image: BuiltImage) =>
-    limit(() => buildOne({ ...context, signal }, image, selectPolicy(options, image)));
+  const build = (image: BuiltImage) => limit(() => buildOne({ ...context, signal }, image, options));
   await Promise.all(images.map((image) => build(image).catch((error: unknown) => failure.abort(error))));
   signal.throwIfAborted();
 }
 
-function selectPolicy({ build, saved = [] }: ImageOptions, { folder }: ImageSource): ImageOptions['build'] {
-  return build === 'missing' && saved.some((file) => isWithin(folder, file)) ? 'always' : build;
-}
-
-async function buildOne({ progress, signal }: OperationContext, image: BuiltImage, policy: ImageOptions['build']) {
+async function buildOne({ progress, signal }: OperationContext, image: BuiltImage, options: ImageOptions) {
+  const { build: policy, saved = [] } = options;
   signal.throwIfAborted();
   if (policy === 'never') {
     // Showing the changes must work without Docker.
@@ -194,6 +190,7 @@ async function buildOne({ progress, signal }: OperationContext, image: BuiltImag
     const onLine = (line: string) => step?.update(line);
     const { result, content } = await buildImage(image.name, image, {
       rebuild: policy !== 'missing',
+      startsAtOnce: saved.some((file) => isWithin(image.folder, file)),
       pull: policy === 'pull',
       signal,
       onLine,
