@@ -1,12 +1,12 @@
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
-import type { Variables } from '../operations/context.ts';
 import { currentOwner } from '../operations/temporary/reaper.ts';
 import { endRunProcesses, findRunProcesses } from '../operations/temporary/run-processes.ts';
 import { untilAborted } from '../support/async/promises.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { identifyProcess, type ProcessIdentity } from '../support/processes/process.ts';
 import { isMissingProgram } from '../support/processes/program-path.ts';
+import type { Variables } from '../support/processes/variables.ts';
 
 /** The user's command that `devcluster run` has started as a child process. */
 export interface ChildCommand {

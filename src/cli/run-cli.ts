@@ -3,9 +3,9 @@
  * enter here, each with its own `CliIo`.
  */
 
-import type { Variables } from '../operations/context.ts';
 import type { TemplateTag } from '../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../support/errors.ts';
+import type { Variables } from '../support/processes/variables.ts';
 import { createCommandLineAdapter } from './command-name.ts';
 import { commands } from './commands.ts';
 import { configSources } from './configuration.ts';

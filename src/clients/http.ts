@@ -3,6 +3,7 @@
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../support/errors.ts';
 import { basicAuthorization, type HttpCall, type HttpReply, httpCall, isHttpTimeout } from '../support/http/client.ts';
+import { type FailedAttempt, mayRepeat, tryInTurn } from '../support/http/failover.ts';
 
 /** How a client authenticates: by HTTP basic authentication, or with a DC/OS token. */
 export type ClientCredentials = { user: string; password: string } | { token: string };
@@ -42,31 +43,24 @@ export function createNotInClusterError(service: string): DevclusterError {
 /** The URL of the instance that responded last, keyed by the endpoint's list of URLs. */
 const lastResponsiveUrl = new WeakMap<readonly string[], string>();
 
-/** Puts the instance that responded last first, since a hanging instance would cost each request its whole timeout. */
-export function urlsInOrder({ urls }: ServiceEndpoint): readonly string[] {
+/** Begins with the instance that responded last, since a hanging instance would cost each request its whole timeout. */
+export async function tryInstances<T>(
+  { urls }: ServiceEndpoint,
+  attempt: (url: string) => Promise<T>,
+  mayContinue: (error: unknown) => boolean,
+): Promise<{ result: T } | { failures: FailedAttempt[] }> {
   const first = lastResponsiveUrl.get(urls);
-  return first === undefined ? urls : [first, ...urls.filter((url) => url !== first)];
-}
-
-export function recordResponsiveUrl({ urls }: ServiceEndpoint, url: string): void {
-  lastResponsiveUrl.set(urls, url);
+  const orderedUrls = first === undefined ? urls : [first, ...urls.filter((url) => url !== first)];
+  const outcome = await tryInTurn(orderedUrls, attempt, mayContinue);
+  if ('result' in outcome) lastResponsiveUrl.set(urls, outcome.url);
+  return outcome;
 }
 
 /** The timeout of the first round over instances of which none has responded yet. */
 const firstRoundTimeoutMs = 2_000;
-const notSentCodes = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENOTFOUND', 'ENETUNREACH'];
 
-/** Why one instance gave no usable response. */
-interface InstanceFailure {
-  description: string;
-  timedOut?: boolean;
-  /** Whether the instance may have processed a request other than a GET, which therefore must not be repeated. */
-  mayBeProcessed?: boolean;
-  /** Whether a local instance reset the connection, as it does for users other than the cluster's owner. */
-  mayBelongToOtherUser?: boolean;
-}
-
-type RoundResult = { reply: HttpReply } | { failures: InstanceFailure[] };
+/** An instance has responded that it has no leader, or can't reach it. */
+class NoLeaderError extends Error {}
 
 /**
  * Sends a request to one instance after the other until one responds. Instances that can't be reached, or have no
@@ -84,68 +78,49 @@ export async function requestAnyInstance(
   if (urls.length === 0) throw createNotInClusterError(service);
   // The system accepts connections for a paused instance, which then uses up the whole timeout. So while no instance is
   // known to respond, all of them are first tried with a short timeout.
-  const isFirstRead = urls.length > 1 && !lastResponsiveUrl.has(urls) && isGet(call);
-  if (isFirstRead && timeoutMs > firstRoundTimeoutMs) {
-    const firstRound = await tryEachInstance({ ...endpoint, timeoutMs: firstRoundTimeoutMs }, path, call);
-    if ('reply' in firstRound) return firstRound.reply;
-    call.signal?.throwIfAborted();
-    if (!firstRound.failures.some(({ timedOut }) => timedOut))
-      throw createUnreachableError(service, endpoint, firstRound.failures);
-  }
-  const result = await tryEachInstance({ ...endpoint, timeoutMs }, path, call);
-  if ('reply' in result) return result.reply;
-  throw createUnreachableError(service, endpoint, result.failures);
+  const isFirstRead = urls.length > 1 && !lastResponsiveUrl.has(urls) && (call.method ?? 'GET') === 'GET';
+  const hasShortRound = isFirstRead && timeoutMs > firstRoundTimeoutMs;
+  const runRound = (limitMs: number) =>
+    tryInstances(
+      endpoint,
+      (url) => requestInstance(endpoint, url + path, { timeoutMs: limitMs, ...call }),
+      (error) => !call.signal?.aborted && !mayBeProcessed(error, call),
+    );
+  let outcome = await runRound(hasShortRound ? firstRoundTimeoutMs : timeoutMs);
+  if (hasShortRound && 'failures' in outcome && outcome.failures.some(({ error }) => isHttpTimeout(error)))
+    outcome = await runRound(timeoutMs);
+  if ('result' in outcome) return outcome.result;
+  call.signal?.throwIfAborted();
+  throw createUnreachableError(service, endpoint, call, outcome.failures);
 }
 
-async function tryEachInstance(endpoint: ServiceEndpoint, path: string, call: HttpCall): Promise<RoundResult> {
-  const failures: InstanceFailure[] = [];
-  for (const url of urlsInOrder(endpoint)) {
-    try {
-      const reply = await httpCall(`${url}${path}`, {
-        timeoutMs: endpoint.timeoutMs,
-        maxRedirects: 3,
-        ca: endpoint.ca,
-        proxy: endpoint.proxy,
-        ...call,
-        headers: { ...buildAuthHeaders(endpoint.credentials), ...call.headers },
-      });
-      if (reply.status !== 502 && reply.status !== 503) {
-        recordResponsiveUrl(endpoint, url);
-        return { reply };
-      }
-      failures.push({ description: `${url}: ${reply.status} ${reply.body.toString('utf8').slice(0, 200)}` });
-    } catch (error) {
-      call.signal?.throwIfAborted();
-      const failure = classifyFailure(error, url, endpoint, call);
-      failures.push(failure);
-      if (failure.mayBeProcessed) break;
-    }
-  }
-  return { failures };
+async function requestInstance(
+  { ca, proxy, credentials }: ServiceEndpoint,
+  url: string,
+  call: HttpCall,
+): Promise<HttpReply> {
+  const headers = { ...buildAuthHeaders(credentials), ...call.headers };
+  const reply = await httpCall(url, { maxRedirects: 3, ca, proxy, ...call, headers });
+  if (reply.status !== 502 && reply.status !== 503) return reply;
+  throw new NoLeaderError(`${reply.status} ${reply.body.toString('utf8').slice(0, 200)}`);
 }
 
-function classifyFailure(error: unknown, url: string, { urls }: ServiceEndpoint, call: HttpCall): InstanceFailure {
-  const code = systemCode(error) ?? '';
-  return {
-    description: `${url}: ${messageOf(error)}`,
-    timedOut: isHttpTimeout(error),
-    mayBeProcessed: !notSentCodes.includes(code) && !isGet(call),
-    mayBelongToOtherUser: code === 'ECONNRESET' && url.startsWith('http://127.') && !lastResponsiveUrl.has(urls),
-  };
-}
-
-function isGet({ method = 'GET' }: HttpCall): boolean {
-  return method === 'GET';
+function mayBeProcessed(error: unknown, call: HttpCall): boolean {
+  return !(error instanceof NoLeaderError || mayRepeat(error, call));
 }
 
 function createUnreachableError(
   service: string,
   endpoint: ServiceEndpoint,
-  failures: readonly InstanceFailure[],
+  call: HttpCall,
+  failures: readonly FailedAttempt[],
 ): DevclusterError {
-  const reasons = failures.map(({ description }) => description).join('; ');
-  const hint = failures.some(({ mayBelongToOtherUser }) => mayBelongToOtherUser) ? otherUserHint : endpoint.hint;
-  const unanswered = failures.some(({ mayBeProcessed }) => mayBeProcessed);
+  const reasons = failures.map(({ url, error }) => `${url}: ${messageOf(error)}`).join('; ');
+  // A local instance resets the connections of users other than the cluster's owner.
+  const isReset = ({ url, error }: FailedAttempt) =>
+    systemCode(error) === 'ECONNRESET' && url.startsWith('http://127.');
+  const hint = failures.some(isReset) && !lastResponsiveUrl.has(endpoint.urls) ? otherUserHint : endpoint.hint;
+  const unanswered = failures.some(({ error }) => mayBeProcessed(error, call));
   return new DevclusterError('missing', 'SERVICE_UNREACHABLE', `${service} does not answer: ${reasons}`, {
     hint: hint ?? adaptCommands('See `devcluster status`; `devcluster up` repairs what failed.'),
     ...(unanswered && { details: { unanswered } }),

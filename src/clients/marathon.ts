@@ -9,7 +9,7 @@ import {
   purposeParameter,
 } from '../protocols/marathon/activity.ts';
 import { explainErrors, explainMessage } from '../protocols/marathon/definition/explain.ts';
-import { findMarathonLeader } from '../protocols/marathon/leader.ts';
+import { openMarathonEvents, SubscriptionError } from '../protocols/marathon/events.ts';
 import type { PodJson, PodStatus, QueuePodItem } from '../protocols/marathon/pods.ts';
 import type {
   AppInfo,
@@ -27,16 +27,10 @@ import type {
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
 import { httpStream } from '../support/http/client.ts';
-import { type Cancel, systemClock } from '../support/time/clock.ts';
+import { systemClock } from '../support/time/clock.ts';
 import { nameSettings, nameStatusCommand } from '../support/wording.ts';
 import { splitGroupDefinition } from './group-parts.ts';
-import {
-  buildAuthHeaders,
-  recordResponsiveUrl,
-  requestAnyInstance,
-  type ServiceEndpoint,
-  urlsInOrder,
-} from './http.ts';
+import { buildAuthHeaders, requestAnyInstance, type ServiceEndpoint, tryInstances } from './http.ts';
 import { assertFromMarathon } from './not-marathon.ts';
 
 /** An app or a pod. Definitions may omit everything but the id. */
@@ -331,45 +325,31 @@ async function findLeader(endpoint: ServiceEndpoint): Promise<string | undefined
   return reply.status === 200 ? (JSON.parse(reply.body.toString('utf8')) as { leader?: string }).leader : undefined;
 }
 
-/** Ends an event stream when another instance becomes the leader. @returns a function that stops the polling */
-function endOnLeaderChange(endpoint: ServiceEndpoint, stream: Readable): Cancel {
-  const fetchLeader = () => findLeader(endpoint);
-  let stop: Cancel = () => {};
-  // The leader is fetched in the background, so that the first events don't wait for it.
-  void fetchLeader().then(
-    (leader) => {
-      if (leader && !stream.destroyed) stop = destroyOnLeaderChange(stream, leader, fetchLeader, systemClock);
-    },
-    () => {},
-  );
-  return () => stop();
-}
-
-/**
- * Opens the event stream of one instance.
- * @throws DevclusterError if access is denied; other errors if only this instance has failed
- */
+/** Opens the event stream of the first instance that serves it. Returns undefined if the signal is aborted. */
 async function openEventStream(
   endpoint: ServiceEndpoint,
-  url: string,
-  filter: string,
   signal: AbortSignal,
-): Promise<Readable> {
-  const stream = await httpStream(`${url}/v2/events${filter}`, {
-    headers: { Accept: 'text/event-stream', ...buildAuthHeaders(endpoint.credentials) },
-    signal,
-    maxRedirects: 2,
-    findLeader: findMarathonLeader,
-    timeoutMs: 10_000,
-    ca: endpoint.ca,
-    proxy: endpoint.proxy,
+  types: readonly string[],
+): Promise<Readable | undefined> {
+  const { ca, proxy, credentials } = endpoint;
+  const subscribe = (url: string) =>
+    openMarathonEvents((path, call) => {
+      const headers = { ...call.headers, ...buildAuthHeaders(credentials) };
+      return httpStream(url + path, { ...call, headers, signal, maxRedirects: 2, timeoutMs: 10_000, ca, proxy });
+    }, types);
+  const outcome = await tryInstances(endpoint, subscribe, (error) => !isDenied(error));
+  if ('result' in outcome) return signal.aborted ? void outcome.result.destroy() : outcome.result;
+  const cause = outcome.failures.at(-1)?.error;
+  if (isDenied(cause)) throw marathonError('GET', '/v2/events', cause.status, '');
+  if (signal.aborted) return undefined;
+  throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'No Marathon serves its event stream', {
+    hint: endpoint.hint ?? adaptCommands`See ${nameStatusCommand()}; \`devcluster up\` repairs what failed.`,
+    cause,
   });
-  const { statusCode, headers } = stream;
-  // A login page has the status 200, too.
-  if (statusCode === 200 && !headers['content-type']?.includes('html')) return stream;
-  stream.destroy();
-  if (statusCode === 401 || statusCode === 403) throw marathonError('GET', '/v2/events', statusCode, '');
-  throw new Error(`${url}/v2/events answered ${statusCode}`);
+}
+
+function isDenied(error: unknown): error is { status: 401 | 403 } {
+  return error instanceof SubscriptionError && (error.status === 401 || error.status === 403);
 }
 
 async function* readEvents(
@@ -377,32 +357,18 @@ async function* readEvents(
   signal: AbortSignal,
   types: readonly string[],
 ): AsyncGenerator<MarathonEvent> {
-  const filter = types.length > 0 ? `?${types.map((type) => `event_type=${encodeURIComponent(type)}`).join('&')}` : '';
-  let stream: Readable | undefined;
-  let failure: unknown;
-  for (const url of urlsInOrder(endpoint)) {
-    try {
-      stream = await openEventStream(endpoint, url, filter, signal);
-      recordResponsiveUrl(endpoint, url);
-      break;
-    } catch (error) {
-      if (error instanceof DevclusterError) throw error;
-      failure = error;
-    }
-  }
-  if (signal.aborted) return;
-  if (!stream)
-    throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'No Marathon serves its event stream', {
-      hint: endpoint.hint ?? adaptCommands`See ${nameStatusCommand()}; \`devcluster up\` repairs what failed.`,
-      cause: failure,
-    });
-  const stopPolling = endOnLeaderChange(endpoint, stream);
+  const stream = await openEventStream(endpoint, signal, types);
+  if (!stream) return;
+  // The leader is fetched in the background, so that the first events don't wait for it.
+  void findLeader(endpoint).then(
+    (leader) => leader && destroyOnLeaderChange(stream, leader, () => findLeader(endpoint), systemClock),
+    () => {},
+  );
   try {
     for await (const data of readEventData(stream)) yield JSON.parse(data) as MarathonEvent;
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
-    stopPolling();
     stream.destroy();
   }
 }

@@ -1,6 +1,5 @@
 import type { Progress } from '../support/logging/progress.ts';
-
-export type Variables = Readonly<Record<string, string | undefined>>;
+import type { Variables } from '../support/processes/variables.ts';
 
 /** What every operation receives from its caller, which is a command or the library. */
 export interface OperationContext {

@@ -1,22 +1,23 @@
 import type { Readable } from 'node:stream';
-import type { Cancel, Clock } from '../support/time/clock.ts';
+import type { Clock } from '../support/time/clock.ts';
 
 const pollIntervalMs = 1_000;
 
 /**
  * Polls for the leader, and destroys the stream when its server no longer leads. A leader that hangs or is cut off
- * doesn't close its streams by itself.
+ * doesn't close its streams by itself. The polling ends with the stream.
  * @param leader the leader when the stream began; undefined if none was known
- * @returns a function that stops the polling
  */
 export function destroyOnLeaderChange(
   stream: Readable,
   leader: string | undefined,
   findLeader: () => Promise<string | undefined>,
   clock: Clock,
-): Cancel {
-  return clock.every(pollIntervalMs, async () => {
+): void {
+  if (stream.destroyed) return;
+  const stopPolling = clock.every(pollIntervalMs, async () => {
     const currentLeader = await findLeader().catch(() => leader);
     if (currentLeader !== leader) stream.destroy(new Error('another instance leads'));
   });
+  stream.once('close', stopPolling);
 }

@@ -4,6 +4,7 @@ import { isAbsolute, join } from 'node:path';
 import { checkClusterName } from '../config/names.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { homeFolder } from '../support/processes/user.ts';
+import type { Variables } from '../support/processes/variables.ts';
 
 /** The folders with clusters' files; everything in them is 0700 and owned by the user. */
 export interface StatePaths {
@@ -38,8 +39,6 @@ export interface NodePaths {
   readonly dataDir: string;
   readonly controlSocket: string;
 }
-
-type Variables = Readonly<Record<string, string | undefined>>;
 
 /** Longer paths may not fit into a socket address (104 bytes on macOS, 108 on Linux). */
 const longestSocketPath = 100;

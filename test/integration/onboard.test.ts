@@ -40,6 +40,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
     }
     await terminal.sees('logs /job -f');
     expect(await terminal.ended).toBe(0);
+    expect(terminal.shown.match(/Try next:/g)).toHaveLength(1);
     expect((await workspace.spawn('logs', '/job')).stdout).toContain('the-CONFIGURED the-UNCONFIGURED');
   });
 });

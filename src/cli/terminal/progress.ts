@@ -1,5 +1,5 @@
-import type { Variables } from '../../operations/context.ts';
 import type { Progress, Step } from '../../support/logging/progress.ts';
+import type { Variables } from '../../support/processes/variables.ts';
 import type { Style } from '../spec.ts';
 import type { OutputStream } from './style.ts';
 

@@ -1,9 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import { readEventData } from '../../protocols/event-stream.ts';
 import { destroyOnLeaderChange } from '../../protocols/leader-change.ts';
-import { findMarathonLeader } from '../../protocols/marathon/leader.ts';
+import { openMarathonEvents } from '../../protocols/marathon/events.ts';
 import { createRecordDecoder } from '../../protocols/recordio.ts';
-import { HttpError } from '../../support/http/server.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import type { EventSource } from './events.ts';
 import type { ServiceClient } from './service-client.ts';
@@ -13,11 +12,7 @@ export function createMarathonEventSource(services: ServiceClient, clock: Clock)
   return {
     name: 'marathon',
     async follow({ onConnected, onEvent }, signal) {
-      const stream = await services.marathon('/v2/events', {
-        headers: { Accept: 'text/event-stream' },
-        signal,
-        findLeader: findMarathonLeader,
-      });
+      const stream = await openMarathonEvents((path, call) => services.marathon(path, { ...call, signal }));
       await readWhileLeading(
         stream,
         () => services.leadingMarathon(signal),
@@ -66,16 +61,12 @@ async function readWhileLeading(
   clock: Clock,
   read: (leader: string | undefined) => Promise<void>,
 ): Promise<void> {
-  if (stream.statusCode !== 200) {
-    stream.destroy();
-    throw new HttpError(502, { message: `the answer to a subscription was ${stream.statusCode}` });
-  }
-  const leader = await findLeader();
-  const stopWatchingLeader = destroyOnLeaderChange(stream, leader, findLeader, clock);
   try {
+    if (stream.statusCode !== 200) throw new Error(`the answer to a subscription was ${stream.statusCode}`);
+    const leader = await findLeader();
+    destroyOnLeaderChange(stream, leader, findLeader, clock);
     await read(leader);
   } finally {
-    stopWatchingLeader();
     stream.destroy();
   }
 }

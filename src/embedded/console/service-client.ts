@@ -1,8 +1,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { ConsoleSettings } from '../../protocols/console.ts';
 import { unknownAgentCode } from '../../protocols/console-errors.ts';
-import { messageOf, systemCode } from '../../support/errors.ts';
+import { messageOf } from '../../support/errors.ts';
 import { getRedirectLocation, type HttpCall, httpStream, keepsCredentials } from '../../support/http/client.ts';
+import { mayRepeat, tryInTurn } from '../../support/http/failover.ts';
 import { HttpError } from '../../support/http/server.ts';
 import type { Network } from '../../support/net/network.ts';
 
@@ -44,11 +45,8 @@ export interface RegisteredAgent {
 const responseTimeoutMs = 30_000;
 /** How long to wait for a master to name the leader before trying another. */
 const redirectTimeoutMs = 2_000;
-const connectErrorCodes = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']);
 
-/** A request that may have been processed isn't repeated, unless it only reads. */
-const mayRetry = (error: unknown, { method = 'GET', signal }: ServiceCall) =>
-  !signal?.aborted && (connectErrorCodes.has(systemCode(error) ?? '') || method === 'GET' || method === 'HEAD');
+const mayRetry = (error: unknown, call: ServiceCall) => !call.signal?.aborted && mayRepeat(error, call);
 
 /**
  * Creates the client. If no masters are configured, as for a Marathon outside of devcluster, the client asks Marathon
@@ -77,16 +75,10 @@ export function createServiceClient(settings: ConsoleSettings, network: Network)
     urls: readonly string[],
     call: ServiceCall,
   ): Promise<IncomingMessage> => {
-    let failure: unknown;
-    for (const url of urls) {
-      try {
-        return await send(url, call, { maxRedirects: 3 });
-      } catch (error) {
-        failure = error;
-        if (!mayRetry(error, call)) break;
-      }
-    }
-    throw createUnreachableError(serviceName, failure);
+    const request = (url: string) => send(url, call, { maxRedirects: 3 });
+    const outcome = await tryInTurn(urls, request, (error) => mayRetry(error, call));
+    if ('result' in outcome) return outcome.result;
+    throw createUnreachableError(serviceName, outcome.failures.at(-1)?.error);
   };
 
   const listMasterUrls = async (signal: AbortSignal | undefined): Promise<readonly string[]> => {

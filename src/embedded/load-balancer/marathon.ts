@@ -1,5 +1,6 @@
 import { readEventData } from '../../protocols/event-stream.ts';
 import { destroyOnLeaderChange } from '../../protocols/leader-change.ts';
+import { openMarathonEvents } from '../../protocols/marathon/events.ts';
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, MarathonEventType } from '../../protocols/marathon/types.ts';
@@ -89,12 +90,8 @@ async function followEvents(watch: MarathonWatch, url: string, onRead: () => voi
   };
   const findLeader = async () => (await fetchJson<{ leader: string }>('/v2/leader', timeoutMs.leader)).leader;
   const leader = await findLeader();
-  const stream = await httpStream(`${url}/v2/events?${eventTypes.map((type) => `event_type=${type}`).join('&')}`, {
-    ...call,
-    signal,
-    headers: { Accept: 'text/event-stream' },
-    timeoutMs: timeoutMs.leader + clock.lagAllowanceMs(),
-  });
+  const streamCall = { ...call, signal, timeoutMs: timeoutMs.leader + clock.lagAllowanceMs() };
+  const stream = await openMarathonEvents((path, own) => httpStream(url + path, { ...streamCall, ...own }), eventTypes);
   const refresh = coalesce(async () => {
     const startedAt = clock.monotonic();
     try {
@@ -113,13 +110,7 @@ async function followEvents(watch: MarathonWatch, url: string, onRead: () => voi
     }
   });
   // A Marathon that doesn't respond may be paused with its node, and would never close its stream.
-  const stopWatchingLeader = destroyOnLeaderChange(stream, leader, () => findLeader().catch(() => undefined), clock);
-  try {
-    if (stream.statusCode !== 200) throw new Error(`/v2/events answered ${stream.statusCode}`);
-    void refresh();
-    for await (const _ of readEventData(stream)) void refresh();
-  } finally {
-    stopWatchingLeader();
-    stream.destroy();
-  }
+  destroyOnLeaderChange(stream, leader, () => findLeader().catch(() => undefined), clock);
+  void refresh();
+  for await (const _ of readEventData(stream)) void refresh();
 }

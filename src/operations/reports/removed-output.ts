@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ActivityEntry } from '../../protocols/marathon/activity.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { writeFileAtomic } from '../../support/files/file-io.ts';
-import type { Variables } from '../context.ts';
+import type { Variables } from '../../support/processes/variables.ts';
 import type { TaskOutput } from './task-output.ts';
 
 /**

@@ -2,7 +2,7 @@ import { createClusterContext } from '../../cluster/context.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { noProgress } from '../../support/logging/progress.ts';
 import { quoteShellWord } from '../../support/processes/shell-quoting.ts';
-import type { Variables } from '../context.ts';
+import type { Variables } from '../../support/processes/variables.ts';
 
 /** Whether the user wants to keep the cluster of a failed test, to inspect it. */
 export function shouldKeepFailedCluster(env: Variables = process.env): boolean {

@@ -5,7 +5,7 @@ import { isMainThread } from 'node:worker_threads';
 import { valueOr } from '../../support/errors.ts';
 import { identifyProcess, isAlive, parseEnvironment, readStat } from '../../support/processes/process.ts';
 import { psSync } from '../../support/processes/ps.ts';
-import type { Variables } from '../context.ts';
+import type { Variables } from '../../support/processes/variables.ts';
 
 /** What vitest, Jest, Mocha and Playwright Test set in their workers. Other processes may have inherited it. */
 const workerVariables = ['VITEST_POOL_ID', 'JEST_WORKER_ID', 'MOCHA_WORKER_ID', 'TEST_PARALLEL_INDEX'];

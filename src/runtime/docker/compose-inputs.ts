@@ -3,6 +3,7 @@ import { volumeName } from '../../components/docker-names.ts';
 import { chooseSuitableImageSet, readCgroupVersion } from '../../components/image-sets.ts';
 import { type Allocation, type ClusterPlan, type NodeAllocation, standardPorts } from '../../plan/types.ts';
 import { portNames } from '../../protocols/components.ts';
+import type { Variables } from '../../support/processes/variables.ts';
 import { blocksOf, nodeAddress as loopback, portInBlock, subnetOf } from '../allocation/candidates.ts';
 import { claimsFolder, readClaims } from '../allocation/claims.ts';
 import { listListeners } from '../allocation/listeners.ts';
@@ -18,8 +19,6 @@ import { upstreamResolvers } from './network/resolvers.ts';
 import { chooseServicePorts } from './network/service-ports.ts';
 import { candidateSubnets, formatSubnet, parseSubnet } from './network/subnets.ts';
 import { secretsDir, withFewPorts } from './reserve.ts';
-
-type Variables = Readonly<Record<string, string | undefined>>;
 
 /**
  * Computes the allocation that a cluster would get in this user's engine, without reserving anything: the first

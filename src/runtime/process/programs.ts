@@ -3,10 +3,9 @@ import { delimiter, isAbsolute, join } from 'node:path';
 import type { Allocation, Program } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Variables } from '../../support/processes/variables.ts';
 import { formatEngineOption } from '../../support/wording.ts';
 import type { ProgramRequest } from '../types.ts';
-
-type Variables = Readonly<Record<string, string | undefined>>;
 
 /** The components whose upstream programs can also run as local processes. */
 export const localPrograms: readonly Component[] = ['zookeeper'];

@@ -3,7 +3,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { systemCode, valueOr } from '../errors.ts';
 import { isOutOfFiles } from '../files/open-files.ts';
-import { type ListedProcess, parsePsTable, psSync, psTableArguments, type Variables } from './ps.ts';
+import { type ListedProcess, parsePsTable, psSync, psTableArguments } from './ps.ts';
+import type { Variables } from './variables.ts';
 
 /** Identifies a process even if its pid is reused, by the system's own start time of the process. */
 export interface ProcessIdentity {

@@ -1,8 +1,6 @@
 // Runs ps and lsof, for systems without /proc, such as macOS.
 import { execFile, execFileSync } from 'node:child_process';
-
-/** Changes to the caller's environment; undefined removes a variable. */
-export type Variables = Readonly<Record<string, string | undefined>>;
+import type { Variables } from './variables.ts';
 
 /**
  * ps prints start times (`lstart`) in the time zone and the locale of its caller. With these they are always the same:

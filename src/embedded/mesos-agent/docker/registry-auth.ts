@@ -1,20 +1,11 @@
 import { join } from 'node:path';
+import { dockerHubKey, findRegistryCredentials, type StoredCredentials } from '../../../protocols/docker-auth.ts';
 import { readRegularFile } from '../../../support/files/file-io.ts';
 import type { RegistryAuth } from './engine.ts';
 
 interface DockerConfig {
-  auths?: Record<string, AuthEntry>;
+  auths?: Record<string, StoredCredentials>;
 }
-
-interface AuthEntry {
-  auth?: string;
-  username?: string;
-  password?: string;
-  identitytoken?: string;
-}
-
-/** The name of Docker Hub in configuration files. */
-const dockerHub = 'https://index.docker.io/v1/';
 
 /**
  * The credentials for an image's registry: from a Docker configuration that the task's URIs brought into its sandbox,
@@ -31,7 +22,8 @@ export async function findRegistryAuth(
     readConfig(join(sandbox, '.docker', 'config.json')),
     readConfig(join(sandbox, '.dockercfg')),
   ]);
-  const fetchedConfig = configJson ?? (legacyDockercfg && { auths: legacyDockercfg as Record<string, AuthEntry> });
+  const fetchedConfig =
+    configJson ?? (legacyDockercfg && { auths: legacyDockercfg as Record<string, StoredCredentials> });
   return findAuthInConfig(fetchedConfig ?? (await readFlag(flag)), image);
 }
 
@@ -60,28 +52,11 @@ function parseConfig(text: string): DockerConfig | undefined {
 
 /** The entry for an image's registry, in whichever form its address is written. */
 export function findAuthInConfig(config: DockerConfig | undefined, image: string): RegistryAuth | undefined {
-  const registry = getImageRegistry(image);
-  const entries = Object.entries(config?.auths ?? {});
-  const registryEntry =
-    entries.find(([address]) => address === registry) ??
-    entries.find(([address]) => hostOf(address) === hostOf(registry));
-  if (!registryEntry) return undefined;
-  const [, { auth, username, password, identitytoken }] = registryEntry;
-  const decoded = auth ? Buffer.from(auth, 'base64').toString('utf8') : undefined;
-  const colon = decoded?.indexOf(':') ?? -1;
-  const credentials =
-    decoded !== undefined && colon >= 0
-      ? { username: decoded.slice(0, colon), password: decoded.slice(colon + 1).replace(/\0+$/, '') }
-      : { username: username ?? '', password: password ?? '' };
-  return { ...credentials, serveraddress: registry, ...(identitytoken ? { identitytoken } : {}) };
+  return findRegistryCredentials(config?.auths, getImageRegistry(image));
 }
 
 /** The first part of an image's name is a registry if it could be a host; otherwise the image is on Docker Hub. */
 export function getImageRegistry(image: string): string {
   const [first = '', ...rest] = image.split('/');
-  return rest.length > 0 && (/[.:]/.test(first) || first === 'localhost') ? first : dockerHub;
-}
-
-function hostOf(address: string): string {
-  return address.replace(/^https?:\/\//, '').replace(/\/.*$/, '');
+  return rest.length > 0 && (/[.:]/.test(first) || first === 'localhost') ? first : dockerHubKey;
 }

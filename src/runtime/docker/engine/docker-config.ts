@@ -1,12 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { StoredCredentials } from '../../../protocols/docker-auth.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
 import { homeFolder } from '../../../support/processes/user.ts';
 
 /** The content of the `docker` command's `config.json`. */
 export interface DockerConfig {
   currentContext?: unknown;
-  auths?: Record<string, { auth?: string; username?: string; password?: string; identitytoken?: string }>;
+  auths?: Record<string, StoredCredentials>;
   /** The credential helper for all registries: the program `docker-credential-<name>`. */
   credsStore?: string;
   /** Credential helpers for single registries. */

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DevclusterError, messageOf, valueOr } from '../../../support/errors.ts';
 import { homeFolder } from '../../../support/processes/user.ts';
+import type { Variables } from '../../../support/processes/variables.ts';
 import { dockerConfigFolder, readDockerConfig } from './docker-config.ts';
 
 /** How to reach a Docker engine, and which setting says so. */
@@ -20,8 +21,6 @@ export interface EngineTls {
   /** false: the engine's certificate isn't verified, as its context requests. */
   verify: boolean;
 }
-
-type Variables = Readonly<Record<string, string | undefined>>;
 
 /**
  * The engine that this user's `docker` command would use: DOCKER_HOST, else DOCKER_CONTEXT or the current context of

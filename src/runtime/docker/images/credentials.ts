@@ -1,13 +1,10 @@
 import { execFile } from 'node:child_process';
 import type { AuthConfig } from 'dockerode';
+import { dockerHubKey, findRegistryCredentials } from '../../../protocols/docker-auth.ts';
 import { DevclusterError, valueOr } from '../../../support/errors.ts';
 import { isMissingProgram } from '../../../support/processes/program-path.ts';
+import type { Variables } from '../../../support/processes/variables.ts';
 import { type DockerConfig, dockerConfigFolder, readDockerConfig } from '../engine/docker-config.ts';
-
-type Variables = Readonly<Record<string, string | undefined>>;
-
-/** The key of Docker Hub in files and helpers. */
-const hubKey = 'https://index.docker.io/v1/';
 
 /**
  * The credentials for a registry, where the docker command looks for them: in DOCKER_AUTH_CONFIG, by a credential
@@ -15,7 +12,7 @@ const hubKey = 'https://index.docker.io/v1/';
  * @throws DevclusterError usage when the configuration can't be read
  */
 export async function credentialsFor(registry: string, env: Variables): Promise<AuthConfig | undefined> {
-  const key = registry === 'docker.io' ? hubKey : registry;
+  const key = registry === 'docker.io' ? dockerHubKey : registry;
   const fromVariable = findAuthEntry(readAuthVariable(env), key);
   if (fromVariable) return fromVariable;
   const config = readDockerConfig(dockerConfigFolder(env), "Repair it: it is what 'docker login' writes.");
@@ -29,19 +26,9 @@ function readAuthVariable({ DOCKER_AUTH_CONFIG: text = '' }: Variables): DockerC
 }
 
 function findAuthEntry({ auths }: DockerConfig, key: string): AuthConfig | undefined {
-  const entry = Object.entries(auths ?? {}).find(([name]) => hostOf(name) === hostOf(key))?.[1];
-  if (!entry) return undefined;
-  if (entry.identitytoken) return { identitytoken: entry.identitytoken, serveraddress: key } as unknown as AuthConfig;
-  const [username, ...password] = entry.auth
-    ? Buffer.from(entry.auth, 'base64').toString('utf8').split(':')
-    : [entry.username, entry.password];
-  if (!username) return undefined;
-  return { username, password: password.join(':').replace(/\0+$/, ''), serveraddress: key };
-}
-
-/** `https://host/v1/`, `host/path` and `host` mean the same registry. */
-function hostOf(name: string): string {
-  return name.replace(/^https?:\/\//, '').replace(/\/.*$/, '');
+  const found = findRegistryCredentials(auths, key);
+  if (found?.identitytoken) return { identitytoken: found.identitytoken, serveraddress: key } as unknown as AuthConfig;
+  return found?.username ? found : undefined;
 }
 
 /** Runs a credential helper: `get` reads the registry from standard input and writes JSON to standard output. */
