@@ -1,6 +1,6 @@
 // npm run bench search: the time of `init --from . --build` in a repository of 50,000 files, two of which have 1 GB.
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -29,14 +29,22 @@ function createRepository(folder, extensions) {
   }
 }
 
+/** The processor time of this process's ended children, in seconds (Linux). Source: proc(5). */
+function readChildrenCpuTime() {
+  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ').slice(13);
+  return (Number(user) + Number(system)) / 100;
+}
+
 async function measure(cwd) {
   const times = [];
+  const cpuBefore = readChildrenCpuTime();
   for (let i = 0; i < 5; i++) {
     const { seconds, stdout } = await run(process.execPath, [bin, 'init', '--from', '.', '--build', '--yes'], { cwd });
     if (!stdout.includes('for 2 apps')) throw new Error(stdout);
     times.push(seconds);
   }
-  return `${median(times).toFixed(2)} s`;
+  const cpu = (readChildrenCpuTime() - cpuBefore) / times.length;
+  return `${median(times).toFixed(2)} s (${cpu.toFixed(2)} s of processor time)`;
 }
 
 const cases = { 'a fifth of them JSON or YAML': [...Array(8).fill('js'), 'json', 'yml'], 'all JSON': ['json'] };
