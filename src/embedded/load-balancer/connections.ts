@@ -25,6 +25,8 @@ export function createConnections(balancer: Balancer): Connections {
   const clients = new Set<Socket>();
   let tlsServer: Promise<Server> | undefined;
   const acceptTls = async (client: Socket) => {
+    // Node.js would keep the connection of a client that leaves during the handshake.
+    client.allowHalfOpen = false;
     tlsServer ??= openTlsServer(balancer);
     try {
       const server = await tlsServer;
@@ -72,14 +74,19 @@ function peekFirstByte(client: Socket, listener: (byte: number | undefined) => v
     client.off('end', close).pause().unshift(chunk);
     listener(chunk[0]);
   });
+  // The client may have left while its user was being looked up.
+  if (client.readableEnded) close();
 }
 
 async function openTlsServer(balancer: Balancer): Promise<Server> {
   const { loadTlsOptions } = await import('./certificate.ts');
   const options = await loadTlsOptions(balancer.settings);
-  return createTlsServer({ ...options, ALPNProtocols: ['http/1.1', 'http/1.0'] }, (client) =>
-    serveHttp(balancer, client),
-  );
+  const server = createTlsServer({ ...options, ALPNProtocols: ['http/1.1', 'http/1.0'] }, (client) => {
+    client.allowHalfOpen = true;
+    serveHttp(balancer, client);
+  });
+  // Node.js only reports a handshake that has timed out.
+  return server.on('tlsClientError', (_, client) => client.destroy());
 }
 
 function serveHttp(balancer: Balancer, client: Socket): void {

@@ -2,10 +2,12 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { connect, createServer, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { withResolvers } from '../../../src/support/async/promises.ts';
 import { createLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork } from '../../../src/support/net/network.ts';
 import { systemClock } from '../../../src/support/time/clock.ts';
 import { cleanUp, cleanUps, startConsole, startMarathon } from '../console/harness.ts';
 import { rows } from './exchanges.ts';
@@ -167,6 +169,35 @@ it('ends a silent stream whose client has left, but not one whose client waits',
   await expect.poll(hasEnded).toBe(true);
   streams[1]!.write('event');
   expect(String(await once(waiting, 'data'))).toContain('event');
+});
+
+it.each(['http', 'https', 'browsers'] as const)(
+  'closes a connection to the %s port whose client has left before it was admitted',
+  async (name) => {
+    const network = createNetwork(undefined, async () => {
+      // The client has closed its side at once, so the balancer reads that end before this response.
+      await call(await serveHttp(echo('other')));
+      return true;
+    });
+    const { ports, setApps } = await startBalancer({}, { network });
+    await setApps();
+    expect(await openClient(ports[name]).end().toArray()).toEqual([]);
+  },
+);
+
+it('closes a connection whose client leaves during the TLS handshake', async () => {
+  const { ports } = await startBalancer();
+  const startOfHello = Buffer.of(22, 3, 1, 1, 0, 1);
+  await once(openClient(ports.browsers).end(startOfHello).resume(), 'close');
+});
+
+it('responds over TLS to a client that has closed its side', async () => {
+  const { ports, free, setApps } = await startBalancer();
+  const body = 'x'.repeat(8 << 20);
+  const app = await serveHttp((_, response) => response.end(body));
+  await setApps(appWith('/web', free[0]!, { HAPROXY_0_VHOST: host }, [taskAt(app)]));
+  const client = connectTls({ socket: openClient(ports.https), servername: host, rejectUnauthorized: false });
+  expect(String(Buffer.concat(await client.end(get()).toArray())).endsWith(body)).toBe(true);
 });
 
 it('ends every connection, and logs no error, whatever is damaged in a request and a response', async () => {

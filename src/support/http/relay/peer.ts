@@ -18,7 +18,7 @@ const noBytes = Buffer.alloc(0);
 
 /** Starts reading a socket, which pauses while more than a head's worth of bytes is waiting. */
 export function createPeer(socket: Socket): Peer {
-  const peer: Peer = { socket, input: noBytes, isEnded: socket.destroyed, waiters: [] };
+  const peer: Peer = { socket, input: noBytes, isEnded: socket.destroyed || socket.readableEnded, waiters: [] };
   const notify = () => {
     for (const wake of peer.waiters.splice(0)) wake();
   };
