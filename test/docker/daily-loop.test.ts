@@ -1,11 +1,12 @@
-// Follows the guide "The daily loop" from top to bottom.
+// Follows the guide "The daily loop" from top to bottom, and then the guides that continue its project.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { openReaderShell } from '../integration/reader-shell.ts';
+import { bin } from '../integration/workspace.ts';
 import { until } from '../support/eventually.ts';
-import { block, findMissingLines, parseTranscript } from '../support/manual.ts';
+import { block, commandsOf, findMissingLines, parseTranscript } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { makeGuideImages, nodeStandIn, postgresStandInVersion, postgresVersion } from './guide-images.ts';
@@ -101,5 +102,19 @@ describe.skipIf(none)(title, () => {
     expect(seed()).toMatch(/tea\n coffee\n\(2 rows\)/);
     shell.follow(block('resetDatabase'));
     expect(seed()).toMatch(/tea\n coffee\n\(2 rows\)/);
+  });
+
+  it("continues with the team's onboarding script, and with a temporary cluster", () => {
+    mkdirSync(join(project(), 'node_modules/.bin'), { recursive: true });
+    symlinkSync(bin, join(project(), 'node_modules/.bin/devcluster'));
+    save('package.json', '{}');
+    save('.gitignore', '.env.cluster\nnode_modules\n');
+    save('marathon.json', block('shopDefinition').replace('"env": {', '"env": { "API_KEY": "{{secret.API_KEY}}",'));
+    save('devcluster.yml', block('shopConfig') + block('teamConfig'));
+    save('setup.sh', commandsOf(block('setupScript')).join('\n'));
+    const shellWithNpx = openReaderShell(workspace, { cwd: project(), realNpx: true });
+    shellWithNpx.replay(block('runSetup'));
+    expect(shell.run('devcluster exec /shop -- node -p process.env.API_KEY')).toBe('example\n');
+    shellWithNpx.replay(block('runCommand'));
   });
 });

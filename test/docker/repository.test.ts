@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { openReaderShell } from '../integration/reader-shell.ts';
-import { block, findMissingLines } from '../support/manual.ts';
+import { block, commandsOf, findMissingLines, parseTranscript } from '../support/manual.ts';
 import { skipped, skippedWithout } from '../support/skipped.ts';
 import { createDockerWorkspace, nodeImage } from './cluster.ts';
 import { engineAnswers } from './test-engine.ts';
@@ -35,4 +35,10 @@ it.skipIf(none)("runs a repository's own source as the guide says, and the new s
   await edit('quotes/server.mjs', 'Measure twice.', 'Cut once.');
   shell.replay(block('deployEdit'));
   expect(git('status', '--porcelain')).toBe(' M quotes/server.mjs\n?? devcluster.yml\n');
+});
+
+it('README has the same commands as the guide', () => {
+  const steps = parseTranscript(block('initBuild') + block('runSource') + block('deployEdit'));
+  const commands = steps.map(({ command }) => command).filter((command) => command.startsWith('devcluster'));
+  expect(commandsOf(block('ownRepository'))).toEqual(commands);
 });

@@ -153,21 +153,21 @@ describe('the example for vitest, with the packed package', () => {
 });
 
 describe('the files to begin with in docs/guides/tests-and-ci.md', () => {
-  /** A block's first line names its file. */
-  const fileOf = (content: string) => ({ name: /^\/\/ (\S+):/.exec(content)?.[1] ?? '', content });
+  /** Both files are in one project, as for a reader. A block's first line names its file. */
+  async function createGuideProject(name: string): Promise<void> {
+    await createProject(name);
+    for (const content of [block('vitest'), block('nodeTest')])
+      await writeFile(join(project, /^\/\/ (\S+):/.exec(content)?.[1] ?? ''), content);
+  }
 
   it('pass with vitest', async () => {
-    await createProject('first-vitest');
-    const { name, content } = fileOf(block('vitest'));
-    await writeFile(join(project, name), content);
+    await createGuideProject('first-vitest');
     expect(await startVitest().ended).toMatchObject({ code: 0, output: expect.stringMatching(/Tests +1 passed/) });
     await untilNothingIsLeft();
   });
 
   it('pass with node:test', async () => {
-    await createProject('first-node-test');
-    const { name, content } = fileOf(block('nodeTest'));
-    await writeFile(join(project, name), content);
+    await createGuideProject('first-node-test');
     const { NODE_TEST_CONTEXT, ...env } = process.env;
     const { stdout } = await run(process.execPath, ['--test'], {
       cwd: project,

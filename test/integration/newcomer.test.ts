@@ -19,7 +19,7 @@ async function createProject(): Promise<Workspace> {
   await mkdir(pathOf('node_modules/.bin'), { recursive: true });
   await symlink(root, pathOf('node_modules/devcluster'));
   await symlink(bin, pathOf('node_modules/.bin/devcluster'));
-  const scripts = { start: 'node server.js', test: 'echo at $MARATHON_URL' };
+  const scripts = { start: 'node server.js', 'test:e2e': 'echo at $MARATHON_URL' };
   await writeFile(pathOf('package.json'), JSON.stringify({ scripts }));
   await writeFile(pathOf('server.js'), block('helloServer'));
   await writeFile(pathOf('marathon.json'), block('helloDefinition'));
@@ -50,7 +50,7 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
   expect(outputOf('diff')).toContain('/my-app stays as it is');
   expect(outputOf('rollback')).toContain('roll /my-app back to');
   expect(outputOf('status')).toContain('node-3');
-  expect(outputOf('eval')).toBe('');
+  expect(outputOf('env')).toContain('MARATHON_URL=');
 
   await workspace.spawn('up', '--json').json();
   expect(await workspace.run('apps', '--json').json()).toContainEqual(expect.objectContaining({ id: '/my-app' }));
@@ -61,7 +61,7 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
 it("a team's onboarding script starts the cluster with its apps and secrets", { timeout: 120_000 }, async () => {
   const workspace = await createProject();
   onTestFinished(() => workspace.close());
-  await writeFile(join(workspace.folder, 'devcluster.yml'), block('teamConfig'));
+  await writeFile(join(workspace.folder, 'devcluster.yml'), `nodes: 1\napps: [marathon.json]\n${block('teamConfig')}`);
   await writeFile(join(workspace.folder, 'setup.sh'), commandsOf(block('setupScript')).join('\n'));
   openReaderShell(workspace).replay(block('runSetup'));
   expect(await workspace.run('apps', '--json').json()).toMatchObject([{ id: '/hello', tasksHealthy: 1 }]);
@@ -88,6 +88,7 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
 
   it('the first app is deployed, changed and rolled back', async () => {
     onTestFinished(() => void shell.run('devcluster remove /hello'));
+    shell.run('git init -q && git -c user.name=t -c user.email=t@localhost commit -qm first --allow-empty');
     shell.replay(block('deployHello'));
     await save('marathon.json', block('helloDefinition').replace('"hello"', '"good morning"'));
     shell.replay(block('changeHello'));

@@ -11,6 +11,8 @@ const troubleshooting = 'docs/guides/troubleshooting.md';
 export const pages = [
   'README.md',
   'docs/apps.md',
+  'docs/data.md',
+  'docs/scripting.md',
   'docs/testing.md',
   dailyLoop,
   firstApp,
@@ -25,14 +27,15 @@ type Page = (typeof pages)[number];
 export const runBlocks = {
   start: ['README.md', 'npm ci && '],
   openAndDown: ['README.md', 'devcluster down'],
+  ownRepository: ['README.md', 'init --from'],
   firstApp: ['README.md', '"id": "/my-app"'],
   firstCommands: ['README.md', 'deploy my-app.json'],
   library: ['README.md', 'startCluster'],
   debugger: ['docs/apps.md', '--inspect'],
-  trash: ['docs/apps.md', 'trash restore'],
+  trash: ['docs/data.md', 'trash restore'],
   setSecrets: ['docs/apps.md', 'secret set'],
   useSecrets: ['docs/apps.md', '{{secret.'],
-  playbook: ['docs/apps.md', 'ansible-playbook'],
+  playbook: ['docs/scripting.md', 'ansible-playbook'],
   startOneNode: [firstApp, 'devcluster up'],
   helloServer: [firstApp, 'createServer'],
   helloDefinition: [firstApp, '"id": "/hello"'],
@@ -59,7 +62,7 @@ export const runBlocks = {
   runProduction: [production, 'devcluster apps'],
   patch: [production, 'env.SMTP_HOST: localhost'],
   diffPatch: [production, 'devcluster diff'],
-  teamConfig: [team, 'version: 1'],
+  teamConfig: [team, 'secrets:'],
   setupScript: [team, 'onboard --yes'],
   runSetup: [team, 'sh setup.sh'],
   vitest: [testsAndCi, 'npx vitest run'],
@@ -74,7 +77,7 @@ export const runBlocks = {
 export const notRun: readonly (readonly [page: Page, text: string, reason: string])[] = [
   ['docs/apps.md', 'target add', 'needs a Marathon and a registry on other machines'],
   ['docs/testing.md', 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
-  [firstApp, '"image": "node:20"', 'pulls an image from a registry'],
+  ['docs/apps.md', '"image": "node:20"', 'pulls an image from a registry'],
   [team, 'npm pack', 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts'],
   [testsAndCi, 'uses: OWNER/devcluster', "needs GitHub's runners"],
 ];
@@ -126,6 +129,7 @@ const varyingParts: readonly (readonly [RegExp, string])[] = [
   [/(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d(\.\d+Z)?/g, 'TIME'],
   [/; next try in \d+ s$/, ''],
   [/ in [\d.]+ s$/, ' in SECONDS'],
+  [/\b[\da-f]{7,}-dirty\.[\da-f]+/g, 'COMMIT'],
   [/\.[\da-f]{8}\b/g, '.TASK'],
   // On a busy machine, an app may have been started again before the command reports its crash.
   [/after \d+ starts/, 'after SEVERAL starts'],
