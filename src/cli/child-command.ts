@@ -5,7 +5,7 @@ import { endRunProcesses, findRunProcesses } from '../operations/temporary/run-p
 import { untilAborted } from '../support/async/promises.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { identifyProcess, type ProcessIdentity } from '../support/processes/process.ts';
-import { isMissingProgram } from '../support/processes/program-path.ts';
+import { isMissingProgram, isNotOnPath } from '../support/processes/program-path.ts';
 import type { Variables } from '../support/processes/variables.ts';
 
 /** The user's command that `devcluster run` has started as a child process. */
@@ -67,10 +67,16 @@ export async function startChildCommand(
   };
 }
 
-function notStartedError(file: string, env: Variables, cause: unknown): DevclusterError {
-  const message = isMissingProgram(cause, file, env.PATH)
-    ? `There is no program '${file}' on the PATH`
-    : `'${file}' can't be run: ${String(cause)}`;
+/** Rejects a mistyped program before anything is changed for it. */
+export function assertOnPath([file]: readonly string[], env: Variables): void {
+  if (file !== undefined && env.PATH && isNotOnPath(file, env.PATH)) throw notStartedError(file, env);
+}
+
+function notStartedError(file: string, env: Variables, cause?: unknown): DevclusterError {
+  const message =
+    cause === undefined || isMissingProgram(cause, file, env.PATH)
+      ? `There is no program '${file}' on the PATH`
+      : `'${file}' can't be run: ${String(cause)}`;
   const hint = 'Give a program and its arguments after --, or `sh -c` and a line.';
   return new DevclusterError('missing', 'COMMAND_NOT_STARTED', message, { hint, cause });
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { connect, createServer as createTcpServer } from 'node:net';
+import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -43,7 +43,7 @@ const api = {
   ],
   healthChecks,
   readinessChecks: [{ portName: 'http', intervalSeconds: 2, timeoutSeconds: 1 }],
-  env: { COLOR: 'red', PASSWORD: '{{secret.PASSWORD}}', DB_URL: 'http://db.example.com/rows' },
+  env: { COLOR: 'red', PASSWORD: '{{secret.PASSWORD}}', PRICE: "it's $5", DB_URL: 'http://db.example.com/rows' },
 };
 const db = {
   ...small,
@@ -119,6 +119,7 @@ describe('intercept', () => {
 
     await signalAndWait(command, 'SIGINT');
     expect(await command).toMatchObject({ code: 0, stderr: expect.stringContaining('UDP on PORT1') });
+    expect((await command).stderr).toContain('may misread PRICE in the file');
     expect(existsSync(envFile)).toBe(false);
     expect(await getFromTasks('/shop/api')).toEqual(['task red', 'task red']);
   });
@@ -139,7 +140,7 @@ describe('intercept', () => {
     const { command, variables } = await intercept('/shop/api');
     await startLocalApp(variables);
     const { stderr } = await deploy({ ...api, env: { ...api.env, COLOR: 'blue' } });
-    expect(stderr).toContain('/shop/api is intercepted, so this change takes effect when the interception ends');
+    expect(stderr).toContain('/shop/api is intercepted, so a new version runs only when the interception ends');
     await expect.poll(() => getFromTasks('/shop/api')).toEqual(['local', 'local']);
     await signalAndWait(command, 'SIGINT');
     expect(await getFromTasks('/shop/api')).toEqual(['task blue', 'task blue']);
@@ -163,6 +164,41 @@ describe('intercept', () => {
     const result = await workspace.spawn('intercept', 'shop/api', '--', process.execPath, '-e', script);
     expect(result).toMatchObject({ code: 9, stdout: expect.stringMatching(/^db\.example\.com \d+$/) });
     expect(await getFromTasks('/shop/api')).toEqual(['task red', 'task red']);
+  });
+
+  it('ends the processes that the command leaves behind', async () => {
+    const script = 'sleep 1000 >/dev/null 2>&1 & echo $!';
+    const pid = Number((await workspace.spawn('intercept', '/shop/api', '--', 'sh', '-c', script)).stdout);
+    const leftovers = (await listProcesses('MARATHON_APP_ID')).filter((each) => each.pid === pid);
+    for (const each of leftovers) process.kill(each.pid);
+    expect(pid).toBeGreaterThan(0);
+    expect(leftovers).toEqual([]);
+  });
+
+  it("leaves the app's tasks running if the command doesn't exist", async () => {
+    const listTaskIds = async () => (await readApp('/shop/api')).tasks.map(({ id }) => id).sort();
+    const before = await listTaskIds();
+    expect(await workspace.spawn('intercept', '/shop/api', '--', 'no-such-program')).toMatchObject({
+      code: 3,
+      stderr: expect.stringContaining("There is no program 'no-such-program' on the PATH"),
+    });
+    expect(await listTaskIds()).toEqual(before);
+  });
+
+  it('gives two apps with the same container port different ports, before either program listens', async () => {
+    const placeholder = createTcpServer().listen(0);
+    await once(placeholder, 'listening');
+    const containerPort = (placeholder.address() as AddressInfo).port;
+    await once(placeholder.close(), 'close');
+    const portMappings = ['tcp', 'udp'].map((protocol) => ({ containerPort, hostPort: 0, protocol }));
+    const inBridge = { networks: [{ mode: 'container/bridge' }], container: { type: 'MESOS', portMappings } };
+    const apps = ['a', 'b'].map((id) => ({ ...small, ...inBridge, id, cmd: 'sleep 1000', instances: 0 }));
+    await deploy({ id: '/twins', apps });
+    const first = await intercept('/twins/a');
+    expect(first.variables).toMatchObject({ PORT0: `${containerPort}`, PORT1: `${containerPort}` });
+    expect((await intercept('/twins/b')).variables.PORT0).not.toBe(`${containerPort}`);
+    await signalAndWait(first.command, 'SIGKILL');
+    expect((await intercept('/twins/a')).variables.PORT0).toBe(`${containerPort}`);
   });
 
   it.skipIf(notRoot)("keeps other users from the command's way into the cluster", async () => {

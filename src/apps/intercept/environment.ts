@@ -65,3 +65,9 @@ export function formatEnvFile(variables: Readonly<Record<string, string>>): stri
     .map(([name, value]) => `${name}=${quote(value)}\n`)
     .join('');
 }
+
+/** Lists the variables that a .env file can't hold for all readers: only shells undo escapes, and others drop `\r`. */
+export function listMisreadVariables(variables: Readonly<Record<string, string>>): string[] {
+  const isMisread = (value: string) => value.includes('\r') || (value.includes("'") && /["\\$`]/.test(value));
+  return Object.entries(variables).flatMap(([name, value]) => (isMisread(value) ? name : []));
+}

@@ -1,14 +1,16 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatEnvFile } from '../../apps/intercept/environment.ts';
+import { formatEnvFile, listMisreadVariables } from '../../apps/intercept/environment.ts';
 import { createClusterDestination } from '../../operations/destination.ts';
 import { type Interception, withInterception } from '../../operations/intercept/intercept.ts';
+import { currentOwner } from '../../operations/temporary/reaper.ts';
+import { commandVariable } from '../../operations/temporary/run-processes.ts';
 import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { untilAborted } from '../../support/async/promises.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
-import { startChildCommand } from '../child-command.ts';
+import { assertOnPath, startChildCommand } from '../child-command.ts';
 import type { Context } from '../commands.ts';
 import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { findSelectedTarget } from '../deploying/destination.ts';
@@ -26,6 +28,7 @@ export async function run(context: Context<'intercept'>): Promise<number> {
     });
   const id = toAbsoluteAppId(context.arguments.app);
   const cluster = await openCluster(context);
+  assertOnPath(context.arguments.command, context.env);
   return withInterception(context, createClusterDestination(context, cluster), id, (interception) => {
     const ports = interception.ports.map((port, index) => `PORT${index}=${port}`).join(', ');
     if (ports) context.progress.note(`Connections to ${id} now go to 127.0.0.1, ${ports}`);
@@ -37,14 +40,13 @@ export async function run(context: Context<'intercept'>): Promise<number> {
 
 async function runCommand(context: Context<'intercept'>, { plan }: CliCluster, { variables, failed }: Interception) {
   const signal = AbortSignal.any([context.signal, failed]);
-  const env = { ...context.env, ...variables };
+  const env = { ...context.env, ...variables, [commandVariable]: JSON.stringify({ owner: currentOwner() }) };
   const noProxy = buildNoProxyVariables(env, { ...plan, addresses: ['127.0.0.1'] });
   const command = await startChildCommand(context.arguments.command, signal, { ...env, ...noProxy });
   await command.wait(signal);
-  if (signal.aborted) {
-    await command.wait(AbortSignal.timeout(exitTimeoutMs));
-    await command.endProcesses();
-  }
+  if (signal.aborted) await command.wait(AbortSignal.timeout(exitTimeoutMs));
+  // A server that outlived its launcher would keep the port, and go on with addresses that lead nowhere.
+  await command.endProcesses();
   failed.throwIfAborted();
   return command.exitCode;
 }
@@ -61,6 +63,8 @@ async function writeFileAndWait(
   await makeFolder(folder, 0o700);
   await writeFileAtomic(envFile, formatEnvFile(variables), 0o600);
   try {
+    for (const name of listMisreadVariables(variables))
+      context.progress.warn(`Node.js and IDEs may misread ${name} in the file. A command after -- gets it unchanged.`);
     context.progress.note('Start the app with the variables in this file. Ctrl-C ends the interception.');
     context.output.event({ app: id, envFile, ports }, envFile);
     await untilAborted(new Promise(() => {}), AbortSignal.any([context.signal, failed])).catch(() => {});

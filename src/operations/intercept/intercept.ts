@@ -57,7 +57,7 @@ export async function withInterception<T>(
   try {
     const apps = (await destination.marathon.apps()).map(toAppDefinition);
     const localVariables = await forwardAddresses({ session, record: cluster.record, apps }, ownVariables);
-    const ports = await chooseCommandPorts(app, progress);
+    const ports = await chooseCommandPorts(context, app, scope);
     session.ports = ports;
     progress.note(`Not provided on this machine: ${listMissingFeatures(app).join('; ')}`);
     if (cluster.record.config.network.blocked?.length)

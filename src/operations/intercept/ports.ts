@@ -3,21 +3,30 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { listLabelledPorts } from '../../protocols/vips.ts';
 import { findBindError } from '../../runtime/allocation/free-port.ts';
-import type { Progress } from '../../support/logging/progress.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import type { Scope } from '../../support/async/scope.ts';
+import { withLock } from '../../support/files/lock.ts';
+import type { OperationContext } from '../context.ts';
 
 /**
  * Chooses a port on the host machine for each of the app's ports. A container port keeps its number if that is free,
  * since many programs have it built in. A fixed host port never does, since the relay needs it.
  */
-export async function chooseCommandPorts(app: AppDefinition, progress: Progress): Promise<number[]> {
+export async function chooseCommandPorts(
+  { env, progress }: OperationContext,
+  app: AppDefinition,
+  scope: Scope,
+): Promise<number[]> {
   const ports: number[] = [];
+  const isAvailable = async (port: number) =>
+    ports.includes(port) || ((await isFree(port)) && reservePort(statePaths(env).locksDir, port, scope));
   const declared = listLabelledPorts(app);
   // The ports that the system chooses stay open until the end, so that they differ.
   const placeholders: Server[] = [];
   try {
     for (const { taskPort, index } of declared) {
       const isHostPort = declared.some(({ hostPort }) => hostPort === taskPort);
-      if (taskPort && !isHostPort && (await isFree(taskPort))) {
+      if (taskPort && !isHostPort && (await isAvailable(taskPort))) {
         ports.push(taskPort);
         continue;
       }
@@ -31,6 +40,21 @@ export async function chooseCommandPorts(app: AppDefinition, progress: Progress)
     await Promise.all(placeholders.map((server) => once(server.close(), 'close')));
   }
   return ports;
+}
+
+/**
+ * Keeps other interceptions from choosing a port until the scope closes, since the command may not listen on it yet.
+ * @returns false if another one has chosen it
+ */
+function reservePort(locksDir: string, port: number, scope: Scope): Promise<boolean> {
+  return new Promise((resolve) => {
+    const hold = () =>
+      new Promise<void>((release) => {
+        scope.defer(release);
+        resolve(true);
+      });
+    withLock(locksDir, `port ${port}`, hold, { timeoutMs: 0 }).catch(() => resolve(false));
+  });
 }
 
 /** A program may listen at the loopback address or at all addresses, and on macOS one can be free without the other. */

@@ -13,5 +13,5 @@ export async function warnOfInterceptions(
   const isAffected = (appId: string) => ids.some((id) => `${appId}/`.startsWith(id.replace(/\/?$/, '/')));
   for (const { id, intercepted } of cluster ? await marathon.apps().catch(() => []) : [])
     if (intercepted && isAffected(id))
-      progress.warn(`${id} is intercepted, so this change takes effect when the interception ends`);
+      progress.warn(`${id} is intercepted, so a new version runs only when the interception ends`);
 }

@@ -9,6 +9,9 @@ import { runVariable } from './test-run.ts';
 /** The time between SIGTERM and SIGKILL. */
 const graceMs = 2_000;
 
+/** Marks the command of `devcluster intercept` and its descendants, which are no test run. It holds `{ owner }`. */
+export const commandVariable = 'DEVCLUSTER_COMMAND';
+
 type Scope = 'all' | 'group';
 
 /**
@@ -25,7 +28,7 @@ export async function findRunProcesses(
   scope: Scope = 'all',
 ): Promise<TaggedProcess[]> {
   // A process's `tag` is its value of one of these variables.
-  const all = await listProcesses([hostVariable, reaperVariable, runVariable]);
+  const all = await listProcesses([hostVariable, reaperVariable, runVariable, commandVariable]);
   // Nodes and reapers are recognised by their tag, which is a path, whereas the tag of a run is JSON.
   const candidates = all.filter(({ pid, tag }) => pid !== process.pid && !tag?.startsWith('/'));
   const members = findTreeMembers(candidates, { leaders: known, tagged: (tag) => ownerIn(tag) === ownerId });
