@@ -3,10 +3,11 @@
  * `npx --no devcluster --cluster=other down`, which would otherwise remove the default cluster.
  */
 
+import { readFileSync } from 'node:fs';
 import { findFile, loadClusterName } from '../config/load.ts';
 import { findNpm, hasVariable } from '../operations/temporary/launchers.ts';
 import { verbatim } from '../support/command-lines.ts';
-import { DevclusterError } from '../support/errors.ts';
+import { DevclusterError, valueOr } from '../support/errors.ts';
 import { resolveUserPath } from '../support/files/text-file.ts';
 import { configSources } from './configuration.ts';
 import type { CommandContext, CommandSpec } from './spec.ts';
@@ -28,11 +29,18 @@ export async function assertNoOptionKeptByNpx(context: CommandContext, command: 
     if (!value || !(await wouldChangeOutcome(context, command, option, value))) continue;
     // A variable that npx has inherited, as from `npm run NAME --cluster=a`, wasn't on its command line.
     const npx = findNpm(env);
-    if (npx === undefined || hasVariable(npx, variable, value)) continue;
+    if (npx === undefined || hasVariable(npx, variable, value) || isInNpmrc(env, option, value)) continue;
     throw new DevclusterError('usage', 'USAGE', `npm has read --${option} as its own option, so nothing was done`, {
       hint: verbatim("Put -- before the program's name: `npx --no -- devcluster …`."),
     });
   }
+}
+
+/** npm also passes on the settings of its files, such as the `target` for which native modules are built. */
+function isInNpmrc(env: CommandContext['env'], option: string, value: string): boolean {
+  const files = [`${env.npm_config_local_prefix}/.npmrc`, env.npm_config_userconfig, env.npm_config_globalconfig];
+  const setting = new RegExp(`^[ \\t]*${option}[ \\t]*=[ \\t]*['"]?([^\\s'";#]+)`, 'm');
+  return files.some((file = '') => setting.exec(valueOr(() => readFileSync(file, 'utf8'), ''))?.[1] === value);
 }
 
 async function wouldChangeOutcome(

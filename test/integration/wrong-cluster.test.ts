@@ -82,6 +82,13 @@ describe('an option that npm reads as its own', () => {
     expect(stderr).toContain('`npx --no -- devcluster');
   });
 
+  it("isn't confused with a setting in .npmrc", async ({ workspace }) => {
+    const run = await install(workspace);
+    await writeFile(join(workspace.folder, '.npmrc'), 'target = 30.0.0 ; for native modules\n');
+    expect((await run('npx --no -- devcluster apps --json')).stdout).toContain('NO_SUCH_CLUSTER');
+    expect((await run('npx --no devcluster --target=prod apps')).stderr).toContain('npm has read --target');
+  });
+
   it('is accepted where devcluster acts on the cluster that was meant', async ({ workspace }) => {
     const run = await install(workspace);
     const [other, own] = ['other', workspace.cluster].map((name) => `There was no cluster '${name}'.\n`);
