@@ -72,6 +72,8 @@ const pollIntervalMs = 1000;
 const killTimeoutMs = 8000;
 /** The wait for an agent's final update is longer than the interval at which upstream agents repeat updates. */
 const finalUpdateTimeoutMs = 15_000;
+/** How long the end of the input is held back, in case Ctrl-C has caused it. */
+const interruptDelayMs = 50;
 
 /**
  * Runs a command on the cluster through Mesos' public scheduler API, and removes its framework afterwards. If the
@@ -103,7 +105,7 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
     const output = deliverOutput(mesos, taskId, runningJob.ended, options);
     const ended =
       job.input && container
-        ? deliverInput(mesos, { taskId, container, input: job.input }, runningJob.ended)
+        ? deliverInput(mesos, { taskId, container, input: job.input }, runningJob.ended, options.signal)
         : runningJob.ended;
     const end = await untilAborted(ended, options.signal).catch(async (reason: unknown) => {
       if (await runningJob.kill()) await output;
@@ -136,11 +138,17 @@ async function deliverInput(
   mesos: MesosClient,
   { taskId, container, input }: { taskId: string; container: ContainerID; input: AsyncIterable<Buffer> },
   ended: Promise<TaskStatus>,
+  interrupted: AbortSignal,
 ): Promise<TaskStatus> {
   const upload = new AbortController();
+  // Ctrl-C also ends the program that writes the input. That end of the input may arrive just before the signal.
+  const readCompleteInput = async function* () {
+    yield* input;
+    await sleep(interruptDelayMs, interrupted);
+  };
   const send = async () => {
     const sandbox = await findSandbox(mesos, taskId, failoverSeconds * 1000, upload.signal);
-    await mesos.sendInput(sandbox, container, input, upload.signal);
+    await mesos.sendInput(sandbox, container, readCompleteInput(), upload.signal);
   };
   const sent = send().catch((cause: unknown) => {
     const message = `The job was killed, since its input couldn't be delivered: ${messageOf(cause)}`;

@@ -89,6 +89,15 @@ describe.each(shells)('the wrapper run by %s', (shell) => {
       expect(await readOutput()).toEqual(['rows\n', '']);
     });
 
+    test("doesn't end the input of a command that outlasts a kill's SIGTERM", async () => {
+      const job = await launchJob("trap '' TERM; read a; kill -TERM 0; echo $a; read b; echo $b", true);
+      job.input?.write('first\n');
+      await expect.poll(async () => (await readOutput().catch(() => []))[0]).toContain('first');
+      job.input?.end('second\n');
+      await job.exited;
+      expect(await readOutput()).toEqual(['first\nsecond\n', '']);
+    });
+
     test('ends with a command that leaves its input unread', async () => {
       expect(await (await launchJob('exit 4', true)).exited).toEqual({ status: 4 });
     });

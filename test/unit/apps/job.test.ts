@@ -135,6 +135,23 @@ describe('a job', () => {
     });
   });
 
+  it("isn't told that its input is complete if Ctrl-C has ended that", async () => {
+    const running = { state: 'TASK_RUNNING', container_status: { container_id: { value: 'c' } } } as const;
+    const interrupt = new AbortController();
+    const input = (async function* () {
+      yield Buffer.from('half');
+      setImmediate(() => interrupt.abort(new Error('interrupted')));
+    })();
+    const received: string[] = [];
+    const sendInput: MesosClient['sendInput'] = async (_sandbox, _container, chunks) => {
+      for await (const chunk of chunks) received.push(String(chunk));
+      received.push('end');
+    };
+    const mesos = { ...master([offer('a', 2)], [running]).mesos, sendInput };
+    await expect(run({ mesos }, { signal: interrupt.signal }, { input })).rejects.toThrow('interrupted');
+    expect(received).toEqual(['half']);
+  });
+
   it('takes the next offer when the first is gone', async () => {
     const gone = { state: 'TASK_DROPPED', reason: 'REASON_INVALID_OFFERS' } as const;
     const cluster = master([offer('a', 2), offer('b', 2)], [gone, { state: 'TASK_FINISHED' }]);

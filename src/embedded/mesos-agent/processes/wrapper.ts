@@ -58,6 +58,7 @@ s=$?`;
  * A job's streams are pipes, because Linux opens /dev/stdout and /dev/stdin anew: that would truncate a file, and fails
  * for the socket by which the agent sends input. Two `cat`s append the output to the files. After the command has
  * ended, the wrapper ends what it left behind and waits for them, but only three seconds if a daemon holds the pipes.
+ * The `cat` for the input survives a kill's SIGTERM, since its end would look like the end of a complete input.
  */
 const runJob = `devcluster_copiers=
 if [ -d /proc/self/fd ] && command -p mkfifo -m 600 .stdout .stderr 2>/dev/null; then
@@ -69,7 +70,7 @@ fi
 trap : ${groupSignals}
 if [ -S /dev/fd/0 ]; then
   exec 4<&0
-  { command -p cat <&4 3>&- & } | (exec "$@" 2>&3 3>&- 4<&-)
+  { (trap '' HUP INT QUIT TERM; command -p cat) <&4 3>&- & } | (exec "$@" 2>&3 3>&- 4<&-)
 else
   (exec "$@" 2>&3 3>&-)
 fi
