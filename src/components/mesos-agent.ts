@@ -74,6 +74,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
     env: {
       ...(runtime === 'docker' ? dockerVariables(context) : {}),
       ...taskDnsVariables(context),
+      ...blocklistVariables(context),
       ...jsonpVariables(context),
       ...budgetVariables(config.budgets),
       ...(engine === 'embedded' ? encodeServerSettings(selectTimingSettings('embedded agent', context)) : {}),
@@ -140,17 +141,21 @@ const maxNameservers = 3;
  * Tells an agent how to start Docker tasks: the cluster and the node for their labels, the cluster's own network, and
  * the container that owns the node's network namespace.
  */
-function dockerVariables({ config, node, engines }: ComponentContext): Record<string, string> {
-  const { dockerNetworks = [], blocked = [] } = config.network;
-  const isDnsEmbedded = engines['mesos-dns'] === 'embedded' && !config.components['mesos-dns'].leftOut;
+function dockerVariables({ config, node }: ComponentContext): Record<string, string> {
+  const { dockerNetworks = [] } = config.network;
   return encodeServerSettings({
     cluster: config.name,
     node: node.name,
     network: networkName(config.name),
     nodeContainer: nodeContainerName(config.name, node.name),
     ...(dockerNetworks.length > 0 ? { overlayNetworks: dockerNetworks } : {}),
-    ...(blocked.length > 0 && isDnsEmbedded ? { blockedNames: blocked } : {}),
   });
+}
+
+function blocklistVariables({ config, engines }: ComponentContext): Record<string, string> {
+  const { blocked = [] } = config.network;
+  const isDnsEmbedded = engines['mesos-dns'] === 'embedded' && !config.components['mesos-dns'].leftOut;
+  return blocked.length > 0 && isDnsEmbedded ? encodeServerSettings({ blockedNames: blocked }) : {};
 }
 
 /** An upstream agent runs devcluster's wrapper as its docker command, and may need minutes to pull an image. */

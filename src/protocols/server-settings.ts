@@ -26,7 +26,7 @@ export interface ServerSettings {
   fallbackHosts: string;
   /** DC/OS' names and the aliases, for Mesos-DNS. */
   extraNames: ExtraNames;
-  /** The patterns of `network.blocked`, for Mesos-DNS, and for an agent whose own resolver is Mesos-DNS. */
+  /** The patterns of `network.blocked`, for Mesos-DNS and agents. */
   blockedNames: readonly string[];
   /** In Docker, the gateway of the cluster's network. The host machine's queries reach Mesos-DNS from there. */
   gateway: string;

@@ -105,7 +105,8 @@ function createTools({ context, flags, scope, resources }: AgentBase): TaskTools
   scope.defer(() => namesView?.close());
   const { blockedNames } = readServerSettings(context.env);
   const fetcher = createFetcher({
-    ...(blockedNames && { lookup: createFetchLookup(blockedNames, { host: flags.ip, port: 53 }) }),
+    // An agent that is a local process asks the machine's nameservers, which block nothing.
+    ...(blockedNames && !taskNames && { lookup: createFetchLookup(blockedNames, { host: flags.ip, port: 53 }) }),
     cacheDir: flags.fetcherCacheDir,
     cacheBytes: fetcherCacheBytes,
     frameworksHome: flags.frameworksHome,

@@ -9,6 +9,10 @@ describe("a task's resolv.conf", () => {
     );
   });
 
+  it("lacks the machine's servers if the cluster's are exclusive", () => {
+    expect(buildResolvConf('nameserver 127.0.0.53\n', ['127.1.2.1'], true)).toBe('nameserver 127.1.2.1\n');
+  });
+
   it('also works on a machine without one', () => {
     expect(buildResolvConf('', ['127.1.2.1'])).toBe('nameserver 127.1.2.1\n');
   });

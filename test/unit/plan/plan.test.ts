@@ -6,6 +6,7 @@ import { servicesOf } from '../../../src/plan/services.ts';
 import { nodeOfTask } from '../../../src/plan/task-address.ts';
 import type { ClusterPlan, ServicePlan } from '../../../src/plan/types.ts';
 import type { Component } from '../../../src/protocols/components.ts';
+import { readTaskNameResolution } from '../../../src/protocols/mesos/task-name-resolution.ts';
 import { readServerSettings } from '../../../src/protocols/server-settings.ts';
 import { makeAllocation } from '../cluster/fakes.ts';
 
@@ -275,4 +276,11 @@ it("platform: dcos gives Marathon DC/OS' role, and offers each node once to each
     'disk(slave_public):10000',
     'ports(slave_public):[80-80, 20000-20019]',
   ]);
+});
+
+it("keeps local processes from asking the machine's nameservers only if names are blocked", () => {
+  const readResolution = (blocked: string[]) =>
+    readTaskNameResolution(service(planOf({ network: { blocked } }), 'node-1', 'mesos-agent').env);
+  expect(readResolution(['db.example.com'])).toMatchObject({ isExclusive: true });
+  expect(readResolution([])).toMatchObject({ isExclusive: false });
 });

@@ -5,15 +5,21 @@ const maxNameservers = 3;
 
 /**
  * Returns the machine's resolv.conf with the cluster's nameservers first. The machine's own nameservers are only used
- * if the cluster's don't respond, and at least one of them is kept.
+ * if the cluster's don't respond, and at least one of them is kept, unless the cluster's are exclusive.
  */
-export function buildResolvConf(machineResolvConf: string, clusterServers: readonly string[]): string {
+export function buildResolvConf(
+  machineResolvConf: string,
+  clusterServers: readonly string[],
+  isExclusive = false,
+): string {
   const lines = machineResolvConf.split('\n').map((line) => line.trim());
   const machineServers = parseNameservers(machineResolvConf).filter((address) => !clusterServers.includes(address));
-  const nameservers = [...clusterServers.slice(0, maxNameservers - 1), ...machineServers].slice(0, maxNameservers);
+  const nameservers = isExclusive
+    ? clusterServers
+    : [...clusterServers.slice(0, maxNameservers - 1), ...machineServers];
   const otherLines = lines.filter((line) => /^(search|domain|options|sortlist)\s/.test(line));
   return [
-    ...nameservers.map((address) => `nameserver ${address}`),
+    ...nameservers.slice(0, maxNameservers).map((address) => `nameserver ${address}`),
     // The option `rotate` would distribute queries over all nameservers.
     ...otherLines.map((line) => line.replace(/\s+rotate\b/, '')),
     '',

@@ -66,7 +66,7 @@ export function writeReplacements(names: TaskNameResolution, folder: string): Re
     write(
       'resolv.conf',
       machinePaths.resolvConf,
-      buildResolvConf(readTextOrEmpty(machinePaths.resolvConf), names.nameservers),
+      buildResolvConf(readTextOrEmpty(machinePaths.resolvConf), names.nameservers, names.isExclusive),
       true,
     ),
     write('hosts', machinePaths.hosts, hosts, fallback !== undefined),

@@ -19,7 +19,8 @@ export function createFetchLookup(patterns: readonly string[], server: { host: s
           answer.type === 'A' ? [{ address: answer.data, family: 4 }] : [],
         );
         const [first] = addresses;
-        if (!first) done(Object.assign(new Error(`getaddrinfo ENOTFOUND ${name}`), { code: 'ENOTFOUND' }), '');
+        // The name may be in /etc/hosts, or be a container's.
+        if (!first) lookup(name, options, done);
         else done(null, options.all ? addresses : first.address, first.family);
       },
       (error: Error) => done(error, ''),
