@@ -168,8 +168,8 @@ the trash. If it is interrupted, run it again.`,
       },
       { name: 'command', summary: 'the command and its arguments, after --', required: true, variadic: true },
     ],
-    details: `The command has the environment of the task or node, and starts in the task's sandbox. In Docker it runs inside the
-container, else on this machine.`,
+    details: `The command has the environment of the task or node, and starts in the task's sandbox or, in a DOCKER app, in the
+image's working directory. In Docker it runs inside the container, else on this machine.`,
     examples: ['devcluster exec /shop/web -- ls -l', 'devcluster exec node-1 -- env'],
   },
   {

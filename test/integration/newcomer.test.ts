@@ -88,6 +88,8 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
 
   it('the first app is deployed, changed and rolled back', async () => {
     onTestFinished(() => void shell.run('devcluster remove /hello'));
+    // The workspace also holds the cluster's state, which isn't a part of the reader's project.
+    await save('.gitignore', '*\n!marathon.json\n!server.js\n');
     shell.run('git init -q && git -c user.name=t -c user.email=t@localhost commit -qm first --allow-empty');
     shell.replay(block('deployHello'));
     await save('marathon.json', block('helloDefinition').replace('"hello"', '"good morning"'));
