@@ -11,4 +11,6 @@ export interface OperationContext {
   signal: AbortSignal;
   /** Messages that the command prints if Ctrl-C ends it at once. An operation adds one while its work is unfinished. */
   interruptMessages?: Set<string>;
+  /** The repository's commands that are running, for a caller that watches the files which they may write. */
+  runningCommands?: Set<string>;
 }

@@ -1,5 +1,5 @@
 import { existsSync, realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
 import { gitIn } from './run-git.ts';
 
@@ -42,6 +42,12 @@ export function isTracked(file: string): Promise<boolean> {
     () => true,
     () => false,
   );
+}
+
+/** Lists the files in the index of the folder's repository; none outside a repository. */
+export async function listTrackedFiles(folder: string): Promise<Set<string>> {
+  const output = await gitIn(folder)(['ls-files', '-z', '--', ':/']).catch(() => '');
+  return new Set(`${output}`.split('\0').map((path) => resolve(folder, path)));
 }
 
 /** Resolves the symbolic links in a folder's path, and caches the result. The folder need not exist any more. */

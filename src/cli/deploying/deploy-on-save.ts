@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
-import { isTracked, withoutIgnored } from '../../apps/source/ignored.ts';
+import { isTracked, listTrackedFiles, withoutIgnored } from '../../apps/source/ignored.ts';
 import { untilAborted } from '../../support/async/promises.ts';
 import { valueOr } from '../../support/errors.ts';
 import type { FileWatch } from '../../support/files/file-watch.ts';
@@ -13,6 +13,8 @@ export interface SaveLoopOptions {
   files: FileWatch;
   /** Files whose changes count even if git ignores them. */
   definitionFiles: ReadonlySet<string>;
+  /** The repository's commands that the current deployment is running. */
+  runningCommands: ReadonlySet<string>;
   /** Whether a deployment can change this file, through its apps or its build. */
   isWritable(file: string): boolean;
   /**
@@ -31,10 +33,11 @@ interface SaveLoop extends SaveLoopOptions {
   /** The folders in which a change of a file that git ignores has been reported. */
   reportedFolders: Set<string>;
   /** The hashes of the writable files at their latest change. */
-  hashes: Map<string, string>;
+  hashes: Map<string, string | undefined>;
 }
 
 const maxComparedBytes = 10_000_000;
+const commandPollMs = 100;
 
 /** A file that an app seems to write, and the time at which it will have stayed unchanged for long enough. */
 type HeldFiles = Map<string, { action: 'postpone' | 'ignore'; dueAt: number }>;
@@ -46,7 +49,7 @@ export async function deployOnSave(options: SaveLoopOptions): Promise<never> {
     ...options,
     detector: createAppWriteDetector(isTracked),
     reportedFolders: new Set<string>(),
-    hashes: new Map<string, string>(),
+    hashes: new Map<string, string | undefined>(),
   };
   for (let number = 1; ; number++) {
     const deployment = { number, startedAt: performance.now(), hasEnded: false };
@@ -63,17 +66,44 @@ export async function deployOnSave(options: SaveLoopOptions): Promise<never> {
 /** Waits until the next deployment is due, and returns the files that have changed. */
 async function waitForSaves(loop: SaveLoop, deployment: FileChange['deployment']): Promise<string[]> {
   const held: HeldFiles = new Map();
+  const pending = new Map<string, FileChange>();
   const saved: string[] = [];
   while (saved.length === 0) {
     const dueAt = [...held.values()].reduce((earliest, each) => Math.min(earliest, each.dueAt), Infinity);
     const timeoutMs = held.size > 0 ? Math.max(0, dueAt - performance.now()) : undefined;
-    const changed = await untilAborted(loop.files.next(timeoutMs), loop.signal);
+    const changed = await untilAborted(loop.files.next(pending.size > 0 ? commandPollMs : timeoutMs), loop.signal);
     const moment = { at: performance.now(), deployment: { ...deployment } };
-    for (const file of await selectSources(loop, changed))
-      if (await handleChange(loop, held, { ...moment, file })) saved.push(file);
+    const sources = await selectSources(loop, changed);
+    for (const file of sources) if (!pending.has(file)) pending.set(file, { ...moment, file });
+    const ready = loop.runningCommands.size > 0 ? await withoutPossibleOutput(loop, sources) : [...pending.keys()];
+    for (const file of ready) {
+      if (await handleChange(loop, held, pending.get(file)!)) saved.push(file);
+      pending.delete(file);
+    }
     saved.push(...releaseDueFiles(loop, held, moment.at));
   }
-  return [...saved, ...[...held].flatMap(([file, { action }]) => (action === 'postpone' ? [file] : []))];
+  for (const file of pending.keys()) loop.hashes.delete(file);
+  return [
+    ...saved,
+    ...pending.keys(),
+    ...[...held].flatMap(([file, { action }]) => (action === 'postpone' ? [file] : [])),
+  ];
+}
+
+/**
+ * Drops the untracked files that a running command may be writing. They are judged when it has ended, since a command
+ * that its own output interrupts would never finish.
+ */
+async function withoutPossibleOutput(loop: SaveLoop, files: readonly string[]): Promise<string[]> {
+  if (files.length === 0) return [];
+  const tracked = await listTrackedFiles(loop.cwd);
+  const isPossibleOutput = (file: string) => loop.isWritable(file) && !tracked.has(file);
+  for (const file of files.filter(isPossibleOutput)) {
+    // The command may read this content, so the change counts even if it is undone before the command ends.
+    const hash = hashFile(file);
+    if (hash !== undefined && hash !== loop.hashes.get(file)) loop.hashes.delete(file);
+  }
+  return files.filter((file) => !isPossibleOutput(file));
 }
 
 /** Holds a file back if an app seems to write it. @returns whether the change is deployed at once */
@@ -92,11 +122,14 @@ async function handleChange(loop: SaveLoop, held: HeldFiles, change: FileChange)
 /** Whether a file has the content that it had at its previous change. */
 function hasSameContent({ hashes }: SaveLoop, file: string): boolean {
   const previous = hashes.get(file);
+  hashes.set(file, hashFile(file));
+  return previous !== undefined && previous === hashes.get(file);
+}
+
+function hashFile(file: string): string | undefined {
   const stats = valueOr(() => statSync(file), undefined);
   const content = stats?.isFile() && stats.size <= maxComparedBytes && valueOr(() => readFileSync(file), undefined);
-  if (content) hashes.set(file, createHash('sha256').update(content).digest('base64'));
-  else hashes.delete(file);
-  return previous !== undefined && previous === hashes.get(file);
+  return content ? createHash('sha256').update(content).digest('base64') : undefined;
 }
 
 /** Removes the files whose pause is over, and returns those of them that are deployed now. */

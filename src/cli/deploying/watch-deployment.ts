@@ -45,6 +45,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
   const files = watchFiles([], statePaths(context.env).root, (text) => context.progress.warn(text));
   const definitionFiles = new Set<string>();
   const watch: DeploymentWatch = { files, definitionFiles, writableFolders: new Set(), followedApps: new Set() };
+  const runningCommands = new Set<string>();
   try {
     // Only the first deployment asks for confirmation.
     await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
@@ -54,10 +55,11 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
       ...context,
       files,
       definitionFiles,
+      runningCommands,
       isWritable: (file) =>
         !definitionFiles.has(file) && [...watch.writableFolders].some((folder) => isWithin(folder, file)),
       deploy: (saved, signal) =>
-        deployAgain({ ...context, signal }, destination, watch, saved).catch((error: unknown) => {
+        deployAgain({ ...context, signal, runningCommands }, destination, watch, saved).catch((error: unknown) => {
           // If the cluster was removed, the caller ends the command and reports that.
           const isOver = signal.aborted || (error instanceof DevclusterError && error.code === 'CLUSTER_REMOVED');
           if (!isOver) context.progress.note(formatError(error, createStyle(false), false).trimEnd());

@@ -58,6 +58,7 @@ export async function runRepositoryCommand(context: OperationContext, options: R
   const timer = setTimeout(() => stop(timedOut), Math.min(timeoutSeconds * 1000, maxTimerMs));
   const ended = new AbortController();
   context.signal.addEventListener('abort', () => stop('was interrupted'), { signal: ended.signal });
+  context.runningCommands?.add(command);
   try {
     const closed = new Promise((resolve) => child.once('close', resolve));
     const [code, signal] = await once(child, 'exit');
@@ -68,6 +69,7 @@ export async function runRepositoryCommand(context: OperationContext, options: R
     result.failure = `can't be started in ${folder}: ${messageOf(error)}`;
   } finally {
     clearTimeout(timer);
+    context.runningCommands?.delete(command);
     ended.abort();
     child.stdout.destroy();
     child.stderr.destroy();

@@ -10,7 +10,10 @@ import { watchFiles } from '../../../src/support/files/file-watch.ts';
 import { seededRandom } from '../../../src/support/values/random.ts';
 
 /** Watches a new repository, in which git tracks `tracked.txt` and ignores `*.log`. */
-function watchProject({ onTestFinished }: TestContext, deploy: (folder: string) => SaveLoopOptions['deploy']) {
+function watchProject(
+  { onTestFinished }: TestContext,
+  deploy: (folder: string, runningCommands: Set<string>) => SaveLoopOptions['deploy'],
+) {
   // The parent folder is watched too, so tests that run together can't share it.
   const parent = realpathSync(mkdtempSync(join(tmpdir(), 'deploy-on-save-')));
   const folder = join(parent, 'project');
@@ -25,12 +28,14 @@ function watchProject({ onTestFinished }: TestContext, deploy: (folder: string) 
   const messages: string[] = [];
   const print = (text: string) => void messages.push(text);
   const files = watchFiles([folder], '/nowhere', print);
+  const runningCommands = new Set<string>();
   const stop = new AbortController();
   const ended = deployOnSave({
     files,
     definitionFiles: new Set(),
     isWritable: () => true,
-    deploy: deploy(folder),
+    runningCommands,
+    deploy: deploy(folder, runningCommands),
     cwd: folder,
     progress: { note: print, warn: print },
     signal: stop.signal,
@@ -117,6 +122,40 @@ describe.concurrent('deploy --watch', () => {
     await context.expect.poll(() => messages).toHaveLength(1);
     writeFileSync(join(folder, 'untracked.txt'), '1');
     await context.expect.poll(() => calls[2]).toEqual([join(folder, 'untracked.txt')]);
+  });
+
+  it('lets a command finish that clears and refills a folder which git does not ignore', async (context) => {
+    const outcomes: string[] = [];
+    watchProject(context, (folder, runningCommands) => async (_saved, signal) => {
+      runningCommands.add('make');
+      rmSync(join(folder, 'dist'), { recursive: true, force: true });
+      mkdirSync(join(folder, 'dist'));
+      for (const name of ['one', 'two', 'three']) {
+        writeFileSync(join(folder, 'dist', name), name);
+        await sleep(150);
+      }
+      outcomes.push(signal.aborted ? 'interrupted' : 'built');
+      runningCommands.delete('make');
+      await sleep(1000, signal).then(
+        () => outcomes.push('deployed'),
+        () => {},
+      );
+      return true;
+    });
+    await context.expect.poll(() => outcomes).toContain('deployed');
+    context.expect(outcomes).not.toContain('interrupted');
+  });
+
+  it('interrupts a command for the save of a tracked file, and keeps earlier saves', async (context) => {
+    const calls: string[][] = [];
+    const { folder } = watchProject(context, (_folder, runningCommands) => async (saved, signal) => {
+      calls.push([...saved].sort());
+      runningCommands.add('make');
+      await sleep(60_000, signal).catch(() => {});
+      return false;
+    });
+    for (const name of ['untracked.txt', 'tracked.txt']) writeFileSync(join(folder, name), '1');
+    await context.expect.poll(() => calls[1]).toEqual([join(folder, 'tracked.txt'), join(folder, 'untracked.txt')]);
   });
 
   it('says that a file which git ignores is not watched', async (context) => {
