@@ -187,7 +187,7 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
     queue: async () => (await call<{ queue: (QueueItem | QueuePodItem)[] }>('GET', '/v2/queue')).queue.map(addAppAlias),
     resetDelay: (id) => call('DELETE', `/v2/queue${encodePath(id)}/delay`),
     events: (signal, types) => readEvents(endpoint, signal, types ?? []),
-    activity: (buildQuery) => requestActivity(endpoint, 'GET', buildQuery),
+    activity: (query) => requestActivity(endpoint, 'GET', query),
     clearActivity: (app) => requestActivity(endpoint, 'DELETE', { app }),
   };
   return client;

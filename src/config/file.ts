@@ -67,7 +67,7 @@ export function parseConfigFile(path: string, text: string, cwd: string): Config
  * Restores the spelling of unquoted numbers and booleans where the schema expects text, since the version `1.10` isn't
  * the number 1.1. Where the schema accepts both, a number only becomes text if converting it would change its spelling.
  */
-export function restoreSpelling(schema: unknown, { value, written: asSpelled }: YamlValue): unknown {
+export function restoreSpelling(schema: unknown, { value, asSpelled }: YamlValue): unknown {
   const spell = (schemas: readonly unknown[], parsedValue: unknown, text: unknown): unknown => {
     const child = (step: string | number) => schemas.flatMap((each) => childSchemas(each, step));
     if (Array.isArray(parsedValue)) return parsedValue.map((item, i) => spell(child(i), item, (text as unknown[])[i]));

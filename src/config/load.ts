@@ -148,7 +148,7 @@ async function readName(sources: ConfigSources): Promise<string | undefined> {
   const file = await findFile(sources);
   if (!file) return undefined;
   const { readYaml } = await import('./yaml.ts');
-  const { written: asSpelled, errors } = readYaml(file.text);
+  const { asSpelled, errors } = readYaml(file.text);
   const syntaxError = errors[0] ? `:${errors[0].line}: ${errors[0].message}` : undefined;
   // The original spelling keeps a name such as `true` a text.
   const name = (asSpelled as RawConfig | null | undefined)?.name;

@@ -30,7 +30,7 @@ import {
 export interface YamlValue {
   value: unknown;
   /** The same value with the original spelling: texts like `1.10` and `0644` instead of the numbers 1.1 and 644. */
-  written: unknown;
+  asSpelled: unknown;
 }
 
 /** A parsed YAML text, with the position of every key. */
@@ -48,7 +48,7 @@ type YamlDocument = YamlValue & Pick<YamlText, 'locate'>;
 
 /** Reads a text with one document. */
 export function readYaml(text: string): YamlText {
-  const { documents, errors, at: toPosition } = runToCompletion(parse(text));
+  const { documents, errors, toPosition } = runToCompletion(parse(text));
   const [document, another] = documents;
   const contents = document?.contents;
   if (another)
@@ -56,7 +56,7 @@ export function readYaml(text: string): YamlText {
   return {
     ...(document && errors.length === 0
       ? runToCompletion(extractValues(document))
-      : { value: undefined, written: undefined }),
+      : { value: undefined, asSpelled: undefined }),
     errors,
     locate: createPathLocator(contents, toPosition),
   };
@@ -101,7 +101,7 @@ function descend(
 export function* readYamlDocuments(
   text: string,
 ): Interruptible<{ values: YamlDocument[]; errors: YamlText['errors'] }> {
-  const { documents, errors, at: toPosition } = yield* parse(text);
+  const { documents, errors, toPosition } = yield* parse(text);
   const values: YamlDocument[] = [];
   for (const document of errors.length > 0 ? [] : documents)
     values.push({ ...(yield* extractValues(document)), locate: createPathLocator(document.contents, toPosition) });
@@ -114,7 +114,7 @@ function* extractValues(document: Document.Parsed): Interruptible<YamlValue> {
   yield;
   visit(document, { Scalar: (_, node) => void (isTypedPlainScalar(node) && (node.value = node.source)) });
   yield;
-  return { value, written: document.toJS() };
+  return { value, asSpelled: document.toJS() };
 }
 
 /** Whether a scalar was parsed as a number, a date or a boolean because it has no quotes. */
@@ -134,7 +134,7 @@ function* parse(text: string) {
   return {
     documents,
     errors: faults.map(({ offset, message }) => ({ ...toPosition(offset), message })),
-    at: toPosition,
+    toPosition,
   };
 }
 

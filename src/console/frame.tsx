@@ -133,7 +133,7 @@ function ConnectionBar() {
   // Changes of the leader take less than a second, and aren't worth a message.
   if (lostAt === undefined || now.value - lostAt < 1000) return null;
   // The other nodes' consoles are still being probed.
-  if (state.console === 'lost' && state.others === undefined) return null;
+  if (state.console === 'lost' && state.otherConsoleResponds === undefined) return null;
   return (
     <div class="trouble-bar" role="status">
       {describeLostConnection(state)}.{' '}
@@ -152,7 +152,7 @@ function describeLostConnection({
   marathon,
   mesos,
   apps: appsError,
-  others: otherConsoleResponds,
+  otherConsoleResponds,
   cutOff,
 }: Connection): string {
   const servingNode = cluster.value && nodeServing(cluster.value, location.origin)?.name;
@@ -164,7 +164,7 @@ function describeLostConnection({
   return `The apps can’t be read: ${appsError}`;
 }
 
-function describeRecovery({ console: server, others: otherConsoleResponds, cutOff }: Connection): string {
+function describeRecovery({ console: server, otherConsoleResponds, cutOff }: Connection): string {
   const isLost = server === 'lost';
   if ((isLost || cutOff) && drafts.size > 0)
     return `The page stays here until it ${isLost ? 'answers' : 'reaches them'}, because of your draft.`;

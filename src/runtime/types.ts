@@ -152,7 +152,7 @@ export interface MissingParts {
   /** For messages: `its network`. `reserve` and `start` recreate all of them. */
   parts: string[];
   /** Nodes that have lost their data. */
-  dataOf: string[];
+  nodesWithoutData: string[];
 }
 
 /** A running task on a node. */

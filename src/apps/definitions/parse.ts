@@ -77,7 +77,7 @@ async function parseYaml(text: string): Promise<Parsed> {
   const { values, errors } = await runInTimeSlices(readYamlDocuments(text));
   const [first] = errors;
   if (first) return { fault: { line: first.line, column: first.column, what: first.message } };
-  const documents = values.map(({ value, written }) => {
+  const documents = values.map(({ value, asSpelled: written }) => {
     const asSpelled = extractDefinitions(written as Json);
     // An unquoted scalar may be meant as a string, such as a port in `env`, so restore its original spelling.
     return replaceMistypedValues(extractDefinitions(value as Json), (mismatch) =>

@@ -23,7 +23,7 @@ export interface RenderSources {
    */
   lazy: Readonly<Record<string, (file: string) => Promise<unknown>>>;
   /** Reads a folder's git state, for labels. It returns undefined outside a repository. */
-  source: (folder: string) => Promise<GitInfo | undefined>;
+  readGitInfo: (folder: string) => Promise<GitInfo | undefined>;
   /** If set, a secret's value is inserted instead of a reference, so everyone who can see the app can read it. */
   plainSecret?: ((name: string) => Promise<string>) | undefined;
   now: Date;
@@ -47,8 +47,8 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
   // Before rendering, other programs' Go templates are protected from Handlebars, and `{{folder}}` is quoted where a
   // shell reads it. Secrets become references, unless their plain values are wanted.
   const template = quoteFolder(escapeGoTemplates(file.document), folder);
-  const { document, names: secretLocations } = sources.plainSecret
-    ? { document: bracketSecrets(template), names: new Map<string, string>() }
+  const { document, secretLocations } = sources.plainSecret
+    ? { document: bracketSecrets(template), secretLocations: new Map<string, string>() }
     : referenceSecrets(template, path);
   const usedRoots = listTemplateRoots(document);
   const values: Record<string, unknown> = { folder, ...sources.values };
@@ -129,7 +129,7 @@ function convertRenderedTypes(template: Json, rendered: Json): Json {
 async function findSourceFolder(
   definitions: Definitions,
   folder: string,
-  { source: readGitInfo }: RenderSources,
+  { readGitInfo }: RenderSources,
 ): Promise<{ folder: string; git: GitInfo | undefined }> {
   const git = await readGitInfo(folder);
   if (!git) return { folder, git };

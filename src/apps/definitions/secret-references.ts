@@ -8,7 +8,7 @@ type JsonObject = { readonly [key: string]: Json };
 export interface ReferencedSecrets {
   document: Json;
   /** Maps each secret's name to the location of its first use. */
-  names: Map<string, string>;
+  secretLocations: Map<string, string>;
 }
 
 const wholeReference = /^\s*\{\{\s*secret\.(?:\[([\w./-]+)\]|([\w./-]+))\s*\}\}\s*$/;
@@ -29,9 +29,9 @@ export function bracketSecrets(document: Json): Json {
  * @throws DevclusterError usage / SECRET_MISPLACED for a secret elsewhere or within a longer text
  */
 export function referenceSecrets(document: Json, source: string): ReferencedSecrets {
-  const names = new Map<string, string>();
+  const secretLocations = new Map<string, string>();
   const recordFirstUse = (name: string, pointer: string) => {
-    if (!names.has(name)) names.set(name, pointer);
+    if (!secretLocations.has(name)) secretLocations.set(name, pointer);
   };
 
   const convertApp = (app: JsonObject, pointer: string): JsonObject => {
@@ -65,7 +65,7 @@ export function referenceSecrets(document: Json, source: string): ReferencedSecr
 
   const changed = visit(document, '');
   assertNoInlineSecrets(changed, source, '');
-  return { document: changed, names };
+  return { document: changed, secretLocations };
 }
 
 /** Records the secret that a value refers to and returns its name, or returns undefined for any other value. */

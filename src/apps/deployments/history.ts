@@ -79,7 +79,7 @@ export async function findVersion(marathon: MarathonClient, id: string, to: stri
 
 async function previousVersion(marathon: MarathonClient, current: AppInfo, versions: string[]): Promise<FoundVersion> {
   const { id } = current;
-  const { failureOf, interim: interimVersions } = await fetchVersionOutcomes(marathon, id);
+  const { failureOf, interimVersions } = await fetchVersionOutcomes(marathon, id);
   const skipped: FoundVersion['skipped'] = [];
   for (const version of versions.filter((each) => each < current.version && !interimVersions.has(each))) {
     const app = await marathon.version(id, version);
@@ -104,7 +104,7 @@ async function previousVersion(marathon: MarathonClient, current: AppInfo, versi
  */
 async function versionOfCommit(marathon: MarathonClient, id: string, versions: string[], commitPrefix: string) {
   if (commitPrefix.length < 4) return undefined;
-  const { failureOf, interim: interimVersions } = await fetchVersionOutcomes(marathon, id);
+  const { failureOf, interimVersions } = await fetchVersionOutcomes(marathon, id);
   let best: { version: string; flaws: number } | undefined;
   for (const version of versions.filter((each) => !interimVersions.has(each))) {
     const app = await marathon.version(id, version);
@@ -135,7 +135,7 @@ async function fetchVersionOutcomes(marathon: MarathonClient, id: string) {
     const failure = changes.find((change) => change.version === configVersion && change.failure)?.failure;
     return failure && describeEnd(failure);
   };
-  return { failureOf, interim: new Set(changes.map(({ interimVersion }) => interimVersion)) };
+  return { failureOf, interimVersions: new Set(changes.map(({ interimVersion }) => interimVersion)) };
 }
 
 /**

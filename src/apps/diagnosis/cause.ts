@@ -35,7 +35,7 @@ export type Cause =
    * A health check fails. If Mesos runs the check, `answer` is empty, and `checked` names the task whose stderr may
    * have the reason.
    */
-  | { kind: 'unhealthy'; check: string; answer: string; host: string; checked?: string }
+  | { kind: 'unhealthy'; check: string; answer: string; host: string; checkedTaskId?: string }
   /**
    * No node offers what the app needs. `tooLarge` is set if no node ever will, and `away` if the app is bound to an
    * unreachable node. `absent` lists the nodes and agents that are down.
@@ -60,10 +60,10 @@ export type Cause =
   | {
       kind: 'starting';
       awaits: string;
-      on?: Pick<Task, 'host' | 'ports'> | undefined;
-      first?: FirstCheck | undefined;
+      startingTask?: Pick<Task, 'host' | 'ports'> | undefined;
+      firstCheck?: FirstCheck | undefined;
       /** The task whose COMMAND health check hasn't passed yet. */
-      checked?: string | undefined;
+      checkedTaskId?: string | undefined;
       /** The readiness check that the task has failed. */
       readiness?: HttpCheck;
     };
@@ -150,8 +150,12 @@ export function findAppCause(
     findBlockingDeployment(app, deployments) ?? {
       kind: 'starting',
       ...(startingTask
-        ? { awaits: 'its start', on: startingTask }
-        : { awaits: describeAwaited(app, queued), first: findFirstCheck(app), checked: findUncheckedTask(app) }),
+        ? { awaits: 'its start', startingTask }
+        : {
+            awaits: describeAwaited(app, queued),
+            firstCheck: findFirstCheck(app),
+            checkedTaskId: findUncheckedTask(app),
+          }),
     }
   );
 }
@@ -303,7 +307,12 @@ function findUnhealthyCause(app: AppInfo): Cause | undefined {
   const [task] = unhealthyTasks(app);
   const failing = task && failingCheck(app, task);
   return (
-    failing && { kind: 'unhealthy', ...failing, host: task.host, ...(failing.answer === '' && { checked: task.id }) }
+    failing && {
+      kind: 'unhealthy',
+      ...failing,
+      host: task.host,
+      ...(failing.answer === '' && { checkedTaskId: task.id }),
+    }
   );
 }
 

@@ -102,7 +102,7 @@ async function withEvidence(cause: Cause, demand: Demand, evidence: Evidence): P
     case 'starting':
       return explainStart(cause, evidence);
     case 'unhealthy': {
-      const { checked: checkedTaskId, ...rest } = cause;
+      const { checkedTaskId, ...rest } = cause;
       return { ...rest, answer: (checkedTaskId && (await evidence.checkFailure?.(checkedTaskId))) || cause.answer };
     }
     case 'unplaced':
@@ -148,7 +148,7 @@ async function explainUnreachableNode(
 
 /** Adds what a starting app waits for: an agent, its node, or a check that it doesn't pass yet. */
 async function explainStart(cause: Extract<Cause, { kind: 'starting' }>, evidence: Evidence): Promise<Cause> {
-  const { awaits, on: startingTask, first: firstCheck, checked: checkedTaskId, readiness } = cause;
+  const { awaits, startingTask, firstCheck, checkedTaskId, readiness } = cause;
   const waitFor = (what: string): Cause => ({ kind: 'starting', awaits: what });
   if (awaits === anOffer) {
     const absent = await evidence.absent?.();

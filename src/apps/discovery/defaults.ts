@@ -79,7 +79,7 @@ const isLiteral = (value: unknown) => value !== null && value !== '' && !/[$`]|\
 function listValues(file: string, text: string): [string, unknown][] {
   if (valuesFile.test(file) && !scriptFile.test(file))
     return flatten(
-      valueOr(() => (basename(file).endsWith('.json') ? JSON.parse(text) : readYaml(text).written), undefined),
+      valueOr(() => (basename(file).endsWith('.json') ? JSON.parse(text) : readYaml(text).asSpelled), undefined),
     );
   // In a CI file, keys in lower case such as `image` and `name` are the CI system's own.
   return listAssignments(text).filter(([name]) => !/\.ya?ml$/.test(file) || name === name.toUpperCase());

@@ -35,7 +35,7 @@ export function listKnownBuilds(repository: Repository): KnownBuild[] {
 }
 
 function readComposeFile(path: string, text: string): KnownBuild[] {
-  const document = text.includes('build') ? valueOr(() => readYaml(text).written, undefined) : undefined;
+  const document = text.includes('build') ? valueOr(() => readYaml(text).asSpelled, undefined) : undefined;
   // The first version of the format has the services at the top.
   const services = isObject(document) ? (document.services ?? document) : undefined;
   return Object.entries(isObject(services) ? services : {}).flatMap(([service, settings]) => {

@@ -29,11 +29,11 @@ export function checkConstraints(
   });
   const { instances } = workload.spec;
   const [tightest] = satisfiable
-    .map((constraint) => ({ constraint, most: countInstancesAllowed(constraint, eligible, instances) }))
-    .filter(({ most: maxInstances }) => maxInstances < instances)
-    .sort((a, b) => a.most - b.most);
+    .map((constraint) => ({ constraint, maxInstances: countInstancesAllowed(constraint, eligible, instances) }))
+    .filter(({ maxInstances }) => maxInstances < instances)
+    .sort((a, b) => a.maxInstances - b.maxInstances);
   if (tightest) {
-    const { constraint, most: maxInstances } = tightest;
+    const { constraint, maxInstances } = tightest;
     const field = pathOf(workload, constraint);
     const problem = `\`${constraint.join(' ')}\` allows only ${maxInstances} of its ${instances} instances on these nodes`;
     const edits =

@@ -36,7 +36,7 @@ export function resourcesOf({ spec }: Workload): Resources {
 }
 
 export function listFixedPorts(workload: Workload): FixedPort[] {
-  const { written: rawDefinition } = workload;
+  const { rawDefinition } = workload;
   const app = appOf(workload);
   const toFixedPort = (list: string, { hostPort: port = 0 }: { hostPort?: number }): FixedPort => {
     const field = `${list}[hostPort=${port}].hostPort`;
@@ -60,7 +60,7 @@ export function listFixedPorts(workload: Workload): FixedPort[] {
 /** Returns the roles whose resources the workload accepts, and the name of the field that lists them. */
 export function acceptedRolesOf(workload: Workload): { field: string; roles: readonly unknown[] } {
   const field = appOf(workload) ? 'acceptedResourceRoles' : 'scheduling.placement.acceptedResourceRoles';
-  return { field, roles: [valueAt(workload.written, field.split('.')) ?? []].flat() };
+  return { field, roles: [valueAt(workload.rawDefinition, field.split('.')) ?? []].flat() };
 }
 
 export function isResident({ spec }: Workload): boolean {

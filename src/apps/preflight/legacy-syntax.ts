@@ -13,7 +13,7 @@ export interface Repair {
   edits: PatchEdits;
 }
 
-type RawDefinition = Workload['written'];
+type RawDefinition = Workload['rawDefinition'];
 
 /** Pairs of fields that exclude each other; the first one is removed. */
 const conflicts = [

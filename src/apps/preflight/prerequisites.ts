@@ -15,15 +15,13 @@ export function listPrerequisites(workloads: readonly Workload[]): Prerequisites
   return {
     dockerNetworks: new Set(workloads.flatMap(listNetworks).map(({ name }) => name)),
     files: new Set(workloads.flatMap(listUris).flatMap(({ uri }) => localPathOf(uri) ?? [])),
-    secrets: new Set(
-      workloads.flatMap(({ written: rawDefinition }) => usedSecrets(rawDefinition).map(({ source }) => source)),
-    ),
+    secrets: new Set(workloads.flatMap(({ rawDefinition }) => usedSecrets(rawDefinition).map(({ source }) => source))),
   };
 }
 
 export function checkPrerequisites(workload: Workload, missing: Prerequisites): Finding[] {
   const networks = listNetworks(workload).filter(({ name }) => missing.dockerNetworks.has(name));
-  const secrets = usedSecrets(workload.written).filter(({ source }) => missing.secrets.has(source));
+  const secrets = usedSecrets(workload.rawDefinition).filter(({ source }) => missing.secrets.has(source));
   return [
     ...networks.map(({ name, field }) => {
       const fix = setting(['network', 'dockerNetworks'], [name]);
@@ -46,7 +44,7 @@ function listNetworks(workload: Workload): { name: string; field: string }[] {
     return /^(host|bridge|none|default|container:.*)$/.test(parameter)
       ? []
       : [{ name: parameter, field: 'container.docker.parameters' }];
-  const field = workload.written.ipAddress ? 'ipAddress.networkName' : 'networks';
+  const field = workload.rawDefinition.ipAddress ? 'ipAddress.networkName' : 'networks';
   return workload.spec.networks.flatMap(({ name }) => (name && name !== defaultNetwork ? [{ name, field }] : []));
 }
 
@@ -56,7 +54,7 @@ interface Uri {
 }
 
 function listUris(workload: Workload): Uri[] {
-  const list = Array.isArray(workload.written.uris) && workload.written.uris.length > 0 ? 'uris' : 'fetch';
+  const list = Array.isArray(workload.rawDefinition.uris) && workload.rawDefinition.uris.length > 0 ? 'uris' : 'fetch';
   return [
     ...(appOf(workload)?.fetch ?? []).map(({ uri }) => ({ uri, list })),
     ...podContainersOf(workload).flatMap(({ path, artifacts = [] }) =>
@@ -85,7 +83,7 @@ export function checkUriSchemes(workload: Workload): Finding[] {
 
 function checkUri(workload: Workload, { uri, list }: Uri, missing: Prerequisites): Finding[] {
   const path = localPathOf(uri);
-  const isLogin = registryLogin.test(uri) && imagesOf(workload.written).length > 0;
+  const isLogin = registryLogin.test(uri) && imagesOf(workload.rawDefinition).length > 0;
   // A URI with credentials is left alone, since a patch would repeat them.
   const isRemoteLogin = path === undefined && isLogin && !/[@?]/.test(uri);
   const isMissingFile = path !== undefined && missing.files.has(path);

@@ -16,7 +16,7 @@ export const dcosPlatform = setting(['platform'], 'dcos');
 export function checkRoles(workload: Workload, { config }: LocalCluster): Finding[] {
   // If the user sets these flags of Marathon, the valid roles aren't known here.
   if (isOverridden(config, 'marathon', 'mesos_role', 'new_group_enforce_role')) return [];
-  const { id, written: rawDefinition } = workload;
+  const { id, rawDefinition } = workload;
   const { field: acceptedRolesField, roles: acceptedRoles } = acceptedRolesOf(workload);
   const isDcos = config.platform === 'dcos';
   const groupRole = topLevelOf(id) === id ? undefined : topLevelOf(id).slice(1);

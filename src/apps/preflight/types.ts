@@ -8,7 +8,7 @@ export interface Workload {
   id: string;
   file: string;
   /** The definition as written. Findings name its fields, and patches change it. */
-  written: Readonly<Record<string, unknown>>;
+  rawDefinition: Readonly<Record<string, unknown>>;
   /** The definition with Marathon's defaults, and without legacy fields. */
   spec: AppDefinition | PodDefinition;
 }

@@ -35,30 +35,33 @@ export function readWorkloads(definitions: readonly Definitions[]): {
   // Of two definitions with one id, the later one is deployed.
   const apps = definitions.flatMap((each) => allApps(each).map((app) => ({ ...app, file: each.source })));
   for (const { id, file, definition } of new Map(apps.map((app) => [app.id, app])).values()) {
-    let written: Workload['written'] = definition;
-    let result = completeLeniently(written, id);
+    let rawDefinition: Workload['rawDefinition'] = definition;
+    let result = completeLeniently(rawDefinition, id);
     if (!result.ok) {
-      const neededRepairs = findRepairs(written);
+      const neededRepairs = findRepairs(rawDefinition);
       for (const { edits, ...details } of neededRepairs)
         repairs.push(createFinding({ id, file }, { kind: 'syntax', ...details, fix: patch(edits) }));
       const patches = neededRepairs.map(({ edits }) => ({ app: '*', ...edits }));
-      written = patchApp(written, id, patches);
-      result = completeLeniently(written, id);
+      rawDefinition = patchApp(rawDefinition, id, patches);
+      result = completeLeniently(rawDefinition, id);
     }
     if (!result.ok) {
-      const errors = describeProblem(result.problem, { id, file, written });
+      const errors = describeProblem(result.problem, { id, file, rawDefinition });
       invalid.push(...errors);
       const rejectedFields = errors.map(({ field }) => /\w+/.exec(field)?.[0]);
-      const validFields = Object.entries(written).filter(([field]) => !rejectedFields.includes(field));
+      const validFields = Object.entries(rawDefinition).filter(([field]) => !rejectedFields.includes(field));
       result = completeLeniently(Object.fromEntries(validFields), id);
     }
-    if (result.ok) workloads.push({ id, file, written, spec: result.value });
+    if (result.ok) workloads.push({ id, file, rawDefinition, spec: result.value });
   }
   return { workloads, repairs, invalid };
 }
 
 /** Ignores roles and placeholders in the id, which other checks report. */
-function completeLeniently({ role: _role, acceptedResourceRoles, ...app }: Workload['written'], writtenId: string) {
+function completeLeniently(
+  { role: _role, acceptedResourceRoles, ...app }: Workload['rawDefinition'],
+  writtenId: string,
+) {
   const id = writtenId.replace(new RegExp(placeholder, 'g'), 'x');
   // An empty list of accepted roles is a syntax error, so it is kept for the validation.
   const roles = String(acceptedResourceRoles) === '' ? { acceptedResourceRoles } : {};
@@ -70,7 +73,7 @@ function completeLeniently({ role: _role, acceptedResourceRoles, ...app }: Workl
 
 function describeProblem({ body }: Problem, app: Omit<Workload, 'spec'>): Finding[] {
   const errors = Array.isArray(body.details) ? body.details : [{ path: '/', errors: [body.message] }];
-  return explainErrors(errors, app.written).map(({ path, errors: messages }) =>
+  return explainErrors(errors, app.rawDefinition).map(({ path, errors: messages }) =>
     createFinding(app, { kind: 'syntax', field: path, problem: `Marathon 1.11 rejects it: ${messages.join('; ')}` }),
   );
 }

@@ -7,12 +7,12 @@ export interface DataLoss {
    * `trash` means that the data moves to the trash now, and `later` that it does when its node is back. The other
    * values name the reason why it is deleted.
    */
-  fate: 'trash' | 'later' | 'target' | 'upstream' | 'older' | 'disk';
+  outcome: 'trash' | 'later' | 'target' | 'upstream' | 'older' | 'disk';
 }
 
 /** Explains why the data can't go to the trash. Returns undefined if it can. */
-function explainMissingTrash(outcome: DataLoss['fate']): string | undefined {
-  const reasons: Partial<Record<DataLoss['fate'], string>> = {
+function explainMissingTrash(outcome: DataLoss['outcome']): string | undefined {
+  const reasons: Partial<Record<DataLoss['outcome'], string>> = {
     target: 'only the embedded agents of a cluster have a trash',
     upstream: 'upstream agents have no trash',
     older: adaptCommands('its node runs an older devcluster, which has no trash; `devcluster up` upgrades it'),
@@ -21,7 +21,7 @@ function explainMissingTrash(outcome: DataLoss['fate']): string | undefined {
   return reasons[outcome];
 }
 
-export function isRestorable({ fate: outcome }: DataLoss): boolean {
+export function isRestorable({ outcome }: DataLoss): boolean {
   return explainMissingTrash(outcome) === undefined;
 }
 
@@ -29,7 +29,7 @@ export function restoreCommand(app: string, id?: string): string {
   return adaptCommands`\`devcluster trash restore ${app}${id === undefined ? '' : ` --id ${id}`}\``;
 }
 
-export function describeLoss({ app, fate: outcome }: DataLoss): string {
+export function describeLoss({ app, outcome }: DataLoss): string {
   const why = explainMissingTrash(outcome);
   if (why) return `Removing ${app} deletes its data, which can't be restored: ${why}.`;
   const when = outcome === 'later' ? ' when its node is back' : '';

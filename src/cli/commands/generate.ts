@@ -15,7 +15,7 @@ interface GeneratedFile {
   document: unknown;
   text: string;
   /** Further files that the generated file needs, with paths relative to it. */
-  beside?: readonly { path: string; content: Buffer; mode: number }[];
+  companionFiles?: readonly { path: string; content: Buffer; mode: number }[];
 }
 
 /** `generate WHAT`: prints what devcluster would run, or writes it to files. */
@@ -30,7 +30,7 @@ export async function run(context: Context<'generate'>): Promise<void> {
     throw new DevclusterError('usage', 'USAGE', `generate ${what} takes no definitions`, {
       hint: adaptCommands('Only `devcluster generate kubernetes` does; --output names the file to write.'),
     });
-  const { document, text, beside: companionFiles = [] } = await generators[what]!(context);
+  const { document, text, companionFiles = [] } = await generators[what]!(context);
   const file = context.options.output;
   if (file === undefined) {
     if (companionFiles.length > 0)
@@ -64,7 +64,7 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
     const { buildComposeProject } = await import('../../cluster/compose.ts');
     const { document, files } = await buildComposeProject(toClusterContext(context), config, context.env);
     const heading = `# The cluster '${config.name}' for docker-compose; see docs/docker.md of devcluster.`;
-    return { document, text: `${heading}\n${toYaml(document)}`, beside: files };
+    return { document, text: `${heading}\n${toYaml(document)}`, companionFiles: files };
   },
   /** The cluster's nodes for Ansible. */
   async inventory(context) {

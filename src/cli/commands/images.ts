@@ -150,7 +150,7 @@ async function prune(context: Context<'images'>): Promise<void> {
     { label, repository: () => embeddedRepository, keep: requested ?? nodeImagesKept },
     { label: imageLabels.source, repository: (source) => source, keep: requested ?? appImagesKept },
   ];
-  const { removed, freed, refused: notRemoved, kept } = await engine.with((docker) => pruneImages(docker, kinds));
+  const { removed, freed, notRemoved, kept } = await engine.with((docker) => pruneImages(docker, kinds));
   for (const { tag, reason } of notRemoved) context.progress.warn(`${tag.reference} was not removed: ${reason}`);
   const describe = ({ reference, id, bytes }: OwnTag) => ({ reference, id, bytes });
   context.output.result(

@@ -159,8 +159,8 @@ async function buildJobEnvironment(context: Context<'job'>, destination: Destina
     const [name = '', ...value] = text.split('=');
     return [name, value.length > 0 ? value.join('=') : (context.env[name] ?? '')];
   });
-  const { document, names } = referenceSecrets({ env: Object.fromEntries(variables) }, '--env');
-  await checkSecrets(context, destination, [{ source: '--env', apps: [], groups: [], secrets: names }]);
+  const { document, secretLocations } = referenceSecrets({ env: Object.fromEntries(variables) }, '--env');
+  await checkSecrets(context, destination, [{ source: '--env', apps: [], groups: [], secrets: secretLocations }]);
   const { env } = document as { env: Record<string, string | { secret: string }> };
   return Object.entries(env).map(([name, value]) =>
     typeof value === 'string'

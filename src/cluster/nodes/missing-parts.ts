@@ -14,7 +14,7 @@ export async function reportMissingParts(
 ): Promise<boolean> {
   const missing = await runtime.missingParts?.(plan);
   if (!missing) return false;
-  const { parts, dataOf: nodesWithoutData } = missing;
+  const { parts, nodesWithoutData } = missing;
   if (parts.length > 0) progress.note(`recreating missing parts of '${plan.name}': ${parts.join(', ')}`);
   if (nodesWithoutData.length > 0) {
     const controlNodesWithData = plan.nodes.filter(({ name, control }) => control && !nodesWithoutData.includes(name));

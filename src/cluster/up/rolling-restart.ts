@@ -26,7 +26,7 @@ export function findUnitsToRestart(
   plan: ClusterPlan,
   statuses: readonly UnitStatus[],
   changedUnitIds: readonly string[],
-): { restarts: UnitRestart[]; newer: string[] } {
+): { restarts: UnitRestart[]; unitsOfNewerBuild: string[] } {
   const runningUnits = plan.nodes
     .flatMap((node) => node.units)
     .flatMap((unit) => {
@@ -36,7 +36,7 @@ export function findUnitsToRestart(
         : [];
     });
   return {
-    newer: runningUnits.flatMap(({ unit, age }) => (age === 'newer' ? [unit.id] : [])),
+    unitsOfNewerBuild: runningUnits.flatMap(({ unit, age }) => (age === 'newer' ? [unit.id] : [])),
     restarts: runningUnits.flatMap(({ unit, age, defect }): UnitRestart[] => {
       if (defect && age !== 'newer')
         return [

@@ -32,7 +32,7 @@ export async function pullMissingImages(
 export async function findPendingWork(run: UpRun, cluster: PlannedCluster): Promise<PendingWork> {
   const { plan, outdatedUnits } = cluster.record;
   const statuses = await inspectAfterStoppingIncompatibleNodes(run, cluster);
-  const { restarts, newer: unitsOfNewerBuild } = findUnitsToRestart(plan, statuses, outdatedUnits);
+  const { restarts, unitsOfNewerBuild } = findUnitsToRestart(plan, statuses, outdatedUnits);
   const deferredUnits = outdatedUnits.filter((id) => unitsOfNewerBuild.includes(id));
   if (deferredUnits.length > 0)
     run.context.progress.note(`${deferredUnits.join(', ')} of a newer devcluster: changed by its next \`up\``);

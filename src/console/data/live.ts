@@ -23,7 +23,7 @@ export interface Connection {
   /** Why the apps can't be read. */
   apps?: string;
   /** While this page's console is lost: whether the console of another node responds. */
-  others?: boolean;
+  otherConsoleResponds?: boolean;
   /** Whether the node that serves this page is cut off from the others, although the browser still reaches them. */
   cutOff?: boolean;
   /** When the first connection was lost, in ms since 1970. */
@@ -272,7 +272,7 @@ async function probeOtherConsoles(): Promise<{ origin: string; ok: boolean }[]> 
 async function failOverToOtherConsole(): Promise<void> {
   const responses = await probeOtherConsoles();
   if (connection.peek().console !== 'lost') return;
-  connection.value = { ...connection.peek(), others: responses.length > 0 };
+  connection.value = { ...connection.peek(), otherConsoleResponds: responses.length > 0 };
   // Keep showing the last known state until another console has apps to show.
   const next = responses.find(({ ok }) => ok) ?? (streamFailures > maxFailuresBeforeMove ? responses[0] : undefined);
   // One failure isn't enough, since a console that is only restarting responds to the next attempt.

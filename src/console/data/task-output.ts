@@ -11,11 +11,11 @@ export interface FileOutput {
   /** How many bytes before the first line aren't shown. */
   skipped: number;
   /** Whether the file's initial content has been read completely. */
-  known: boolean;
+  isLoaded: boolean;
   error?: string;
 }
 
-const noOutput: FileOutput = { log: noLines, skipped: 0, known: false };
+const noOutput: FileOutput = { log: noLines, skipped: 0, isLoaded: false };
 
 /** @param live whether more may still be written */
 export function useFollowedFile({ agentId, path }: Sandbox, file: string, live: boolean): FileOutput {
@@ -36,9 +36,9 @@ export function useFollowedFile({ agentId, path }: Sandbox, file: string, live: 
       // An empty text means that the initial content has been read, which `known` records.
       onText: (text) =>
         setOutput((old) =>
-          text === '' && old.known
+          text === '' && old.isLoaded
             ? old
-            : { log: appendText(old.log, text), skipped: old.skipped, known: old.known || text === '' },
+            : { log: appendText(old.log, text), skipped: old.skipped, isLoaded: old.isLoaded || text === '' },
         ),
       onFailure: fail,
     }).catch(fail);
@@ -57,8 +57,8 @@ export interface OutputSource {
 }
 
 /** The output of several tasks in the order in which it arrives, each line after its task's name. */
-export function useAllOutput(sources: readonly OutputSource[]): Pick<FileOutput, 'log' | 'known'> {
-  const [output, setOutput] = useState<Pick<FileOutput, 'log' | 'known'>>(noOutput);
+export function useAllOutput(sources: readonly OutputSource[]): Pick<FileOutput, 'log' | 'isLoaded'> {
+  const [output, setOutput] = useState<Pick<FileOutput, 'log' | 'isLoaded'>>(noOutput);
   const latestSources = useRef(sources);
   latestSources.current = sources;
   const [controllersByTask] = useState(() => new Map<string, AbortController>());
@@ -75,7 +75,7 @@ export function useAllOutput(sources: readonly OutputSource[]): Pick<FileOutput,
           partialLine = lines.pop() ?? '';
           const prefixedLines = lines.map((line) => `${name}  ${line}\n`).join('');
           setOutput((old) =>
-            prefixedLines === '' && old.known ? old : { log: appendText(old.log, prefixedLines), known: true },
+            prefixedLines === '' && old.isLoaded ? old : { log: appendText(old.log, prefixedLines), isLoaded: true },
           );
         };
         followFile(fileReader(sandbox, signal), file, {

@@ -17,22 +17,22 @@ export interface LogLine {
 export interface LogLines {
   readonly lines: readonly LogLine[];
   /** The last line, until it is complete. */
-  readonly open: { readonly text: string; readonly cut: number };
+  readonly partialLine: { readonly text: string; readonly cut: number };
   readonly next: number;
 }
 
-export const noLines: LogLines = { lines: [], open: { text: '', cut: 0 }, next: 0 };
+export const noLines: LogLines = { lines: [], partialLine: { text: '', cut: 0 }, next: 0 };
 
 export function appendText(log: LogLines, text: string): LogLines {
   if (text === '') return log;
   const parts = text.split('\n');
-  let partialLine = extend(log.open, parts[0] ?? '');
+  let partialLine = extend(log.partialLine, parts[0] ?? '');
   const added: LogLine[] = [];
   for (const part of parts.slice(1)) {
     added.push({ number: log.next + added.length, text: toDisplayText(partialLine.text), cut: partialLine.cut });
     partialLine = extend({ text: '', cut: 0 }, part);
   }
-  return { lines: [...log.lines, ...added].slice(-maxLines), open: partialLine, next: log.next + added.length };
+  return { lines: [...log.lines, ...added].slice(-maxLines), partialLine, next: log.next + added.length };
 }
 
 /**
@@ -47,11 +47,15 @@ export function mergeOverlappingLog(log: LogLines, resent: LogLines): LogLines {
   const overlapLength = log.lines.length - overlapStart;
   if (resent.lines.length < overlapLength) return log;
   const added = resent.lines.slice(overlapLength).map((line, i) => ({ ...line, number: log.next + i }));
-  return { lines: [...log.lines, ...added].slice(-maxLines), open: resent.open, next: log.next + added.length };
+  return {
+    lines: [...log.lines, ...added].slice(-maxLines),
+    partialLine: resent.partialLine,
+    next: log.next + added.length,
+  };
 }
 
 /** All lines, including the incomplete last one. */
-export function allLines({ lines, open: partialLine, next }: LogLines): readonly LogLine[] {
+export function allLines({ lines, partialLine, next }: LogLines): readonly LogLine[] {
   return partialLine.text === ''
     ? lines
     : [...lines, { number: next, text: toDisplayText(partialLine.text), cut: partialLine.cut }];

@@ -31,13 +31,13 @@ export function ActivityPage() {
           </button>
         )}
       </header>
-      <AppChoices chosen={selectedApps} />
+      <AppChoices selectedApps={selectedApps} />
       <Timeline />
     </div>
   );
 }
 
-function AppChoices({ chosen: selectedApps }: { chosen: readonly string[] }) {
+function AppChoices({ selectedApps }: { selectedApps: readonly string[] }) {
   const toggle = (id: string) =>
     setQuery({
       app: (selectedApps.includes(id) ? selectedApps.filter((each) => each !== id) : [...selectedApps, id]).join(),
@@ -92,7 +92,7 @@ function Timeline() {
       </div>
       <ActivityStream
         rows={rows}
-        marked={text.split(/\s+/).find((word) => /^[^-]/.test(word)) ?? ''}
+        highlightedWord={text.split(/\s+/).find((word) => /^[^-]/.test(word)) ?? ''}
         empty={empty}
         isPaused={pausedRows !== undefined}
         onPause={() => setPausedRows(all)}

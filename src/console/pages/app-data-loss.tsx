@@ -11,7 +11,7 @@ export function DataLossNote({ id }: { id: string }) {
   const volumes = declaredVolumes(pod?.spec ?? app ?? {});
   const agents = pod?.instances.map(({ agentId }) => agentId) ?? app?.tasks?.map(({ slaveId }) => slaveId) ?? [];
   const knownOutcome = findKnownOutcome(volumes.every(({ isOnRootDisk }) => isOnRootDisk));
-  const [probedOutcome, setProbedOutcome] = useState<DataLoss['fate']>('trash');
+  const [probedOutcome, setProbedOutcome] = useState<DataLoss['outcome']>('trash');
   useEffect(() => {
     if (volumes.length === 0 || knownOutcome) return;
     const controller = new AbortController();
@@ -26,12 +26,12 @@ export function DataLossNote({ id }: { id: string }) {
     return () => controller.abort();
   }, [id]);
   if (volumes.length === 0) return null;
-  const parts = describeLoss({ app: id, fate: knownOutcome ?? probedOutcome }).split('`');
+  const parts = describeLoss({ app: id, outcome: knownOutcome ?? probedOutcome }).split('`');
   return <p>{parts.map((part, i) => (i % 2 === 1 ? <code key={part}>{part}</code> : part))}</p>;
 }
 
 /** What happens to the data, if that is known without querying the agents. */
-function findKnownOutcome(isOnRootDisk: boolean): DataLoss['fate'] | undefined {
+function findKnownOutcome(isOnRootDisk: boolean): DataLoss['outcome'] | undefined {
   const { target, nodes = [] } = cluster.value ?? {};
   if (target !== undefined) return 'target';
   const services = nodes.flatMap((node) => node.services);

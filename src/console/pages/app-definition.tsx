@@ -24,7 +24,7 @@ export function DefinitionTab({ id }: { id: string }) {
       text={formatDefinition(definition)}
       kind={app ? 'app' : 'pod'}
       action="Save and deploy"
-      latest={latest}
+      fetchLatest={latest}
       onSave={async (text, force) => {
         await (app ? replaceApp : replacePod)(id, text, force);
         // The effects of the change show at the tasks.

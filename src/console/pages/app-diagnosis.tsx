@@ -21,17 +21,17 @@ import { useResource } from '../parts/use-resource.ts';
 interface DiagnosisProps {
   id: string;
   /** The tasks that Mesos remembers. */
-  remembered: readonly MesosTask[];
+  mesosTasks: readonly MesosTask[];
 }
 
 /** Why an app doesn't run, with the last output of its latest task, and what can be done about it. */
-export function DiagnosisPanel({ id, remembered: mesosTasks }: DiagnosisProps) {
+export function DiagnosisPanel({ id, mesosTasks }: DiagnosisProps) {
   const diagnosis = diagnoses.value.get(id);
   if (!diagnosis || toneOf(diagnosis) === 'starting') return null;
-  return <Panel id={id} remembered={mesosTasks} diagnosis={diagnosis} />;
+  return <Panel id={id} mesosTasks={mesosTasks} diagnosis={diagnosis} />;
 }
 
-function Panel({ id, remembered: mesosTasks, diagnosis }: DiagnosisProps & { diagnosis: TimedDiagnosis }) {
+function Panel({ id, mesosTasks, diagnosis }: DiagnosisProps & { diagnosis: TimedDiagnosis }) {
   const box = useRef<HTMLElement>(null);
   useKeptHeight(box);
   const app = apps.value.get(id);
@@ -57,7 +57,7 @@ function Panel({ id, remembered: mesosTasks, diagnosis }: DiagnosisProps & { dia
             Try now
           </button>
         )}
-        {app && <RollbackButton app={app} remembered={mesosTasks} />}
+        {app && <RollbackButton app={app} mesosTasks={mesosTasks} />}
         {diagnosis.kind === 'ended' && (
           <span class="soft count">
             <NextTry diagnosis={diagnosis} />
@@ -122,7 +122,7 @@ function DeclinedOffers({ app }: { app: AppInfo }) {
   );
 }
 
-function RollbackButton({ app, remembered: mesosTasks }: { app: AppInfo; remembered: readonly MesosTask[] }) {
+function RollbackButton({ app, mesosTasks }: { app: AppInfo; mesosTasks: readonly MesosTask[] }) {
   const { id, version } = app;
   const { value: versions = [] } = useResource((signal) => readVersions(id, false, signal), [id, version]);
   const lastGoodVersion = lastVersionThatRan(app, versions, mesosTasks);

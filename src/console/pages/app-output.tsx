@@ -22,7 +22,7 @@ export function OutputTab({ id }: { id: string }) {
           },
         ],
   );
-  const { log, known: isLoaded } = useAllOutput(sources);
+  const { log, isLoaded } = useAllOutput(sources);
   const emptyText = sources.length === 0 ? 'No instance runs.' : 'They have written nothing yet.';
   return (
     <section class="panel filling" aria-label="Output of all instances">

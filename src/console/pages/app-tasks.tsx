@@ -17,13 +17,13 @@ const maxGoneRows = 3;
 interface TasksTabProps {
   id: string;
   /** The tasks that Mesos remembers; undefined until they are known. */
-  remembered: readonly MesosTask[] | undefined;
-  chosen: string | undefined;
+  mesosTasks: readonly MesosTask[] | undefined;
+  chosenTaskId: string | undefined;
   view: TaskView;
 }
 
 /** The instances of an app or pod, each with its latest task, and details of the selected task. */
-export function TasksTab({ id, remembered: mesosTasks, chosen: chosenTaskId, view }: TasksTabProps) {
+export function TasksTab({ id, mesosTasks, chosenTaskId, view }: TasksTabProps) {
   const app = apps.value.get(id);
   const pod = pods.value.get(id);
   const rows = listTaskRows(app, pod, mesosTasks);

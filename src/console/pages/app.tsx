@@ -50,7 +50,7 @@ export function AppPage({ route }: { route: AppRoute }) {
     <div class="page app-page">
       <Heading workload={workload} />
       <LocalFacts id={id} />
-      <DiagnosisPanel id={id} remembered={tasks ?? []} />
+      <DiagnosisPanel id={id} mesosTasks={tasks ?? []} />
       <nav class="choices tabs" aria-label="About the app">
         {appTabs.map((each) => (
           <a
@@ -62,7 +62,9 @@ export function AppPage({ route }: { route: AppRoute }) {
           </a>
         ))}
       </nav>
-      {tab === 'tasks' && <TasksTab id={id} remembered={tasks} chosen={route.task} view={route.view ?? 'output'} />}
+      {tab === 'tasks' && (
+        <TasksTab id={id} mesosTasks={tasks} chosenTaskId={route.task} view={route.view ?? 'output'} />
+      )}
       {tab === 'output' && <OutputTab id={id} />}
       {tab === 'definition' && <DefinitionTab key={id} id={id} />}
       {tab === 'versions' && <VersionsTab id={id} />}

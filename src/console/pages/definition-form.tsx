@@ -28,7 +28,7 @@ interface DefinitionFormProps {
   /** Whether the text is a template for a new app, which can be saved unchanged. */
   proposed?: boolean;
   /** Fetches the current definition, to detect changes by others. New apps don't need it. */
-  latest?(): Promise<string>;
+  fetchLatest?(): Promise<string>;
   /** Saves the text. @returns the page to open then @throws RequestError with the server's reasons */
   onSave(text: string, force: boolean): Promise<Route>;
 }
@@ -50,15 +50,7 @@ interface SaveError {
 const noErrors: readonly FieldErrors[] = [];
 
 /** A form for writing or changing a definition, with the server's errors shown at the fields. */
-export function DefinitionForm({
-  name,
-  text,
-  kind,
-  action,
-  proposed,
-  latest: fetchLatest,
-  onSave,
-}: DefinitionFormProps) {
+export function DefinitionForm({ name, text, kind, action, proposed, fetchLatest, onSave }: DefinitionFormProps) {
   // Changes made elsewhere show up as long as nothing was typed here.
   const [baseText, setBaseText] = useState(drafts.get(name)?.base ?? text);
   const [draftText, setDraftText] = useState(drafts.get(name)?.written ?? text);
@@ -133,7 +125,7 @@ export function DefinitionForm({
         <span class="soft small">Ctrl+Space suggests fields and values, Ctrl+S saves</span>
       </header>
       {saveError && (
-        <SaveErrorPanel saveError={saveError} action={action} written={draftText} onSave={save} onReset={reset} />
+        <SaveErrorPanel saveError={saveError} action={action} draftText={draftText} onSave={save} onReset={reset} />
       )}
       <JsonEditor
         key={resetCount}
@@ -154,13 +146,13 @@ interface SaveErrorPanelProps {
   /** The label of the form's button. */
   action: string;
   /** The text in the editor. */
-  written: string;
+  draftText: string;
   onSave(options: { force?: boolean; ignoring?: boolean }): void;
   onReset(text: string): void;
 }
 
 /** Explains why the definition wasn't saved, and offers the ways to go on. */
-function SaveErrorPanel({ saveError, action, written: draftText, onSave, onReset }: SaveErrorPanelProps) {
+function SaveErrorPanel({ saveError, action, draftText, onSave, onReset }: SaveErrorPanelProps) {
   const { theirs } = saveError;
   return (
     <div class="refusal" role="alert">

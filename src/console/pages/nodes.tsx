@@ -32,7 +32,7 @@ export function NodesPage() {
       </header>
       <ul class="nodes">
         {nodes.map((node) => (
-          <Node key={node.name} node={node} known={currentCluster} />
+          <Node key={node.name} node={node} currentCluster={currentCluster} />
         ))}
       </ul>
       <ClusterChanges canFail={target === undefined && outageOf(currentCluster) === undefined} />
@@ -48,7 +48,7 @@ const stateTones: Readonly<Record<string, string>> = {
   failed: 'bad',
 };
 
-function Node({ node, known: currentCluster }: { node: ConsoleNode; known: ConsoleCluster }) {
+function Node({ node, currentCluster }: { node: ConsoleNode; currentCluster: ConsoleCluster }) {
   const { name, address, services, state } = node;
   const { down } = toNodeState(node);
   const agent = agents.value?.find(({ attributes, hostname }) => attributes.node === name || hostname === address);
@@ -67,7 +67,7 @@ function Node({ node, known: currentCluster }: { node: ConsoleNode; known: Conso
         ))}
       </ul>
       <Load agent={agent} name={name} down={down} />
-      {currentCluster.faults === true && <Faults node={node} known={currentCluster} />}
+      {currentCluster.faults === true && <Faults node={node} currentCluster={currentCluster} />}
       {currentCluster.faults !== true && currentCluster.target === undefined && (
         <Commands cluster={currentCluster.name} node={node} />
       )}
@@ -185,7 +185,7 @@ function listPossibleActions(node: ConsoleNode): NodeAction[] {
   return ['kill', 'pause', 'partition'];
 }
 
-function Faults({ node, known: currentCluster }: { node: ConsoleNode; known: ConsoleCluster }) {
+function Faults({ node, currentCluster }: { node: ConsoleNode; currentCluster: ConsoleCluster }) {
   const { name } = node;
   const isOtherDown = currentCluster.nodes.some((other) => other !== node && toNodeState(other).down);
   const [isConfirming, setConfirming] = useState(false);

@@ -17,7 +17,7 @@ export function hueOf(app: string): Record<string, number> {
 interface StreamProps {
   rows: readonly ActivityRow[];
   /** The word to highlight. */
-  marked: string;
+  highlightedWord: string;
   empty: string;
   isPaused: boolean;
   onPause(): void;
@@ -30,7 +30,7 @@ const pageRows = 200;
  * Shows the last rows, and scrolls to the end whenever they change. It calls `onPause` when the user scrolls up, clicks
  * or focuses a link.
  */
-export function ActivityStream({ rows, marked: highlightedWord, empty, isPaused, onPause, onResume }: StreamProps) {
+export function ActivityStream({ rows, highlightedWord, empty, isPaused, onPause, onResume }: StreamProps) {
   const box = useRef<HTMLDivElement>(null);
   // The rows that "Show earlier lines" has added. They only stay while the stream is paused on the same rows.
   const [expansion, setExpansion] = useState({ of: rows, count: pageRows, fromEnd: 0 });
@@ -73,7 +73,7 @@ export function ActivityStream({ rows, marked: highlightedWord, empty, isPaused,
         </button>
       )}
       {visibleRows.map((row, i) => (
-        <Line key={row.key} row={row} before={visibleRows[i - 1]} marked={highlightedWord} />
+        <Line key={row.key} row={row} before={visibleRows[i - 1]} highlightedWord={highlightedWord} />
       ))}
     </div>
   );
@@ -84,11 +84,11 @@ const dayOf = (at: number) => new Date(at).toDateString();
 function Line({
   row,
   before: previousRow,
-  marked: highlightedWord,
+  highlightedWord,
 }: {
   row: ActivityRow;
   before: ActivityRow | undefined;
-  marked: string;
+  highlightedWord: string;
 }) {
   const { kind, at, isUndated, app, text, line, task, agent } = row;
   const mark = (all: string) =>

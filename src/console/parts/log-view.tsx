@@ -77,7 +77,14 @@ export function LogView({ lines: current, label, empty, skipped = 0, before, aft
       {lines.length === 0 && empty === undefined && <Loading />}
       {lines.length === 0 && empty !== undefined && <p class="empty">{empty}</p>}
       {lines.length > 0 && (
-        <Lines lines={lines} label={label} wrapped={wrapped} searched={searchText} at={matchLine} skipped={skipped} />
+        <Lines
+          lines={lines}
+          label={label}
+          wrapped={wrapped}
+          searchText={searchText}
+          matchLine={matchLine}
+          skipped={skipped}
+        />
       )}
     </div>
   );
@@ -87,13 +94,13 @@ interface LinesProps {
   lines: readonly LogLine[];
   label: string;
   wrapped: boolean;
-  searched: string;
+  searchText: string;
   /** The line of the current match. */
-  at: number | undefined;
+  matchLine: number | undefined;
   skipped: number;
 }
 
-function Lines({ lines, label, wrapped, searched: searchText, at: matchLine, skipped }: LinesProps) {
+function Lines({ lines, label, wrapped, searchText, matchLine, skipped }: LinesProps) {
   const box = useRef<HTMLDivElement>(null);
   const isFollowing = useRef(true);
   const [size, setSize] = useState({ columns: 120, height: 400 });

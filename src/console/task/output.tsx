@@ -19,8 +19,9 @@ export function Output({ sandbox, live, failed }: { sandbox: Sandbox; live: bool
   const initialStream = useRef<Stream>(undefined);
   initialStream.current ??= firstStream(outputs, failed);
   const stream = chosen ?? initialStream.current ?? 'stdout';
-  const { log, skipped, known: isLoaded, error } = outputs[stream];
-  const isDecided = (chosen ?? initialStream.current) !== undefined || (outputs.stdout.known && outputs.stderr.known);
+  const { log, skipped, isLoaded, error } = outputs[stream];
+  const isDecided =
+    (chosen ?? initialStream.current) !== undefined || (outputs.stdout.isLoaded && outputs.stderr.isLoaded);
   const emptyText = live ? `Nothing on ${stream} yet.` : `It wrote nothing on ${stream}.`;
   return (
     <LogView
@@ -52,7 +53,7 @@ export function Output({ sandbox, live, failed }: { sandbox: Sandbox; live: bool
  */
 function firstStream({ stdout, stderr }: Record<Stream, FileOutput>, failed: boolean): Stream | undefined {
   // `known` means that the file's initial content has been read.
-  if (!stdout.known || !stderr.known) return undefined;
+  if (!stdout.isLoaded || !stderr.isLoaded) return undefined;
   if (stderr.log !== noLines && (failed || stdout.log === noLines)) return 'stderr';
   return stdout.log === noLines ? undefined : 'stdout';
 }
@@ -61,7 +62,7 @@ function Title({ stream, log }: { stream: Stream; log: FileOutput['log'] }) {
   return (
     <>
       {stream}
-      <span class="count">{log.next || (log.open.text ? 1 : 0)}</span>
+      <span class="count">{log.next || (log.partialLine.text ? 1 : 0)}</span>
     </>
   );
 }

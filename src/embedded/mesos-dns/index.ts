@@ -90,7 +90,7 @@ interface Server {
   /** Whether ZooKeeper says that nobody leads. */
   leaderless: boolean;
   /** The state and the masters from which the records were generated. */
-  made: { state: MesosState; masters: string } | undefined;
+  recordSources: { state: MesosState; masters: string } | undefined;
   /** Whether the address of a host name has changed since the records were generated. */
   stale: boolean;
   /** Whether the DNS and HTTP servers were started. */
@@ -131,7 +131,7 @@ function startServer(context: ServiceContext, config: MesosDnsConfig): RunningSe
     blocklist: createBlocklist(readServerSettings(context.env).blockedNames ?? [], context),
     masters: config.Masters,
     leaderless: config.Zk !== '',
-    made: undefined,
+    recordSources: undefined,
     stale: false,
     serving: false,
     failing: false,
@@ -235,7 +235,7 @@ async function refresh(server: Server): Promise<void> {
 }
 
 async function loadStateAndUpdateZone(server: Server): Promise<void> {
-  const { config, made: recordSources } = server;
+  const { config, recordSources } = server;
   const { clock } = server.context;
   const masters = server.masters.join();
   // While the records are current, the request may wait at the master until the state changes (long polling).
@@ -252,7 +252,7 @@ async function loadStateAndUpdateZone(server: Server): Promise<void> {
 function updateZone(server: Server, state: MesosState, masters: string): void {
   const { context, config, blocklist, writeHosts } = server;
   server.stale = false;
-  server.made = { state, masters };
+  server.recordSources = { state, masters };
   const { extraNames, gateway } = readServerSettings(context.env);
   const clusterState = gateway === undefined ? state : preferClusterAddresses(state, gateway);
   const records = buildRecords(server, clusterState);

@@ -126,7 +126,10 @@ function createRenderer(
       const source = shouldLabel(i, file.path) ? readSource : async () => undefined;
       const values = { cluster, env: context.env };
       rendered.push(
-        useBuiltImages(imageSet, await renderDefinitions(file, { lazy, now, plainSecret, source, values })),
+        useBuiltImages(
+          imageSet,
+          await renderDefinitions(file, { lazy, now, plainSecret, readGitInfo: source, values }),
+        ),
       );
     }
     return rendered;

@@ -127,7 +127,7 @@ async function renderOffline(
   try {
     return await renderDefinitions(
       { ...file, document },
-      { values, lazy, source: async () => undefined, now: new Date() },
+      { values, lazy, readGitInfo: async () => undefined, now: new Date() },
     );
   } catch (error) {
     if (!(error instanceof DevclusterError) || error.code !== 'TEMPLATE_ERROR') throw error;

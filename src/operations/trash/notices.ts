@@ -31,7 +31,7 @@ export async function findLosses(
   const nodes = cluster && appsWithVolumes.length > 0 ? await readTrashes(cluster.plan, signal) : undefined;
   return appsWithVolumes.flatMap(({ app, volumes, declared }) => {
     const outcome = declared.every(({ isOnRootDisk }) => isOnRootDisk) ? predictDataOutcome(volumes, nodes) : 'disk';
-    return outcome ? { app, fate: outcome, volumes } : [];
+    return outcome ? { app, outcome, volumes } : [];
   });
 }
 
@@ -44,7 +44,7 @@ export async function findLosses(
 function predictDataOutcome(
   volumes: readonly string[],
   nodes: readonly NodeTrash[] | undefined,
-): DataLoss['fate'] | undefined {
+): DataLoss['outcome'] | undefined {
   if (!nodes) return 'target';
   if (nodes.some(({ state }) => state === 'upstream')) return 'upstream';
   if (volumes.length === 0) return undefined;

@@ -21,7 +21,7 @@ export async function withDataRestored(
   const { cluster } = destination;
   const outcomes: string[] = [];
   for (const loss of losses) {
-    const { app, fate: outcome } = loss;
+    const { app, outcome } = loss;
     if (!cluster || !isRestorable(loss)) outcomes.push(`${app} has lost its data. ${describeLoss(loss)}`);
     else if (outcome === 'later')
       outcomes.push(`${app} lacks its data; once its node is back, run ${restoreCommand(app)}.`);

@@ -27,10 +27,10 @@ export function* splitIntoBatches<T>(list: readonly T[], signal: AbortSignal): I
 /** @returns the program's stdout and, if it has failed, the first line of its stderr */
 function runProgram([program = '', ...args]: readonly string[], signal: AbortSignal) {
   const env = { PATH: ['/usr/bin', '/bin', process.env.PATH].filter(Boolean).join(':'), LC_ALL: 'C' };
-  return new Promise<{ printed: string; failure: string | undefined }>((resolve) => {
+  return new Promise<{ stdout: string; failure: string | undefined }>((resolve) => {
     execFile(program, args, { cwd: '/', env, signal, maxBuffer: 16 << 20 }, (error, stdout, stderr) =>
       resolve({
-        printed: stdout,
+        stdout,
         failure: error ? stderr.split('\n', 1)[0] || `${program}: ${error.code}` : undefined,
       }),
     );
@@ -62,7 +62,7 @@ export async function measureFolders(
   directories: readonly string[],
   signal: AbortSignal,
 ): Promise<Map<string, number>> {
-  const { printed: stdout } = await runProgram(['du', '-skx', '--', ...directories], signal);
+  const { stdout } = await runProgram(['du', '-skx', '--', ...directories], signal);
   const sizes = new Map<string, number>();
   for (const [, kilobytes, path = ''] of stdout.matchAll(/^(\d+)\t(.*)$/gm)) sizes.set(path, Number(kilobytes) * 1024);
   for (const directory of directories) if (!sizes.has(directory) && existsSync(directory)) sizes.set(directory, 0);

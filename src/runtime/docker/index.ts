@@ -91,7 +91,7 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
     inspectFailures: (plan) => engine.with((docker) => inspectFailures(docker, plan)),
     watch(plan, onEvent, signal) {
       const subscribed = engine
-        .with((docker) => watchUnits(docker, plan, runtimeState.ending, onEvent, signal))
+        .with((docker) => watchUnits(docker, plan, runtimeState.expectedExits, onEvent, signal))
         .catch(() => {});
       // `startUnit` waits for the subscriptions in `watching`, so that no event of a start is missed.
       runtimeState.watching.add(subscribed);

@@ -32,6 +32,8 @@ export async function findMissingParts(docker: Docker, plan: ClusterPlan): Promi
         ? [`the containers of ${incompleteNodes.map(({ name }) => name).join(', ')}`]
         : []),
     ],
-    dataOf: plan.nodes.map(({ name }) => name).filter((name) => !volumeNames.has(volumeName(plan.name, name))),
+    nodesWithoutData: plan.nodes
+      .map(({ name }) => name)
+      .filter((name) => !volumeNames.has(volumeName(plan.name, name))),
   };
 }

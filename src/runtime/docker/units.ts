@@ -27,7 +27,7 @@ export interface DockerRuntimeState {
   /** Watchers that aren't ready yet: nothing is started before they are. */
   readonly watching: Set<Promise<unknown>>;
   /** Containers that are stopped here to be restarted. */
-  readonly ending: Set<string>;
+  readonly expectedExits: Set<string>;
 }
 
 export function createRuntimeState(engine: DockerEngine, paths: StatePaths, progress = noProgress): DockerRuntimeState {
@@ -39,7 +39,7 @@ export function createRuntimeState(engine: DockerEngine, paths: StatePaths, prog
     holders: new Map(),
     brought: new Map(),
     watching: new Set(),
-    ending: new Set(),
+    expectedExits: new Set(),
   };
 }
 
@@ -71,7 +71,7 @@ export async function createContainerContext(
 
 /** @throws DevclusterError naming the unit that can't be started */
 export async function startUnit(runtimeState: DockerRuntimeState, plan: ClusterPlan, unit: UnitPlan): Promise<void> {
-  const { engine, ending: expectedExits } = runtimeState;
+  const { engine, expectedExits } = runtimeState;
   const node = nodeOf(plan, unit);
   const context = await createContainerContext(runtimeState, plan);
   await Promise.all(runtimeState.watching);
@@ -87,7 +87,7 @@ export async function startUnit(runtimeState: DockerRuntimeState, plan: ClusterP
 
 /** Starts the node's holder. Units of the node that start at the same time share one such start. */
 function startHolder(
-  { engine, holders, ending: expectedExits }: DockerRuntimeState,
+  { engine, holders, expectedExits }: DockerRuntimeState,
   context: ContainerContext,
   node: NodePlan,
 ): Holder {

@@ -33,13 +33,13 @@ interface Watch {
   /** By the names of their containers. */
   readonly units: ReadonlyMap<string, UnitPlan>;
   /** Names of containers whose end is expected. */
-  readonly ending: Set<string>;
+  readonly expectedExits: Set<string>;
   readonly onEvent: (event: UnitEvent) => void;
   readonly signal: AbortSignal;
   /** Names of the containers that were last known to be running. */
-  readonly running: Set<string>;
+  readonly runningNames: Set<string>;
   /** The number of the last known event of each host, by the ids of their containers. */
-  readonly seen: Map<string, number>;
+  readonly lastEventNumbers: Map<string, number>;
 }
 
 /**
@@ -61,11 +61,11 @@ export async function watchUnits(
     docker,
     plan,
     units,
-    ending: expectedExits,
+    expectedExits,
     onEvent,
     signal,
-    running: new Set(),
-    seen: new Map(),
+    runningNames: new Set(),
+    lastEventNumbers: new Map(),
   };
   await subscribe(watch);
   await findChanges(watch);
@@ -107,7 +107,7 @@ async function subscribeAgain(watch: Watch): Promise<void> {
 }
 
 function onEngineEvent(watch: Watch, { Action, Actor }: EngineEvent): void {
-  const { units, ending: expectedExits, running: runningNames, signal } = watch;
+  const { units, expectedExits, runningNames, signal } = watch;
   const name = Actor?.Attributes?.name ?? '';
   const unit = units.get(name);
   if (!unit || signal.aborted) return;
@@ -123,7 +123,7 @@ function onEngineEvent(watch: Watch, { Action, Actor }: EngineEvent): void {
 }
 
 function reportEnd(
-  { ending: expectedExits, onEvent }: Watch,
+  { expectedExits, onEvent }: Watch,
   name: string,
   unit: UnitPlan,
   exitCode: number | undefined,
@@ -139,7 +139,7 @@ function reportEnd(
 
 /** Finds out what is running, and what has ended since the last event. */
 async function findChanges(watch: Watch): Promise<void> {
-  const { docker, plan, units, running: runningNames } = watch;
+  const { docker, plan, units, runningNames } = watch;
   const containers = new Map((await listClusterContainers(docker, plan.name)).map((each) => [each.name, each]));
   const inspections = createInspectionCache(docker);
   await Promise.all(
@@ -160,7 +160,7 @@ async function findChanges(watch: Watch): Promise<void> {
 }
 
 /** Marks everything that is in a host's log by now as belonging to earlier hosts. */
-async function markSeen({ docker, seen: lastEventNumbers }: Watch, { id, state }: ClusterContainer): Promise<void> {
+async function markSeen({ docker, lastEventNumbers }: Watch, { id, state }: ClusterContainer): Promise<void> {
   if (state === 'created') return;
   const lines = await docker.getContainer(id).logs({ stdout: false, stderr: true, timestamps: true, tail: lastLines });
   for (const { text } of createLineReader()(lines)) {
@@ -174,7 +174,7 @@ async function markSeen({ docker, seen: lastEventNumbers }: Watch, { id, state }
  * with its first event.
  */
 async function watchHost(
-  { docker, seen: lastEventNumbers, onEvent, signal }: Watch,
+  { docker, lastEventNumbers, onEvent, signal }: Watch,
   container: string,
   unit: string,
   startingPoint: 'from now on' | 'from its start',

@@ -209,14 +209,14 @@ describe('secret references', () => {
       env: { PASSWORD: '{{secret.DB_PASSWORD}}', OTHER: '{{env.X}}' },
       container: { type: 'MESOS', volumes: [{ containerPath: 'keys/tls', secret: '{{ secret.[tls.key] }}' }] },
     };
-    const { document, names } = referenceSecrets(app, 'a.json');
+    const { document, secretLocations } = referenceSecrets(app, 'a.json');
     expect(document).toEqual({
       id: '/a',
       env: { PASSWORD: { secret: 'DB_PASSWORD' }, OTHER: '{{env.X}}' },
       container: { type: 'MESOS', volumes: [{ containerPath: 'keys/tls', secret: 'tls.key' }] },
       secrets: { DB_PASSWORD: { source: 'DB_PASSWORD' }, 'tls.key': { source: 'tls.key' } },
     });
-    expect([...names]).toEqual([
+    expect([...secretLocations]).toEqual([
       ['DB_PASSWORD', '/env/PASSWORD'],
       ['tls.key', '/container/volumes/0/secret'],
     ]);
@@ -232,7 +232,7 @@ describe('secret references', () => {
   it('become plain values on request', async () => {
     const env = { A: '{{secret.db/password}}', B: 'x-{{ secret./b }}', C: '{{secret.C}}' };
     const plainSecret = async (name: string) => `<${name}>`;
-    const sources = { values: {}, lazy: {}, source: async () => undefined, plainSecret, now: new Date(0) };
+    const sources = { values: {}, lazy: {}, readGitInfo: async () => undefined, plainSecret, now: new Date(0) };
     const { apps } = await renderDefinitions({ path: 'a.json', document: { id: '/a', env } }, sources);
     expect(apps[0]?.env).toEqual({ A: '<db/password>', B: 'x-</b>', C: '<C>' });
   });
@@ -250,14 +250,14 @@ describe('secret references', () => {
         },
       ],
     };
-    const { document, names } = referenceSecrets(group, 'g.json');
+    const { document, secretLocations } = referenceSecrets(group, 'g.json');
     expect(document).toMatchObject({
       groups: [{ apps: [{ env: { P: { secret: 'P' } }, secrets: { P: { source: 'P' }, q: { source: 'db/q' } } }] }],
     });
     const secrets = { P: { source: 'P' }, F: { source: 'F' } };
     const pod = { containers: [{ environment: { P: { secret: 'P' } } }], volumes: [{ secret: 'F' }], secrets };
     expect(document).toMatchObject({ groups: [{ pods: [pod] }] });
-    expect([...names.keys()].sort()).toEqual(['F', 'P', 'db/q']);
+    expect([...secretLocations.keys()].sort()).toEqual(['F', 'P', 'db/q']);
   });
 
   it.each([

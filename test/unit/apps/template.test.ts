@@ -48,7 +48,7 @@ describe('expressions', () => {
     const image = async () => `image-${built.push('image')}`;
     const values = { cluster: { name: 'blue', domain: 'mesos' }, env: { APP_VERSION: '1.10', MEM: '64', TTY: 'true' } };
     const lazy = { git: async () => ({ commit: 'abc', dirty: true, count: 3 }), image };
-    const sources = { values, lazy, source: async () => undefined, now: new Date(0) };
+    const sources = { values, lazy, readGitInfo: async () => undefined, now: new Date(0) };
     return (await renderDefinitions({ path: 'app.json', document: { id: '/a', ...app } }, sources)).apps[0];
   };
 

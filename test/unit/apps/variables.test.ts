@@ -15,7 +15,7 @@ const parse = (name: string, text: string, declared: Declared = {}, env = {}) =>
 
 async function load(name: string, text: string, declared?: Declared, env = {}) {
   const { file, warnings } = checkUnfilled(await parse(name, text, declared, env), declared !== undefined);
-  const sources = { values: { env }, lazy: {}, source: async () => undefined, now: new Date() };
+  const sources = { values: { env }, lazy: {}, readGitInfo: async () => undefined, now: new Date() };
   const { apps, groups } = await renderDefinitions(file, sources);
   return { app: apps[0] ?? groups[0], warnings };
 }

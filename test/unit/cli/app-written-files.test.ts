@@ -40,12 +40,12 @@ describe('an app that writes a file after each deployment', () => {
 
   it('is also noticed if each file has a new name', async () => {
     const fileName = (number: number) => `/app/log/2026-01-0${number}-${1000 + number}.log`;
-    expect(await listActions({ delayMs: () => 300, fileName })).toEqual([...deployments(3), ...end]);
+    expect(await listActions({ delayMs: (): number => 300, fileName })).toEqual([...deployments(3), ...end]);
   });
 
   it.each([
-    ['a tracked file', { delayMs: () => 300, isTracked: true }],
-    ['long after its start', { delayMs: () => 60_000 }],
+    ['a tracked file', { delayMs: (): number => 300, isTracked: true }],
+    ['long after its start', { delayMs: (): number => 60_000 }],
   ])('is noticed later if it writes %s', async (_, writer) => {
     expect(await listActions(writer)).toEqual([...deployments(20), ...end]);
   });

@@ -81,10 +81,10 @@ describe('doctor', () => {
 
   it('reports the DNS port that an existing cluster has, whatever this user could open', async () => {
     const config = applyDefaults({}, 'test');
-    const site = makeAllocation(config);
+    const allocation = makeAllocation(config);
     const dns = { host: '127.9.0.1', port: 53 };
-    const nodes = site.nodes.map((node) => ({ ...node, published: { ...node.published, dns } }));
-    const inDocker = { ...site, nodes, forwarded: true, subnet: '10.210.0.0/24' };
+    const nodes = allocation.nodes.map((node) => ({ ...node, published: { ...node.published, dns } }));
+    const inDocker = { ...allocation, nodes, forwarded: true, subnet: '10.210.0.0/24' };
     const plan = makePlan({ config, allocation: inDocker, runtime: 'docker', engine: 'embedded' });
     const checks = await runChecks({ root: folder, env: { DOCKER_HOST: `unix://${folder}/none` }, plan });
     expect(checks).toContainEqual({ name: 'dns-port', state: 'ok', title: "Mesos-DNS of 'test' has port 53" });

@@ -3,8 +3,8 @@ import { locateTask } from '../../../src/cluster/access/task-location.ts';
 import type { ClusterPlan, RuntimeKind } from '../../../src/plan/types.ts';
 
 /** Nodes by their addresses in the cluster, with the hosts at which the laptop reaches their agents. */
-function planOf(runtime: RuntimeKind, sites: readonly [address: string, published: string][]): ClusterPlan {
-  const nodes = sites.map(([address, host], i) => ({
+function planOf(runtime: RuntimeKind, addresses: readonly [address: string, published: string][]): ClusterPlan {
+  const nodes = addresses.map(([address, host], i) => ({
     name: `node-${i + 1}`,
     units: [],
     allocation: {

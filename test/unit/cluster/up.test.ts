@@ -310,9 +310,9 @@ describe('up', () => {
   it('keeps the allocations of nodes that left for when they come back', async () => {
     const known: (string[] | undefined)[] = [];
     const { reserve } = runtime;
-    runtime.reserve = (request, site) => {
-      known.push(site?.nodes.map(({ name }) => name));
-      return reserve(request, site);
+    runtime.reserve = (request, allocation) => {
+      known.push(allocation?.nodes.map(({ name }) => name));
+      return reserve(request, allocation);
     };
     for (const nodes of [4, 3, 3, 4, 4]) await bringUp({ nodes });
     const [three, four] = [
@@ -645,18 +645,18 @@ describe('stop, start and restart', () => {
     const made = (await record()) as PlannedRecord;
     const { components } = made.config;
     const real = { ...components, zookeeper: { ...components.zookeeper, engine: 'mesos' as const } };
-    const site = { ...made.allocation, subnet: '10.1.0.0/24' };
+    const allocation = { ...made.allocation, subnet: '10.1.0.0/24' };
     await context.records.write({
       ...made,
-      allocation: site,
+      allocation,
       config: { ...made.config, components: real },
       configFolder: '/here',
     });
-    runtime.missingParts = async () => ({ parts: ['its network'], dataOf: [] });
+    runtime.missingParts = async () => ({ parts: ['its network'], nodesWithoutData: [] });
     runtime.reserve = async () => ({
-      ...site,
+      ...allocation,
       subnet: '10.2.0.0/24',
-      nodes: site.nodes.map((node, i) => ({ ...node, address: `10.2.0.${i + 1}` })),
+      nodes: allocation.nodes.map((node, i) => ({ ...node, address: `10.2.0.${i + 1}` })),
     });
     const fetched: unknown[] = [];
     runtime.ensureImages = async ({ images, configFolder }) => fetched.push(images[0]?.reference, configFolder) > 0;

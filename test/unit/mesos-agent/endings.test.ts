@@ -17,7 +17,7 @@ describe('the end of a command', () => {
     [{ status: 0 }, 'completion-time', 'TASK_FAILED', 'REASON_MAX_COMPLETION_TIME_REACHED'],
     [{ status: 143 }, 'node-stopped', 'TASK_KILLED', 'REASON_AGENT_DRAINING'],
   ] as const)('%j, killed: %s is %s', (end, killed, state, reason) => {
-    expect(toFinalStatus({ how: end }, killed)).toMatchObject({ state, ...(reason ? { reason } : {}) });
+    expect(toFinalStatus({ commandEnd: end }, killed)).toMatchObject({ state, ...(reason ? { reason } : {}) });
   });
 
   test.each([

@@ -215,7 +215,7 @@ test("a task that an earlier agent started keeps its check's last result, also a
     runner: {
       start: () => Promise.reject(new Error('it runs already')),
       resume: async () => ({}),
-      ended: Promise.resolve({ how: { status: 0 } }),
+      ended: Promise.resolve({ commandEnd: { status: 0 } }),
       kill() {},
       release() {},
     },

@@ -50,14 +50,14 @@ async function supervise(fields: Partial<TaskInfo> = {}, runningForMs?: number) 
 test("a task's secret files are removed when it ends", async () => {
   const { secretsFolder, end } = await supervise();
   await writeFile(join(secretsFolder, '0'), 'password');
-  end({ how: { status: 0 } });
+  end({ commandEnd: { status: 0 } });
   await eventually(() => expect(existsSync(secretsFolder)).toBe(false));
 });
 
 test("a task's end is reported only when all of its output is in the sandbox", async () => {
   const { end, state } = await supervise();
   const output = withResolvers();
-  end({ how: { status: 0 }, settled: output.promise });
+  end({ commandEnd: { status: 0 }, settled: output.promise });
   await setImmediate();
   expect(state()).toBe('TASK_RUNNING');
   output.resolve();

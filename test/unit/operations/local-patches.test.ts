@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readLocalSettings } from '../../../src/cli/deploying/configured-settings.ts';
+import type { CommandContext } from '../../../src/cli/spec.ts';
 import type { ClusterRecord } from '../../../src/cluster/state/record.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { Patch } from '../../../src/config/types.ts';
@@ -82,7 +83,8 @@ describe("a command's patches", () => {
   const read = async (folder: string) => {
     const configFile = join(context.cwd, 'shop/dev.yml');
     const record = { config: applyDefaults(named('/recorded'), 'shop'), configFile } as ClusterRecord;
-    return (await readLocalSettings({ cwd: join(context.cwd, folder), env: {} }, record)).patches?.[0]?.app;
+    const command = { ...context, cwd: join(context.cwd, folder), globals: {} } as CommandContext;
+    return (await readLocalSettings(command, record)).patches?.[0]?.app;
   };
 
   it("come from the nearest file with patches, then from the cluster's file, then from its record", async () => {

@@ -22,7 +22,7 @@ async function listWarnings(deployed: object[], running: object[], runtime = 'do
     marathon: { apps: async () => running, pods: async () => [], group: async (id: string) => ({ id, apps: running }) },
     cluster: { record: { name: 'test', config }, plan: { runtime, nodes: [], portForwarder: {} } },
   } as unknown as Destination;
-  const definitions = { ...toDefinitions('apps.json', deployed as Json), secrets: [] };
+  const definitions = { ...toDefinitions('apps.json', deployed as Json), secrets: new Map() };
   await checkWithPreflight(context, destination, [definitions], async () => {});
   return warnings.filter((text) => text.includes('load balancer'));
 }

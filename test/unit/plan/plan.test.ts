@@ -206,8 +206,8 @@ describe('the upstream ZooKeeper as a local process', () => {
   const raw: RawConfig = { components: { zookeeper: { engine: 'mesos', version: '3' } } };
   const config = applyDefaults(raw, 'test');
   const command = ['/usr/bin/java', 'Main'] as const;
-  const site = { ...makeAllocation(config), programs: { zookeeper: { command, version: '3.8.0' } } };
-  const plan = makePlan({ config, allocation: site, runtime: 'process', engine: 'embedded' });
+  const allocation = { ...makeAllocation(config), programs: { zookeeper: { command, version: '3.8.0' } } };
+  const plan = makePlan({ config, allocation, runtime: 'process', engine: 'embedded' });
 
   it('is one of the services of its node, in the same unit and in the same order', () => {
     expect(plan.engine).toBe('mixed');
@@ -231,7 +231,7 @@ describe('the upstream ZooKeeper as a local process', () => {
   });
 
   it('is a unit of its own in containers', () => {
-    const inContainers = makePlan({ config, allocation: site, runtime: 'docker', engine: 'embedded' });
+    const inContainers = makePlan({ config, allocation, runtime: 'docker', engine: 'embedded' });
     expect(inContainers.nodes[0]?.units.map(({ id }) => id)).toEqual(['node-1', 'node-1/zookeeper']);
     expect(service(inContainers, 'node-1', 'zookeeper').command).toBeUndefined();
   });
@@ -254,9 +254,9 @@ describe('fixed ports', () => {
   });
 
   it('belong to the first of the nodes that share an address', () => {
-    const site = makeAllocation(config);
-    const nodes = site.nodes.map((node) => ({ ...node, address: '127.0.0.1' }));
-    const plan = makePlan({ config, allocation: { ...site, nodes }, runtime: 'process', engine: 'embedded' });
+    const allocation = makeAllocation(config);
+    const nodes = allocation.nodes.map((node) => ({ ...node, address: '127.0.0.1' }));
+    const plan = makePlan({ config, allocation: { ...allocation, nodes }, runtime: 'process', engine: 'embedded' });
     expect(portsOf(plan, 'node-2')).toBe('[20100-20119]');
     expect(nodeOfTask(plan, '127.0.0.1', [31310])?.name).toBe('node-1');
   });

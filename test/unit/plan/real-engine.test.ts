@@ -16,8 +16,8 @@ import { makeAllocation } from '../cluster/fakes.ts';
 
 function servicesOf(raw: RawConfig = {}, imageSet: ImageSetName = 'clusterd') {
   const config = applyDefaults(raw, 'test');
-  const site = { ...makeAllocation(config), imageSet };
-  const plan = makePlan({ config, allocation: site, runtime: 'docker', engine: 'mesos' });
+  const allocation = { ...makeAllocation(config), imageSet };
+  const plan = makePlan({ config, allocation, runtime: 'docker', engine: 'mesos' });
   const node = plan.nodes[0]!;
   const service = (component: Component): ServicePlan =>
     node.units.flatMap(({ services }) => services).find((each) => each.component === component)!;

@@ -14,7 +14,7 @@ import {
 } from '../../../src/runtime/docker/container-specs.ts';
 import { forwarderContainer } from '../../../src/runtime/docker/network/port-forwarder.ts';
 
-function siteOf(names: readonly string[]): Allocation {
+function allocationOf(names: readonly string[]): Allocation {
   const nodes = names.map((name, i): NodeAllocation => {
     const published = Object.entries(standardPorts).map(([port, number]) => [
       port,
@@ -41,10 +41,10 @@ function siteOf(names: readonly string[]): Allocation {
 
 function contextOf(raw: RawConfig = {}, own: Partial<Allocation> = {}) {
   const config = applyDefaults({ nodes: 3, ...raw }, 'demo');
-  const site = { ...siteOf(config.nodes.map(({ name }) => name)), ...own };
+  const allocation = { ...allocationOf(config.nodes.map(({ name }) => name)), ...own };
   const plan = makePlan({
     config,
-    allocation: site,
+    allocation,
     runtime: 'docker',
     engine: raw.engine === 'mesos' ? 'mesos' : 'embedded',
   });

@@ -7,8 +7,8 @@ function engine(answers: (asked: number) => boolean) {
   let cuts = 0;
   const lifeline = createEngineWatchdog({
     ping: async () => answers(++asked),
-    cut: () => void cuts++,
-    error: () => new Error('silent'),
+    abortRequests: () => void cuts++,
+    createError: () => new Error('silent'),
     everyMs: 1,
   });
   return { lifeline, asked: () => asked, cuts: () => cuts };

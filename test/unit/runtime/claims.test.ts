@@ -138,8 +138,8 @@ describe('claims of clusters', () => {
     ['clusters', (i: number) => reserve(`same-time-${i}`)],
     ['clusters of one name', (i: number) => reserve('same', {}, undefined, `home-${i}`)],
   ])('of %s that are made at the same time never overlap', async (_, make) => {
-    const sites = await Promise.all(Array.from({ length: 8 }, (__, i) => make(i)));
-    const nodes = sites.flatMap((site) => site.nodes);
+    const allocations = await Promise.all(Array.from({ length: 8 }, (__, i) => make(i)));
+    const nodes = allocations.flatMap((allocation) => allocation.nodes);
     expect(new Set(nodes.map(({ address }) => address)).size).toBe(24);
     const ranges = nodes.map(({ taskPorts }) => taskPorts).sort((a, b) => a.begin - b.begin);
     for (const [i, range] of ranges.slice(1).entries()) expect(overlaps(range, ranges[i]!)).toBe(false);
@@ -156,8 +156,8 @@ describe.skipIf(notRoot)('claims of another user', () => {
   };
 
   it('are respected', async () => {
-    const site = await reserve('mine');
-    const [first] = site.nodes;
+    const allocation = await reserve('mine');
+    const [first] = allocation.nodes;
     const subnet = first!.address.replace(/\.\d+$/, '');
     await rm(join(folder, 'devcluster'), { recursive: true });
     claimAs(somebody, `${subnet}.00000000`);
@@ -180,10 +180,10 @@ describe.skipIf(notRoot)('claims of another user', () => {
   });
 
   it("don't take what a cluster has", async () => {
-    const site = await reserve('mine');
-    const [first] = site.nodes;
+    const allocation = await reserve('mine');
+    const [first] = allocation.nodes;
     claimAs(somebody, `${first!.address.replace(/\.\d+$/, '')}.00000000`);
     claimAs(somebody, `${first!.taskPorts.begin}-${first!.taskPorts.end}.00000000`);
-    expect(await reserve('mine', {}, site)).toEqual(site);
+    expect(await reserve('mine', {}, allocation)).toEqual(allocation);
   });
 });

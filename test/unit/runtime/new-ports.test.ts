@@ -10,7 +10,7 @@ import { allocationRequest, freePorts } from './allocations.ts';
 
 const notLinux = skipped(process.platform === 'linux', 'ports of newer components', 'only Linux has all of 127/8');
 
-/** The site of a released version, with a second node beside its own. */
+/** The allocation of a released version, with a second node beside its own. */
 function allocationOf(release: string): Allocation {
   const file = new URL(`../../fixtures/released/${release}/cluster.json`, import.meta.url);
   const { allocation } = fromStoredNames(JSON.parse(readFileSync(file, 'utf8'))) as PlannedRecord;

@@ -60,7 +60,8 @@ async function listen(port: number, host: string): Promise<number> {
   return (server.address() as { port: number }).port;
 }
 
-const taskPorts = (...sites: Allocation[]) => sites.flatMap(({ nodes }) => nodes.map((node) => node.taskPorts));
+const taskPorts = (...allocations: Allocation[]) =>
+  allocations.flatMap(({ nodes }) => nodes.map((node) => node.taskPorts));
 function expectDisjoint(ranges: readonly PortRange[]) {
   for (const [i, range] of ranges.entries())
     for (const other of ranges.slice(i + 1)) expect(overlaps(range, other), JSON.stringify([range, other])).toBe(false);
@@ -69,44 +70,44 @@ function expectDisjoint(ranges: readonly PortRange[]) {
 describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
   it('gain a port for the browsers of each load balancer when it is turned on, and keep all others', async () => {
     const before = await reserve(allocationRequest('balanced'));
-    const site = await reserve({ ...allocationRequest('balanced'), components }, before);
-    const ports = site.nodes.map((node) => node.ports['load-balancer-apps']);
-    expect(site.nodes.map((node) => ({ ...node.ports, 'load-balancer-apps': 0 }))).toEqual(
+    const allocation = await reserve({ ...allocationRequest('balanced'), components }, before);
+    const ports = allocation.nodes.map((node) => node.ports['load-balancer-apps']);
+    expect(allocation.nodes.map((node) => ({ ...node.ports, 'load-balancer-apps': 0 }))).toEqual(
       before.nodes.map((node) => node.ports),
     );
-    const singles = [...ports, ...site.nodes.map((node) => node.ports['console-apps'])];
-    expectDisjoint([...taskPorts(site), ...singles.map((port) => ({ begin: port, end: port }))]);
-    expect(site.nodes.map(({ published }) => published['load-balancer-apps'])).toEqual(
+    const singles = [...ports, ...allocation.nodes.map((node) => node.ports['console-apps'])];
+    expectDisjoint([...taskPorts(allocation), ...singles.map((port) => ({ begin: port, end: port }))]);
+    expect(allocation.nodes.map(({ published }) => published['load-balancer-apps'])).toEqual(
       ports.map((port) => ({ host: '127.0.0.1', port })),
     );
-    expect(await reserve({ ...allocationRequest('balanced'), components }, site)).toEqual(site);
+    expect(await reserve({ ...allocationRequest('balanced'), components }, allocation)).toEqual(allocation);
   });
 
   it('are an address for each node with the standard ports, without warnings', async () => {
-    const site = await reserve(allocationRequest('plain'));
-    const [first] = site.nodes;
-    expect(site.warnings).toEqual([]);
-    expect(site.nodes.map(({ name }) => name)).toEqual(['node-1', 'node-2', 'node-3']);
-    expect(new Set(site.nodes.map(({ address }) => address)).size).toBe(3);
-    for (const node of site.nodes) {
+    const allocation = await reserve(allocationRequest('plain'));
+    const [first] = allocation.nodes;
+    expect(allocation.warnings).toEqual([]);
+    expect(allocation.nodes.map(({ name }) => name)).toEqual(['node-1', 'node-2', 'node-3']);
+    expect(new Set(allocation.nodes.map(({ address }) => address)).size).toBe(3);
+    for (const node of allocation.nodes) {
       expect(node.address).toMatch(/^127\.(?!0\.[01]\.)/);
       expect(node.ports).toEqual({ ...standard, 'console-apps': expect.any(Number), 'load-balancer-apps': 0 });
       expect(node.published.marathon).toEqual({ host: node.address, port: standard.marathon });
       expect(node.taskPorts.end - node.taskPorts.begin + 1).toBe(20);
     }
-    const forApps = site.nodes.map(({ published }) => published['console-apps']);
+    const forApps = allocation.nodes.map(({ published }) => published['console-apps']);
     expect(new Set(forApps.map(({ port }) => port)).size).toBe(3);
     expect(forApps.map(({ host }) => host)).toEqual(['127.0.0.1', '127.0.0.1', '127.0.0.1']);
     expect(first!.dataDir).toBe(join(pathsOf('plain').nodesDir, 'node-1/data'));
-    expectDisjoint(taskPorts(site));
+    expectDisjoint(taskPorts(allocation));
   });
 
   it('are the same again for the same name, and for an existing cluster', async () => {
-    const site = await reserve(allocationRequest('again'));
-    expect(await reserve(allocationRequest('again'), site)).toEqual(site);
+    const allocation = await reserve(allocationRequest('again'));
+    expect(await reserve(allocationRequest('again'), allocation)).toEqual(allocation);
     releaseAllocation(pathsOf('again'), join(folder, 'claims'));
     expect((await reserve(allocationRequest('again'))).nodes.map(({ address }) => address)).toEqual(
-      site.nodes.map(({ address }) => address),
+      allocation.nodes.map(({ address }) => address),
     );
   });
 
@@ -114,15 +115,15 @@ describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
     const [usual] = taskPorts(await reserve(allocationRequest('fixed')));
     releaseAllocation(pathsOf('fixed'), join(folder, 'claims'));
     const port = usual!.begin + 1;
-    const site = await reserve({ ...allocationRequest('fixed'), fixedPorts: [port] });
-    expectDisjoint([...taskPorts(site), { begin: port, end: port }]);
+    const allocation = await reserve({ ...allocationRequest('fixed'), fixedPorts: [port] });
+    expectDisjoint([...taskPorts(allocation), { begin: port, end: port }]);
   });
 
   it("aren't shared with another cluster", async () => {
-    const sites = await Promise.all(['one', 'two', 'three'].map((name) => reserve(allocationRequest(name))));
-    const addresses = sites.flatMap(({ nodes }) => nodes.map(({ address }) => address));
+    const allocations = await Promise.all(['one', 'two', 'three'].map((name) => reserve(allocationRequest(name))));
+    const addresses = allocations.flatMap(({ nodes }) => nodes.map(({ address }) => address));
     expect(new Set(addresses).size).toBe(9);
-    expectDisjoint(taskPorts(...sites));
+    expectDisjoint(taskPorts(...allocations));
   });
 
   it('differ for two clusters with the same name in different state folders', async () => {
@@ -168,29 +169,29 @@ describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
 describe.skipIf(notLinux)('a port that is taken', () => {
   it('moves on every node, and a warning names the port, its holder and the remedy', async () => {
     await listen(standard.marathon, '0.0.0.0');
-    const site = await reserve(allocationRequest('shifted'));
+    const allocation = await reserve(allocationRequest('shifted'));
     const { 'console-apps': _, 'load-balancer-apps': __, ...atNodes } = standard;
-    for (const node of site.nodes)
+    for (const node of allocation.nodes)
       expect(node.ports).toMatchObject({ ...atNodes, marathon: standard.marathon + 10_000 });
-    expect(site.warnings).toHaveLength(1);
-    expect(site.warnings[0]).toContain(`Port ${standard.marathon} (marathon) is in use by`);
-    expect(site.warnings[0]).toContain(`(process ${process.pid})`);
-    expect(site.warnings[0]).toContain(`${standard.marathon + 10_000} on every node`);
+    expect(allocation.warnings).toHaveLength(1);
+    expect(allocation.warnings[0]).toContain(`Port ${standard.marathon} (marathon) is in use by`);
+    expect(allocation.warnings[0]).toContain(`(process ${process.pid})`);
+    expect(allocation.warnings[0]).toContain(`${standard.marathon + 10_000} on every node`);
   });
 
   it('moves further when the first alternative is taken too', async () => {
     await listen(standard.marathon, '0.0.0.0');
     await listen(standard.marathon + 10_000, '0.0.0.0');
-    const site = await reserve(allocationRequest('shifted'));
-    expect(site.nodes[0]!.ports.marathon).toBe(standard.marathon + 10_100);
+    const allocation = await reserve(allocationRequest('shifted'));
+    expect(allocation.nodes[0]!.ports.marathon).toBe(standard.marathon + 10_100);
   });
 
   it('moves past what another port has moved to', async () => {
     // As the standard 2888 and 3888, which would both end up at 13888.
     const moved = { ...standard, marathon: standard.zookeeper + 100 };
     for (const port of [moved.zookeeper, moved.marathon, moved.zookeeper + 10_000]) await listen(port, '0.0.0.0');
-    const site = await reserve(allocationRequest('shifted'), undefined, { standard: moved });
-    const ports = Object.values(site.nodes[0]!.ports);
+    const allocation = await reserve(allocationRequest('shifted'), undefined, { standard: moved });
+    const ports = Object.values(allocation.nodes[0]!.ports);
     expect(new Set(ports).size).toBe(ports.length);
   });
 
@@ -208,20 +209,24 @@ describe.skipIf(notLinux)('a port that is taken', () => {
 
   it('is used if the user configures it and it is free', async () => {
     const other = await freePorts();
-    const site = await reserve(allocationRequest('fixed', { ports: { marathon: other.marathon } }));
-    expect(site.nodes.map(({ ports }) => ports.marathon)).toEqual([other.marathon, other.marathon, other.marathon]);
+    const allocation = await reserve(allocationRequest('fixed', { ports: { marathon: other.marathon } }));
+    expect(allocation.nodes.map(({ ports }) => ports.marathon)).toEqual([
+      other.marathon,
+      other.marathon,
+      other.marathon,
+    ]);
   });
 
   it('on the address of an existing cluster is an error unless its own node has it', async () => {
-    const site = await reserve(allocationRequest('known'));
-    await listen(standard.marathon, site.nodes[1]!.address);
-    await expect(reserve(allocationRequest('known'), site)).rejects.toMatchObject({
+    const allocation = await reserve(allocationRequest('known'));
+    await listen(standard.marathon, allocation.nodes[1]!.address);
+    await expect(reserve(allocationRequest('known'), allocation)).rejects.toMatchObject({
       kind: 'conflict',
       message: expect.stringContaining('which node-2 had before'),
     });
-    expect(await reserve(allocationRequest('known'), site, { isRunning: async (node) => node === 'node-2' })).toEqual(
-      site,
-    );
+    expect(
+      await reserve(allocationRequest('known'), allocation, { isRunning: async (node) => node === 'node-2' }),
+    ).toEqual(allocation);
   });
 
   it('is not given to tasks', async () => {
@@ -229,8 +234,8 @@ describe.skipIf(notLinux)('a port that is taken', () => {
     releaseAllocation(pathsOf('before'), join(folder, 'claims'));
     const busy = nodes[1]!.taskPorts.begin + 3;
     await listen(busy, '127.0.0.1');
-    const site = await reserve(allocationRequest('after'));
-    for (const range of taskPorts(site)) expect(overlaps(range, { begin: busy, end: busy })).toBe(false);
+    const allocation = await reserve(allocationRequest('after'));
+    for (const range of taskPorts(allocation)) expect(overlaps(range, { begin: busy, end: busy })).toBe(false);
   });
 });
 
@@ -239,17 +244,19 @@ describe('a block of ports', () => {
     allocationRequest(cluster, { addresses: 'port-blocks', ...options });
 
   it('is used for each node if they all share an address', async () => {
-    const site = await reserve(request('blocks'));
-    expect(site.nodes.map(({ address }) => address)).toEqual(['127.0.0.1', '127.0.0.1', '127.0.0.1']);
-    const ports = site.nodes.flatMap((node) => Object.values(node.ports).filter(Boolean));
+    const allocation = await reserve(request('blocks'));
+    expect(allocation.nodes.map(({ address }) => address)).toEqual(['127.0.0.1', '127.0.0.1', '127.0.0.1']);
+    const ports = allocation.nodes.flatMap((node) => Object.values(node.ports).filter(Boolean));
     expect(new Set(ports).size).toBe(33);
-    expectDisjoint(taskPorts(site));
-    expect(await reserve(request('blocks'), site)).toEqual(site);
+    expectDisjoint(taskPorts(allocation));
+    expect(await reserve(request('blocks'), allocation)).toEqual(allocation);
   });
 
   it("isn't shared with another cluster", async () => {
-    const sites = await Promise.all(['one', 'two', 'three'].map((name) => reserve(request(name))));
-    const ports = sites.flatMap(({ nodes }) => nodes.flatMap((node) => Object.values(node.ports).filter(Boolean)));
+    const allocations = await Promise.all(['one', 'two', 'three'].map((name) => reserve(request(name))));
+    const ports = allocations.flatMap(({ nodes }) =>
+      nodes.flatMap((node) => Object.values(node.ports).filter(Boolean)),
+    );
     expect(new Set(ports).size).toBe(99);
   });
 
@@ -264,19 +271,19 @@ describe('a block of ports', () => {
 
   it('has the fixed ports only for the first node', async () => {
     const other = await freePorts();
-    const site = await reserve(request('fixed', { ports: { marathon: other.marathon } }));
-    expect(site.nodes[0]!.ports.marathon).toBe(other.marathon);
-    expect(site.nodes[1]!.ports.marathon).not.toBe(other.marathon);
-    expect(site.warnings[0]).toContain('only node-1 has the fixed ports (marathon)');
-    expect(await reserve(request('fixed', { ports: { marathon: other.marathon } }), site)).toEqual(site);
+    const allocation = await reserve(request('fixed', { ports: { marathon: other.marathon } }));
+    expect(allocation.nodes[0]!.ports.marathon).toBe(other.marathon);
+    expect(allocation.nodes[1]!.ports.marathon).not.toBe(other.marathon);
+    expect(allocation.warnings[0]).toContain('only node-1 has the fixed ports (marathon)');
+    expect(await reserve(request('fixed', { ports: { marathon: other.marathon } }), allocation)).toEqual(allocation);
     const apps = await reserve(request('apps', { ports: { 'console-apps': other['console-apps'] } }));
     expect(apps.nodes[0]!.ports['console-apps']).toBe(other['console-apps']);
     expect(apps.warnings).toEqual([]);
   });
 
   it('is at the address that the user publishes', async () => {
-    const site = await reserve(allocationRequest('published', { publish: '127.0.0.1' }));
-    expect(site.nodes[0]!.published.marathon.host).toBe('127.0.0.1');
+    const allocation = await reserve(allocationRequest('published', { publish: '127.0.0.1' }));
+    expect(allocation.nodes[0]!.published.marathon.host).toBe('127.0.0.1');
     await expect(reserve(allocationRequest('nowhere', { publish: '192.0.2.1' }))).rejects.toMatchObject({
       kind: 'missing',
     });
@@ -288,9 +295,9 @@ describe.skipIf(notLinux)('an existing cluster', () => {
     for (const addresses of ['per-node', 'port-blocks'] as const) {
       const grown = allocationRequest(`grow-${addresses}`, { addresses });
       const small = { ...grown, nodes: grown.nodes.slice(0, 2) };
-      const site = await reserve(small);
-      const larger = await reserve(grown, site);
-      expect(larger.nodes.slice(0, 2)).toEqual(site.nodes);
+      const allocation = await reserve(small);
+      const larger = await reserve(grown, allocation);
+      expect(larger.nodes.slice(0, 2)).toEqual(allocation.nodes);
       const own = ({ address, ports }: (typeof larger.nodes)[number]) => `${address}:${ports.marathon}`;
       expect(new Set(larger.nodes.map(own)).size).toBe(3);
       expectDisjoint(taskPorts(larger));
@@ -298,21 +305,21 @@ describe.skipIf(notLinux)('an existing cluster', () => {
   });
 
   it("doesn't get other ports than it was created with", async () => {
-    const site = await reserve(allocationRequest('fixed'));
+    const allocation = await reserve(allocationRequest('fixed'));
     const { marathon } = await freePorts();
-    await expect(reserve(allocationRequest('fixed', { ports: { marathon } }), site)).rejects.toMatchObject({
+    await expect(reserve(allocationRequest('fixed', { ports: { marathon } }), allocation)).rejects.toMatchObject({
       code: 'SITE_CHANGED',
       kind: 'conflict',
     });
   });
 
   it('whose claim was lost gets it back, unless another cluster has its ports now', async () => {
-    const site = await reserve(allocationRequest('lost'));
+    const allocation = await reserve(allocationRequest('lost'));
     await rm(join(folder, 'claims'), { recursive: true });
-    expect(await reserve(allocationRequest('lost'), site)).toEqual(site);
+    expect(await reserve(allocationRequest('lost'), allocation)).toEqual(allocation);
     await rm(join(folder, 'claims'), { recursive: true });
     await reserve(allocationRequest('lost'), undefined, { home: 'elsewhere' });
-    await expect(reserve(allocationRequest('lost'), site)).rejects.toMatchObject({
+    await expect(reserve(allocationRequest('lost'), allocation)).rejects.toMatchObject({
       code: 'ADDRESS_IN_USE',
       message: expect.stringContaining("'lost'"),
     });
@@ -322,13 +329,13 @@ describe.skipIf(notLinux)('an existing cluster', () => {
 describe('an existing cluster whose task ports another one has claimed', () => {
   it('keeps them while it is running, and is refused when it has to start', async () => {
     const request = allocationRequest('older');
-    const site = await reserve(request);
-    const { begin, end } = site.nodes[1]!.taskPorts;
+    const allocation = await reserve(request);
+    const { begin, end } = allocation.nodes[1]!.taskPorts;
     const rival = join(folder, 'rival');
     mkdirSync(rival);
     await writeClaims(join(folder, 'claims'), rival, [{ begin: end, end: end + 100 }]);
-    expect(await reserve(request, site, { isRunning: async () => true })).toEqual(site);
-    await expect(reserve(request, site)).rejects.toMatchObject({
+    expect(await reserve(request, allocation, { isRunning: async () => true })).toEqual(allocation);
+    await expect(reserve(request, allocation)).rejects.toMatchObject({
       code: 'TASK_PORTS_IN_USE',
       message: `Task ports ${begin}-${end} of node-2 now belong to the cluster 'rival'`,
     });

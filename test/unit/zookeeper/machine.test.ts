@@ -112,7 +112,7 @@ describe('the replicated state', () => {
     create(state, '/a');
     create(state, '/a/e', 1);
     create(state, '/a/s-', 3);
-    const { changes, ended } = apply(state, { kind: 'expireSession', sessionId: 1n, attachments: 0 });
+    const { changes, endedSessionId: ended } = apply(state, { kind: 'expireSession', sessionId: 1n, attachments: 0 });
     expect(ended).toBe(1n);
     expect(changes).toEqual([
       { type: 'deleted', path: '/a/e' },
@@ -125,9 +125,9 @@ describe('the replicated state', () => {
   test('keeps a session whose client came back before its end was decided', () => {
     const state = machine();
     apply(state, { kind: 'attachSession', sessionId: 1n, timeoutMs: 5, password: Buffer.alloc(16, 1) });
-    expect(apply(state, { kind: 'expireSession', sessionId: 1n, attachments: 0 }).ended).toBeUndefined();
+    expect(apply(state, { kind: 'expireSession', sessionId: 1n, attachments: 0 }).endedSessionId).toBeUndefined();
     expect(create(state, '/a').outcome).toMatchObject({ kind: 'result' });
-    expect(apply(state, { kind: 'expireSession', sessionId: 1n, attachments: 1 }).ended).toBe(1n);
+    expect(apply(state, { kind: 'expireSession', sessionId: 1n, attachments: 1 }).endedSessionId).toBe(1n);
   });
 
   test("counts a deletion as a change of the parent's children, which a watch that is set again relies on", () => {

@@ -53,7 +53,7 @@ function beginStep(marathon: MarathonState, deployment: RunningDeployment, first
     const openActions = actions.filter(({ action }) => action !== 'StartApplication');
     deployment.progress = {
       step,
-      open: new Map(openActions.map((action) => [action.app.id, { action, baseline: undefined }])),
+      openActions: new Map(openActions.map((action) => [action.app.id, { action, baseline: undefined }])),
     };
     publishStep(marathon, deployment, 'deployment_info');
     for (const { action, app } of openActions) {
@@ -70,7 +70,7 @@ function beginStep(marathon: MarathonState, deployment: RunningDeployment, first
 /** Kills and starts instances of an app as its deployment requires, and begins the next step when all apps are done. */
 export function advanceDeployment(marathon: MarathonState, appId: PathId): void {
   const deployment = marathon.locks.get(appId);
-  const openAction = deployment?.progress?.open.get(appId);
+  const openAction = deployment?.progress?.openActions.get(appId);
   if (!deployment || !openAction) return;
   const { kill, start, done } = decideNextMove(marathon, openAction);
   const { action, app } = openAction.action;
@@ -81,7 +81,7 @@ export function advanceDeployment(marathon: MarathonState, appId: PathId): void 
   if (!done) return;
   if (isStopAction) cleanUpStoppedApp(marathon, app);
   else unwatchReadiness(marathon, app.id);
-  const { step, open: openActions } = deployment.progress!;
+  const { step, openActions } = deployment.progress!;
   openActions.delete(appId);
   if (openActions.size > 0) return;
   publishStep(marathon, deployment, 'deployment_step_success');
@@ -119,7 +119,7 @@ export function cancelDeployments(
   reason: string,
 ): void {
   for (const deployment of deployments) {
-    for (const id of deployment.progress?.open.keys() ?? []) unwatchReadiness(marathon, id);
+    for (const id of deployment.progress?.openActions.keys() ?? []) unwatchReadiness(marathon, id);
     endDeployment(marathon, deployment, reason);
   }
 }

@@ -105,7 +105,7 @@ interface DeploymentProgress {
   /** The current step, counted from 1. */
   step: number;
   /** The actions of the step that aren't complete, by app. */
-  readonly open: Map<PathId, OpenAction>;
+  readonly openActions: Map<PathId, OpenAction>;
 }
 
 export interface OpenAction {

@@ -39,7 +39,7 @@ export async function startTaskContainer(
   const { docker, spec, lifetime, name } = task;
   // The executor of a group starts before its containers.
   if (spec.parent) onPrepared();
-  const { joined: groupNetwork, describe: buildContainer } = await (usesDockerContainerizer(spec.task)
+  const { groupNetwork, buildContainer } = await (usesDockerContainerizer(spec.task)
     ? prepareDockerContainer(task, killed)
     : prepareMesosContainer(task, killed));
   const sizes = await readLogSizes(spec.directory);
@@ -53,7 +53,7 @@ export async function startTaskContainer(
   if (isNodeNetwork(taskContainer.network)) await mountNameFiles(HostConfig, spec.secretsFolder);
   const containerStart = createAndStartContainer(task, taskContainer, killed, onPrepared);
   try {
-    return { ...(await untilAborted(containerStart, killed)), at: taskContainer, joined: groupNetwork, sizes };
+    return { ...(await untilAborted(containerStart, killed)), taskNetwork: taskContainer, groupNetwork, sizes };
   } catch (error) {
     // A hanging engine may still start the container, so remove it afterwards. If the agent is stopping, its next run
     // takes the container over.
@@ -78,9 +78,9 @@ export function selectTaskNetwork({ docker, spec }: DockerTask, groupNetwork: Op
 /** The result of preparing a task's sandbox and image, from which the request for its container is built. */
 interface Prepared {
   /** The network of the task's group, if the group has its own. */
-  joined?: OpenNetwork | undefined;
+  groupNetwork?: OpenNetwork | undefined;
   /** @throws Error with a message for the task's status */
-  describe(labels: Record<string, string>): TaskContainer;
+  buildContainer(labels: Record<string, string>): TaskContainer;
 }
 
 async function prepareDockerContainer(task: DockerTask, signal: AbortSignal): Promise<Prepared> {
@@ -89,7 +89,7 @@ async function prepareDockerContainer(task: DockerTask, signal: AbortSignal): Pr
   const { image = '', force_pull_image: force = false } = spec.task.container?.docker ?? {};
   await docker.fetchImage({ image, force, sandbox: spec.directory }, signal);
   return {
-    describe(labels) {
+    buildContainer(labels) {
       try {
         return buildDockerContainer(spec.task, { ...common, name, labels });
       } catch (error) {
@@ -120,7 +120,7 @@ async function prepareMesosContainer(task: DockerTask, signal: AbortSignal): Pro
   const environment = { ...spec.environment, ...(groupNetwork ? { MESOS_CONTAINER_IP: groupNetwork.reachedAt } : {}) };
   const container = { ...common, mounts, image, config: imageInfo?.Config ?? {}, environment, user };
   const at = selectTaskNetwork(task, groupNetwork);
-  return { joined: groupNetwork, describe: (labels) => buildMesosContainer(spec.task, { ...container, labels, at }) };
+  return { groupNetwork, buildContainer: (labels) => buildMesosContainer(spec.task, { ...container, labels, at }) };
 }
 
 /** Creates the sandbox with the task's files, and collects the settings that both containerizers need. */

@@ -73,7 +73,7 @@ async function recoverContainer(task: DockerTask, stopped: boolean): Promise<Sta
   const { docker } = task;
   const container = await findStartedContainer(task).catch(() => undefined);
   if (!container) return undefined;
-  const { info, isLost: isNetworkLost, joined: groupNetwork } = container;
+  const { info, isNetworkLost, groupNetwork } = container;
   if (isNetworkLost) {
     failForLostNetwork(task, info.Id);
     return {};
@@ -81,8 +81,8 @@ async function recoverContainer(task: DockerTask, stopped: boolean): Promise<Sta
   const { Running, OOMKilled, ExitCode, StartedAt } = info.State;
   const started = await superviseContainer(task, {
     id: info.Id,
-    at: selectTaskNetwork(task, groupNetwork),
-    joined: groupNetwork,
+    taskNetwork: selectTaskNetwork(task, groupNetwork),
+    groupNetwork,
     sizes: readLogStartSizes(info),
   });
   const cause = stopped ? 'node-stopped' : inferKillCause({ status: ExitCode });
@@ -98,7 +98,7 @@ async function recoverContainer(task: DockerTask, stopped: boolean): Promise<Sta
  */
 async function findStartedContainer(
   task: DockerTask,
-): Promise<{ info: ContainerInspect; isLost?: true; joined?: OpenNetwork | undefined } | undefined> {
+): Promise<{ info: ContainerInspect; isNetworkLost?: true; groupNetwork?: OpenNetwork | undefined } | undefined> {
   const { docker, lifetime, group, name } = task;
   const info = await retry(() => docker.engine.inspect(name), { delayMs: 100, signal: lifetime.signal });
   if (!info) return undefined;
@@ -107,7 +107,9 @@ async function findStartedContainer(
     return undefined;
   }
   if (!info.State.Running) return { info };
-  return (await hasStaleNetwork(task, info)) ? { info, isLost: true } : { info, joined: await group?.opened };
+  return (await hasStaleNetwork(task, info))
+    ? { info, isNetworkLost: true }
+    : { info, groupNetwork: await group?.opened };
 }
 
 /**
@@ -132,7 +134,7 @@ function readLogStartSizes(info: ContainerInspect): LogSizes {
 /** Supervises a started container until it ends: forwards its ports, copies its output, and watches its state. */
 async function superviseContainer(task: DockerTask, container: RunningContainer): Promise<StartedTask> {
   const { docker, spec, lifetime, group } = task;
-  const { id, at: taskNetwork, joined: groupNetwork, sizes } = container;
+  const { id, taskNetwork, groupNetwork, sizes } = container;
   const { signal } = lifetime;
   const info = await retryWhileEngineDown(() => docker.engine.inspect(id), signal).catch((error) => {
     signal.throwIfAborted();
@@ -202,7 +204,7 @@ async function forwardPorts(
   onFailure: () => void,
 ): Promise<void> {
   const { ip, network, clock } = docker;
-  const { at: taskNetwork, id } = container;
+  const { taskNetwork, id } = container;
   const hosts = [...new Set([ip, '127.0.0.1'])];
   try {
     const address = findReachableAddress(info, taskNetwork);
@@ -228,7 +230,7 @@ async function checkContainer(task: DockerTask, container: RunningContainer, che
     // Mesos' memory isolator destroys a container when any of its processes runs out of memory; Docker doesn't.
     if (container.outOfMemory && !usesDockerContainerizer(task.spec.task))
       return await docker.engine.stop(container.id, 0);
-    const address = findReachableAddress(info, container.at);
+    const address = findReachableAddress(info, container.taskNetwork);
     if (address !== undefined) container.forwarder?.retarget(address);
   } catch (error) {
     if (signal.aborted) return;
@@ -261,7 +263,7 @@ async function handleContainerExit(
   // With the Docker containerizer, only a container that ended by SIGKILL (status 137) has failed for lack of memory.
   const exceededMemory = (status === 137 || !usesDockerContainerizer(spec.task)) && (OOMKilled || outOfMemory);
   if (outputLoss && status === 0) onEnd({ failure: `${lostOutputPrefix}${outputLoss}`, settled });
-  else onEnd({ how: commandEnd, outOfMemory: exceededMemory, settled });
+  else onEnd({ commandEnd, outOfMemory: exceededMemory, settled });
   await settled;
 }
 

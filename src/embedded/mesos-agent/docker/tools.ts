@@ -84,9 +84,9 @@ export interface RunningContainer {
   /** The container's id in the Docker engine. */
   id: string;
   /** The container's network and its forwarded ports. */
-  at: TaskNetwork;
+  taskNetwork: TaskNetwork;
   /** The group's network, if the container is in it. */
-  joined?: OpenNetwork | undefined;
+  groupNetwork?: OpenNetwork | undefined;
   /** The sizes of the sandbox's `stdout` and `stderr` before the container wrote anything. */
   sizes: LogSizes;
   forwarder?: Forwarder;

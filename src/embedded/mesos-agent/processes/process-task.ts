@@ -25,7 +25,7 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
 
   const follow = (started: RunningCommand, variables: ProcessEnvironment): StartedTask => {
     runningCommand = started;
-    void started.exited.then((how) => ended.resolve({ how }));
+    void started.exited.then((commandEnd) => ended.resolve({ commandEnd }));
     const environment = addCommandVariables(spec.environment, variables);
     return { checks: { prober: tools.prober, environment, directory, pid: started.pid } };
   };
@@ -65,7 +65,7 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
       await tools.commands.killSandboxProcesses(directory);
       const end = record?.end ?? (stopped ? killedOutright : undefined);
       if (!end) return undefined;
-      ended.resolve({ how: end });
+      ended.resolve({ commandEnd: end });
       return { endedBy: stopped ? 'node-stopped' : inferKillCause(end) };
     },
 

@@ -62,7 +62,7 @@ export interface StartedTask {
 
 export interface TaskEnd {
   /** The exit status or signal; undefined if it is unknown. */
-  how?: CommandEnd | undefined;
+  commandEnd?: CommandEnd | undefined;
   /** A failure message that is reported instead of the exit status. */
   failure?: string;
   outOfMemory?: boolean;
@@ -306,7 +306,7 @@ export interface FinalStatus {
  * Mesos, and recorded updates.
  */
 export function toFinalStatus(end: TaskEnd, killCause: KillCause | undefined, subject = 'Command'): FinalStatus {
-  const { how: commandEnd, failure, outOfMemory } = end;
+  const { commandEnd, failure, outOfMemory } = end;
   if (failure !== undefined) return { state: killCause ? 'TASK_KILLED' : 'TASK_FAILED', message: failure };
   if (!commandEnd && !killCause)
     return {

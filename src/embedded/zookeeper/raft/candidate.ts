@@ -24,7 +24,7 @@ function startVote(raft: Raft, now: number): void {
   enterTerm(raft, raft.term + 1);
   setRole(raft, 'candidate');
   raft.votedFor = raft.id;
-  raft.unsaved.state = true;
+  raft.unsaved.hasTermOrVoteChanged = true;
   // Every voter writes its vote to disk, which takes longer than a pre-vote.
   raft.electionDeadline = quickElectionDeadline(raft, now) + 4 * raft.quickElectionMs[1];
   const { lastIndex, lastTerm } = raft.log;

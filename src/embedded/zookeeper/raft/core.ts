@@ -127,11 +127,11 @@ export function takeOutput(raft: Raft): RaftOutput | undefined {
 }
 
 function takeSave({ log, unsaved, term, votedFor }: Raft): Save | undefined {
-  const { state: hasTermOrVoteChanged, snapshot, from } = unsaved;
+  const { hasTermOrVoteChanged, snapshot, from } = unsaved;
   const { lastIndex, lastTerm } = log;
   const hasUnsavedEntries = lastIndex >= from;
   if (!hasTermOrVoteChanged && !snapshot && !hasUnsavedEntries) return undefined;
-  unsaved.state = false;
+  unsaved.hasTermOrVoteChanged = false;
   unsaved.snapshot = undefined;
   unsaved.from = lastIndex + 1;
   return {

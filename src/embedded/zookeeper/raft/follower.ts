@@ -136,7 +136,7 @@ export function onVote(raft: Raft, from: number, m: MessageOf<'vote'>, now: numb
   if (granted) {
     if (raft.votedFor === undefined) {
       raft.votedFor = from;
-      raft.unsaved.state = true;
+      raft.unsaved.hasTermOrVoteChanged = true;
     }
     if (raft.role === 'preCandidate') setRole(raft, 'follower');
     raft.attempts++;

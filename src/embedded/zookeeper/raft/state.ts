@@ -60,7 +60,7 @@ export interface Raft {
   termStart: number;
 
   /** What `takeOutput` must save next: whether term or vote changed, a snapshot, and the first unsaved entry's index. */
-  readonly unsaved: { state: boolean; snapshot: Save['snapshot']; from: number };
+  readonly unsaved: { hasTermOrVoteChanged: boolean; snapshot: Save['snapshot']; from: number };
   output: Omit<RaftOutput, 'save'>;
 }
 
@@ -129,7 +129,7 @@ export function createRaft({ voters, ...options }: RaftOptions): Raft {
     followers: new Map(),
     heartbeatDeadline: Number.POSITIVE_INFINITY,
     termStart: 0,
-    unsaved: { state: false, snapshot: undefined, from: options.log.lastIndex + 1 },
+    unsaved: { hasTermOrVoteChanged: false, snapshot: undefined, from: options.log.lastIndex + 1 },
     output: { send: [], afterSave: [], snapshotFor: [] },
   };
 }

@@ -14,7 +14,7 @@ export function enterTerm(raft: Raft, term: number): void {
   if (term === raft.term) return;
   raft.term = term;
   raft.votedFor = undefined;
-  raft.unsaved.state = true;
+  raft.unsaved.hasTermOrVoteChanged = true;
 }
 
 export function stepDown(raft: Raft, term: number, now: number): void {

@@ -49,7 +49,7 @@ export function createClientPort({ replica, ...options }: ClientPortOptions): Cl
     // The number must differ at each start, so it doesn't come from the seeded generator.
     run: randomInt(0x7fff_ffff),
     sequence: 0,
-    waiting: new Map(),
+    commandCallbacks: new Map(),
     nextSession: firstSessionId(options.config.id, options.clock.now()),
     sessionDeadlines: createSessionDeadlines(),
     cancelExpiry: () => {},
@@ -144,7 +144,7 @@ function detectProtocol(connection: ClientConnection): void {
 /** Handles an applied entry of the log. */
 export function onApplied(port: ClientPort, applied: AppliedEntry): void {
   const { watches, sessionDeadlines, replica, bySession } = port;
-  const { changes, opened, attached, ended: endedSessionId } = applied;
+  const { changes, opened, attached, endedSessionId } = applied;
   for (const change of changes) watches.trigger(change);
   // A session's timeout starts when the session is opened, and again when its client reconnects.
   const activeSession = opened ?? attached;
@@ -158,7 +158,7 @@ export function onApplied(port: ClientPort, applied: AppliedEntry): void {
 }
 
 /** Resumes the connections that waited for an election or, when serving ends, closes all but the new ones. */
-export function onServing({ connections, waiting: commandCallbacks }: ClientPort, serving: boolean): void {
+export function onServing({ connections, commandCallbacks }: ClientPort, serving: boolean): void {
   for (const connection of [...connections])
     if (serving) resumeAfterElection(connection);
     else if (connection.phase !== 'new') destroyConnection(connection);

@@ -40,7 +40,7 @@ export interface ClientPort {
   readonly run: number;
   sequence: number;
   /** Callbacks for the commands of this server's clients in the log, by the sequence number of their origin. */
-  readonly waiting: Map<number, (applied: AppliedEntry) => void>;
+  readonly commandCallbacks: Map<number, (applied: AppliedEntry) => void>;
 
   nextSession: bigint;
   /** On the leader: when sessions expire. */

@@ -56,7 +56,7 @@ export interface AppliedEntry {
   /** The session that the entry has opened, attached to a new connection, or ended. */
   opened?: Session;
   attached?: Session;
-  ended?: bigint;
+  endedSessionId?: bigint;
   /**
    * Why the entry couldn't be applied: a bug, or an entry of another version. It then changed nothing, on any server.
    */
@@ -197,7 +197,7 @@ export class StateMachine {
         // The client may have reconnected since the leader decided that the session had expired.
         if (!session || session.attachments !== command.attachments) return {};
         state.counter++;
-        return { changes: this.endSession(session), ended: session.id };
+        return { changes: this.endSession(session), endedSessionId: session.id };
       }
       case 'removeNode': {
         const node = state.tree.nodes.get(command.path);
@@ -219,7 +219,7 @@ export class StateMachine {
     const session = this.state.sessions.get(command.sessionId);
     if (command.type === opCodes.closeSession)
       return session
-        ? { outcome: { kind: 'closed' }, changes: this.endSession(session), ended: session.id }
+        ? { outcome: { kind: 'closed' }, changes: this.endSession(session), endedSessionId: session.id }
         : { outcome: { kind: 'closed' } };
     if (!session) return failWith(errorCodes.sessionExpired);
     if (session.owner !== server) return failWith(errorCodes.sessionMoved);

@@ -50,8 +50,8 @@ export function openEngine(env: Readonly<Record<string, string | undefined>>, ti
       );
   const watchdog = createEngineWatchdog({
     ping,
-    cut: () => connections.destroy(),
-    error: () => engineUnresponsiveError(endpoint),
+    abortRequests: () => connections.destroy(),
+    createError: () => engineUnresponsiveError(endpoint),
   });
   let version: Promise<EngineInfo> | undefined;
   let info: Promise<EngineSystemInfo> | undefined;

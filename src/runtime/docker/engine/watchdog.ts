@@ -5,9 +5,9 @@ export interface EngineWatchdogOptions {
   /** Resolves with whether the engine responds within the timeout. */
   ping(timeoutMs: number): Promise<boolean>;
   /** Aborts all pending requests. */
-  cut(): void;
+  abortRequests(): void;
   /** Creates the error for those who wait. */
-  error(): Error;
+  createError(): Error;
   /** How long to wait before checking whether the engine is there, and between checks. */
   everyMs?: number;
   /** The timeout for one ping. */
@@ -31,7 +31,7 @@ const maxFailedPings = 3;
 const retryPingMs = 1_000;
 
 export function createEngineWatchdog(options: EngineWatchdogOptions): EngineWatchdog {
-  const { ping, cut: abortRequests, error: createError, everyMs = 2_000, timeoutMs = 3_000 } = options;
+  const { ping, abortRequests, createError, everyMs = 2_000, timeoutMs = 3_000 } = options;
   const pendingRejects = new Set<(reason: unknown) => void>();
   let pingLoop: AbortController | undefined;
   let isEngineLost = false;

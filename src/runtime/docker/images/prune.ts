@@ -30,7 +30,7 @@ export interface PruneResult {
   freed: number;
   kept: OwnTag[];
   /** Images that the engine refused to remove, with its reason. */
-  refused: { tag: OwnTag; reason: string }[];
+  notRemoved: { tag: OwnTag; reason: string }[];
 }
 
 /**
@@ -58,7 +58,7 @@ export async function pruneImages(docker: Docker, kinds: readonly OwnImages[]): 
   const tags = tagsOfKinds.flat();
   const old = tagsOfKinds.flatMap((found, i) => findOldTags(found, used, kinds[i]!.keep));
   const removed: OwnTag[] = [];
-  const refused: PruneResult['refused'] = [];
+  const notRemoved: PruneResult['notRemoved'] = [];
   let freed = 0;
   for (const tag of old) {
     try {
@@ -67,10 +67,10 @@ export async function pruneImages(docker: Docker, kinds: readonly OwnImages[]): 
       if (removals.some(({ Deleted }) => Deleted === tag.id)) freed += tag.bytes;
     } catch (error) {
       if (statusOf(error) === undefined) throw error;
-      if (statusOf(error) !== 404) refused.push({ tag, reason: engineMessage(error) });
+      if (statusOf(error) !== 404) notRemoved.push({ tag, reason: engineMessage(error) });
     }
   }
-  return { removed, freed, refused, kept: tags.filter((tag) => !removed.includes(tag)) };
+  return { removed, freed, notRemoved, kept: tags.filter((tag) => !removed.includes(tag)) };
 }
 
 async function listOwnTags(docker: Docker, { label, repository }: OwnImages): Promise<OwnTag[]> {
