@@ -5,16 +5,28 @@ import { systemCode } from '../errors.ts';
 const limitMs = 200;
 /** Servers match the same few patterns with the same values for each offer, so the results are cached. */
 const results = new Map<string, boolean>();
+const maxQuickSteps = 100_000;
 const maxResults = 1000;
 let runner: { script: Script; context: Context } | undefined;
 
 /** Tests a text with a regular expression that a user wrote. A test that exceeds the time limit counts as no match. */
 export function testWithinLimit(regExp: RegExp, text: string): boolean {
+  if (isQuick(regExp.source, text)) return regExp.test(text);
   const key = `${text.length} ${text}${regExp}`;
   const result = results.get(key) ?? runTest(regExp, text);
   if (results.size >= maxResults) results.clear();
   results.set(key, result);
   return result;
+}
+
+/**
+ * Whether a test can't take long, so that it needs no timeout, which costs a thread. Without a repeated group, each
+ * quantifier multiplies the number of ways to match by at most the text's length, and each alternative doubles it.
+ */
+function isQuick(source: string, text: string): boolean {
+  if (/\)[*+?{]/.test(source)) return false;
+  const count = (sign: RegExp) => source.match(sign)?.length ?? 0;
+  return (text.length + 1) ** count(/[*+{]/g) * 2 ** count(/\||(?<!\()\?|\\\(\?/g) <= maxQuickSteps;
 }
 
 function runTest(regExp: RegExp, text: string): boolean {
