@@ -194,8 +194,9 @@ image's working directory. In Docker it runs inside the container, else on this 
       targetOption,
     ],
     details: `The output is streamed, the exit code is the command's, and Ctrl-C stops it. It starts in an empty folder on one of the
-nodes, so name your files by their full paths. Output for a closed pipe is discarded; after 10 MB of that, the job is
-killed, and the exit code is 141. If the job succeeds but some of its output is lost, the exit code is 7.`,
+nodes. Local processes can read your files by their full paths; in Docker, pass a file with --stdin. Output for a closed
+pipe is discarded; after 10 MB of that, the job is killed, and the exit code is 141. If the job succeeds but some of its
+output is lost, the exit code is 7.`,
     examples: [
       'devcluster job run -- sh -c "echo hello"',
       'devcluster job run --env PGPASSWORD={{secret.PG}} --image postgres:16 -- psql -h db.marathon.mesos -l',

@@ -293,8 +293,8 @@ you pass --yes.`,
         type: 'integer',
       },
     ],
-    details: `These are the images of the upstream programs, of nodes, and of apps that were built here. Digests of what is pulled are
-pinned in devcluster.lock beside the configuration, so that everybody gets the same.`,
+    details: `list and pull concern the images of the upstream programs, whose digests are pinned in devcluster.lock beside the
+configuration, so that everybody gets the same. prune removes old images of nodes, and of apps that were built here.`,
   },
   {
     name: 'completion',

@@ -2,10 +2,12 @@
 import { dirname, relative, resolve } from 'node:path';
 import type { core } from 'zod/mini';
 import { findClosestWord } from '../support/text/closest-word.ts';
+import { isObject } from '../support/values/is-object.ts';
 import { valueAt } from '../support/values/value-at.ts';
 import { isFolder } from './entry-names.ts';
 import { type ConfigValidationError, maxValidationErrors } from './rules.ts';
 import { configSchema } from './schema.ts';
+import { type SettingPath, sections, settings } from './settings.ts';
 import type { RawConfig } from './types.ts';
 import { readYaml, type YamlValue } from './yaml.ts';
 
@@ -45,7 +47,7 @@ export function parseConfigFile(path: string, text: string, cwd: string): Config
       locate,
       errors: yaml.errors.slice(0, maxValidationErrors).map((error) => ({ file, path: '', ...error })),
     };
-  const value = restoreSpelling(configSchema, yaml) ?? {};
+  const value = withoutEmptyKeys(restoreSpelling(configSchema, yaml) ?? {});
   const parsed = configSchema.safeParse(value);
   if (parsed.success) {
     const { $schema: _, ...raw } = parsed.data as RawConfig & { $schema?: string };
@@ -61,6 +63,18 @@ export function parseConfigFile(path: string, text: string, cwd: string): Config
     ({ path: steps, message, key }) => locatePath(steps, message, key),
   );
   return { path, raw: {}, locate, errors: errors.sort((a, b) => a.line - b.line) };
+}
+
+/** A list or a map whose last item the user has removed is null in YAML, and counts as absent. */
+function withoutEmptyKeys(value: unknown, prefix = ''): unknown {
+  if (!isObject(value)) return value;
+  const isCollection = (path: string) =>
+    path in sections || /^(structure|texts|addresses)$/.test(settings[path as SettingPath]?.kind);
+  return Object.fromEntries(
+    Object.entries(value)
+      .filter(([key, member]) => member !== null || !isCollection(prefix + key))
+      .map(([key, member]) => [key, prefix === '' && key in sections ? withoutEmptyKeys(member, `${key}.`) : member]),
+  );
 }
 
 /**

@@ -175,7 +175,7 @@ function createInvalidConfigError(
       ? first.text
       : `The configuration has ${count} mistakes:\n${messages.map(({ text }) => `  ${text}`).join('\n')}`;
   return new DevclusterError('usage', 'CONFIG_INVALID', message, {
-    ...(file ? { hint: 'The keys and values are in schema/devcluster.schema.json, which editors understand.' } : {}),
+    ...(file ? { hint: "The manual's reference/configuration.md lists the keys and their values." } : {}),
     details: messages.map(({ text, detail }) => ({ text, ...detail })),
   });
 }

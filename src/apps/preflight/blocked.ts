@@ -4,6 +4,7 @@ import { isIPv4 } from 'node:net';
 import { servicesOf } from '../../plan/services.ts';
 import { findBlockingPattern } from '../../protocols/blocked-names.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { createFinding } from './findings.ts';
 import type { Finding, LocalCluster, Workload } from './types.ts';
 import { appOf } from './workloads.ts';
@@ -17,7 +18,7 @@ export function describeBlocking(problem: string, host: string, workload: Worklo
   const reason = findClusterGap(cluster)?.reason ?? findAppGap(workload, cluster);
   return reason
     ? `${problem}; network.blocked can't stop it, since ${reason}`
-    : `${host} is blocked, so it doesn't resolve`;
+    : adaptCommands`${host} is blocked, so it doesn't resolve until you remove it from network.blocked and run \`devcluster up\``;
 }
 
 /** Reports once that the setting has no effect in this cluster, since apps may have the names in their own files. */

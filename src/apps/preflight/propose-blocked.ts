@@ -13,7 +13,7 @@ export function blockOutsideNames<T extends Proposal>(proposal: T, { network }: 
     const host = finding.isExample && fix?.type === 'setting' && fix.path[1] === 'aliases' ? fix.path[2] : undefined;
     if (host === undefined || host.endsWith(`.${network.domain}`)) return undefined;
     if (findBlockingPattern(host, network.blocked ?? []) !== undefined) return undefined;
-    const problem = `${host} goes under network.blocked, since it may lead to production`;
+    const problem = `${host} is listed under network.blocked, since it may lead to production`;
     const entry = { ...finding, problem, fix: setting(['network', 'blocked'], [host]), isExample };
     return isValidFix(entry) ? entry : undefined;
   });

@@ -49,6 +49,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
   try {
     // Only the first deployment asks for confirmation.
     await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
+    context.progress.note('Each save is deployed from now on; Ctrl-C ends that, and leaves the apps running.');
     // This runs until Ctrl-C, and picks up the apps that each deployment adds to the set.
     void followOutput(context, destination, watch.followedApps);
     return await deployOnSave({

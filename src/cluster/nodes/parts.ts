@@ -39,7 +39,8 @@ export function findNode(plan: ClusterPlan, name: string): NodePlan {
   const node = plan.nodes.find((candidate) => candidate.name === name);
   if (node) return node;
   const names = plan.nodes.map((candidate) => candidate.name);
-  const suggestion = findClosestWord(name, [...names, ...components]);
+  const suggestion =
+    findClosestWord(name, [...names, ...components]) ?? components.find((each) => each.endsWith(`-${name}`));
   throw new DevclusterError('notFound', 'NO_SUCH_NODE', `The cluster '${plan.name}' has no node '${name}'`, {
     hint: suggestion ? `Did you mean ${suggestion}?` : `It has ${names.join(', ')}. Names of apps begin with a slash.`,
   });

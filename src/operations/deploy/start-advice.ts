@@ -46,7 +46,7 @@ export function jobAdvice(
   if (!lacksFiles(output, runtime)) return undefined;
   const line = formatShellLine(command);
   if (runtime === 'docker')
-    return adaptCommands`Nodes in Docker have none of your files and few programs. Use an image that has them: \`devcluster job run --image IMAGE -- ${line}\`, or a task of an app: \`devcluster exec APP -- ${line}\`.`;
+    return adaptCommands`Nodes in Docker have none of your files and few programs. Use an image that has them: \`devcluster job run --image IMAGE -- ${line}\`, or a task of an app: \`devcluster exec APP -- ${line}\`. To pass one file, add --stdin and redirect it with <.`;
   if (command.some((word) => word.includes(folder))) return undefined;
   const commandInFolder = quoteShellWord(`cd ${formatShellLine([folder])} && exec ${line}`);
   return adaptCommands`Jobs start in an empty folder. To run it in this one: \`devcluster job run -- sh -c ${commandInFolder}\``;

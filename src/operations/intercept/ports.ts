@@ -34,7 +34,10 @@ export async function chooseCommandPorts(
       placeholders.push(server);
       await once(server, 'listening');
       ports.push((server.address() as AddressInfo).port);
-      if (taskPort) progress.warn(`Port ${taskPort} isn't free on this machine: listen on $PORT${index} instead`);
+      if (taskPort)
+        progress.warn(
+          `Port ${taskPort} isn't free on this machine, so the command must listen on $PORT${index}. A variable such as PORT=${taskPort} is changed to it`,
+        );
     }
   } finally {
     await Promise.all(placeholders.map((server) => once(server.close(), 'close')));

@@ -362,7 +362,7 @@ describe('outside names', () => {
   it('are blocked with --build', async () => {
     const { config, stderr } = await init(files);
     expect(config.network?.blocked).toEqual(['db.example.com', 'api.example.com']);
-    expect(stderr).toContain('db.example.com goes under network.blocked');
+    expect(stderr).toContain('db.example.com is listed under network.blocked');
     expect(stderr).toContain('10.1.2.3 leads out of the cluster');
   });
 

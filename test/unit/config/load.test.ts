@@ -382,3 +382,10 @@ describe('an item of catalog', () => {
     ]);
   });
 });
+
+it('takes a list or a section whose last item was removed for an empty one, but not a missing name', async () => {
+  await write('apps:\nbuild:\ntimeouts:\nnetwork:\n  blocked:\n');
+  const { config } = await load();
+  expect([config.apps, config.build, config.network.blocked]).toEqual([[], undefined, undefined]);
+  expect(await mistakesOf('name:\n')).toHaveLength(1);
+});

@@ -24,7 +24,9 @@ describe('with network.blocked, the preflight check', () => {
   const env = { DB: 'postgres://db.example.com:5432' };
 
   it("says that a blocked name doesn't resolve", () => {
-    expect(findProblems(app({ env }))).toEqual(["db.example.com is blocked, so it doesn't resolve"]);
+    expect(findProblems(app({ env }))).toEqual([
+      "db.example.com is blocked, so it doesn't resolve until you remove it from network.blocked and run `devcluster up`",
+    ]);
   });
 
   it('accepts an alias for it', () => {
