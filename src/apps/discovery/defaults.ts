@@ -33,7 +33,12 @@ export function isSecret(name: string, value: unknown = ''): boolean {
   if (isSecretName(name) || /SECRET|PASSW|CREDENTIAL|PRIVATE|TOKEN|SALT|WEBHOOK|DSN/i.test(name)) return true;
   if (typeof value === 'object') return Object.entries(value ?? {}).some(([key, member]) => isSecret(key, member));
   const hasToken = (String(value).match(/[A-Za-z\d+]{20,}/g) ?? []).some((run) => /\d/.test(run));
-  return hasToken || /:\/\/[^\s/]*@|(pass(word|wd)?|pwd|secret|token|key)\s*[=:]|PRIVATE KEY/i.test(String(value));
+  const hasKeyFormat = /\b([sr]k_(live|test)_|xox\w-|[\da-f]{8}(-[\da-f]{4}){3}-)/i.test(String(value));
+  return (
+    hasToken ||
+    hasKeyFormat ||
+    /:\/\/[^\s/]*@|(pass(word|wd)?|pwd|secret|token|key)\s*[=:]|PRIVATE KEY/i.test(String(value))
+  );
 }
 
 /** Lists `NAME=value` in shell scripts, Makefiles, Groovy and .env files, `NAME: value`, and `${NAME:-value}`. */

@@ -16,14 +16,19 @@ export interface Dockerfile {
   bases: string[];
   /** The paths in the context that it copies, other than the whole context. */
   sources: string[];
+  copiesContext: boolean;
+  /** Whether it copies the archive that Maven's or Gradle's plugin names in the argument `JAR_FILE`. */
+  needsJarFile: boolean;
+  /** The named stages that no other stage uses. */
+  finalStages: string[];
   /** The first port that it exposes. */
   port: number | undefined;
   /** Whether another program has to fill it in before Docker can build it. */
   isTemplate: boolean;
 }
 
-const dockerfileName = /(^|\/)((docker|container)file[^/]*|[^/]+[._-]dockerfile)$/i;
-const otherFile = /\.(dockerignore|md|txt|bak|orig|old|go|py|rb|[jt]s|java|sh)$/i;
+const dockerfileName = /(^|\/)((docker|container)file[^/]*|[^/]+([._-]dockerfile|\.docker))$/i;
+const otherFile = /\.(dockerignore|md|bak|orig|old|go|py|rb|[jt]s|java|sh)$/i;
 const templateSyntax = /^(\{\{|\{%|<%)|^(FROM|WORKDIR|COPY|ADD|EXPOSE)\s.*(\{\{|<%|@\w+@)/im;
 
 export function listDockerfiles(repository: Repository): Dockerfile[] {
@@ -37,12 +42,19 @@ export function listDockerfiles(repository: Repository): Dockerfile[] {
 function describeLocation({ root }: Repository, path: string): Pick<Dockerfile, 'path' | 'folder' | 'names' | 'rank'> {
   const folder = findServiceFolder(path);
   const [name = '', suffix] = [resolve(root, folder), path].map((each) => toServiceName(basename(each)));
-  const flaws = [suffix !== '', findStage(path) < noStage, basename(path) !== 'Dockerfile', path.includes('/')];
+  const isForCompiler = /\b(build(er)?|base|ci)\b/i.test(basename(path));
+  const flaws = [
+    isForCompiler,
+    suffix !== '',
+    findStage(path) < noStage,
+    basename(path) !== 'Dockerfile',
+    path.includes('/'),
+  ];
   const rank = flaws.reduce((sum, flaw) => 2 * sum + Number(flaw), folder === '.' ? 0 : folder.split('/').length);
   return { path, folder, names: suffix ? [suffix, `${name}-${suffix}`] : [name], rank };
 }
 
-function parseDockerfile(text: string): Pick<Dockerfile, 'bases' | 'sources' | 'port' | 'isTemplate'> {
+function parseDockerfile(text: string): Omit<Dockerfile, 'path' | 'folder' | 'names' | 'rank'> {
   const lines = text.replace(/^[ \t]*#.*\n|\\[ \t]*\n/gm, ' ').split('\n');
   const instructions = lines.filter((line) => !line.includes('--from')).map((line) => line.match(/[^\s,"[\]]+/g) ?? []);
   const argumentsOf = (...names: string[]) =>
@@ -53,9 +65,14 @@ function parseDockerfile(text: string): Pick<Dockerfile, 'bases' | 'sources' | '
     .flatMap((words) => words.slice(0, -1))
     .filter((source) => !/\$|^<<|^git@|:\/\//.test(source))
     .map((source) => normalize(`./${source}`).replace(/\/$/, ''));
+  const bases = argumentsOf('FROM').flatMap((words) => words.slice(0, 1));
+  const stages = argumentsOf('FROM').flatMap((words) => words.slice(2, 3));
   return {
-    bases: argumentsOf('FROM').flatMap((words) => words.slice(0, 1)),
+    bases,
     sources: sources.filter((source) => !/^[.*]$/.test(source)),
+    copiesContext: sources.includes('.'),
+    needsJarFile: /^ARG +JAR_FILE\s*$/m.test(text),
+    finalStages: stages.filter((stage) => !bases.includes(stage) && !text.includes(`--from=${stage} `)),
     port: Number.parseInt(argumentsOf('EXPOSE')[0]?.[0] ?? '', 10) || undefined,
     isTemplate: templateSyntax.test(text),
   };
@@ -68,7 +85,7 @@ function parseDockerfile(text: string): Pick<Dockerfile, 'bases' | 'sources' | '
  */
 export function findContext(
   repository: Repository,
-  { path, folder: serviceFolder, sources }: Dockerfile,
+  { path, folder: serviceFolder, sources, copiesContext }: Dockerfile,
   usualContext?: string,
 ): { context: string; missing: string[] } {
   const ancestors: string[] = [];
@@ -84,7 +101,20 @@ export function findContext(
   }));
   const best = options.reduce((a, b) => (b.missing.length < a.missing.length ? b : a));
   const hasEvidence = best.missing.length < sources.length;
-  return hasEvidence ? best : { context: usualContext ?? serviceFolder, missing: sources };
+  if (hasEvidence || usualContext) return hasEvidence ? best : { context: usualContext!, missing: sources };
+  const copiesArchives = sources.length > 0 && sources.every((source) => /^[^/]+\.[jw]ar$/.test(source));
+  const output = copiesArchives ? findJavaOutput(repository, serviceFolder) : undefined;
+  const isAlone =
+    copiesContext &&
+    !repository.files.some((file) => file.startsWith(`${serviceFolder}/`) && !dockerfileName.test(file));
+  const folder = isAlone ? findServiceFolder(serviceFolder) : serviceFolder;
+  return { context: join(folder, output ?? ''), missing: sources };
+}
+
+/** Returns the subfolder in which Maven or Gradle puts a project's archive. */
+export function findJavaOutput(repository: Repository, folder: string): string | undefined {
+  if (hasMatch(repository, join(folder, 'pom.xml'))) return 'target';
+  return hasMatch(repository, join(folder, 'build.gradle*')) ? 'build/libs' : undefined;
 }
 
 /** Whether a path exists, in whose last part `*` and `?` are wildcards. */

@@ -4,9 +4,17 @@ import type { Build } from '../../config/types.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import type { Candidate } from './candidates.ts';
-import { type Dockerfile, findContext } from './dockerfiles.ts';
+import { type Dockerfile, findContext, findJavaOutput } from './dockerfiles.ts';
 import { type KnownBuild, listKnownBuilds } from './known-builds.ts';
-import { isOfficialImage, isWellKnownImage, parseImage, toServiceName } from './names.ts';
+import {
+  isOfficialImage,
+  isOnDockerHub,
+  isToolImage,
+  isWellKnownImage,
+  parseImage,
+  splitWords,
+  toServiceName,
+} from './names.ts';
 import type { Repository } from './repository.ts';
 
 /** An app, or a container of a pod, that runs an image. Placeholders are written as `${NAME}`. */
@@ -56,11 +64,16 @@ export function listImageUses({ path: file, apps }: Candidate): ImageUse[] {
 export function matchImages(repository: Repository, uses: ImageUse[], dockerfiles: Dockerfile[]): ImageMatch[] {
   const buildsOf = groupBy(listKnownBuilds(repository), ({ dockerfile }) => dockerfile);
   const ownUses = uses.filter(({ image }) => !isWellKnownImage(image) && !isBaseImage(image, dockerfiles));
-  const isSole = new Set(ownUses.map(({ image }) => parseImage(image).name)).size === 1;
+  const mainUses = ownUses.filter((use) => !ownUses.some((other) => isSidecarOf(use.image, other.image)));
+  const isSole = (use: ImageUse) => mainUses.includes(use) && mainUses.every((other) => hasSameImage(use, other));
+  const soleUses = new Set(mainUses.filter(isSole));
   const listOptions = (use: ImageUse, dockerfile: Dockerfile): Option[] => {
     const builds = buildsOf.get(dockerfile.path) ?? [];
     const known = builds.map((build) => ({ use, dockerfile, known: build, score: scoreKnownBuild(use, build) }));
-    return [...known, { use, dockerfile, score: scoreLocation(use, dockerfile, ownUses.includes(use), isSole) }];
+    return [
+      ...known,
+      { use, dockerfile, score: scoreLocation(use, dockerfile, ownUses.includes(use), soleUses.has(use)) },
+    ];
   };
   // Among equals, a Dockerfile that the repository builds wins.
   const rankOf = ({ score, dockerfile }: Option) =>
@@ -71,10 +84,39 @@ export function matchImages(repository: Repository, uses: ImageUse[], dockerfile
     const isAmbiguous = others.some((each) => each.dockerfile !== best?.dockerfile && rankOf(each) === rankOf(best!));
     return best && !(isAmbiguous && best.score < evidence.folder) ? [best] : [];
   });
-  return chosen
-    .filter((option) => !chosen.some((other) => isContestedBy(option, other)))
-    .map((option) => toMatch(repository, option, buildsOf.get(option.dockerfile.path)?.[0]));
+  const matched = chosen.filter((option) => !chosen.some((other) => isContestedBy(option, other)));
+  return [...matched, ...matchLast(mainUses, dockerfiles, matched)].map((option) =>
+    toMatch(repository, option, buildsOf.get(option.dockerfile.path)?.[0]),
+  );
 }
+
+/** If one image is left in the namespace of the matched ones, it takes the last plain Dockerfile. */
+function matchLast(uses: ImageUse[], dockerfiles: Dockerfile[], matched: Option[]): Option[] {
+  const namespaces = matched.map(({ use }) => parseImage(use.image).namespace);
+  const left = uses.filter(
+    (use) => namespaces.includes(parseImage(use.image).namespace) && !matched.some((each) => each.use === use),
+  );
+  const [last, ...others] = dockerfiles.filter((each) => !matched.some(({ dockerfile }) => dockerfile === each));
+  if (!last || others.length > 0 || !left.every((use) => hasSameImage(use, left[0]!))) return [];
+  const folder = basename(dirname(last.path));
+  const isForOtherUse =
+    basename(last.path) !== 'Dockerfile' || isWellKnownImage(folder) || /^(base|build(er)?|ci)$/.test(folder);
+  return isForOtherUse ? [] : left.map((use) => ({ use, dockerfile: last, score: evidence.sole }));
+}
+
+/** Whether an image is probably another project's, judged beside one that is more likely the repository's own. */
+function isSidecarOf(image: string, other: string): boolean {
+  if (!isOnDockerHub(image) || parseImage(image).namespace === parseImage(other).namespace) return false;
+  return !isToolImage(other) && (isToolImage(image) || /[.:$]/.test(parseImage(other).namespace));
+}
+
+/** An image may have another name in each stage, such as `api` and `api-dev`. */
+const hasSameImage = (a: ImageUse, b: ImageUse) =>
+  parseImage(a.image).name === parseImage(b.image).name || (a.names[0] !== '' && a.names[0] === b.names[0]);
+
+/** Returns the stage for an image, in a Dockerfile that builds several. */
+const findTarget = ({ names }: ImageUse, { finalStages }: Dockerfile) =>
+  finalStages.length > 1 ? finalStages.find((stage) => names.includes(toServiceName(stage) || stage)) : undefined;
 
 const isBaseImage = (image: string, dockerfiles: Dockerfile[]) =>
   dockerfiles.some(({ bases }) => bases.includes(image));
@@ -82,7 +124,7 @@ const isBaseImage = (image: string, dockerfiles: Dockerfile[]) =>
 /** Weak evidence doesn't give one Dockerfile to different images. */
 function isContestedBy({ use, dockerfile, score }: Option, other: Option): boolean {
   if (score >= evidence.name || other.dockerfile !== dockerfile || other.score < score) return false;
-  return parseImage(other.use.image).name !== parseImage(use.image).name;
+  return !hasSameImage(use, other.use);
 }
 
 function scoreKnownBuild(use: ImageUse, { images, service }: KnownBuild): number {
@@ -103,11 +145,14 @@ function scoreLocation(use: ImageUse, dockerfile: Dockerfile, isOwn: boolean, is
   if (appNames.some((name) => names.includes(name)) || basename(dirname(path)) === image) return evidence.name;
   const extendsImage = bases.some((base) => parseImage(base).name === image);
   if (!isOwn && !extendsImage) return evidence.none;
+  if (findTarget(use, dockerfile)) return evidence.name;
   if (folder !== '.' && use.file.startsWith(`${folder}/`)) return evidence.folder;
   const contains = (a: string, b: string) => `-${a}-`.includes(`-${b}-`);
   const isSimilar = appNames.some((name) => contains(name, names[0]!) || contains(names[0]!, name));
+  // Several services may share an image's name, and differ in its tag.
+  const isInTag = splitWords(parseImage(use.image).tag).includes(names[0]!);
   // Every service of a project may have the project's name in its own, so that says less than a subfolder's name.
-  if (isSimilar && (folder !== '.' || names.length > 1)) return evidence.similarName;
+  if ((isSimilar || isInTag) && (folder !== '.' || names.length > 1)) return evidence.similarName;
   return isSole || isSimilar || extendsImage ? evidence.sole : evidence.none;
 }
 
@@ -115,12 +160,14 @@ function scoreLocation(use: ImageUse, dockerfile: Dockerfile, isOwn: boolean, is
 function toMatch(repository: Repository, { use, dockerfile, known }: Option, usual?: KnownBuild): ImageMatch {
   const { context, missing } = findContext(repository, dockerfile, (known ?? usual)?.context);
   const file = relative(resolve(repository.root, context), resolve(repository.root, dockerfile.path));
-  const args = (known ?? usual)?.args ?? {};
+  const output = dockerfile.needsJarFile && findJavaOutput(repository, context);
+  const args = { ...(output && { JAR_FILE: `${output}/*.jar` }), ...(known ?? usual)?.args };
+  const target = known?.target ?? findTarget(use, dockerfile);
   const build = {
     context,
     ...(file !== 'Dockerfile' && { dockerfile: file }),
     ...(Object.keys(args).length > 0 && { args }),
-    ...(known?.target && { target: known.target }),
+    ...(target && { target }),
   };
   return { use, dockerfile, build, missing };
 }

@@ -1,9 +1,10 @@
 // Finds out how a repository builds its own images: in Compose files, and by `docker build` in scripts and CI files.
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { readYaml } from '../../config/yaml.ts';
 import { valueOr } from '../../support/errors.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { isSecret, listAssignments, scriptFile } from './defaults.ts';
+import { findStage, noStage } from './names.ts';
 import { type Repository, readText } from './repository.ts';
 
 /** A build that the repository describes. Its paths may not exist. */
@@ -28,13 +29,14 @@ const optionsWithoutValue = /^(-q|--(pull|no-cache|rm|force-rm|quiet|squash|comp
 
 export function listKnownBuilds(repository: Repository): KnownBuild[] {
   return repository.files.flatMap((path) => {
-    if (composeFile.test(path)) return readComposeFile(path, readText(repository, path) ?? '');
+    if (composeFile.test(path)) return readComposeFile(repository, path);
     const isScript = scriptFile.test(path) || /(^|\/)(package\.json|readme(\.md)?)$/i.test(path);
     return isScript ? readBuildCommands(path, readText(repository, path) ?? '') : [];
   });
 }
 
-function readComposeFile(path: string, text: string): KnownBuild[] {
+function readComposeFile(repository: Repository, path: string): KnownBuild[] {
+  const text = readText(repository, path) ?? '';
   const document = text.includes('build') ? valueOr(() => readYaml(text).asSpelled, undefined) : undefined;
   // The first version of the format has the services at the top.
   const services = isObject(document) ? (document.services ?? document) : undefined;
@@ -47,13 +49,18 @@ function readComposeFile(path: string, text: string): KnownBuild[] {
     const args = Array.isArray(build.args)
       ? build.args
       : Object.entries(build.args ?? {}).map(([name, value]) => `${name}=${value ?? '$'}`);
+    // A Dockerfile or a stage for development expects the sources that Compose mounts, and a task has none.
+    const mountsSources = /"\.\.?[/:]/.test(JSON.stringify(settings.volumes ?? []));
+    const isReplaceable = mountsSources && repository.files.includes(join(context, 'Dockerfile'));
+    const keepIfComplete = (name: unknown) =>
+      isReplaceable && findStage(basename(String(name))) < noStage ? undefined : name;
     return {
       service,
       images: typeof settings.image === 'string' ? [settings.image] : [],
-      dockerfile: join(context, String(build.dockerfile ?? 'Dockerfile')),
+      dockerfile: join(context, String(keepIfComplete(build.dockerfile) ?? 'Dockerfile')),
       context,
       args: toBuildArgs(args.map(String)),
-      target: toLiteral(build.target),
+      target: toLiteral(keepIfComplete(build.target)),
     };
   });
 }
@@ -72,11 +79,13 @@ function readBuildCommands(path: string, text: string): KnownBuild[] {
       .replace(/\$\([^)]*\)|\$\{\{[^}]*\}\}|`[^`]*`/g, '$X');
     const { options, operands } = parseArguments(expanded.replace(/["'`]\)?,?|\s#.*/g, '').match(/\S+/g) ?? []);
     const valuesOf = (...names: string[]) => options.flatMap(([name, value]) => (names.includes(name) ? value : []));
-    const [context = '.'] = operands.filter((operand) => !operand.includes('$'));
+    // A variable at the start of a path, such as `$PWD` or `$WORKSPACE`, is taken for the script's working folder.
+    const toRelative = (each: string) => each.replace(/^\$[^/]+\//, './');
+    const [context = '.'] = operands.map(toRelative).filter((operand) => !operand.includes('$'));
     // A script may run in its own folder, or in the repository's.
     return [...new Set([dirname(path), '.'])].map((base) => ({
       images: valuesOf('-t', '--tag'),
-      dockerfile: join(base, folder, valuesOf('-f', '--file')[0] ?? join(context, 'Dockerfile')),
+      dockerfile: join(base, folder, valuesOf('-f', '--file').map(toRelative)[0] ?? join(context, 'Dockerfile')),
       context: join(base, folder, context, '.'),
       args: toBuildArgs(valuesOf('--build-arg')),
       target: toLiteral(valuesOf('--target')[0]),

@@ -5,7 +5,7 @@ import { isValidSegment, splitPathId } from '../../protocols/marathon/definition
 /** The words for stages, from the most to the least suitable for a local cluster. The empty pattern is no stage. */
 const stages = [
   /^(local(host)?|devcluster|vagrant|minimesos|laptop)$/,
-  /^(dev|devel|develop|development|sandbox)\d*$/,
+  /^(dev|devel|develop|development|sandbox|snapshot)\d*$/,
   /^(stag(e|ing)?|stg|test(ing)?|qa|uat|sit|int|integration|pre(prod)?|acceptance|beta|perf)\d*$/,
   /^$/,
   /^(prod|production|prd|pro|live|canary)\d*$/,
@@ -77,6 +77,16 @@ export function isOfficialImage(image: string): boolean {
 export function isWellKnownImage(image: string): boolean {
   const { namespace, name } = parseImage(image);
   return officialImages.has(name) || vendors.test(namespace);
+}
+
+/** Whether an image is on Docker Hub, in an account of a project or a person. */
+export const isOnDockerHub = (image: string) => /^[a-z\d][\w-]*$/.test(parseImage(image).namespace);
+
+/** Whether an image is named as public tools are: after their account, or after the program that they serve. */
+export function isToolImage(image: string): boolean {
+  const { namespace, name } = parseImage(image);
+  const words = splitWords(name);
+  return words.some((word) => officialImages.has(word)) || namespace.startsWith(words[0] ?? '/');
 }
 
 /** Converts a name to a valid part of an app's id. */

@@ -16,8 +16,9 @@ export interface Repository {
 
 const vendoredFolder =
   /(^|\/)(\.git|node_modules|bower_components|vendors?|_vendor|third[-_]?party|Godeps|Pods|site-packages|\.?venv|\.terraform|\.devcontainer|target)\//;
+/** In a folder of deployments, `test` is a stage. */
 const fixtureFolder =
-  /(^|\/)(_*(tests?|mocks?|fixtures?|snapshots)_*|test[-_]?(data|resources|files)|specs?|e2e|[\w-]+[-_]tests|src\/it)\//i;
+  /(^|(?<!\b(deploy(ments?)?|marathon|dcos|env(ironment)?s?|conf(igs?)?))\/)(_*(tests?|mocks?|fixtures?|snapshots)_*|test[-_]?(data|resources|files)|specs?|e2e|[\w-]+[-_]tests|src\/it)\//i;
 
 const maxFiles = 300_000;
 
@@ -39,7 +40,6 @@ export async function listRepository(root: string, folders: readonly string[]): 
   }
   return {
     root,
-
     files: [...files].sort(),
     fixtures: [...fixtures].filter((path) => !files.has(path)),
   };

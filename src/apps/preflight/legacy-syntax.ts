@@ -1,4 +1,5 @@
 /** Finds what older versions of Marathon, or other clusters, accept but the local Marathon 1.11 rejects. */
+import { singleInstanceLabel } from '../../protocols/marathon/definition/validate.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import type { Json } from '../definitions/map-strings.ts';
@@ -94,13 +95,21 @@ function repairConstraints(app: RawDefinition): Repair[] {
   });
 }
 
-/** Older versions had the default 1 for each member of the strategy. A resident app's strategy is removed instead. */
+/**
+ * Older versions had the default 1 for each member of the strategy; an app with the single-instance label needs 0.
+ * A resident app's strategy is removed instead.
+ */
 function repairUpgradeStrategy(app: RawDefinition): Repair[] {
-  if (!isObject(app.upgradeStrategy) || findUnsupportedFields(app).some(({ field }) => field === 'upgradeStrategy'))
-    return [];
+  const isSingle = String(valueAt(app, ['labels', singleInstanceLabel])) === 'true';
+  const isRemoved = findUnsupportedFields(app).some(({ field }) => field === 'upgradeStrategy');
+  if (isRemoved || !(isSingle || isObject(app.upgradeStrategy))) return [];
   return ['upgradeStrategy.minimumHealthCapacity', 'upgradeStrategy.maximumOverCapacity']
     .filter((field) => read(app, field) === undefined)
-    .map((field) => ({ field, problem: `Marathon 1.11 needs ${field}`, edits: { set: { [field]: 1 } } }));
+    .map((field) => ({
+      field,
+      problem: `Marathon 1.11 needs ${field}`,
+      edits: { set: { [field]: isSingle ? 0 : 1 } },
+    }));
 }
 
 /** Older versions converted numbers to text, and the reverse. */

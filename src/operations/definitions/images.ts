@@ -108,7 +108,7 @@ async function nameBuild(set: ImageSet, build: Build, index: number) {
       'NO_DOCKERFILE',
       `${marker}: there is no ${existsSync(folder) ? dockerfile : folder}`,
       {
-        hint: 'Correct it in devcluster.yml: `context` is relative to that file, and `dockerfile` to the context.',
+        hint: 'Correct it in devcluster.yml: `context` is relative to that file, and `dockerfile` to the context. If a command creates them, name it in `before`.',
       },
     );
   const source: ImageSource = { folder, dockerfile, args: build.args, target: build.target };

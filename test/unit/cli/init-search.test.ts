@@ -125,6 +125,11 @@ describe('files', () => {
       { 'prod/a.json': app('/prod/a'), 'staging/a.json': app('/stg/a') },
       ['staging/a.json'],
     ],
+    [
+      'a stage named test before production',
+      { 'deploy/prod/a.json': app('/a'), 'deploy/test/a.json': app('/a'), 'src/test/deploy/local/a.json': app('/a') },
+      ['deploy/test/a.json'],
+    ],
     ['the stage in the id', { 'one.json': app('/web'), 'two.json': app('/team-dev/web') }, ['two.json']],
     [
       'other ids and images',
@@ -151,6 +156,13 @@ describe('files', () => {
     const files = { 'dev.json': app('/dev/a'), 'prod.json': app('/prod/a'), 'test/b.json': app('/b', 'b') };
     const { config } = await init(files, '--build', '--from', 'dev.json', 'prod.json', 'test');
     expect(config.apps).toEqual(['dev.json', 'prod.json', 'test/b.json']);
+  });
+
+  it('with the label for a single instance get the strategy that Marathon requires', async () => {
+    const labels = { MARATHON_SINGLE_INSTANCE_APP: true };
+    const { text, stderr } = await init({ 'marathon.json': app('/web', 'redis', { labels }) });
+    expect(text).toContain('upgradeStrategy.maximumOverCapacity: 0');
+    expect(stderr).not.toContain('rejects');
   });
 
   it('with an id that a script replaces get a patch, which the other patches follow', async () => {
@@ -221,6 +233,66 @@ describe('images', () => {
       [{ app: '/pod', container: 'api', context: 'api' }],
     ],
     [
+      "being the only one beside other projects' sidecars",
+      {
+        'all.json': [app('/web', 'team/store'), app('/mail', 'postbox/postbox'), app('/stats', 'ann/redis_exporter')],
+        Dockerfile: dockerfile(),
+      },
+      [{ app: '/web', context: '.' }],
+    ],
+    [
+      'being the only one in a private registry',
+      { 'all.json': [app('/web'), app('/login', 'ann/gate:2')], 'Dockerfile.txt': dockerfile() },
+      [{ app: '/web', context: '.', dockerfile: 'Dockerfile.txt' }],
+    ],
+    [
+      'being the only one, with a name for each stage',
+      { 'all.json': [app('/a', 'team/code'), app('/b', 'team/code-snapshot')], Dockerfile: dockerfile() },
+      [{ app: ['/a', '/b'], context: '.' }],
+    ],
+    [
+      'being the last one',
+      { ...two, 'one/Dockerfile': dockerfile(), 'b/Dockerfile': dockerfile() },
+      [{ app: '/front', context: 'one' }, aAndB[1]!],
+    ],
+    ['their tags', { 'all.json': [app('/front', 'team/code:a-1'), app('/back', 'team/code:b')], ...both }, aAndB],
+    [
+      'the final stages of one Dockerfile',
+      { ...two, Dockerfile: 'FROM base:1 AS front\nFROM front AS one\nFROM base:1 as back\nCOPY --from=front /a /' },
+      [
+        { app: '/front', context: '.', target: 'one' },
+        { app: '/back', context: '.', target: 'back' },
+      ],
+    ],
+    [
+      "build commands that name the repository's folder by a variable",
+      {
+        ...two,
+        'ops/a.docker': dockerfile(),
+        'b/Dockerfile': dockerfile(),
+        'c/Dockerfile': dockerfile(),
+        Makefile: 'all:\n\tdocker build -t one -f $(CURDIR)/ops/a.docker $(CURDIR)\n\tdocker build -t two $$PWD/b',
+      },
+      [{ app: '/front', context: '.', dockerfile: 'ops/a.docker' }, aAndB[1]!],
+    ],
+    [
+      'a Compose file, but not as for mounted sources',
+      {
+        ...two,
+        ...both,
+        'b/Dockerfile.dev': dockerfile(),
+        'compose.yml': `services:
+          front: {build: {context: a, target: dev}, volumes: ['./a/src:/app']}
+          back: {build: {context: b, dockerfile: Dockerfile.dev}, volumes: ['./b:/app']}`,
+      },
+      aAndB,
+    ],
+    [
+      "being the only one that isn't for the compiler",
+      { 'marathon.json': app('/web'), 'Dockerfile.build': dockerfile(), 'Dockerfile.run': dockerfile() },
+      [{ app: '/web', context: '.', dockerfile: 'Dockerfile.run' }],
+    ],
+    [
       'nothing, for a well-known image',
       { 'marathon.json': app('/shop', 'redis:7'), Dockerfile: dockerfile() },
       undefined,
@@ -231,6 +303,11 @@ describe('images', () => {
       undefined,
     ],
     ['nothing, if two Dockerfiles fit equally', { 'marathon.json': app('/web'), ...both }, undefined],
+    [
+      "the last Dockerfile, unless it is a database's",
+      { ...two, 'one/Dockerfile': dockerfile(), 'redis/Dockerfile': dockerfile() },
+      [{ app: '/front', context: 'one' }],
+    ],
     ['nothing, if two images fit equally', { ...two, Dockerfile: dockerfile() }, undefined],
   ])('are matched by %s', async (_, files, expected) => {
     const { code, config } = await init(files);
@@ -259,6 +336,32 @@ describe('images', () => {
     expect(config.build).toMatchObject([{ context }]);
   });
 
+  it.each<[string, Files, object]>([
+    [
+      'the sources, if the Dockerfile is alone in its folder',
+      { 'docker/php/Dockerfile': dockerfile('COPY . /app'), 'index.php': '' },
+      { context: '.', dockerfile: 'docker/php/Dockerfile' },
+    ],
+    [
+      "Maven's future output",
+      { 'api/src/main/docker/Dockerfile': dockerfile('ADD api-1.jar /'), 'api/pom.xml': '' },
+      { context: 'api/target', dockerfile: '../src/main/docker/Dockerfile' },
+    ],
+    [
+      "Gradle's future output",
+      { Dockerfile: dockerfile('COPY *.war /'), 'build.gradle.kts': '' },
+      { context: 'build/libs', dockerfile: '../../Dockerfile' },
+    ],
+    [
+      "the archive that Maven's plugin would name",
+      { Dockerfile: dockerfile('ARG JAR_FILE', 'COPY ${JAR_FILE} app.jar'), 'pom.xml': '' },
+      { context: '.', args: { JAR_FILE: 'target/*.jar' } },
+    ],
+  ])('are built from %s', async (_, files, build) => {
+    const { config } = await init({ 'marathon.json': app('/web'), ...files });
+    expect(config.build).toEqual([{ app: '/web', ...build }]);
+  });
+
   it('that need a command first get a warning, and no command', async () => {
     const files = { 'marathon.json': app('/web'), Makefile: 'image:\n\tmvn package && docker build .' };
     const compiled = await init({ ...files, Dockerfile: dockerfile('COPY target/app.jar /') });
@@ -282,6 +385,26 @@ describe('variables', () => {
     expect(config.build).toEqual([{ app: '/shop', context: '.' }]);
     expect(text).toContain('MEM: 128 # a guess');
     expect(stderr).toContain('these values are guesses; check them under `variables`:\n  NAME: shop\n');
+  });
+
+  it('get stand-ins that Marathon accepts in fields with few values', async () => {
+    const volumes = [{ containerPath: '/data', hostPath: '/tmp', mode: '${MODE}' }];
+    const fields = {
+      container: { type: '${TYPE}', docker: { image: 'redis' }, volumes },
+      networks: [{ mode: '${NET}' }],
+      constraints: [['hostname', '${RULE}', 'old.*']],
+    };
+    const { config, stderr } = await init({ 'marathon.json': app('/web', 'redis', fields) });
+    expect(config.variables).toEqual({ TYPE: 'DOCKER', MODE: 'RW', NET: 'container/bridge', RULE: 'UNLIKE' });
+    expect(stderr).not.toContain('rejects');
+  });
+
+  it("never get a repository's value that has the form of a key", async () => {
+    const { config } = await init({
+      'marathon.json': { id: '/web', cmd: 'serve', env: { A: '${PAYMENTS}', B: '${LOGS}' } },
+      'dev.env': 'PAYMENTS=sk_test_invented\nLOGS=0a1b2c3d-0000-4000-8000-0a1b2c3d4e5f',
+    });
+    expect(config.variables).toEqual({ PAYMENTS: { env: 'PAYMENTS' }, LOGS: { env: 'LOGS' } });
   });
 
   it("get the repository's defaults, but not those of production", async () => {
