@@ -50,7 +50,7 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
   expect(outputOf('diff')).toContain('/my-app stays as it is');
   expect(outputOf('rollback')).toContain('roll /my-app back to');
   expect(outputOf('status')).toContain('node-3');
-  expect(outputOf('env')).toContain('MARATHON_URL=');
+  expect(outputOf('devcluster env')).toContain('MARATHON_URL=');
 
   await workspace.spawn('up', '--json').json();
   expect(await workspace.run('apps', '--json').json()).toContainEqual(expect.objectContaining({ id: '/my-app' }));
@@ -61,7 +61,8 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
 it("a team's onboarding script starts the cluster with its apps and secrets", { timeout: 120_000 }, async () => {
   const workspace = await createProject();
   onTestFinished(() => workspace.close());
-  await writeFile(join(workspace.folder, 'devcluster.yml'), `nodes: 1\napps: [marathon.json]\n${block('teamConfig')}`);
+  const config = `nodes: 1\nsamples: false\napps: [marathon.json]\n${block('teamConfig')}`;
+  await writeFile(join(workspace.folder, 'devcluster.yml'), config);
   await writeFile(join(workspace.folder, 'setup.sh'), commandsOf(block('setupScript')).join('\n'));
   openReaderShell(workspace).replay(block('runSetup'));
   expect(await workspace.run('apps', '--json').json()).toMatchObject([{ id: '/hello', tasksHealthy: 1 }]);
@@ -87,7 +88,7 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
   afterAll(() => workspace.close());
 
   it('the first app is deployed, changed and rolled back', async () => {
-    onTestFinished(() => void shell.run('devcluster remove /hello'));
+    onTestFinished(() => void shell.run('rm -rf .git .gitignore && devcluster remove /hello'));
     // The workspace also holds the cluster's state, which isn't a part of the reader's project.
     await save('.gitignore', '*\n!marathon.json\n!server.js\n');
     shell.run('git init -q && git -c user.name=t -c user.email=t@localhost commit -qm first --allow-empty');
