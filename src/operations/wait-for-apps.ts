@@ -23,6 +23,13 @@ interface MissingApp {
   stuckLimitMs: number | undefined;
 }
 
+interface StartedCluster extends OpenCluster {
+  /** The seconds that its start has taken of the timeout. */
+  seconds: number;
+  /** The id of the only app to wait for; by default, all are awaited. */
+  awaitedApp?: string;
+}
+
 interface AppsState {
   missing: MissingApp[];
   /** For how much longer the youngest task without a health check has to stay up. */
@@ -42,14 +49,13 @@ const maxUnhealthyMs = 15_000;
 
 /**
  * Waits until the apps and pods of a cluster run again after nodes were started, and warns about those that don't.
- * @param cluster with the seconds that its start has taken of the timeout
  * @param timeoutSeconds by default the configured one, which is longer on a busy machine
  * @returns the seconds that it has waited
  * @throws the signal's reason
  */
 export async function waitForApps(
   context: OperationContext,
-  cluster: OpenCluster & { seconds: number },
+  cluster: StartedCluster,
   timeoutSeconds = computeStartTimeout(cluster.record.config, cluster.record.plan) * readCpuContention(),
 ): Promise<number> {
   if (cluster.record.plan.endpoints.marathon.length === 0) return 0;
@@ -61,17 +67,17 @@ export async function waitForApps(
 }
 
 /** @returns the apps that are missing in the end */
-async function pollApps(
-  context: OperationContext,
-  cluster: OpenCluster & { seconds: number },
-  deadline: number,
-): Promise<MissingApp[]> {
+async function pollApps(context: OperationContext, cluster: StartedCluster, deadline: number): Promise<MissingApp[]> {
   const { progress, signal } = context;
   const destination = createClusterDestination(context, cluster);
   const timeoutError = () => new Error('Marathon did not answer in time');
   const commandStartedAt = Date.now() - cluster.seconds * 1000;
   const fetchInTime = () =>
-    withDeadline(untilAborted(fetchAppsState(destination, commandStartedAt), signal), deadline + graceMs, timeoutError);
+    withDeadline(
+      untilAborted(fetchAppsState(destination, commandStartedAt, cluster.awaitedApp), signal),
+      deadline + graceMs,
+      timeoutError,
+    );
   const isWorthWaiting = createWaitFilter(deadline);
   let state: AppsState | undefined;
   let step: Step | undefined;
@@ -120,8 +126,13 @@ async function isLeaderless({ record: { plan }, runtime }: OpenCluster): Promise
   return units === undefined || (outageOf(plan, units)?.leaderless ?? false);
 }
 
-async function fetchAppsState(destination: ClusterDestination, commandStartedAt: number): Promise<AppsState> {
-  const responses = await fetchMarathonState(destination.marathon);
+async function fetchAppsState(
+  destination: ClusterDestination,
+  commandStartedAt: number,
+  awaitedApp: string | undefined,
+): Promise<AppsState> {
+  const all = await fetchMarathonState(destination.marathon);
+  const responses = awaitedApp ? { ...all, apps: all.apps.filter(({ id }) => id === awaitedApp), pods: [] } : all;
   const { apps, pods, deployments } = responses;
   if (apps.length + pods.length === 0) return { missing: [], stayUpMs: 0 };
   const [liveIds, diagnoses] = await Promise.all([

@@ -124,6 +124,14 @@ describe('intercept', () => {
     expect(await getFromTasks('/shop/api')).toEqual(['task red', 'task red']);
   });
 
+  it("doesn't wait for other apps when it ends", async () => {
+    await writeFile(join(workspace.folder, 'huge.json'), JSON.stringify({ id: '/huge', cmd: 'sleep 9', cpus: 999 }));
+    await workspace.run('deploy', 'huge.json', '--no-wait', '--json').json();
+    onTestFinished(async () => void (await workspace.run('remove', '/huge', '--force')));
+    const { code, stderr } = await workspace.spawn('intercept', '/shop/api', '--', 'true');
+    expect([code, stderr]).toEqual([0, expect.not.stringContaining('/huge')]);
+  });
+
   it('passes on half-closed connections and large bodies', async () => {
     const { variables } = await intercept('/shop/api');
     const server = createTcpServer({ allowHalfOpen: true }, (socket) => socket.pipe(socket)).listen(
