@@ -1,4 +1,5 @@
 // Finds out how a repository builds its own images: in Compose files, and by `docker build` in scripts and CI files.
+import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { readYaml } from '../../config/yaml.ts';
 import { valueOr } from '../../support/errors.ts';
@@ -23,6 +24,8 @@ export interface KnownBuild {
 const composeFile = /(^|\/)((docker-)?compose|fig)(?![^/]*test)[^/]*\.ya?ml$/i;
 const buildCommand =
   /(?:\bcd\s+(\S+)\s*(?:&&|;)\s*(?:sudo\s+)?)?\b(?:docker|podman)[)}]?\s+(?:(?:buildx|image)\s+)?build\s([^\n;&|>]*)/gi;
+/** A line that only enters or leaves a folder. The group has the path without a leading variable or `..`. */
+const folderChange = /^[ \t-]*(?:cd|pushd|popd)\b[ "']*(?:\$[^/\s]+\/|\.\.?\/)?(?:(\w[\w./-]*)["']?|\S*)[ \t\r]*$/gm;
 /** Variables that repeat each other can't make a command longer than this. */
 const maxCommandLength = 2000;
 const optionsWithoutValue = /^(-q|--(pull|no-cache|rm|force-rm|quiet|squash|compress|load|push))$/;
@@ -31,7 +34,7 @@ export function listKnownBuilds(repository: Repository): KnownBuild[] {
   return repository.files.flatMap((path) => {
     if (composeFile.test(path)) return readComposeFile(repository, path);
     const isScript = scriptFile.test(path) || /(^|\/)(package\.json|readme(\.md)?)$/i.test(path);
-    return isScript ? readBuildCommands(path, readText(repository, path) ?? '') : [];
+    return isScript ? readBuildCommands(repository, path) : [];
   });
 }
 
@@ -65,14 +68,19 @@ function readComposeFile(repository: Repository, path: string): KnownBuild[] {
   });
 }
 
-function readBuildCommands(path: string, text: string): KnownBuild[] {
-  const commands = [...text.replace(/\\\n/g, ' ').matchAll(buildCommand)];
+function readBuildCommands(repository: Repository, path: string): KnownBuild[] {
+  const text = (readText(repository, path) ?? '').replace(/\\\n/g, ' ');
+  const commands = [...text.matchAll(buildCommand)];
+  const changes = commands.length > 0 ? [...text.matchAll(folderChange)] : [];
   const values = new Map(
     commands.length > 0 ? listAssignments(text).filter(([, value]) => value.length < maxCommandLength) : [],
   );
   const expand = (line: string) =>
     line.slice(0, maxCommandLength).replace(/\$[({]?(\w+)[)}]?/g, (whole, name) => values.get(name) ?? whole);
-  return commands.flatMap(([, folder = '.', line = '']) => {
+  return commands.flatMap(({ 1: ownFolder, 2: line = '', index }) => {
+    const entered = changes.findLast((change) => change.index < index)?.[1] ?? '.';
+    const hasEntered = [dirname(path), '.'].some((base) => existsSync(join(repository.root, base, entered)));
+    const folder = ownFolder ?? (hasEntered ? entered : '.');
     // Variables may be defined by other variables. Spaces within a substitution don't separate words.
     const expanded = expand(expand(expand(line)))
       .slice(0, maxCommandLength)

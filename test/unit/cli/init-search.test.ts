@@ -200,6 +200,16 @@ describe('images', () => {
       aAndB,
     ],
     [
+      'build commands after a change of the folder',
+      {
+        ...two,
+        ...both,
+        Dockerfile: dockerfile(),
+        'ci/ship.sh': 'cd a\n\ndocker build -t one .\npushd ../b\ndocker build -t two .\npopd\ndocker build -t tools .',
+      },
+      aAndB,
+    ],
+    [
       'the names of folders and Dockerfiles',
       { ...two, 'fronts/docker/Dockerfile': dockerfile(), 'Dockerfile.two': dockerfile() },
       [
