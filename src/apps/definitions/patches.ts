@@ -31,8 +31,8 @@ export function patchDocument(document: Json, patches: readonly Patch[], options
   const forGroups = patches.filter(isForGroups);
   return mapDocumentApps(
     document,
-    (app, id) => patchApp(app, id, patches, options),
-    (group, id) => patchApp(group, id, forGroups, options),
+    (app, id) => patchDefinition(app, id, patches, options),
+    (group, id) => patchDefinition(group, id, forGroups, options),
   );
 }
 
@@ -41,7 +41,7 @@ export function listPatchedPaths(document: Json, patches: readonly Patch[], { al
   const pathsOfApps: string[][] = [];
   mapDocumentApps(document, (app, id) => {
     const usage: PatchUsage = new Map();
-    patchApp(app, id, patches, { usage, ...(aliasOf && { aliasOf }) });
+    patchDefinition(app, id, patches, { usage, ...(aliasOf && { aliasOf }) });
     pathsOfApps.push([...new Set([...usage.values()].flatMap((paths) => [...paths]))]);
     return app;
   });
@@ -71,10 +71,10 @@ function isForGroups({ app, set = {}, remove = [] }: Patch): boolean {
 }
 
 /**
- * Applies the matching patches to one app or pod, in their order, without changing the arguments.
+ * Applies the matching patches to one app, pod or group, in their order, without changing the arguments.
  * @param id its absolute id as written; patches find it by this id even after one of them has replaced it
  */
-export function patchApp(
+export function patchDefinition(
   app: Definition,
   id: string,
   patches: readonly Patch[],
@@ -117,18 +117,19 @@ function applyPatch(
     if (changed.length > 0) usedPaths.add(path);
     return changed;
   };
-  // Unlike `structuredClone`, this copy separates the values that a YAML alias shares.
-  const reduced = closeHoles(app);
-  for (const path of patch.remove ?? []) edit(reduced, path, undefined);
-  const patched = closeHoles(reduced);
+  // `editField` edits in place, and leaves a hole where it removes a list's item. `closeHoles` returns a copy without
+  // holes. Unlike `structuredClone`, it also separates the values that a YAML alias shares.
+  const afterRemovals = closeHoles(app);
+  for (const path of patch.remove ?? []) edit(afterRemovals, path, undefined);
+  const patched = closeHoles(afterRemovals);
   const changed = Object.entries(patch.set ?? {}).flatMap(([path, value]) =>
     edit(patched, path, renderValue(value as Json) ?? undefined),
   );
   const isChanged = ({ path }: TypeMismatch) => changed.some((keys) => keys.every((key, i) => key === String(path[i])));
-  const fitted = replaceMistypedValues(patched as Json, (mismatch) =>
+  const withExpectedTypes = replaceMistypedValues(patched as Json, (mismatch) =>
     isChanged(mismatch) ? convertToExpectedType(mismatch) : mismatch.value,
   );
-  return closeHoles(fitted as Definition);
+  return closeHoles(withExpectedTypes as Definition);
 }
 
 /**

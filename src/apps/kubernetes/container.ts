@@ -17,7 +17,7 @@ import { imageInRegistry, isUnbuilt, unbuiltImage } from './names.ts';
 import { byProtocol, type ConvertedPort } from './ports.ts';
 import { probesOfApp, probesOfContainer } from './probes.ts';
 import { userOf } from './users.ts';
-import { isMounted, isSandboxFolder, mountsOf } from './volumes.ts';
+import { isMounted, isSandboxFolder, mountsOfPodContainer } from './volumes.ts';
 
 /** A container in the terms of Kubernetes. */
 export type Container = Readonly<Record<string, unknown>> & { readonly image: string };
@@ -194,7 +194,7 @@ export function containerOfPod(pod: PodDefinition, index: number, context: Conve
     ports: ownPorts,
     resources: resourcesOf(container.resources, container.resourceLimits),
     probes: probesOfContainer(container.healthCheck, ownPorts, launcher, warn),
-    mounts: mountsOf(pod, index),
+    mounts: mountsOfPodContainer(pod, index),
     security: userOf(container.user ?? pod.user, launcher, warn),
     tty: container.tty ?? false,
     launcher,

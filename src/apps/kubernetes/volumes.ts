@@ -32,6 +32,7 @@ export function volumesOfApp(app: AppDefinition, warn: ReportWarning): Converted
   const result: ConvertedVolumes = { storage: [emptyFolder(sandboxMount.name)], mounts: [sandboxMount] };
   for (const volume of volumes) {
     const mountPath = inSandbox(volume.containerPath);
+    // Kubernetes allows one mount at a path. A persistent volume replaces an earlier mount; any other is left out.
     const earlierIndex = result.mounts.findIndex((other) => other.mountPath === mountPath);
     if (earlierIndex >= 0 && !('persistent' in volume)) {
       warn('container.volumes', `A second volume at ${mountPath} is left out.`);
@@ -54,9 +55,10 @@ function namesOf(volumes: readonly AppVolume[]): Map<AppVolume, string> {
   const names = new Map<AppVolume, string>();
   const paths = new Set<string>();
   for (const volume of volumes) {
-    const isClaim = (other: AppVolume) =>
+    // A `hostPath` that names a persistent volume mounts that volume's claim, so it needs no name of its own.
+    const isMountedPersistentVolume = (other: AppVolume) =>
       'persistent' in other && 'hostPath' in volume && other.containerPath === volume.hostPath;
-    if (volumes.some(isClaim)) continue;
+    if (volumes.some(isMountedPersistentVolume)) continue;
     const folder = toKubernetesName(volume.containerPath.split('/').findLast(Boolean) ?? 'volume');
     const path = inSandbox(volume.containerPath);
     if (paths.has(path) && !('persistent' in volume)) continue;
@@ -181,7 +183,8 @@ export function volumesOfPod({ containers, volumes, secrets }: PodDefinition, wa
   return [...containers.map((_, index) => emptyFolder(sandboxOf(index).name)), ...shared];
 }
 
-export function mountsOf({ containers, volumes, secrets }: PodDefinition, index: number): Mount[] {
+/** The mounts of the pod's container with this index. They include its sandbox, unless a volume is mounted there. */
+export function mountsOfPodContainer({ containers, volumes, secrets }: PodDefinition, index: number): Mount[] {
   const mounts = (containers[index]?.volumeMounts ?? []).map(({ name, mountPath, readOnly: isReadOnly }) => {
     const volume = volumes.find((each) => each.name === name);
     const secret =

@@ -6,7 +6,7 @@ import type { Problem } from '../../protocols/marathon/definition/problem.ts';
 import type { PodContainer } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
-import { patchApp } from '../definitions/patches.ts';
+import { patchDefinition } from '../definitions/patches.ts';
 import { completeDefinition } from '../definitions/validate.ts';
 import { createFinding, patch } from './findings.ts';
 import { findRepairs } from './legacy-syntax.ts';
@@ -42,7 +42,7 @@ export function readWorkloads(definitions: readonly Definitions[]): {
       for (const { edits, ...details } of neededRepairs)
         repairs.push(createFinding({ id, file }, { kind: 'syntax', ...details, fix: patch(edits) }));
       const patches = neededRepairs.map(({ edits }) => ({ app: '*', ...edits }));
-      rawDefinition = patchApp(rawDefinition, id, patches);
+      rawDefinition = patchDefinition(rawDefinition, id, patches);
       result = completeLeniently(rawDefinition, id);
     }
     if (!result.ok) {

@@ -26,12 +26,16 @@ export async function run(context: Context<'deploy'>): Promise<number> {
     );
     return 0;
   }
+  // The differences aren't printed if all apps are new. Unchanged apps are sent too, and Marathon leaves them alone.
   if (changes.some(({ change }) => change !== 'create'))
     for (const line of formatChanges(changes, createStyle(false)).split('\n')) context.progress.note(line);
   const ids = changes.map(({ id }) => id);
   await confirmChange(context, destination, `Deploy ${ids.join(', ')}`);
   const options = await readDeployOptions(context, destination);
   await pushImages(context, destination, planned.images);
-  const deployed = await deployDefinitions(context, destination, planned.definitions, { ...options, verb: 'deploy ' });
+  const deployed = await deployDefinitions(context, destination, planned.definitions, {
+    ...options,
+    titlePrefix: 'deploy ',
+  });
   return reportDeployments(context, deployed, undefined, ids);
 }

@@ -37,24 +37,24 @@ export async function changeApps(
   context: CommandContext<WaitingOptions>,
   destination: Destination,
   change: Deployment,
-  removed?: string,
+  removedRoot?: string,
 ): Promise<number> {
   await confirmChange(context, destination, `${change.title.charAt(0).toUpperCase()}${change.title.slice(1)}`);
   const options = await readDeployOptions(context, destination);
-  return reportDeployments(context, [await runDeployment(context, destination, change, options)], removed);
+  return reportDeployments(context, [await runDeployment(context, destination, change, options)], removedRoot);
 }
 
 /**
  * Prints the outcomes of deployments.
- * @param removed the app or group that was removed; other apps whose upgrade the removal completed aren't named
- * @param defined the ids of all deployed apps, so that unchanged ones can be listed if there are several deployments
+ * @param removedRoot the app or group that was removed; other apps whose upgrade the removal completed aren't named
+ * @param definedIds the ids of all defined apps, so that unchanged ones can be listed after several deployments
  * @returns the exit code
  */
 export function reportDeployments(
   context: CommandContext,
   results: readonly Deployed[],
-  removed?: string,
-  defined: readonly string[] = [],
+  removedRoot?: string,
+  definedIds: readonly string[] = [],
 ): number {
   // A result has no `state` if the command didn't wait for the deployment (--no-wait).
   const deployments = results.map((result) =>
@@ -63,17 +63,18 @@ export function reportDeployments(
   const failed = results.filter(
     (result): result is DeploymentOutcome => 'state' in result && result.state === 'failed',
   );
-  const listsUnchangedApps = results.length > 1 && defined.length > 0 && results.every((result) => 'state' in result);
+  const listsUnchangedApps =
+    results.length > 1 && definedIds.length > 0 && results.every((result) => 'state' in result);
   const changedApps = new Set(results.flatMap((result) => ('state' in result ? result.apps : [])));
   const unchanged = listsUnchangedApps
-    ? defined.filter((id) => !changedApps.has(id)).map((id) => `unchanged: ${id}`)
+    ? definedIds.filter((id) => !changedApps.has(id)).map((id) => `unchanged: ${id}`)
     : [];
   const reported = listsUnchangedApps
     ? results.filter(({ state, apps }) => state === 'failed' || apps.length > 0)
     : results;
   const text = reported.map((result) =>
     'state' in result
-      ? describeOutcome(result, removed)
+      ? describeOutcome(result, removedRoot)
       : adaptCommands`deployment ${result.deploymentId} goes on; see \`devcluster apps\``,
   );
   context.output.result({ deployments }, [...text, ...unchanged].join('\n'));

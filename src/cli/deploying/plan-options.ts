@@ -34,8 +34,9 @@ function chooseBuildPolicy({ options }: Context<'deploy'>): PlanOptions['image']
 }
 
 /**
- * Without arguments, the `apps` of devcluster.yml are deployed if there is no marathon.json. They also win over the one
- * beside a file with `build` or `variables`, where marathon.json is often the variant for production.
+ * Without arguments, the `apps` of devcluster.yml are deployed if the current folder has no marathon.json. They are also
+ * deployed if both files are in that folder and devcluster.yml has `build` or `variables`, because marathon.json is then
+ * often the variant for production.
  */
 async function listDefinitionsForCluster(context: Context<'deploy'>): Promise<PlanOptions['paths']> {
   const sources = configSources(context);

@@ -123,7 +123,7 @@ async function deployAgain(
   await pushImages(context, destination, planned.images);
   const outcomes = await deployDefinitions(context, destination, planned.definitions, {
     ...options,
-    verb: 'deploy ',
+    titlePrefix: 'deploy ',
     onSubmit: (submission) => (watch.submission = submission),
   });
   if (context.output.json) for (const outcome of outcomes) context.output.event({ deployment: outcome }, '');

@@ -52,7 +52,7 @@ export function TasksTab({ id, mesosTasks, chosenTaskId, view }: TasksTabProps) 
       )}
       {selected && (
         <TaskPanel
-          id={id}
+          appId={id}
           row={selected}
           starts={rows.filter(({ instance }) => instance === selected.instance)}
           view={view}

@@ -18,7 +18,8 @@ import { Resources } from './resources.tsx';
 const Shell = onDemand('the terminal', () => import('../shell/shell.tsx').then((module) => module.Shell));
 
 interface TaskPanelProps {
-  id: string;
+  /** The id of the task's app or pod. */
+  appId: string;
   row: TaskRow;
   /** The tasks of its instance: this one, and those before and after it. */
   starts: readonly TaskRow[];
@@ -37,18 +38,18 @@ const titles: Readonly<Record<TaskView, string>> = {
   shell: 'Shell',
 };
 
-export function TaskPanel({ id, row, starts, view, app, env }: TaskPanelProps) {
+export function TaskPanel({ appId, row, starts, view, app, env }: TaskPanelProps) {
   const views = taskViews.filter((each) => each !== 'shell' || row.state === 'TASK_RUNNING');
   return (
     <section class="panel filling" aria-label={`Task ${row.name}`}>
       <header>
         <h2>{row.name.replace(/, .*/, '')}</h2>
-        {starts.length > 1 && <Starts id={id} row={row} starts={starts} view={view} />}
+        {starts.length > 1 && <StartSelector appId={appId} row={row} starts={starts} view={view} />}
         <nav class="choices" aria-label="About the task">
           {views.map((each) => (
             <a
               key={each}
-              href={formatRoute({ page: 'app', id, tab: 'tasks', task: row.id, view: each })}
+              href={formatRoute({ page: 'app', id: appId, tab: 'tasks', task: row.id, view: each })}
               aria-current={each === view ? 'page' : undefined}
             >
               {titles[each]}
@@ -62,7 +63,7 @@ export function TaskPanel({ id, row, starts, view, app, env }: TaskPanelProps) {
             class="button small"
             title="Ends the task, and starts another one in its place"
             onClick={() =>
-              performAction(`${row.name} is being restarted`, (force) => killTask(id, row.id, false, force))
+              performAction(`${row.name} is being restarted`, (force) => killTask(appId, row.id, false, force))
             }
           >
             Restart this task
@@ -74,14 +75,14 @@ export function TaskPanel({ id, row, starts, view, app, env }: TaskPanelProps) {
   );
 }
 
-/** Leads to earlier tasks of a crashing instance, and to the newest one. */
-function Starts({ id, row, starts, view }: Pick<TaskPanelProps, 'id' | 'row' | 'starts' | 'view'>) {
+/** Lets the user switch between the tasks of a restarted instance, which are numbered by their start. */
+function StartSelector({ appId, row, starts, view }: Pick<TaskPanelProps, 'appId' | 'row' | 'starts' | 'view'>) {
   return (
     <select
       class="field starts"
       aria-label="Start"
       value={row.id}
-      onChange={({ currentTarget: { value: task } }) => navigate({ page: 'app', id, tab: 'tasks', task, view })}
+      onChange={({ currentTarget: { value: task } }) => navigate({ page: 'app', id: appId, tab: 'tasks', task, view })}
     >
       {starts.map((each) => (
         <option key={each.id} value={each.id}>
@@ -92,7 +93,7 @@ function Starts({ id, row, starts, view }: Pick<TaskPanelProps, 'id' | 'row' | '
   );
 }
 
-function View({ row, view, app, env }: Omit<TaskPanelProps, 'id' | 'starts'>) {
+function View({ row, view, app, env }: Omit<TaskPanelProps, 'appId' | 'starts'>) {
   if (view === 'environment') return <Environment env={env} task={row} />;
   if (view === 'resources') return <Resources task={row} />;
   if (view === 'details') return <Details row={row} app={app} task={app?.tasks?.find(({ id }) => id === row.id)} />;

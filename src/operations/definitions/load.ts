@@ -90,6 +90,7 @@ async function adaptFiles(
   { local, cluster, paths }: LoadOptions,
 ): Promise<DefinitionFile[]> {
   if (!local) return files;
+  // An item of `apps` is a path, or a command that prints definitions.
   const hasCommands = (items: ReadOptions['paths']) => items.some((item) => typeof item !== 'string');
   const hasAllCommands = hasCommands(paths) || !hasCommands(local.apps);
   const patched = await patchFiles(context, files, local, { cluster, hasAllCommands });

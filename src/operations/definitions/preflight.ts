@@ -35,19 +35,19 @@ export async function findProblems(
 /**
  * Checks the apps as Marathon has them now, to find out why their deployment is stuck.
  * @param roots the apps and groups of the deployment
- * @param siblings the apps and groups that the same command deployed earlier, which also take capacity
+ * @param earlierApps the apps and groups that the same command deployed earlier, which also take capacity
  */
 export async function findDeploymentProblems(
   context: OperationContext,
   { cluster, marathon }: Destination,
   roots: readonly string[],
-  siblings: readonly string[],
+  earlierApps: readonly string[],
 ): Promise<Finding[]> {
   if (!cluster) return [];
   const isIn = (ids: readonly string[], id: string) => ids.some((root) => isWithin(id, root));
   const workloads = await fetchWorkloads(marathon);
-  const siblingWorkloads = workloads.filter(({ id }) => isIn(siblings, id) && !isIn(roots, id));
-  const deployedWorkloads = [...siblingWorkloads, ...workloads.filter(({ id }) => isIn(roots, id))];
+  const earlierWorkloads = workloads.filter(({ id }) => isIn(earlierApps, id) && !isIn(roots, id));
+  const deployedWorkloads = [...earlierWorkloads, ...workloads.filter(({ id }) => isIn(roots, id))];
   const findings = await checkWorkloads(context, cluster, deployedWorkloads, workloads);
   return findings.filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
 }

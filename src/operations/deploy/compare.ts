@@ -13,6 +13,8 @@ type Compared = Pick<LoadedDefinitions, 'definitions' | 'images' | 'unreadFolder
  * Compares definitions with the running apps. An app whose definition is the same still counts as changed if its tasks
  * run an outdated image, or files that may have changed.
  * @param saved the files that have changed since the last deployment
+ * @returns the changes, and the definitions to deploy, whose labels and image names are adjusted so that Marathon
+ *   replaces the tasks of changed apps only
  */
 export async function compareWithRunning(
   context: OperationContext,
@@ -31,16 +33,16 @@ export async function compareWithRunning(
   const definitionFiles = definitions.map(({ source }) => resolve(context.cwd, source));
   const sourceFiles = saved.filter((file) => !definitionFiles.includes(file));
   const compare = (file: RenderedDefinitions) => {
-    const { sources = '' } = file;
+    const { sources: sourceFolder = '' } = file;
     const hasChangedSources =
-      unreadFolders.has(sources) || sourceFiles.some((each) => each.startsWith(`${sources}${sep}`));
+      unreadFolders.has(sourceFolder) || sourceFiles.some((each) => each.startsWith(`${sourceFolder}${sep}`));
     return planChanges(
       destination.marathon,
       file,
       (app, id) =>
         outdatedApps.has(id) ||
         imagesOf(app).some((image) => rebuiltImages.includes(image)) ||
-        (hasChangedSources && mentionsFolder(sources, app)),
+        (hasChangedSources && mentionsFolder(sourceFolder, app)),
       contents,
     );
   };

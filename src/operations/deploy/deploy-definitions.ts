@@ -14,13 +14,13 @@ import { recordPatchedFields } from './patched-fields.ts';
 
 /**
  * Deploys definitions, one deployment after the other, in the order of their dependencies.
- * @param options `verb` precedes the apps' names in the titles of the steps
+ * @param options `titlePrefix` precedes the apps' names in the titles of the steps
  */
 export async function deployDefinitions(
   context: OperationContext,
   destination: Destination,
   definitions: readonly Pick<Definitions, 'apps' | 'groups' | 'shellValues' | 'patchedFields'>[],
-  { verb = '', ...options }: DeployOptions & { verb?: string },
+  { titlePrefix = '', ...options }: DeployOptions & { titlePrefix?: string },
 ): Promise<Deployed[]> {
   const deployed: Deployed[] = [];
   const changes = orderByDependencies(definitions).flatMap((each) => splitIntoChanges(destination.marathon, each));
@@ -28,8 +28,13 @@ export async function deployDefinitions(
   await recordPatchedFields(context, destination, definitions);
   for (const [i, next] of changes.entries())
     try {
-      const siblings = changes.slice(0, i).flatMap((each) => each.apps);
-      const deployment = { title: `${verb}${next.apps.join(', ')}`, apps: next.apps, change: next.change, siblings };
+      const earlierApps = changes.slice(0, i).flatMap((each) => each.apps);
+      const deployment = {
+        title: `${titlePrefix}${next.apps.join(', ')}`,
+        apps: next.apps,
+        change: next.change,
+        earlierApps,
+      };
       const losses = await announceLosses(context, destination, await listRemovedApps(destination, next.group));
       const outcome = await withMaskedOutput(context, definitions, (masked) =>
         runDeployment(masked, destination, deployment, options),

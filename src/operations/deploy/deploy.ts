@@ -44,8 +44,8 @@ export interface Deployment {
   /** The apps and groups that must run in the end, whether or not the change affects them. */
   apps: readonly string[];
   change: MarathonChange;
-  /** The apps and groups that the same command has deployed before. */
-  siblings?: readonly string[];
+  /** The apps and groups that the same command has deployed before, which also take capacity. */
+  earlierApps?: readonly string[];
 }
 
 export interface DeployOptions {
@@ -67,7 +67,7 @@ export interface DeployOptions {
   /** Whether it is an error that another deployment replaces this one; otherwise the outcome says so. */
   throwsIfReplaced?: boolean;
   /** Whether the definitions are objects of a program, where hints about `{{folder}}` don't apply. */
-  isLiteral?: boolean;
+  isFromObjects?: boolean;
   /** Is given each change as it is sent. An abort doesn't stop the request. */
   onSubmit?: (submission: Promise<unknown>) => void;
 }
@@ -192,10 +192,10 @@ async function restartCancelledUpgrades(
 /** @param verifiedApps the apps and groups that must really run before the deployment counts as a success */
 function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]): DeploymentWaitOptions {
   const { context, destination, step, deadline } = run;
-  const { apps, siblings = [] } = run.deployment;
+  const { apps, earlierApps = [] } = run.deployment;
   const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, logsInstanceChanges } = run.options;
   const findProblems = async () =>
-    (await import('../definitions/preflight.ts')).findDeploymentProblems(context, destination, apps, siblings);
+    (await import('../definitions/preflight.ts')).findDeploymentProblems(context, destination, apps, earlierApps);
   const evidence = createDestinationEvidence(destination);
   return {
     timeoutMs: timeoutSeconds * 1000,
@@ -234,7 +234,7 @@ async function handleFailure(
     return rollBack(context, destination, error, { before: snapshot, ...limits });
   }
   const { marathon, cluster } = destination;
-  if (!cluster || options.isLiteral) return error;
+  if (!cluster || options.isFromObjects) return error;
   return withDeadline(withStartAdvice(error, marathon, cluster.plan.runtime), performance.now() + graceMs, () => error);
 }
 

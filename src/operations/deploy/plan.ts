@@ -65,14 +65,14 @@ export async function planDeployment(
   const losses = await findLosses(context, destination, removedIds);
   return {
     definitions: planned.map((each) => each.definitions),
-    changes: changes.map((change) => withData(change, losses)),
+    changes: changes.map((change) => withDataOutcome(change, losses)),
     losses,
     images: loaded.images,
     findings,
   };
 }
 
-function withData(change: AppChange, losses: readonly DataLoss[]): PlannedChange {
+function withDataOutcome(change: AppChange, losses: readonly DataLoss[]): PlannedChange {
   const loss = change.change === 'remove' && losses.find(({ app }) => app === change.id);
   return loss ? { ...change, data: isRestorable(loss) ? 'trash' : 'deleted' } : change;
 }

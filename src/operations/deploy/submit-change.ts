@@ -22,19 +22,21 @@ export async function submitChange(
   try {
     return await submitWhenUnlocked(attempt, isAbandoned, force);
   } catch (error) {
-    throw unanswered ? withOutcome(error, mayBeStoredNote, { unanswered }) : error;
+    throw unanswered ? withNoteIfUnreachable(error, mayBeStoredNote, { unanswered }) : error;
   }
 }
 
 /** Adds to an error that the deployment continues, if Marathon became unreachable after it had accepted it. */
 export function withAcceptedNote(error: unknown, deployment: string): unknown {
-  return withOutcome(error, 'Marathon has stored the change, and continues with it when it is back.', { deployment });
+  return withNoteIfUnreachable(error, 'Marathon has stored the change, and continues with it when it is back.', {
+    deployment,
+  });
 }
 
-function withOutcome(error: unknown, outcome: string, details: object): unknown {
+function withNoteIfUnreachable(error: unknown, note: string, details: object): unknown {
   if (!(error instanceof DevclusterError) || !isUnreachable(error)) return error;
   const { kind, code, message, hint } = error;
-  return new DevclusterError(kind, code, `${message}\n${outcome}`, {
+  return new DevclusterError(kind, code, `${message}\n${note}`, {
     hint,
     details: { ...(error.details as object | undefined), ...details },
     cause: error,

@@ -85,8 +85,8 @@ export async function deployFirstApps(
     containers: plan.runtime !== 'process',
     lenient: true,
   });
-  const isLiteral = apps.every((app) => typeof app !== 'string');
-  const options = { ...configuredTimeout(config), ...testDeployOptions, together: true, isLiteral };
+  const isFromObjects = apps.every((app) => typeof app !== 'string');
+  const options = { ...configuredTimeout(config), ...testDeployOptions, together: true, isFromObjects };
   await deployProject(context, createClusterDestination(context, cluster), project, options);
 }
 

@@ -3,7 +3,7 @@ import type { Json } from '../../../src/apps/definitions/map-strings.ts';
 import {
   describeUnusedPatches,
   type PatchUsage,
-  patchApp,
+  patchDefinition,
   patchDocument,
 } from '../../../src/apps/definitions/patches.ts';
 import { parseConfigFile } from '../../../src/config/file.ts';
@@ -28,7 +28,7 @@ const web = {
   },
 };
 
-const patched = (patch: Omit<Patch, 'app'>) => patchApp(web, web.id, [{ app: web.id, ...patch }]);
+const patched = (patch: Omit<Patch, 'app'>) => patchDefinition(web, web.id, [{ app: web.id, ...patch }]);
 const parse = (text: string) => parseConfigFile('/p/devcluster.yml', text, '/p');
 
 describe('patches', () => {
@@ -88,7 +88,7 @@ describe('patches', () => {
     ['/shop/web*web', false],
     ['/shop/**/eb', false],
   ])('selects /shop/web by %j: %s', (app, matches) => {
-    expect(patchApp(web, web.id, [{ app, set: { instances: 1 } }]).instances).toBe(matches ? 1 : 11);
+    expect(patchDefinition(web, web.id, [{ app, set: { instances: 1 } }]).instances).toBe(matches ? 1 : 11);
   });
 
   it('reaches apps and pods in nested groups, and renames a group', () => {
@@ -115,7 +115,7 @@ describe('patches', () => {
   it('keeps the spelling of YAML numbers where Marathon wants text', () => {
     const set = '{ env.VERSION: 1.10, env.ON: true, cpus: 0.50, args: [run, 007], requirePorts: false }';
     const { raw } = parse(`patches:\n  - app: /a\n    set: ${set}\n`);
-    expect(patchApp({ id: '/a' }, '/a', raw.patches ?? [])).toEqual({
+    expect(patchDefinition({ id: '/a' }, '/a', raw.patches ?? [])).toEqual({
       id: '/a',
       env: { VERSION: '1.10', ON: 'true' },
       cpus: 0.5,
@@ -126,7 +126,7 @@ describe('patches', () => {
 
   it('leaves a wrong type that the file has for validation to report', () => {
     const patches = [{ app: '/a', set: { 'env.B': 2 } }];
-    expect(patchApp({ id: '/a', env: { A: 1 } }, '/a', patches).env).toEqual({ A: 1, B: '2' });
+    expect(patchDefinition({ id: '/a', env: { A: 1 } }, '/a', patches).env).toEqual({ A: 1, B: '2' });
   });
 
   it('reports a malformed path with its line', () => {

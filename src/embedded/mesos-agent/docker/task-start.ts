@@ -28,22 +28,23 @@ import type { DockerTask, OpenNetwork, RunningContainer } from './tools.ts';
 
 /**
  * @param killed aborted when the task is killed before its container has started
- * @param onPrepared called when the container exists, or can't be created
+ * @param onStarting reports TASK_STARTING, once. It is called when the container exists, or can't be created.
  * @throws Error with a message for the task's status
  */
 export async function startTaskContainer(
   task: DockerTask,
   killed: AbortSignal,
-  onPrepared: () => void,
+  onStarting: () => void,
 ): Promise<RunningContainer> {
   const { docker, spec, lifetime, name } = task;
-  // The executor of a group starts before its containers.
-  if (spec.parent) onPrepared();
+  // The executor of a task group starts before its containers, so its tasks report TASK_STARTING at once.
+  if (spec.parent) onStarting();
   const { groupNetwork, buildContainer } = await (usesDockerContainerizer(spec.task)
     ? prepareDockerContainer(task, killed)
     : prepareMesosContainer(task, killed));
-  const sizes = await readLogSizes(spec.directory);
-  const taskContainer = buildContainer(buildLabels(task, sizes));
+  // The container's output will be appended to the sandbox's `stdout` and `stderr`, from these sizes on.
+  const logSizes = await readLogSizes(spec.directory);
+  const taskContainer = buildContainer(buildLabels(task, logSizes));
   const { HostConfig } = taskContainer.request;
   // A job's output is copied from the attached container (job-output.ts), so the engine keeps no log of it.
   HostConfig.LogConfig = isJobTask(spec.task)
@@ -51,9 +52,14 @@ export async function startTaskContainer(
     : limitLogConfig(HostConfig.LogConfig, spec.outputBytes);
   if (hasJobInput(spec.task)) Object.assign(taskContainer.request, { OpenStdin: true, StdinOnce: true });
   if (isNodeNetwork(taskContainer.network)) await mountNameFiles(HostConfig, spec.secretsFolder);
-  const containerStart = createAndStartContainer(task, taskContainer, killed, onPrepared);
+  const containerStart = createAndStartContainer(task, taskContainer, killed, onStarting);
   try {
-    return { ...(await untilAborted(containerStart, killed)), taskNetwork: taskContainer, groupNetwork, sizes };
+    return {
+      ...(await untilAborted(containerStart, killed)),
+      taskNetwork: taskContainer,
+      groupNetwork,
+      sizes: logSizes,
+    };
   } catch (error) {
     // A hanging engine may still start the container, so remove it afterwards. If the agent is stopping, its next run
     // takes the container over.
@@ -119,8 +125,11 @@ async function prepareMesosContainer(task: DockerTask, signal: AbortSignal): Pro
   const mounts = [...common.mounts, ...(await prepareVolumeMounts(task))];
   const environment = { ...spec.environment, ...(groupNetwork ? { MESOS_CONTAINER_IP: groupNetwork.reachedAt } : {}) };
   const container = { ...common, mounts, image, config: imageInfo?.Config ?? {}, environment, user };
-  const at = selectTaskNetwork(task, groupNetwork);
-  return { groupNetwork, buildContainer: (labels) => buildMesosContainer(spec.task, { ...container, labels, at }) };
+  const network = selectTaskNetwork(task, groupNetwork);
+  return {
+    groupNetwork,
+    buildContainer: (labels) => buildMesosContainer(spec.task, { ...container, labels, at: network }),
+  };
 }
 
 /** Creates the sandbox with the task's files, and collects the settings that both containerizers need. */
@@ -157,12 +166,12 @@ async function createAndStartContainer(
   task: DockerTask,
   taskContainer: TaskContainer,
   signal: AbortSignal,
-  onPrepared: () => void,
+  onStarting: () => void,
 ): Promise<Pick<RunningContainer, 'id'>> {
   const { docker, spec } = task;
   // Swarm looks for the container at the task's first status update, so that is only sent now. If the engine rejects
   // the request, the failure still follows that update.
-  const id = await createTaskContainer(docker, spec.containerId, taskContainer, signal).finally(onPrepared);
+  const id = await createTaskContainer(docker, spec.containerId, taskContainer, signal).finally(onStarting);
   signal.throwIfAborted();
   const { launchTimeoutMs } = docker.flags;
   const attach = () => startJobOutputCopy(spec.directory, (stop) => docker.engine.attach(id, stop));

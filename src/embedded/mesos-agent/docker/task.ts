@@ -44,9 +44,9 @@ export function createDockerTaskRunner(tools: TaskTools, docker: DockerTools, sp
     group: undefined,
   };
   return {
-    async start(killed, onPrepared) {
+    async start(killed, onStarting) {
       task.group = joinGroupNetwork(docker, spec, false);
-      return superviseContainer(task, await startTaskContainer(task, killed, onPrepared));
+      return superviseContainer(task, await startTaskContainer(task, killed, onStarting));
     },
     async resume({ stopped }) {
       task.group = joinGroupNetwork(docker, spec, true);
