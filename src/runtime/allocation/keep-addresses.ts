@@ -42,11 +42,14 @@ export async function keepAddresses(
     ...(usesBlocks ? stored.nodes.map(blockOf) : []),
   ];
   const usedAddresses = new Set(stored.nodes.map((node) => node.address));
+  const runningNodes = new Set<string>();
+  for (const { name } of stored.nodes) if (await isRunning(name)) runningNodes.add(name);
 
   const keepNode = async (node: NodeAllocation, needed: readonly PortName[]): Promise<ClaimedNode> => {
     const { name, address, ports } = node;
-    const keptPorts = needed.filter((port) => port in ports);
-    if (!(await isRunning(name))) await assertStillFree(node, keptPorts, taken);
+    // A running node may serve a lost node's ports for browsers, and gives them back when that node has started.
+    const keptPorts = needed.filter((port) => port in ports && (isAtNode(port) || runningNodes.size === 0));
+    if (!runningNodes.has(name)) await assertStillFree(node, keptPorts, taken);
     const claim = usesBlocks ? blockOf(node) : subnetIn(address);
     return { address, ports: { ...ports, ...newPorts.ports.get(name) }, claim };
   };
