@@ -208,7 +208,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     expect(Object.keys(Networks).sort()).toEqual([network, `${network}-other`]);
     expect(running.container_status?.network_infos).toEqual([
       {
-        ip_addresses: [network, `${network}-other`].map((name) => ({
+        ip_addresses: [`${network}-other`, network].map((name) => ({
           protocol: 'IPv4',
           ip_address: Networks[name]?.IPAddress,
         })),

@@ -89,8 +89,9 @@ it('adds no example to the configured apps, and suggests commands that fit them'
   expect.soft(existsSync(join(workspace.folder, 'marathon.json'))).toBe(false);
   expect.soft(await workspace.run('apps', '--json').json()).toMatchObject([{ id: '/shop/checkout-service' }]);
   expect.soft(stdout).not.toContain('marathon.json');
+  expect.soft(stderr).not.toContain('--engine mesos');
   // The program is called by its path here, which makes the commands longer, as npx does.
-  expect.soft(stderr).toMatch(/devcluster\.js -c \S+-mesos up --engine mesos/);
+  expect.soft(stdout).toContain('devcluster.js open');
   const rows = stdout.split('\n').filter((line) => line.startsWith('  '));
   expect(rows).toHaveLength(6);
   expect(new Set(rows.map((row) => row.lastIndexOf('  '))).size, stdout).toBe(1);
