@@ -1,9 +1,20 @@
 import { createServer } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const { TITLE, QUOTES_URL } = process.env;
 
-createServer(async (_request, response) => {
-  const quote = await fetch(QUOTES_URL).then((reply) => reply.text(), String);
-  response.end(`${TITLE}: ${quote}\n`);
+/** Mesos-DNS takes about a second to learn the address of a new task, so a failed request is repeated. */
+async function fetchQuote(attempts = 10) {
+  try {
+    return await (await fetch(QUOTES_URL, { signal: AbortSignal.timeout(1000) })).text();
+  } catch (error) {
+    if (attempts === 1) return String(error);
+    await sleep(500);
+    return fetchQuote(attempts - 1);
+  }
+}
+
+createServer(async (request, response) => {
+  response.end(request.url === '/health' ? 'ok' : `${TITLE}: ${await fetchQuote()}\n`);
 }).listen(3000);
 process.on('SIGTERM', () => process.exit());
