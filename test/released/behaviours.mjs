@@ -1,12 +1,10 @@
-// Small programs that were written against a release, and that a later one once broke. They need a cluster in Docker.
+// Small programs that were written against a release. They need a cluster in Docker.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findProgram } from '../support/find-program.mjs';
-
-export const behavioursRelease = '3dd9372';
 
 const docker = (...args) => execFileSync('docker', args, { encoding: 'utf8' }).trim();
 
@@ -52,7 +50,7 @@ async function until(what, find) {
   throw new Error(`there is no ${what}`);
 }
 
-export const behaviours = {
+const programsOf020 = {
   async 'a container in a named network reaches a task at the reported address'(devcluster, workbench) {
     const { image, network } = workbench;
     await deploy(devcluster, workbench, {
@@ -94,3 +92,52 @@ export const behaviours = {
     assert.equal((await job).stdout, 'before\nafter\n');
   },
 };
+
+const programsOf040 = {
+  async '`build` runs an app from the checkout, and again after an edit'(devcluster, { folder, image }) {
+    const context = join(folder, 'context');
+    mkdirSync(context);
+    writeFileSync(join(context, 'Dockerfile'), `FROM ${image}\nARG WORD\nENV WORD=$WORD\nCOPY made /made\n`);
+    const build = [{ app: '/built', context, args: { WORD: 'argument' }, before: 'cat context/source >context/made' }];
+    writeFileSync(join(folder, 'build.yml'), JSON.stringify({ build }));
+    const container = { type: 'DOCKER', docker: { image: 'registry.invalid/built', forcePullImage: true } };
+    const app = { id: '/built', cmd: 'exec sleep 1000', cpus: 0.1, mem: 32, container, taskKillGracePeriodSeconds: 0 };
+    writeFileSync(join(folder, 'built.json'), JSON.stringify(app));
+    for (const text of ['first', 'second']) {
+      writeFileSync(join(context, 'source'), `${text}\n`);
+      const { deployments } = await devcluster(['deploy', 'built.json', '--config', 'build.yml']);
+      assert.deepEqual(deployments[0].apps, ['/built']);
+      const script = 'read made </made; echo $made $WORD';
+      assert.equal(await devcluster(['exec', 'app:/built', '--', 'sh', '-c', script]), `${text} argument\n`);
+    }
+  },
+
+  async '`variables` fill in a template, also from the shell'(devcluster, { folder }) {
+    const variables = { COUNT: 2, FOLDER: { env: 'HOME' } };
+    writeFileSync(join(folder, 'variables.yml'), JSON.stringify({ variables }));
+    const template = '{"id":"/filled","cmd":"exec sleep 1000","cpus":0.1,"instances":@COUNT@,"env":{"A":"$FOLDER"}}';
+    writeFileSync(join(folder, 'filled.json.tmpl'), template);
+    await devcluster(['deploy', 'filled.json.tmpl', '--config', 'variables.yml']);
+    const { MARATHON_URL: marathon } = await devcluster(['env']);
+    const { app } = await (await fetch(`${marathon}/v2/apps/filled`)).json();
+    assert.deepEqual([app.tasksRunning, app.env], [2, { A: folder }]);
+  },
+
+  async "`intercept` leads an app's URL to a command, and exits with its code"(devcluster, workbench) {
+    await deploy(devcluster, workbench, { id: '/caught', cmd: 'exec sleep 1000', env: { WHO: 'the command' } });
+    const { named } = await devcluster(['open', '/caught']);
+    const { host, port } = new URL(named);
+    const script = `
+      http.createServer((_, response) => response.end(process.env.WHO)).listen(process.env.PORT0, process.env.HOST);
+      const ask = () => http.get({ host: '127.0.0.1', port: ${port}, headers: { host: '${host}' } }, (response) => {
+        if (response.statusCode !== 200) return response.resume(), setTimeout(ask, 200);
+        response.pipe(fs.createWriteStream('response')).on('close', () => process.exit(42));
+      });
+      ask();`;
+    await assert.rejects(devcluster(['intercept', '/caught', '--', process.execPath, '-e', script]), { exitCode: 42 });
+    assert.equal(readFileSync(join(workbench.folder, 'response'), 'utf8'), 'the command');
+  },
+};
+
+/** The programs by the commit of the release that they were written against. */
+export const behaviours = { '3dd9372': programsOf020, '3add970': programsOf040 };

@@ -11,6 +11,10 @@ const files = {
   'oversized.json': { ...sleeper, id: '/oversized', cpus: 1000 },
   'failing.json': { ...sleeper, id: '/failing', cmd: 'echo broken >&2; exit 3', healthChecks: [{ protocol: 'TCP' }] },
   'wrong.yml': { nodes: 'many' },
+  'template.json': { ...sleeper, id: '/templated', mem: '{{MEM}}', env: { GREETING: '{{GREETING}}' } },
+  'variables.yml': { variables: { MEM: 24, GREETING: 'hello' } },
+  'image.json': { ...sleeper, id: '/built', container: { type: 'DOCKER', docker: { image: 'registry.invalid/x' } } },
+  'build.yml': { build: [{ app: '/built', context: 'absent' }] },
 };
 
 /** Command lines in their order. A remark after `#` tells repeated ones apart. Add lines, but change none. */
@@ -41,6 +45,11 @@ const commands = [
   'scale /shop/web 2',
   'update /shop/web --set mem=24',
   'history /shop/web',
+  'open /shop/web',
+  'intercept /shop/web -- false',
+  'intercept /unknown -- true',
+  'diff template.json --config variables.yml',
+  'deploy image.json --config build.yml',
   'remove /shop/web',
   'deploy changed.json --no-wait',
   'scale /unknown 1',
@@ -68,7 +77,10 @@ export async function shapesOfOutputs({ folder, run }) {
   for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), JSON.stringify(content));
   const shapes = {};
   for (const line of commands) {
-    const { code, stdout } = await run([...line.split(' #')[0].split(' '), '--json', '--yes'], 's3cret');
+    const [command, ...rest] = line.split(' #')[0].split(' ');
+    // The options come first, since words after `--` belong to another program.
+    const args = rest.includes('--') ? [command, '--json', '--yes', ...rest] : [command, ...rest, '--json', '--yes'];
+    const { code, stdout } = await run(args, 's3cret');
     if (line.startsWith('up ') && code !== 0) throw new Error(`devcluster ${line}: ${stdout}`);
     shapes[line] = shapeOf(code, stdout);
   }

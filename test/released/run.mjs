@@ -9,7 +9,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { behaviours, behavioursRelease, createWorkbench } from './behaviours.mjs';
+import { behaviours, createWorkbench } from './behaviours.mjs';
 import { check, fill, tasksOf } from './contents.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -41,9 +41,9 @@ for (const commit of wanted.length > 0 ? wanted : released) {
   for (const runtime of runtimes)
     for (const [state, meeting] of Object.entries(meetings))
       await report(`${commit} ${runtime}, ${state}`, () => open(clone, runtime, meeting, commit));
-  if (commit === behavioursRelease) await checkBehaviours(clone, commit);
+  if (behaviours[commit]) await checkBehaviours(clone, commit, behaviours[commit]);
 }
-await checkBehaviours(root, 'this version');
+await checkBehaviours(root, 'this version', Object.assign({}, ...Object.values(behaviours)));
 
 async function report(title, run) {
   try {
@@ -55,7 +55,7 @@ async function report(title, run) {
   }
 }
 
-async function checkBehaviours(folder, version) {
+async function checkBehaviours(folder, version, programs) {
   if (!runtimes.includes('docker')) return;
   const home = mkdtempSync(join(work, 'home-'));
   const workbench = createWorkbench(home);
@@ -63,7 +63,7 @@ async function checkBehaviours(folder, version) {
   const devcluster = programIn(folder, home);
   try {
     await devcluster(['up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '1', '--no-samples']);
-    for (const [title, run] of Object.entries(behaviours))
+    for (const [title, run] of Object.entries(programs))
       await report(`${version}: ${title}`, () => run(devcluster, workbench));
   } finally {
     await devcluster(['down']).finally(workbench.close);
@@ -123,7 +123,8 @@ function programIn(folder, home) {
         ...args,
       ];
       const child = execFile(process.execPath, all, { cwd: home, env, timeout: 300_000 }, (error, stdout, stderr) => {
-        if (error) failed(new Error(`devcluster ${args.join(' ')}: ${error.code}\n${stdout}${stderr}`));
+        const message = `devcluster ${args.join(' ')}: ${error?.code}\n${stdout}${stderr}`;
+        if (error) failed(Object.assign(new Error(message), { exitCode: error.code }));
         else done(args[0] === 'exec' ? stdout : JSON.parse(stdout || 'null'));
       });
       child.stdin.end(input);
