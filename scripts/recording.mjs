@@ -51,7 +51,7 @@ os._exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) & 255)
 try {
   const screen = createScreen(columns, rows);
   const title = `$ devcluster ${command.join(' ')}`;
-  screen.write(`${title}\r\n`);
+  await screen.write(`${title}\r\n`);
   const begun = performance.now();
   const frames = [{ at: 0, lines: screen.lines() }];
   const child = spawn('python3', ['-c', holder, process.execPath, bin, ...command], {
@@ -59,11 +59,12 @@ try {
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  child.stdout.setEncoding('utf8').on('data', (chunk) => {
-    screen.write(chunk);
+  const closed = once(child, 'close');
+  for await (const chunk of child.stdout.setEncoding('utf8')) {
+    await screen.write(chunk);
     frames.push({ at: (performance.now() - begun) / 1000, lines: screen.lines() });
-  });
-  const [code] = await once(child, 'close');
+  }
+  const [code] = await closed;
   if (code !== 0) throw new Error(`devcluster ${command.join(' ')} ended with ${code}`);
   const file = join(root, 'docs', `${command[0]}.svg`);
   await writeFile(file, toSvg(frames, { columns, rows, title: `devcluster ${command.join(' ')}` }));

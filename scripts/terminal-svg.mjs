@@ -1,59 +1,26 @@
-// What a terminal shows, as pictures: the few escape sequences that devcluster and listr2 write, and an SVG whose frames
-// follow each other by a style sheet alone.
+// What a terminal shows, as an SVG whose frames follow each other by a style sheet alone.
+import xterm from '@xterm/headless';
 
-const colors = { 31: '#f47067', 32: '#57ab5a', 33: '#c69026', 34: '#539bf5', 35: '#b083f0', 36: '#39c5cf' };
+/** The colours by their numbers in the terminal's palette. */
+const colors = { 1: '#f47067', 2: '#57ab5a', 3: '#c69026', 4: '#539bf5', 5: '#b083f0', 6: '#39c5cf' };
 
 /** A screen of cells, each a character with its style; it scrolls when it is full. */
 export function createScreen(columns, rows) {
-  let cells = [[]];
-  let [x, y] = [0, 0];
-  let style = {};
-  const sgr = (codes) => {
-    for (const code of codes) {
-      if (code === 0) style = {};
-      else if (code === 1) style = { ...style, bold: true };
-      else if (code === 2) style = { ...style, dim: true };
-      else if (code === 22) style = { ...style, bold: false, dim: false };
-      else if (code === 39) style = { ...style, color: undefined };
-      else if (colors[code]) style = { ...style, color: colors[code] };
-    }
-  };
-  const newLine = () => {
-    y++;
-    cells[y] ??= [];
-    if (cells.length > rows) {
-      cells = cells.slice(1);
-      y--;
-    }
-  };
-  const sequence = (parameters, final) => {
-    const [n = 0] = parameters;
-    if (final === 'm') sgr(parameters.length > 0 ? parameters : [0]);
-    else if (final === 'A') y = Math.max(0, y - Math.max(1, n));
-    else if (final === 'G') x = Math.max(0, n - 1);
-    else if (final === 'K') cells[y] = n === 2 ? [] : (cells[y] ?? []).slice(0, x);
-    else if (final === 'J') cells = n === 2 ? [[]] : cells.slice(0, y + 1);
-    else if (final === 'H') [x, y] = [0, 0];
+  const emulator = new xterm.Terminal({ cols: columns, rows, scrollback: 0, allowProposedApi: true });
+  const readRow = (y) => {
+    const row = emulator.buffer.active.getLine(y);
+    return Array.from({ length: row.translateToString().trimEnd().length }, (_, x) => {
+      const cell = row.getCell(x);
+      const style = { bold: cell.isBold() !== 0, dim: cell.isDim() !== 0, color: colors[cell.getFgColor()] };
+      return { char: cell.getChars() || ' ', style };
+    });
   };
   return {
-    write(text) {
-      // biome-ignore lint/suspicious/noControlCharactersInRegex: the escape character is what is looked for
-      for (const [part, parameters, final] of text.matchAll(/\u001b\[([0-9;?]*)([A-Za-z])|./gsu)) {
-        if (final) sequence(parameters.split(';').filter(Boolean).map(Number), final);
-        else if (part === '\n') newLine();
-        else if (part === '\r') x = 0;
-        else if (part >= ' ') {
-          if (x >= columns) {
-            newLine();
-            x = 0;
-          }
-          cells[y] ??= [];
-          while (cells[y].length < x) cells[y].push({ char: ' ', style: {} });
-          cells[y][x++] = { char: part, style };
-        }
-      }
+    write: (text) => new Promise((resolve) => emulator.write(text, resolve)),
+    lines() {
+      const lines = Array.from({ length: rows }, (_, y) => readRow(y));
+      return lines.slice(0, lines.findLastIndex((line) => line.length > 0) + 1);
     },
-    lines: () => cells.map((line) => [...line]),
   };
 }
 

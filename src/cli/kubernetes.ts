@@ -31,7 +31,9 @@ export async function generateKubernetes(context: Context<'generate'>): Promise<
   const folder = context.options.output;
   const manifests = converted.flatMap((each) => each.manifests);
   if (folder === undefined)
-    return context.output.result({ manifests, remarks: warnings }, converted.map(manifestText).join('---\n'));
+    return context.output.result({ manifests, remarks: warnings }, converted.map(manifestText).join('---\n'), {
+      isVerbatim: true,
+    });
   const files = [
     ...converted.map((each) => ({ path: fileOf(each), text: manifestText(each) })),
     { path: 'kustomization.yaml', text: kustomization(converted) },

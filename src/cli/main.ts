@@ -4,7 +4,7 @@
  */
 
 import { setCommandAdapter } from '../support/command-lines.ts';
-import { exitCodes, systemCode } from '../support/errors.ts';
+import { exitCodes, systemCode, valueOr } from '../support/errors.ts';
 import { resolveProgramName } from './command-name.ts';
 import { commands } from './commands.ts';
 import { loadCommand } from './load-command.ts';
@@ -14,10 +14,14 @@ import { installSignalHandlers } from './terminal/signals.ts';
 
 async function main(argv: readonly string[]): Promise<never> {
   const { stdout, stderr, env } = process;
+  const isFolderDeleted = valueOr(() => process.cwd(), undefined) === undefined;
+  // Node.js can't even resolve a path or start a program without a working directory.
+  if (isFolderDeleted) process.chdir('/');
   const cwd = process.cwd();
   const exitCode = await runCli(argv, {
     programName: resolveProgramName({ program: process.argv[1] ?? '', cwd, env }),
     cwd,
+    isFolderDeleted,
     env,
     stdout,
     stderr,

@@ -12,6 +12,7 @@ import {
   type OptionSpec,
   type OptionValue,
 } from './spec.ts';
+import { wrapText } from './terminal/wrap.ts';
 
 /** A command to run, with the values of its arguments and options. */
 export interface CommandRequest {
@@ -101,7 +102,12 @@ function createProgram(writeOut: (chunk: string) => void): Command {
     .usage('[options] <command>')
     .helpCommand('help [command]', 'show help for a command')
     // A line of the help has space for what a command does, but not for its arguments.
-    .configureHelp({ subcommandTerm: (command) => command.name(), formatHelp: formatHelpWithOptionsLast });
+    .configureHelp({
+      subcommandTerm: (command) => command.name(),
+      formatHelp: formatHelpWithOptionsLast,
+      minWidthToWrap: 20,
+      boxWrap: (text, width) => wrapText(text, width, 0),
+    });
   return program.addOption(new Option('-V, --version', 'print the version'));
 }
 

@@ -9,14 +9,15 @@ import type { Variables } from '../support/processes/variables.ts';
 import { createCommandLineAdapter } from './command-name.ts';
 import { commands } from './commands.ts';
 import { configSources } from './configuration.ts';
+import { assertWorksWithoutFolder } from './deleted-folder.ts';
 import { formatError, toErrorReport } from './errors.ts';
 import { loadCommand } from './load-command.ts';
 import { type CommandRequest, parseArguments } from './parse.ts';
-import type { CommandContext, CommandSpec } from './spec.ts';
+import type { CommandContext, CommandSpec, OutputStream } from './spec.ts';
 import { createOutput, jsonText } from './terminal/output.ts';
-import { type CliProgress, canRedrawSteps, createPlainProgress } from './terminal/progress.ts';
+import { createRenderer, type Renderer } from './terminal/renderer.ts';
 import type { InterruptHandlers } from './terminal/signals.ts';
-import { createStyle, type OutputStream, sanitizeFor, wantsColor } from './terminal/style.ts';
+import { createStyle, createTextWriter, wantsColor } from './terminal/style.ts';
 import { needsUnknownKeyWarning, warnOfUnknownKeys } from './unknown-keys.ts';
 
 /** What `runCli` needs from the process that it runs in. */
@@ -24,6 +25,8 @@ export interface CliIo {
   /** What the user types to start the program, such as `npx devcluster`. Command lines in hints begin with it. */
   programName: string;
   cwd: string;
+  /** Whether the user's folder no longer exists, so that `cwd` is only a substitute. */
+  isFolderDeleted?: boolean;
   env: Variables;
   stdout: OutputStream;
   stderr: OutputStream;
@@ -40,7 +43,6 @@ interface CliCall {
   argv: readonly string[];
   io: CliIo;
   request?: CommandRequest;
-  progress?: CliProgress;
   context?: CommandContext;
 }
 
@@ -58,13 +60,11 @@ export async function runCli(argv: readonly string[], io: CliIo): Promise<number
     call.request = request;
     // Now that the line is parsed, hints also repeat its -c and --target.
     io.setCommandAdapter(createCommandAdapter(io, request));
-    call.progress = await createProgress(call, request);
-    call.context = createContext(io, request, call.progress);
-    const exitCode = await runCommand(io, request, call.context);
-    await call.progress.close();
-    return exitCode;
+    if (io.isFolderDeleted) assertWorksWithoutFolder(request, io.env);
+    const renderer = createCallRenderer(call, request);
+    call.context = createContext(io, request, renderer);
+    return await runCommand(io, request, call.context).finally(renderer.close);
   } catch (thrown) {
-    await call.progress?.close();
     return printError(call, await explainError(call, thrown));
   }
 }
@@ -89,41 +89,40 @@ function printHelp(io: CliIo, help: string): number {
   // The help comes from tables that were loaded before the program's name was known, so it is adapted as a whole.
   // The adapter is a template tag, so a text without interpolated values is passed as a list with one literal.
   const adaptTemplate = createCommandAdapter(io);
-  io.stdout.write(adaptTemplate([help]));
+  createTextWriter(io.stdout, false)(adaptTemplate([help]));
   return exitCodes.ok;
 }
 
-async function createProgress(call: CliCall, { globals, options }: CommandRequest): Promise<CliProgress> {
-  const { quiet, verbose } = globals;
+function createCallRenderer(call: CliCall, { globals: { quiet, verbose } }: CommandRequest): Renderer {
   const color = hasColorOnStderr(call);
-  const write = createWriter(call.io.stderr, color);
-  const progressOptions = { quiet, verbose, style: createStyle(color) };
-  // Steps are redrawn until they end. A command with --watch never ends, so it prints plain lines.
-  if (quiet || options.watch === true || !canRedrawSteps(call.io)) return createPlainProgress(write, progressOptions);
-  const { createTerminalProgress } = await import('./terminal/progress-in-place.ts');
-  return createTerminalProgress(write, progressOptions);
+  return createRenderer(call.io, { quiet, verbose, color, style: createStyle(color, call.io.stderr) });
 }
 
-function createContext(io: CliIo, request: CommandRequest, progress: CliProgress): CommandContext {
+function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): CommandContext {
   const { command, options, globals } = request;
   const { env, cwd } = io;
+  const { progress, stdout, stderr } = renderer;
   const interruptMessages = new Set<string>();
   const signal = io.handleInterrupts({
     cleansUp: command.cleansUp === true,
-    onCleanUp: () => progress.warn('interrupted, cleaning up; press Ctrl-C again to quit at once'),
+    onCleanUp: () => {
+      // A terminal has echoed ^C, without ending the line.
+      if (stderr.isTTY) stderr.write('\n');
+      progress.warn('interrupted, cleaning up; press Ctrl-C again to quit at once');
+    },
     onExit: () => {
-      // These bypass `progress`, which holds lines back while it draws steps.
-      for (const message of interruptMessages) createWriter(io.stderr, false)(`\n${message}\n`);
+      for (const message of interruptMessages) createTextWriter(stderr, false)(`\n${message}\n`);
     },
   });
   const color = wantsColor(io.stdout, env, globals.color);
-  const output = createOutput(createWriter(io.stdout, color), { json: globals.json, color });
+  const output = createOutput(stdout, { json: globals.json, color });
   return {
     commands,
     arguments: request.arguments,
     options,
     globals,
     output,
+    renderer,
     progress,
     interruptMessages,
     signal,
@@ -170,7 +169,7 @@ function printError(call: CliCall, error: unknown): number {
   if (!json || verbose) {
     const color = hasColorOnStderr(call);
     const isUnexpected = !(error instanceof DevclusterError) && exitCode === exitCodes.unexpected;
-    createWriter(io.stderr, color)(formatError(error, createStyle(color), verbose || isUnexpected));
+    createTextWriter(io.stderr, color)(formatError(error, createStyle(color), verbose || isUnexpected));
   }
   return exitCode;
 }
@@ -182,8 +181,4 @@ function hasColorOnStderr({ argv, io }: CliCall): boolean {
 /** Looks for a flag without the parser, which may have rejected the line. Words after `--` belong to another program. */
 function hasFlag(argv: readonly string[], flag: string): boolean {
   return argv.find((word) => word === flag || word === '--') === flag;
-}
-
-function createWriter(stream: OutputStream, color: boolean): (text: string) => void {
-  return (text) => void stream.write(sanitizeFor(stream, text, color));
 }

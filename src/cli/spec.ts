@@ -92,6 +92,7 @@ export interface CommandContext<Options = object, Arguments = object> extends Op
   options: Options;
   globals: GlobalOptions;
   output: Output;
+  renderer: CommandRenderer;
   interruptMessages: Set<string>;
 }
 
@@ -120,6 +121,24 @@ type CamelCase<Name> = Name extends `${infer First}-${infer Rest}`
   ? `${First}${Capitalize<CamelCase<Rest>>}`
   : Name & string;
 
+/** The part of stdout or stderr that printing needs. */
+export interface OutputStream {
+  write(text: string, onWritten?: (error?: Error | null) => void): unknown;
+  isTTY?: boolean | undefined;
+  columns?: number | undefined;
+  rows?: number;
+}
+
+/** What a command needs from the owner of its terminal, besides `progress` and `output`. */
+export interface CommandRenderer {
+  /** Whatever is printed while a step runs must go through this stream. */
+  stdout: OutputStream;
+  /** The colours and the width of stderr. */
+  style: Style;
+  /** Leaves the terminal to a prompt. Messages that arrive meanwhile are printed after it. */
+  pause<T>(prompt: () => Promise<T>): Promise<T>;
+}
+
 /** Writes the output of commands to stdout. */
 export interface Output {
   readonly json: boolean;
@@ -127,13 +146,22 @@ export interface Output {
   readonly color: boolean;
   /** Colours for the text, if stdout has them. */
   readonly style: Style;
+  /** Whether stdout is a terminal. Otherwise a script may read the text, so its layout must not change. */
+  readonly isTerminal: boolean;
   /** Writes the result, once: the document with --json, otherwise the text (with a final newline, if it has none). */
-  result(document: unknown, text: string): void;
+  result(document: unknown, text: string, options?: TextOptions): void;
   /** Writes one item of a stream: with --json the document in one line, otherwise the text. */
-  event(document: unknown, text: string): void;
+  event(document: unknown, text: string, options?: TextOptions): void;
+}
+
+interface TextOptions {
+  /** Whether the text is a script, a file's content or a log, whose lines must not be wrapped for a terminal. */
+  isVerbatim?: boolean;
 }
 
 export interface Style {
+  /** The window's width; `Infinity` for a pipe. */
+  readonly columns: number;
   bold(text: string): string;
   dim(text: string): string;
   red(text: string): string;

@@ -27,6 +27,7 @@ export const errorCodes = {
     OTHERS_FOLDER: 'The state folder belongs to another user, for example after `sudo`.',
     UNSAFE_FOLDER: "The folder for the nodes' control sockets belongs to another user, or is open to others.",
     TOO_MANY_FILES: 'The limit on open files is reached. Raise it with `ulimit -n`.',
+    FOLDER_DELETED: 'The current folder has been deleted, and the command needs its files or its devcluster.yml.',
     FILE_EXISTS: 'The command would overwrite a file.',
     FILE_NOT_READABLE: "A file that you named is missing, too large or can't be read.",
     FILE_NOT_WRITABLE: "The output file can't be written.",

@@ -8,7 +8,7 @@ const items = [
 ];
 
 serve((request, url, body) => {
-  if (url.pathname !== '/items') return { status: 404, body: 'try /items\n' };
+  if (!['/', '/items'].includes(url.pathname)) return { status: 404, body: 'try /items\n' };
   if (request.method === 'POST') items.push(JSON.parse(body));
   return { type: 'application/json', body: JSON.stringify(items) };
 });

@@ -34,7 +34,7 @@ describe.skipIf(none)(title, () => {
   const saveGreeting = (greeting: string) => save('server.js', block('shopServer').replace('hello', greeting));
   const expectGreeting = (greeting: string) =>
     until(
-      async () => shell.run('curl -s "$(devcluster open /shop)" || true'),
+      async () => shell.run(shell.useOwnUrls('curl -s http://shop.shop.localhost:1/ || true')),
       (text) => text === `${greeting}\n`,
     );
 

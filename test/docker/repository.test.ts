@@ -10,7 +10,10 @@ import { createDockerWorkspace, nodeImage } from './cluster.ts';
 import { engineAnswers } from './test-engine.ts';
 
 const subject = 'a repository that runs its own source';
-const none = skipped(await engineAnswers(), subject, 'no Docker engine answers') || skippedWithout('git', subject);
+const none =
+  skipped(await engineAnswers(), subject, 'no Docker engine answers') ||
+  skippedWithout('git', subject) ||
+  skippedWithout('python3', subject);
 
 it.skipIf(none)("runs a repository's own source as the guide says, and the new source after an edit", async () => {
   const workspace = await createDockerWorkspace({ DEVCLUSTER_NODES: '1' });

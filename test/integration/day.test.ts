@@ -129,11 +129,11 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
 
   it('up starts the cluster, with progress on a terminal', async () => {
     const up = terminal(['up']);
-    await up.sees(`Cluster '${workspace.cluster}' is ready`);
     await up.sees('Try next:');
+    await up.sees(`Cluster '${workspace.cluster}' is ready`);
     expect(await up.ended).toBe(0);
-    expect(withoutEscapes(up.shown)).toMatch(/✔ ZooKeeper led by node-\d/);
-    expect(up.shown).toContain('\u001b[');
+    expect(withoutEscapes(up.shown)).toMatch(/Marathon +http:\S+ +led by node-\d/);
+    await up.screen.expectTidy();
   });
 
   it('secrets are typed invisibly, or piped, and never shown', async () => {

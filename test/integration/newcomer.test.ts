@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { block, commandsOf } from '../support/manual.ts';
-import { skipped } from '../support/skipped.ts';
+import { skipped, skippedWithout } from '../support/skipped.ts';
 import { openReaderShell } from './reader-shell.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
@@ -58,103 +58,111 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
   expect(workspace.leftovers()).toEqual([]);
 });
 
-it("a team's onboarding script starts the cluster with its apps and secrets", { timeout: 120_000 }, async () => {
-  const workspace = await createProject();
-  onTestFinished(() => workspace.close());
-  const config = `nodes: 1\nsamples: false\napps: [marathon.json]\n${block('teamConfig')}`;
-  await writeFile(join(workspace.folder, 'devcluster.yml'), config);
-  await writeFile(join(workspace.folder, 'setup.sh'), commandsOf(block('setupScript')).join('\n'));
-  openReaderShell(workspace).replay(block('runSetup'));
-  expect(await workspace.run('apps', '--json').json()).toMatchObject([{ id: '/hello', tasksHealthy: 1 }]);
-  expect(await workspace.run('secret', 'list', '--json').json()).toMatchObject([{ name: 'API_KEY' }]);
-  expect(await readFile(join(workspace.folder, '.env.cluster'), 'utf8')).toMatch(/^MARATHON_URL=http:/m);
-});
+it.skipIf(skippedWithout('python3', "a team's script"))(
+  "a team's onboarding script starts the cluster with its apps and secrets",
+  { timeout: 120_000 },
+  async () => {
+    const workspace = await createProject();
+    onTestFinished(() => workspace.close());
+    const config = `nodes: 1\nsamples: false\napps: [marathon.json]\n${block('teamConfig')}`;
+    await writeFile(join(workspace.folder, 'devcluster.yml'), config);
+    await writeFile(join(workspace.folder, 'setup.sh'), commandsOf(block('setupScript')).join('\n'));
+    openReaderShell(workspace).replay(block('runSetup'));
+    expect(await workspace.run('apps', '--json').json()).toMatchObject([{ id: '/hello', tasksHealthy: 1 }]);
+    expect(await workspace.run('secret', 'list', '--json').json()).toMatchObject([{ name: 'API_KEY' }]);
+    expect(await readFile(join(workspace.folder, '.env.cluster'), 'utf8')).toMatch(/^MARATHON_URL=http:/m);
+  },
+);
 
-describe('in a project that has devcluster installed', { timeout: 120_000 }, () => {
-  let workspace: Workspace;
-  let shell: ReturnType<typeof openReaderShell>;
-  const save = (name: string, text: string) => writeFile(join(workspace.folder, name), text);
-  const deployed = async (definition: string) => {
-    await save('app.json', definition);
-    await workspace.run('deploy', join(workspace.folder, 'app.json'), '--json').json();
-  };
-  const logsOf = async (id: string) => (await workspace.spawn('logs', id)).stdout;
+describe.skipIf(skippedWithout('python3', 'the guides'))(
+  'in a project that has devcluster installed',
+  { timeout: 120_000 },
+  () => {
+    let workspace: Workspace;
+    let shell: ReturnType<typeof openReaderShell>;
+    const save = (name: string, text: string) => writeFile(join(workspace.folder, name), text);
+    const deployed = async (definition: string) => {
+      await save('app.json', definition);
+      await workspace.run('deploy', join(workspace.folder, 'app.json'), '--json').json();
+    };
+    const logsOf = async (id: string) => (await workspace.spawn('logs', id)).stdout;
 
-  beforeAll(async () => {
-    workspace = await createProject();
-    shell = openReaderShell(workspace);
-    shell.replay(block('startOneNode'));
-  });
-  afterAll(() => workspace.close());
+    beforeAll(async () => {
+      workspace = await createProject();
+      shell = openReaderShell(workspace);
+      shell.replay(block('startOneNode'));
+    });
+    afterAll(() => workspace.close());
 
-  it('the first app is deployed, changed and rolled back', async () => {
-    onTestFinished(() => void shell.run('rm -rf .git .gitignore && devcluster remove /hello'));
-    // The workspace also holds the cluster's state, which isn't a part of the reader's project.
-    await save('.gitignore', '*\n!marathon.json\n!server.js\n');
-    shell.run('git init -q && git -c user.name=t -c user.email=t@localhost commit -qm first --allow-empty');
-    shell.replay(block('deployHello'));
-    await save('marathon.json', block('helloDefinition').replace('"hello"', '"good morning"'));
-    shell.replay(block('changeHello'));
-  });
+    it('the first app is deployed, changed and rolled back', async () => {
+      onTestFinished(() => void shell.run('rm -rf .git .gitignore && devcluster remove /hello'));
+      // The workspace also holds the cluster's state, which isn't a part of the reader's project.
+      await save('.gitignore', '*\n!marathon.json\n!server.js\n');
+      shell.run('git init -q && git -c user.name=t -c user.email=t@localhost commit -qm first --allow-empty');
+      shell.replay(block('deployHello'));
+      await save('marathon.json', block('helloDefinition').replace('"hello"', '"good morning"'));
+      shell.replay(block('changeHello'));
+    });
 
-  it("README's script starts and removes a cluster", async () => {
-    await save('script.mjs', block('library'));
-    shell.run('node script.mjs');
-  });
+    it("README's script starts and removes a cluster", async () => {
+      await save('script.mjs', block('library'));
+      shell.run('node script.mjs');
+    });
 
-  it.skipIf(skipped(existsSync('/usr/lib/postgresql'), 'the database of the first app', 'install postgresql'))(
-    'a task reaches the database at the URL that the guide shows',
-    async () => {
-      shell.replay(block('addDatabase'));
-      const url = /in the cluster +(\S+)/.exec(block('addDatabase'))?.[1];
-      expect(shell.run(`devcluster job run -- psql ${url} -Atc 'select 42'`)).toMatch(/^42$/m);
-    },
-  );
+    it.skipIf(skipped(existsSync('/usr/lib/postgresql'), 'the database of the first app', 'install postgresql'))(
+      'a task reaches the database at the URL that the guide shows',
+      async () => {
+        shell.replay(block('addDatabase'));
+        const url = /in the cluster +(\S+)/.exec(block('addDatabase'))?.[1];
+        expect(shell.run(`devcluster job run -- psql ${url} -Atc 'select 42'`)).toMatch(/^42$/m);
+      },
+    );
 
-  it('a debugger can attach', async () => {
-    await deployed(edited(block('helloDefinition'), `${block('debugger')} "id": "/debugged", "healthChecks": []`));
-    await expect.poll(() => logsOf('/debugged'), { timeout: 30_000 }).toContain('Debugger listening on ws://');
-  });
+    it('a debugger can attach', async () => {
+      await deployed(edited(block('helloDefinition'), `${block('debugger')} "id": "/debugged", "healthChecks": []`));
+      await expect.poll(() => logsOf('/debugged'), { timeout: 30_000 }).toContain('Debugger listening on ws://');
+    });
 
-  it('an app that is too large says what it needs, and runs once it is smaller', async () => {
-    onTestFinished(() => void shell.run('devcluster remove /hello'));
-    await deployed(block('helloDefinition'));
-    shell.replay(block('waitingApp'));
-  });
+    it('an app that is too large says what it needs, and runs once it is smaller', async () => {
+      onTestFinished(() => void shell.run('devcluster remove /hello'));
+      await deployed(block('helloDefinition'));
+      shell.replay(block('waitingApp'));
+    });
 
-  it('a deployment fails with the reason when its app crashes', async () => {
-    const cmd = 'echo DATABASE_URL is not set >&2; exit 3';
-    await save('crash.json', JSON.stringify({ id: '/crash', cmd, cpus: 0.1, mem: 32, backoffFactor: 1 }));
-    onTestFinished(() => void shell.run('devcluster remove /crash'));
-    shell.replay(block('crashingApp'));
-  });
+    it('a deployment fails with the reason when its app crashes', async () => {
+      const cmd = 'echo DATABASE_URL is not set >&2; exit 3';
+      await save('crash.json', JSON.stringify({ id: '/crash', cmd, cpus: 0.1, mem: 32, backoffFactor: 1 }));
+      onTestFinished(() => void shell.run('devcluster remove /crash'));
+      shell.replay(block('crashingApp'));
+    });
 
-  it('removed data comes back from the trash', async () => {
-    const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] };
-    await deployed(JSON.stringify({ id: '/shop/db', role: 'shop', cmd: 'exec sleep 1000', mem: 16, container }));
-    await workspace.spawn('exec', '/shop/db', '--', 'sh', '-c', 'echo kept > data/file');
-    await workspace.run('remove', '/shop/db', '--yes', '--json').json();
-    await expect
-      .poll(async () => JSON.stringify(await workspace.run('trash', 'list', '--json').json()))
-      .toContain('/shop/db');
-    expect(shell.follow(block('trash'))('trash')).toContain('/shop/db');
-    expect((await workspace.spawn('exec', '/shop/db', '--', 'cat', 'data/file')).stdout).toBe('kept\n');
-  });
+    it('removed data comes back from the trash', async () => {
+      const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] };
+      await deployed(JSON.stringify({ id: '/shop/db', role: 'shop', cmd: 'exec sleep 1000', mem: 16, container }));
+      await workspace.spawn('exec', '/shop/db', '--', 'sh', '-c', 'echo kept > data/file');
+      await workspace.run('remove', '/shop/db', '--yes', '--json').json();
+      await expect
+        .poll(async () => JSON.stringify(await workspace.run('trash', 'list', '--json').json()))
+        .toContain('/shop/db');
+      expect(shell.follow(block('trash'))('trash')).toContain('/shop/db');
+      expect((await workspace.spawn('exec', '/shop/db', '--', 'cat', 'data/file')).stdout).toBe('kept\n');
+    });
 
-  it('an app gets a secret as a variable and as a file', async () => {
-    await save('.env', 'API_KEY=from-a-file\n');
-    shell.follow(block('setSecrets'));
-    await deployed(edited('{ "id": "/secretive", "cmd": "exec sleep 1000", "cpus": 0.1 }', block('useSecrets')));
-    const both = await workspace.spawn('exec', '/secretive', '--', 'sh', '-c', 'echo "$PASSWORD"; cat keys/db');
-    expect(both.stdout).toBe(`${env.PASSWORD}\n${env.PASSWORD}`);
-  });
+    it('an app gets a secret as a variable and as a file', async () => {
+      await save('.env', 'API_KEY=from-a-file\n');
+      shell.follow(block('setSecrets'));
+      await deployed(edited('{ "id": "/secretive", "cmd": "exec sleep 1000", "cpus": 0.1 }', block('useSecrets')));
+      const both = await workspace.spawn('exec', '/secretive', '--', 'sh', '-c', 'echo "$PASSWORD"; cat keys/db');
+      expect(both.stdout).toBe(`${env.PASSWORD}\n${env.PASSWORD}`);
+    });
 
-  it('`run` gives a command the address of a temporary cluster', () => {
-    openReaderShell(workspace, { realNpx: true }).replay(block('runCommand'));
-  });
+    it('`run` gives a command the address of a temporary cluster', () => {
+      openReaderShell(workspace, { realNpx: true }).replay(block('runCommand'));
+    });
 
-  it("GitLab's script runs the project's tests with a cluster", () => {
-    const script: string[] = parse(block('gitlab')).test.script;
-    expect(openReaderShell(workspace, { realNpx: true }).follow(script.join('\n'))('run')).toMatch(/^at http:/m);
-  });
-});
+    it("GitLab's script runs the project's tests with a cluster", () => {
+      const script: string[] = parse(block('gitlab')).test.script;
+      expect(openReaderShell(workspace, { realNpx: true }).follow(script.join('\n'))('run')).toMatch(/^at http:/m);
+    });
+  },
+);

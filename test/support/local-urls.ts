@@ -12,7 +12,8 @@ export async function fetchLocalStatus(
   url: string,
 ): Promise<number | undefined> {
   const { protocol, host, hostname, port } = new URL(url);
-  const ca = readFileSync(join(statePaths(environment).cluster(cluster).folder, 'ca.pem'));
+  const { folder } = statePaths(environment).cluster(cluster);
+  const ca = protocol === 'https:' ? readFileSync(join(folder, 'ca.pem')) : undefined;
   // A lost node may never respond, and the caller is expected to try again.
   const signal = AbortSignal.timeout(5000);
   const options = { host: '127.0.0.1', port, servername: hostname, headers: { host }, ca, agent: false, signal };

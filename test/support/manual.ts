@@ -128,7 +128,7 @@ const varyingParts: readonly (readonly [RegExp, string])[] = [
   [/Cluster '[\w-]+'/g, 'Cluster NAME'],
   [/(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d(\.\d+Z)?/g, 'TIME'],
   [/; next try in \d+ s$/, ''],
-  [/ in [\d.]+ s$/, ' in SECONDS'],
+  [/ in [\d.]+ s(?=$| \()/, ' in SECONDS'],
   [/\b[\da-f]{7,}-dirty\.[\da-f]+/g, 'COMMIT'],
   [/\.[\da-f]{8}\b/g, '.TASK'],
   // On a busy machine, an app may have been started again before the command reports its crash.

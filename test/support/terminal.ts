@@ -1,5 +1,7 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import type { Writable } from 'node:stream';
+import { createScreen, type Screen } from './screen.ts';
 
 /** Why terminals can't be played here, or undefined. */
 export function noTerminal(): string | undefined {
@@ -11,6 +13,10 @@ export function noTerminal(): string | undefined {
 export interface Terminal {
   /** Everything that was drawn so far, escape sequences and all. */
   readonly shown: string;
+  /** An emulator that has been given all of that. */
+  readonly screen: Screen;
+  /** Changes the window's width, and tells the program. */
+  resize(columns: number): Promise<void>;
   /** Types text, as from a keyboard. */
   type(text: string): void;
   /** Resolves when the terminal has shown the text since the last call. */
@@ -29,13 +35,15 @@ export function openTerminal(
   const child = spawn('python3', ['-c', holder, String(columns), String(rows), ...command], {
     cwd,
     env: { ...env, TERM: 'xterm-256color' },
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
+    stdio: ['pipe', 'pipe', 'inherit', 'pipe'],
+  }) as ChildProcessWithoutNullStreams;
+  const screen = createScreen(columns, rows);
   let shown = '';
   let seen = 0;
   const listeners = new Set<() => void>();
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
     shown += chunk;
+    screen.write(chunk);
     for (const listener of [...listeners]) listener();
   });
   let over = false;
@@ -48,6 +56,11 @@ export function openTerminal(
   return {
     get shown() {
       return shown;
+    },
+    screen,
+    async resize(newColumns) {
+      await screen.resize(newColumns);
+      (child.stdio[3] as Writable).write(`${newColumns}\n`);
     },
     type: (text) => void child.stdin.write(text),
     sees: (text) =>
@@ -71,20 +84,24 @@ export function openTerminal(
 
 export function withoutEscapes(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: the escape character is what is looked for
-  return text.replace(/\u001b(\[[0-9;?]*[A-Za-z]|[=>78])/g, '');
+  return text.replace(/\u001b(\[[0-9;?]*[A-Za-z]|[=>78D])/g, '');
 }
 
-/** Copies between its own standard streams and a terminal on which the program runs; ends with its exit code. */
+/** Copies between its own standard streams and a terminal on which the program runs; ends with its exit code. It reads new widths from descriptor 3. */
 const holder = `
 import fcntl, os, pty, select, struct, sys, termios
 columns, rows = int(sys.argv[1]), int(sys.argv[2])
 pid, terminal = pty.fork()
 if pid == 0:
+    os.close(3)
     fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack('HHHH', rows, columns, 0, 0))
     os.execvp(sys.argv[3], sys.argv[3:])
-sources = [terminal, 0]
+sources = [terminal, 0, 3]
 while True:
     ready, _, _ = select.select(sources, [], [])
+    if 3 in ready:
+        for width in os.read(3, 4096).split():
+            fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack('HHHH', rows, int(width), 0, 0))
     if 0 in ready:
         typed = os.read(0, 4096)
         if not typed:

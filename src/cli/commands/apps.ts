@@ -4,7 +4,7 @@ import { describeAge } from '../../apps/activity/text.ts';
 import { diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
 import { createEvidence, fetchMarathonState } from '../../apps/diagnosis/fetch.ts';
 import { type AppListing, type ListedTask, type LocateTask, toAppListing, toPodListing } from '../../apps/listing.ts';
-import { findBalancerUrls } from '../../cluster/access/balancer-urls.ts';
+import { findAppUrls, findBalancerUrls } from '../../cluster/access/app-urls.ts';
 import { locateTask } from '../../cluster/access/task-location.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { Destination } from '../../operations/destination.ts';
@@ -16,7 +16,7 @@ import type { Style } from '../spec.ts';
 import { formatDiagnoses } from '../status/text.ts';
 import { formatTable } from '../terminal/table.ts';
 
-type Row = AppListing & { restarts?: Restarts | undefined; balancerUrl?: string | undefined };
+type Row = AppListing & { restarts?: Restarts | undefined; url?: string | undefined; balancerUrl?: string | undefined };
 
 /** How much of a restart's cause the table shows. */
 const causeLength = 40;
@@ -27,8 +27,13 @@ export async function run(context: Context<'apps'>): Promise<void> {
   const apps = (await fetchRows(await openDestination(context), withTasks)).toSorted((a, b) =>
     a.document.id < b.document.id ? -1 : 1,
   );
-  const documents = apps.map(({ document, restarts, balancerUrl }) => ({ ...document, restarts, balancerUrl }));
-  context.output.result(documents, formatAppsTable(apps, withTasks, context.output.style));
+  const documents = apps.map(({ document, restarts, url, balancerUrl }) => ({
+    ...document,
+    restarts,
+    url,
+    balancerUrl,
+  }));
+  context.output.result(documents, formatAppsTable(apps, withTasks, context.output.style, context.output.isTerminal));
 }
 
 async function fetchRows(destination: Destination, withTasks: boolean): Promise<Row[]> {
@@ -46,11 +51,14 @@ async function fetchRows(destination: Destination, withTasks: boolean): Promise<
   const findLostNodes = lostNodes && (async (thorough: boolean) => (thorough ? queryLostNodes!(true) : lostNodes));
   const diagnosisList = await diagnoseApps(responses, createEvidence(mesos, cluster?.plan, findLostNodes));
   const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
-  const balancerUrls = cluster && (await findBalancerUrls(cluster.plan, responses.apps));
+  const [urls, balancerUrls] = await Promise.all(
+    [findAppUrls, findBalancerUrls].map((find) => cluster && find(cluster.plan, responses.apps)),
+  );
   return [
     ...responses.apps.map((app) => ({
       ...toAppListing(app, diagnoses.get(app.id), locate, lostNodes),
       restarts: restartsOf(app, activity),
+      url: urls?.get(app.id),
       balancerUrl: balancerUrls?.get(app.id),
     })),
     ...responses.pods.map((pod) => ({
@@ -78,30 +86,36 @@ async function createTaskLocator({ mesos, cluster }: Destination, needsAllNodes:
   };
 }
 
-/** Formats the table of apps, followed by a diagnosis for each app that isn't running. */
-export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style: Style): string {
+/**
+ * Formats the table of apps, followed by a diagnosis for each app that isn't running.
+ * @param isTerminal whether a person reads it. Scripts rely on the order of the columns, and on a `host:port` in WHERE.
+ */
+export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style: Style, isTerminal = false): string {
   if (apps.length === 0)
     return adaptCommands('No apps. Try `devcluster samples deploy` or `devcluster deploy my-app.json`.');
   // The RESTARTS column is only shown if an app has restarted.
   const hasRestarts = apps.some(({ restarts }) => restarts);
-  const withRestarts = (row: string[], text: string) => (hasRestarts ? row.toSpliced(-1, 0, text) : row);
+  const withRestarts = (row: string[], count: string, cause = '') => {
+    if (!hasRestarts) return row;
+    if (!isTerminal) return row.toSpliced(-1, 0, cause ? `${count} (${cause})` : count);
+    // The long cells come last, since they may have to move below their row.
+    return [...row.toSpliced(-2, 0, count), cause && `last restart: ${cause}`];
+  };
   const rows = apps.flatMap((app) => [
-    withRestarts(appRow(app, style), app.restarts ? style.yellow(formatRestarts(app.restarts)) : '–'),
+    withRestarts(appRow(app, isTerminal ? app.url : app.balancerUrl, style), ...formatRestarts(app.restarts, style)),
     ...(withTasks ? app.document.tasks.map((task) => withRestarts(taskRow(task, style), '')) : []),
   ]);
   const diagnoses = formatDiagnoses(
     apps.flatMap(({ document }) => document.trouble ?? []),
     style,
   );
-  const table = formatTable([
-    withRestarts(['APP', 'RUNNING', 'HEALTH', 'WHERE', ''], 'RESTARTS').map(style.bold),
-    ...rows,
-  ]);
-  return [table, ...(diagnoses.length > 0 ? ['', ...diagnoses] : [])].join('\n');
+  const heading = withRestarts(['APP', 'RUNNING', 'HEALTH', 'WHERE', ''], 'RESTARTS').map(style.bold);
+  return [formatTable([heading, ...rows], style), ...(diagnoses.length > 0 ? ['', ...diagnoses] : [])].join('\n');
 }
 
 function appRow(
-  { document: app, instancesRunning, checked: hasHealthChecks, balancerUrl }: Row,
+  { document: app, instancesRunning, checked: hasHealthChecks }: Row,
+  url: string | undefined,
   style: Style,
 ): string[] {
   const count = `${instancesRunning}/${app.instances}`;
@@ -114,7 +128,7 @@ function appRow(
     app.id,
     instancesRunning === app.instances ? style.green(count) : style.yellow(count),
     health,
-    balancerUrl ?? formatAddresses(addresses),
+    url ?? formatAddresses(addresses),
     [app.pod ? style.dim('pod') : '', app.intercepted ? style.yellow('intercepted') : '', deploying]
       .filter(Boolean)
       .join(' '),
@@ -130,10 +144,13 @@ function formatTaskHealth({ healthy }: ListedTask, style: Style): string {
   return healthy ? 'healthy' : style.red('unhealthy');
 }
 
-function formatRestarts({ count, partial, last }: Restarts): string {
+function formatRestarts(restarts: Restarts | undefined, style: Style): [count: string, cause?: string] {
+  if (!restarts) return ['–'];
+  const { count, partial, last } = restarts;
   const cause = sanitizeForTerminal(last.cause, false).replaceAll('\n', ' ');
   const short = cause.length > causeLength ? `${cause.slice(0, causeLength - 1)}…` : cause;
-  return `${partial ? 'at least ' : ''}${count} (${short}, ${describeAge(Date.now() - Date.parse(last.at))} ago)`;
+  const age = describeAge(Date.now() - Date.parse(last.at));
+  return [style.yellow(`${partial ? 'at least ' : ''}${count}`), `${short}, ${age} ago`];
 }
 
 /** One address is enough to try an app; --tasks shows all of them. */

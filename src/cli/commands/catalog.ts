@@ -47,10 +47,10 @@ export async function run(context: Context<'catalog'>): Promise<number> {
 async function show({ output }: Context<'catalog'>, { page, folder, ...entry }: CatalogEntry): Promise<number> {
   const { style } = output;
   const options = Object.entries(entry.options).map(([name, value]) => [`  --set ${name}=${value}`]);
-  const lines = options.length > 0 ? ['', style.bold('Options, with their defaults'), formatTable(options)] : [];
+  const lines = options.length > 0 ? ['', style.bold('Options, with their defaults'), formatTable(options, style)] : [];
   const pageText = isBuiltIn({ name: entry.name, folder }) ? adaptCommands(page) : page;
-  const text = formatPage(pageText || entry.summary || entry.name, Math.min(process.stdout.columns ?? 100, 100), style);
-  output.result({ ...entry, folder, page }, [text, ...lines].join('\n'));
+  const text = formatPage(pageText || entry.summary || entry.name, Math.min(style.columns, 100), style);
+  output.result({ ...entry, folder, page }, [text, ...lines].join('\n'), { isVerbatim: true });
   return exitCodes.ok;
 }
 
@@ -86,7 +86,7 @@ function formatAddedEntry({ id, urls }: InstalledEntry, entry: string, style: St
   ];
   return [
     `${style.bold(id)} is ready`,
-    ...(rows ? [formatTable(rows)] : []),
+    ...(rows ? [formatTable(rows, style)] : []),
     style.dim(adaptCommands`How to use it: devcluster catalog show ${/\s/.test(entry) ? `'${entry}'` : entry}`),
   ].join('\n');
 }
@@ -119,7 +119,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
     const change = (await findOrThrow()).isGroup ? marathon.removeGroup : marathon.removeApp;
     return runDeployment(context, destination, { title, apps: [], change: (force) => change(id, force) }, options);
   });
-  return reportDeployments(context, [result], id);
+  return reportDeployments(context, [result], { removedRoot: id });
 }
 
 /** A row of `catalog list`: a built-in entry, or another entry that was added. --json prints it as it is. */
@@ -200,7 +200,7 @@ function formatEntries(entries: readonly CatalogRow[], style: Style): string {
       return [[name, summary, needs, lacks === undefined ? '' : style.dim("can't run here; `add` says why")]];
     return added.map((one) => [one.id.slice(catalogGroup.length + 1), summary, needs, formatState(one, style)]);
   });
-  return formatTable([['ENTRY', 'WHAT', 'MEMORY', ''].map(style.bold), ...rows]);
+  return formatTable([['ENTRY', 'WHAT', 'MEMORY', ''].map(style.bold), ...rows], style);
 }
 
 function formatState({ id, well: isHealthy, urls }: InstalledEntry, style: Style): string {

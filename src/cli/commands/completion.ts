@@ -14,5 +14,5 @@ export async function run(context: Context<'completion'>): Promise<void> {
   }
   const shell = context.arguments.shell ?? 'bash';
   const script = completionScript(shell, context.commands, globalOptions);
-  context.output.result({ shell, script }, script);
+  context.output.result({ shell, script }, script, { isVerbatim: true });
 }

@@ -4,10 +4,10 @@ import { planDeployment, pushImages } from '../../operations/deploy/plan.ts';
 import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
-import { formatChanges, formatPlan } from '../deploying/changes-text.ts';
+import { formatChanges, formatPlan, selectUserChanges } from '../deploying/changes-text.ts';
 import { confirmChange, openDestination } from '../deploying/destination.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
-import { createStyle } from '../terminal/style.ts';
+import { fetchAppUrls } from '../status/app-urls.ts';
 
 /** `deploy [FILE|FOLDER…]`: compares definitions with what runs, and deploys the changes. */
 export async function run(context: Context<'deploy'>): Promise<number> {
@@ -27,8 +27,10 @@ export async function run(context: Context<'deploy'>): Promise<number> {
     return 0;
   }
   // The differences aren't printed if all apps are new. Unchanged apps are sent too, and Marathon leaves them alone.
-  if (changes.some(({ change }) => change !== 'create'))
-    for (const line of formatChanges(changes, createStyle(false)).split('\n')) context.progress.note(line);
+  // A target gets every detail, since the user is about to confirm them.
+  const listed = context.progress.isBrief && destination.cluster ? selectUserChanges(planned) : changes;
+  if (listed.length > 0 && changes.some(({ change }) => change !== 'create'))
+    context.progress.note(formatChanges(listed, context.renderer.style));
   const ids = changes.map(({ id }) => id);
   await confirmChange(context, destination, `Deploy ${ids.join(', ')}`);
   const options = await readDeployOptions(context, destination);
@@ -37,5 +39,6 @@ export async function run(context: Context<'deploy'>): Promise<number> {
     ...options,
     titlePrefix: 'deploy ',
   });
-  return reportDeployments(context, deployed, undefined, ids);
+  const appUrls = await fetchAppUrls(destination.cluster?.plan, (id) => ids.includes(id));
+  return reportDeployments(context, deployed, { definedIds: ids, appUrls });
 }

@@ -6,6 +6,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { openCluster } from '../open-cluster.ts';
+import { createStyle } from '../terminal/style.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** ANY only exists in questions, so dns-packet's types don't include it. */
@@ -44,7 +45,10 @@ export async function run(context: Context<'dns'>): Promise<number> {
     );
   const explanation = explainLookupFailure({ plan, allocation }, name, rcode);
   if (explanation) context.progress.note(explanation);
-  context.output.result({ name, type, rcode, answers, authorities, additionals }, formatDnsReply(name, type, reply));
+  context.output.result(
+    { name, type, rcode, answers, authorities, additionals },
+    formatDnsReply(name, type, reply, context.output.style),
+  );
   return reply.answers.length > 0 ? exitCodes.ok : exitCodes.notFound;
 }
 
@@ -54,7 +58,12 @@ export function defaultRecordType(name: string): RecordType {
 }
 
 /** Formats a DNS reply. If it has no answers, its SOA record is left out, since that only names the authority. */
-export function formatDnsReply(name: string, type: RecordType, { rcode, answers, authorities }: DnsReply): string {
+export function formatDnsReply(
+  name: string,
+  type: RecordType,
+  { rcode, answers, authorities }: DnsReply,
+  style = createStyle(false),
+): string {
   if (rcode !== 'NOERROR') return `${rcode}: ${name} ${type}`;
   if (answers.length === 0) {
     const usual = defaultRecordType(name);
@@ -67,6 +76,7 @@ export function formatDnsReply(name: string, type: RecordType, { rcode, answers,
       answer.type,
       'data' in answer ? describeData(answer.data) : '',
     ]),
+    style,
   );
 }
 

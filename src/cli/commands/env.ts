@@ -26,7 +26,7 @@ export async function run(context: Context<'env'>): Promise<void> {
   if (missingUdp) context.progress.note(`MESOS_DNS_SERVER: ${missingUdp.title}.`);
   const shell = context.options.shell ?? guessShell(context.env.SHELL);
   const lines = Object.entries(variables).map(([name, value]) => formatAssignment(shell, name, value));
-  context.output.result(variables, lines.join('\n'));
+  context.output.result(variables, lines.join('\n'), { isVerbatim: true });
 }
 
 /** Returns the variables with the addresses of catalog entries, and warns of each one that is left out. */

@@ -37,7 +37,7 @@ export async function run(context: Context<'generate'>): Promise<void> {
       throw new DevclusterError('usage', 'USAGE', `${companionFiles.length} more files belong beside this one`, {
         hint: 'Name a file with --output; the others are written into its folder.',
       });
-    return context.output.result(document, text);
+    return context.output.result(document, text, { isVerbatim: true });
   }
   await writeNewFile(context, file, text);
   for (const { path, content, mode } of companionFiles) {

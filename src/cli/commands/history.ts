@@ -30,7 +30,7 @@ function formatVersions(versions: readonly AppVersion[], style: Style): string {
     summarizeDifferences(differences),
     failure ? style.red(`failed: ${sanitizeForTerminal(failure, false).split('\n')[0]}`) : '',
   ]);
-  return formatTable([['', 'VERSION', 'COMMIT', 'CHANGED', ''].map(style.bold), ...rows]);
+  return formatTable([['', 'VERSION', 'COMMIT', 'CHANGED', ''].map(style.bold), ...rows], style);
 }
 
 function summarizeDifferences(differences: AppVersion['differences']): string {

@@ -88,6 +88,7 @@ async function list(context: Context<'images'>): Promise<void> {
           row.pinned?.slice(7, 19) ?? '–',
         ]),
       ],
+      style,
       '  ',
     ),
     ...(embedded.length > 0 ? ['', `  Embedded: ${embedded.join(', ')}`] : []),

@@ -60,7 +60,7 @@ async function chooseSettings(context: Context<'init'>): Promise<InitSettings> {
   };
   const hasSettingOptions = options.from !== undefined || Object.keys(settingValues('init', options)).length > 0;
   if (hasSettingOptions || context.globals.yes || !canPrompt(context)) return chosenSettings;
-  return runPrompts(async (prompts, promptContext) => ({
+  return runPrompts(context, async (prompts, promptContext) => ({
     name: await prompts.input(
       {
         message: 'Name of the cluster:',

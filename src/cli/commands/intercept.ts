@@ -15,6 +15,7 @@ import type { Context } from '../commands.ts';
 import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { findSelectedTarget } from '../deploying/destination.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
+import { fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
 
 /** How long the command gets to exit after a signal, before it and its descendants are ended. */
 const exitTimeoutMs = 5000;
@@ -29,12 +30,14 @@ export async function run(context: Context<'intercept'>): Promise<number> {
   const id = toAbsoluteAppId(context.arguments.app);
   const cluster = await openCluster(context);
   assertOnPath(context.arguments.command, context.env);
-  return withInterception(context, createClusterDestination(context, cluster), id, (interception) => {
+  return withInterception(context, createClusterDestination(context, cluster), id, async (interception) => {
+    const urls = await fetchAppUrls(cluster.plan, (each) => each === id);
     const ports = interception.ports.map((port, index) => `PORT${index}=${port}`).join(', ');
     if (ports) context.progress.note(`Connections to ${id} now go to 127.0.0.1, ${ports}`);
+    if (urls[id]) context.progress.note(formatAppUrls(urls, context.renderer.style));
     return context.arguments.command.length > 0
       ? runCommand(context, cluster, interception)
-      : writeFileAndWait(context, cluster, id, interception);
+      : writeFileAndWait(context, cluster, id, { ...interception, url: urls[id] });
   });
 }
 
@@ -55,7 +58,7 @@ async function writeFileAndWait(
   context: Context<'intercept'>,
   { plan }: CliCluster,
   id: string,
-  { variables, ports, failed }: Interception,
+  { variables, ports, failed, url }: Interception & { url: string | undefined },
 ): Promise<number> {
   const folder = statePaths(context.env).cluster(plan.name).interceptDir;
   // Ids contain no underscores, so each app has a file of its own.
@@ -66,7 +69,7 @@ async function writeFileAndWait(
     for (const name of listMisreadVariables(variables))
       context.progress.warn(`Node.js and IDEs may misread ${name} in the file. A command after -- gets it unchanged.`);
     context.progress.note('Start the app with the variables in this file. Ctrl-C ends the interception.');
-    context.output.event({ app: id, envFile, ports }, envFile);
+    context.output.event({ app: id, envFile, ports, url }, envFile, { isVerbatim: true });
     await untilAborted(new Promise(() => {}), AbortSignal.any([context.signal, failed])).catch(() => {});
     failed.throwIfAborted();
     return exitCodes.ok;

@@ -18,6 +18,6 @@ export async function run(context: Context<'list'>): Promise<void> {
   const text =
     rows.length === 0
       ? adaptCommands('No clusters. Create one with `devcluster up`.')
-      : formatTable([['NAME', 'STATE', 'NODES', 'RUNTIME', 'ENGINE'].map(style.bold), ...rows]);
+      : formatTable([['NAME', 'STATE', 'NODES', 'RUNTIME', 'ENGINE'].map(style.bold), ...rows], style);
   context.output.result(clusters, text);
 }

@@ -42,7 +42,7 @@ async function printServiceLogs(
   const print = (line: LogLine) => {
     const { source, time, text } = line;
     const document = { source, ...(time === undefined ? {} : { time: new Date(time).toISOString() }), text };
-    context.output.event(document, `${paint(source)} ${text}`);
+    context.output.event(document, `${paint(source)} ${text}`, { isVerbatim: true });
   };
   await readServiceLogs(runtime, plan, part, toLogQuery(context), print);
 }

@@ -33,6 +33,7 @@ const firstApp = {
   instances: 1,
   cpus: 0.1,
   mem: 32,
+  portDefinitions: [],
 };
 
 /**
@@ -78,7 +79,7 @@ export async function run(context: Context<'onboard'>): Promise<number> {
   heading('3. Cluster');
   const up = await import('./up.ts');
   const definition = from ? undefined : findProjectDefinition(context);
-  const upOptions = { labelledFile: definition, suggestsCommands: false };
+  const upOptions = { labelledFile: definition, suggestsCommands: false, startedAt: performance.now() };
   const down = await step('up', { run: (stepContext) => up.run(stepContext, upOptions) }, {});
   if (down !== 0) return printConclusion(context, reports, down);
   if (canPrompt(context)) await promptForSecrets(context);
@@ -123,7 +124,7 @@ async function formatNextCommands(context: Context<'onboard'>): Promise<string> 
     [adaptCommands('devcluster secret set NAME'), 'store a value that apps use as {{secret.NAME}}'],
     [adaptCommands('devcluster down'), 'remove the cluster and its data'],
   ];
-  return formatTable(rows, '  ');
+  return formatTable(rows, context.output.style, '  ');
 }
 
 /** Returns the path of the folder's marathon.json (.yml, .yaml), which is what `deploy` reads by default. */
@@ -151,24 +152,26 @@ async function offerDefinitions(context: Context<'onboard'>): Promise<string[] |
   const files = others.length > 0 ? `${first?.path} and ${others.length} more` : first?.path;
   const steps = search.built.length > 0 ? 'them, build their images' : 'them';
   const message = `This folder has Marathon definitions (${files}). Configure the cluster for ${steps}, and run them on this machine?`;
-  return (await runPrompts((prompts, on) => prompts.confirm({ message, default: false }, on))) ? ['.'] : undefined;
+  return (await runPrompts(context, (prompts, on) => prompts.confirm({ message, default: false }, on)))
+    ? ['.']
+    : undefined;
 }
 
 /** Asks for consent, which scripts and --yes give automatically. */
 async function confirmOrAssumeYes(context: Context<'onboard'>, question: string): Promise<boolean> {
   if (context.globals.yes || !canPrompt(context)) return true;
-  return runPrompts((prompts, on) => prompts.confirm({ message: question, default: true }, on));
+  return runPrompts(context, (prompts, on) => prompts.confirm({ message: question, default: true }, on));
 }
 
 /** Collects the output of a step, since `onboard` prints a single result. */
-function captureOutput({ style, json, color }: Output): { output: Output; texts: string[]; documents: unknown[] } {
+function captureOutput(output: Output): { output: Output; texts: string[]; documents: unknown[] } {
   const texts: string[] = [];
   const documents: unknown[] = [];
   const add = (document: unknown, text: string) => {
     documents.push(document);
-    if (text && !json) texts.push(text);
+    if (text && !output.json) texts.push(text);
   };
-  return { output: { json, color, style, result: add, event: add }, texts, documents };
+  return { output: { ...output, result: add, event: add }, texts, documents };
 }
 
 /**

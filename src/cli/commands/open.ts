@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { readApp } from '../../apps/find-pod.ts';
 import type { AppTarget } from '../../apps/targets.ts';
 import { buildAuthHeaders } from '../../clients/http.ts';
-import { findBalancerUrls } from '../../cluster/access/balancer-urls.ts';
+import { findBalancerUrls } from '../../cluster/access/app-urls.ts';
 import { findLocalhostAddress } from '../../cluster/access/localhost-address.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import { targetEndpoint } from '../../operations/destination.ts';
@@ -33,7 +33,13 @@ export async function run(context: Context<'open'>): Promise<void> {
   const inBrowser = shouldOpenBrowser(context);
   const address = await findPageAddress(cluster, page, inBrowser);
   const { url, balancerUrl } = address;
-  await printAndOpen(context, address, balancerUrl && (await isResolvable(balancerUrl, inBrowser)) ? balancerUrl : url);
+  const printedUrl = balancerUrl && (await isResolvable(balancerUrl, inBrowser)) ? balancerUrl : url;
+  const stableUrl = balancerUrl ?? address.named;
+  if (stableUrl && printedUrl !== balancerUrl && printedUrl !== address.named)
+    context.progress.warn(
+      `this is the address of one task, and ends with it, because this machine doesn't resolve names below .localhost. curl and most browsers can use the app's stable URL: ${stableUrl}`,
+    );
+  await printAndOpen(context, address, printedUrl);
 }
 
 /** A browser is only opened for a user at a terminal, since scripts just need the address. */

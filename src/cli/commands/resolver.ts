@@ -38,7 +38,8 @@ export async function run(context: Context<'resolver'>): Promise<void> {
   const kind = requestedKind ?? installed?.kind ?? findResolver();
   const setup = { kind, cluster: record.name, domain, servers: plan.endpoints.dns };
   const script = action === 'install' ? installScript(setup) : removeScript(setup);
-  if (context.options.print === true) return context.output.result({ resolver: kind, script }, script);
+  if (context.options.print === true)
+    return context.output.result({ resolver: kind, script }, script, { isVerbatim: true });
   if (action === 'remove') {
     const removed = await uninstallResolver(cluster.context, record.name);
     const text = removed ? `${kind} does not ask '${record.name}' any more.` : 'Nothing was installed.';

@@ -32,6 +32,7 @@ export async function run(context: Context<'samples'>): Promise<number> {
     samples,
     formatTable(
       samples.map((sample) => [sample.id, sample.deployed ? `${sample.tasksRunning} running` : 'not deployed']),
+      context.output.style,
     ),
   );
   return 0;

@@ -101,7 +101,7 @@ async function list(context: Context<'secret'>, cluster: CliCluster): Promise<vo
     document,
     rows.length === 0
       ? adaptCommands('No secrets. Set one with `devcluster secret set NAME`.')
-      : formatTable([heading, ...rows]),
+      : formatTable([heading, ...rows], context.output.style),
   );
 }
 

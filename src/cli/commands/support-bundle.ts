@@ -1,6 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import type { Context } from '../commands.ts';
 import { resolveClusterName } from '../open-cluster.ts';
+import type { Style } from '../spec.ts';
 import { type BundleFile, collectBundle } from '../support-bundle.ts';
 import { writeNewFile } from '../terminal/output.ts';
 import { formatTable } from '../terminal/table.ts';
@@ -9,7 +10,10 @@ import { formatTable } from '../terminal/table.ts';
 export async function run(context: Context<'support-bundle'>): Promise<void> {
   const name = await resolveClusterName(context);
   const collected = await collectBundle(context, name);
-  const files = [{ name: 'CONTENTS.txt', content: `${formatContents(collected)}\n`, removed: 0 }, ...collected];
+  const files = [
+    { name: 'CONTENTS.txt', content: `${formatContents(collected, context.output.style)}\n`, removed: 0 },
+    ...collected,
+  ];
   const time = new Date().toISOString().replace(/\D/g, '').slice(0, 14);
   const folder = `devcluster-${name}-${time}`;
   const file = context.options.output ?? `${folder}.tar.gz`;
@@ -21,7 +25,7 @@ export async function run(context: Context<'support-bundle'>): Promise<void> {
     [
       `Wrote ${file} (${Math.ceil(content.length / 1024)} kB):`,
       '',
-      formatContents(collected),
+      formatContents(collected, context.output.style),
       '',
       `${removed} values that looked secret were removed. What looks like nothing special can't be told from`,
       'other text, so look through the files before you pass them on.',
@@ -29,9 +33,9 @@ export async function run(context: Context<'support-bundle'>): Promise<void> {
   );
 }
 
-function formatContents(files: readonly BundleFile[]): string {
+function formatContents(files: readonly BundleFile[], style: Style): string {
   const rows = files.map(({ name, content, removed }) => [name, String(Buffer.byteLength(content)), String(removed)]);
-  return formatTable([['FILE', 'BYTES', 'VALUES REMOVED'], ...rows]);
+  return formatTable([['FILE', 'BYTES', 'VALUES REMOVED'], ...rows], style);
 }
 
 async function createTarArchive(folder: string, files: readonly BundleFile[]): Promise<Buffer> {

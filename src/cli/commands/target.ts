@@ -145,7 +145,10 @@ async function list(context: Context<'target'>): Promise<void> {
       each.auth,
     ]),
   ];
-  context.output.result(document, formatTable([['', 'TARGET', 'URL', 'AUTH'].map(bold), ...rows]));
+  context.output.result(
+    document,
+    formatTable([['', 'TARGET', 'URL', 'AUTH'].map(bold), ...rows], context.output.style),
+  );
 }
 
 function describeAuth(credentials: AppTarget['credentials']): string {

@@ -80,7 +80,7 @@ function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, tra
   ]);
   const { trash: megabytes, trashDays } = cluster.record.config.budgets;
   const lines = [
-    formatTable([['ID', 'APP', 'REMOVED', 'SIZE', 'NODES', ''].map(output.style.bold), ...rows]),
+    formatTable([['ID', 'APP', 'REMOVED', 'SIZE', 'NODES', ''].map(output.style.bold), ...rows], output.style),
     '',
     `Kept for ${trashDays} days, up to ${megabytes} MB on each node. ${restoreCommand('APP')} restores the newest.`,
   ];

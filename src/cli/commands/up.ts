@@ -13,7 +13,8 @@ import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
 import { toClusterContext } from '../open-cluster.ts';
 import { settingValues } from '../setting-options.ts';
-import { formatSuggestions, formatUpSummary } from '../status/up-summary.ts';
+import { fetchAppUrls } from '../status/app-urls.ts';
+import { formatUpSummary } from '../status/up-summary.ts';
 import { findNameConflict, shouldWaitForCtrlC, waitBeforeChangingOtherProject } from '../wrong-cluster.ts';
 
 /** What differs when `up` runs as a step of `onboard`. */
@@ -22,19 +23,18 @@ interface StepOptions {
   labelledFile?: string | undefined;
   /** `onboard` suggests commands itself, after its last step. */
   suggestsCommands?: boolean;
+  /** When the user began to wait, on the clock of `performance.now()`. By default, at the start of the process. */
+  startedAt?: number;
 }
 
 /** `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it. */
-export async function run(
-  context: Context<'up'>,
-  { labelledFile, suggestsCommands = true }: StepOptions = {},
-): Promise<number> {
+export async function run(context: Context<'up'>, { labelledFile, ...stepOptions }: StepOptions = {}): Promise<number> {
   trace('up begins');
   const loaded = await loadConfiguration(context);
   await warnOfOtherProject(context, loaded);
   const result = await bringUp(context, { ...toBringUpOptions(context, loaded), labelledFile });
   await warnOfLostResolver(toClusterContext(context), result.record.name);
-  await printResult(context, result, suggestsCommands);
+  await printResult(context, result, stepOptions);
   trace('done');
   return hasFailedDeployment(result) ? exitCodes.deployment : exitCodes.ok;
 }
@@ -62,16 +62,21 @@ function toBringUpOptions({ options }: Context<'up'>, loaded: LoadedConfig): Bri
 }
 
 /** Prints the full status with --json, and otherwise a summary, which saves a request to every service. */
-async function printResult({ output }: Context<'up'>, result: BringUpResult, suggestsCommands: boolean): Promise<void> {
+async function printResult(
+  { output }: Context<'up'>,
+  result: BringUpResult,
+  { suggestsCommands = true, startedAt = 0 }: StepOptions,
+): Promise<void> {
+  const urlsPromise = fetchAppUrls(result.record.plan);
   if (output.json) {
     // `troubles` is the JSON field with the apps' diagnoses. `ready` allows slow responses, since all services just
     // worked.
     const status = await inspectCluster(result.record, result.runtime, { ready: true, troubles: fetchDiagnoses });
-    output.result(status, '');
+    output.result({ ...status, appUrls: await urlsPromise }, '');
   } else {
-    const diagnoses = await diagnoseExistingApps(result);
-    const summary = formatUpSummary(result, diagnoses, output.style);
-    output.result(undefined, suggestsCommands ? `${summary}\n\n${formatSuggestions(result)}` : summary);
+    const [diagnoses, urls] = await Promise.all([diagnoseExistingApps(result), urlsPromise]);
+    const seconds = (performance.now() - startedAt) / 1000;
+    output.result(undefined, formatUpSummary({ ...result, seconds }, { diagnoses, urls, suggestsCommands }, output));
   }
 }
 

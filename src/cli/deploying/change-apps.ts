@@ -11,6 +11,7 @@ import { exitCodes } from '../../support/errors.ts';
 import type { WaitingOptions } from '../app-commands.ts';
 import { configSources } from '../configuration.ts';
 import type { CommandContext } from '../spec.ts';
+import { type AppUrls, formatAppUrls } from '../status/app-urls.ts';
 import { confirmChange } from './destination.ts';
 
 /** Reads a deployment's options. The timeout comes from --timeout, else the configuration file, else the last `up`. */
@@ -41,20 +42,25 @@ export async function changeApps(
 ): Promise<number> {
   await confirmChange(context, destination, `${change.title.charAt(0).toUpperCase()}${change.title.slice(1)}`);
   const options = await readDeployOptions(context, destination);
-  return reportDeployments(context, [await runDeployment(context, destination, change, options)], removedRoot);
+  return reportDeployments(context, [await runDeployment(context, destination, change, options)], { removedRoot });
+}
+
+interface ReportOptions {
+  /** The app or group that was removed; other apps whose upgrade the removal completed aren't named. */
+  removedRoot?: string | undefined;
+  /** The ids of all defined apps, so that unchanged ones can be listed after several deployments. */
+  definedIds?: readonly string[];
+  appUrls?: AppUrls;
 }
 
 /**
  * Prints the outcomes of deployments.
- * @param removedRoot the app or group that was removed; other apps whose upgrade the removal completed aren't named
- * @param definedIds the ids of all defined apps, so that unchanged ones can be listed after several deployments
  * @returns the exit code
  */
 export function reportDeployments(
-  context: CommandContext,
+  { output, progress, renderer }: CommandContext,
   results: readonly Deployed[],
-  removedRoot?: string,
-  definedIds: readonly string[] = [],
+  { removedRoot, definedIds = [], appUrls }: ReportOptions = {},
 ): number {
   // A result has no `state` if the command didn't wait for the deployment (--no-wait).
   const deployments = results.map((result) =>
@@ -77,7 +83,15 @@ export function reportDeployments(
       ? describeOutcome(result, removedRoot)
       : adaptCommands`deployment ${result.deploymentId} goes on; see \`devcluster apps\``,
   );
-  context.output.result({ deployments }, [...text, ...unchanged].join('\n'));
+  if (output.isTerminal && !output.json) {
+    const changedUrls = Object.entries(appUrls ?? {}).filter(([id]) => changedApps.size === 0 || changedApps.has(id));
+    const table = formatAppUrls(Object.fromEntries(changedUrls), output.style);
+    output.result(undefined, [text.join('\n') || 'deployed: nothing to change', table].join('\n').trimEnd());
+  } else {
+    // Scripts compare the lines of stdout, so the URLs go to stderr.
+    if (Object.keys(appUrls ?? {}).length > 0) progress.note(formatAppUrls(appUrls!, renderer.style));
+    output.result({ deployments, appUrls }, [...text, ...unchanged].join('\n'));
+  }
   return failed.length > 0 ? exitCodes.deployment : exitCodes.ok;
 }
 

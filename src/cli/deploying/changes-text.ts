@@ -13,6 +13,15 @@ export function formatChanges(changes: readonly PlannedChange[], style: Style): 
     .join('\n');
 }
 
+/** Leaves out the apps that stay as they are, and what devcluster changes itself: its labels and its images' tags. */
+export function selectUserChanges({ changes, images }: PlannedDeployment): PlannedChange[] {
+  const isOwn = ({ path, after }: Difference) =>
+    path.startsWith('labels.devcluster.') || images.some(({ name }) => name === after);
+  return changes
+    .map((each) => ({ ...each, differences: each.differences.filter((difference) => !isOwn(difference)) }))
+    .filter(({ change, differences }) => change === 'create' || change === 'remove' || differences.length > 0);
+}
+
 /** Formats the changes, followed by what happens to the data of removed apps. */
 export function formatPlan({ changes, losses }: PlannedDeployment, style: Style): string {
   return [formatChanges(changes, style), ...losses.map(describeLoss)].join('\n');

@@ -12,13 +12,12 @@ import { isWithin } from '../../support/files/links.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { Context } from '../commands.ts';
 import { formatError } from '../errors.ts';
-import { createStyle } from '../terminal/style.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';
 import { readDeployOptions } from './change-apps.ts';
-import { formatChanges } from './changes-text.ts';
-import { deployOnSave, listFiles } from './deploy-on-save.ts';
+import { deployOnSave } from './deploy-on-save.ts';
 import { confirmChange } from './destination.ts';
 import { readPlanOptions } from './plan-options.ts';
+import { createSaveReporter, type SaveReport, type SaveReporter } from './save-report.ts';
 import {
   listImageInputs,
   resolveDefinitionPaths,
@@ -29,8 +28,6 @@ import {
 
 /** How many lines of earlier output to show. */
 const earlierLines = 10;
-/** How many saved files to name. */
-const maxNamedFiles = 10;
 
 /**
  * Deploys, and deploys again whenever a definition or a file that its apps may run is saved, until Ctrl-C. Each
@@ -44,7 +41,13 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     });
   const files = watchFiles([], statePaths(context.env).root, (text) => context.progress.warn(text));
   const definitionFiles = new Set<string>();
-  const watch: DeploymentWatch = { files, definitionFiles, writableFolders: new Set(), followedApps: new Set() };
+  const watch: DeploymentWatch = {
+    files,
+    definitionFiles,
+    writableFolders: new Set(),
+    followedApps: new Set(),
+    report: createSaveReporter(context, destination),
+  };
   const runningCommands = new Set<string>();
   try {
     // Only the first deployment asks for confirmation.
@@ -59,13 +62,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
       runningCommands,
       isWritable: (file) =>
         !definitionFiles.has(file) && [...watch.writableFolders].some((folder) => isWithin(folder, file)),
-      deploy: (saved, signal) =>
-        deployAgain({ ...context, signal, runningCommands }, destination, watch, saved).catch((error: unknown) => {
-          // If the cluster was removed, the caller ends the command and reports that.
-          const isOver = signal.aborted || (error instanceof DevclusterError && error.code === 'CLUSTER_REMOVED');
-          if (!isOver) context.progress.note(formatError(error, createStyle(false), false).trimEnd());
-          return false;
-        }),
+      deploy: (saved, signal) => deployAndReport({ ...context, signal, runningCommands }, destination, watch, saved),
     });
   } finally {
     files.close();
@@ -78,6 +75,27 @@ interface DeploymentWatch extends WatchedSources {
   followedApps: Set<string>;
   /** The latest change that was sent to Marathon. */
   submission?: Promise<unknown>;
+  report: SaveReporter;
+}
+
+/** Runs one deployment, and prints its error instead of throwing it. @returns whether it has succeeded */
+async function deployAndReport(
+  context: Context<'deploy'>,
+  destination: Destination,
+  watch: DeploymentWatch,
+  saved: readonly string[],
+): Promise<boolean> {
+  const report = watch.report(saved, context.signal);
+  try {
+    return await deployAgain({ ...context, progress: report.progress }, destination, watch, { saved, report });
+  } catch (error) {
+    // If the cluster was removed, the caller ends the command and reports that.
+    const isOver = context.signal.aborted || (error instanceof DevclusterError && error.code === 'CLUSTER_REMOVED');
+    if (!isOver) context.progress.note(formatError(error, context.renderer.style, false).trimEnd());
+    return false;
+  } finally {
+    report.close();
+  }
 }
 
 /**
@@ -88,10 +106,9 @@ async function deployAgain(
   context: Context<'deploy'>,
   destination: Destination,
   watch: DeploymentWatch,
-  saved: readonly string[],
+  { saved, report }: { saved: readonly string[]; report: SaveReport },
 ): Promise<boolean> {
   const startedAt = new Date();
-  if (saved.length > 0) context.progress.note(`saved: ${listFiles(context.cwd, saved, maxNamedFiles)}`);
   // The change of a replaced deployment may still be on its way, and must not overtake this one.
   await watch.submission?.catch(() => {});
   const planOptions = await readPlanOptions(context, destination, true);
@@ -102,10 +119,7 @@ async function deployAgain(
   watchPlannedSources(context, watch, planned, startedAt);
   for (const { id } of planned.definitions.flatMap((each) => [...each.apps, ...each.groups]))
     watch.followedApps.add(id);
-  if (saved.length > 0) {
-    const changed = planned.changes.filter(({ change }) => change !== 'none');
-    for (const line of formatChanges(changed, createStyle(false)).split('\n')) context.progress.note(line);
-  }
+  report.onPlanned(planned.changes);
   if (planned.losses.length > 0) {
     const apps = planned.losses.map(({ app }) => app).join(', ');
     throw new DevclusterError(
@@ -123,10 +137,12 @@ async function deployAgain(
   await pushImages(context, destination, planned.images);
   const outcomes = await deployDefinitions(context, destination, planned.definitions, {
     ...options,
+    logsInstanceChanges: context.globals.verbose,
     titlePrefix: 'deploy ',
+    onDeployed: report.onDeployed,
     onSubmit: (submission) => (watch.submission = submission),
   });
-  if (context.output.json) for (const outcome of outcomes) context.output.event({ deployment: outcome }, '');
+  await report.onFinished(outcomes);
   return outcomes.every((outcome) => !('state' in outcome) || outcome.state === 'success');
 }
 
@@ -147,5 +163,5 @@ async function followOutput(
   };
   const tail = (id: string) => (preexistingTasks.has(id) ? earlierLines : undefined);
   const options = { follow: true, streams: ['stdout', 'stderr'] as const, signal: context.signal, tasks, tail };
-  await readTaskLogs(mesos, options, createTaskLinePrinter(context));
+  await readTaskLogs(mesos, options, createTaskLinePrinter(context, context.renderer.stdout));
 }

@@ -30,7 +30,7 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
     style.dim(`opened by ${portForwarder.name}`),
   ];
   lines.push(
-    formatTable([...status.nodes.map((node) => nodeRow(node, style)), ...(forwarderRow ? [forwarderRow] : [])]),
+    formatTable([...status.nodes.map((node) => nodeRow(node, style)), ...(forwarderRow ? [forwarderRow] : [])], style),
     '',
   );
   // A partitioned node may still believe that it leads, so it is skipped.
@@ -128,6 +128,7 @@ export function formatEndpoints(
   });
   return formatTable(
     rows.sort(([a = ''], [b = '']) => (a < b ? -1 : 1)),
+    style,
     '  ',
   );
 }

@@ -7,31 +7,53 @@ import { componentsIn, servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { appComponents, componentTable } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import type { Style } from '../spec.ts';
+import type { Output } from '../spec.ts';
 import { formatList } from '../terminal/table.ts';
+import { type AppUrls, formatAppUrls } from './app-urls.ts';
 import { formatAccessNotes, formatDiagnoses, formatEndpoints } from './text.ts';
 
-/** The text that `up` prints at its end: the outcome, the addresses and the changed apps. */
-export function formatUpSummary(result: BringUpResult, diagnoses: readonly Diagnosis[], style: Style): string {
+interface SummaryDetails {
+  diagnoses: readonly Diagnosis[];
+  urls: AppUrls;
+  suggestsCommands: boolean;
+}
+
+/**
+ * The text that `up` prints at its end. In a terminal, the apps come first and the outcome last. In a pipe, the outcome
+ * and the servers come first, since scripts may take the first line or the first URL.
+ */
+export function formatUpSummary(
+  result: BringUpResult,
+  { diagnoses, urls, suggestsCommands }: SummaryDetails,
+  { style, isTerminal }: Pick<Output, 'style' | 'isTerminal'>,
+): string {
   const { record, runtime, leaders, outcome } = result;
   const { apps, removed } = listChangedApps(result.deployed);
   // If `up` has chosen the engine of a new cluster, it has explained that choice already.
   const isEngineExplained = outcome === 'created' && record.config.engine === 'auto';
-  return [
-    `${style.bold(`Cluster '${record.name}'`)} ${describeOutcome(result, apps.length + removed.length > 0)}`,
-    ...(isEngineExplained ? [] : [style.dim(describeEngine(record.plan))]),
-    '',
-    formatEndpoints(endpointsByLeaders(record.plan, leaders), leaders, style),
-    ...formatAccessNotes(accessNotesOf(record, runtime), style),
-    ...(apps.length > 0 ? ['', formatList('Apps:', apps)] : []),
-    ...(removed.length > 0 ? ['', formatList('Removed:', removed)] : []),
-    ...(diagnoses.length > 0 ? ['', ...formatDiagnoses(diagnoses, style)] : []),
-  ].join('\n');
-}
-
-/** The commands to try next, which follow the summary. */
-export function formatSuggestions(result: BringUpResult): string {
-  return ['Try next:', ...suggestCommands(result, listChangedApps(result.deployed).apps[0])].join('\n');
+  const engine = isEngineExplained ? [] : [style.dim(describeEngine(record.plan))];
+  const ready = `${style.bold(`Cluster '${record.name}'`)} ${describeOutcome(result, apps.length + removed.length > 0)}`;
+  const endpoints = formatEndpoints(endpointsByLeaders(record.plan, leaders), leaders, style);
+  const servers = [endpoints, ...formatAccessNotes(accessNotesOf(record, runtime), style)];
+  const appTable = formatAppUrls(urls, style, isTerminal ? apps : []);
+  const changes = [removed.length > 0 ? [formatList('Removed:', removed)] : [], formatDiagnoses(diagnoses, style)];
+  const suggestions = suggestsCommands ? [style.bold('Try next:'), ...suggestCommands(result, apps[0])] : [];
+  const join = (...paragraphs: string[][]) =>
+    paragraphs
+      .map((lines) => lines.join('\n'))
+      .filter(Boolean)
+      .join('\n\n');
+  if (!isTerminal)
+    return join(
+      [ready, ...engine],
+      servers,
+      apps.length > 0 ? [formatList('Apps:', apps)] : [],
+      [appTable],
+      ...changes,
+      suggestions,
+    );
+  const addresses = [...(appTable ? [style.bold('Apps:'), appTable] : []), style.bold('Servers:'), ...servers];
+  return join([...addresses, ...suggestions], ...changes, [...engine, ready]);
 }
 
 function listChangedApps(deployed: readonly Deployed[]): { apps: string[]; removed: string[] } {
@@ -43,7 +65,7 @@ function listChangedApps(deployed: readonly Deployed[]): { apps: string[]; remov
 
 function describeOutcome({ outcome, seconds }: UpResult, hasChangedApps: boolean): string {
   if (outcome === 'unchanged')
-    return `is ready; ${hasChangedApps ? 'only apps were changed' : 'nothing had to be changed'}`;
+    return `is ready; ${hasChangedApps ? 'only apps were changed' : 'nothing had to be changed'} (${seconds.toFixed(2)} s)`;
   return `is ready${outcome === 'created' ? '' : ` (${outcome})`} in ${seconds.toFixed(2)} s`;
 }
 
@@ -64,10 +86,9 @@ function suggestCommands({ record, outcome }: UpResult, deployedApp: string | un
   const canRunApps = appComponents.every((component) => clusterComponents.includes(component));
   return [
     ...(clusterComponents.includes('console') ? [adaptCommands('  devcluster open')] : []),
-    adaptCommands('  devcluster status'),
     ...(canRunApps
-      ? [adaptCommands('  devcluster apps'), suggestAppCommand(outcome, deployedApp)]
-      : [adaptCommands('  devcluster logs -f')]),
+      ? [suggestAppCommand(outcome, deployedApp)]
+      : [adaptCommands('  devcluster status'), adaptCommands('  devcluster logs -f')]),
     adaptCommands`  eval "$(devcluster env)"`,
     adaptCommands('  devcluster down  # deletes its data too'),
   ];
@@ -76,5 +97,5 @@ function suggestCommands({ record, outcome }: UpResult, deployedApp: string | un
 function suggestAppCommand(outcome: UpResult['outcome'], deployedApp: string | undefined): string {
   if (deployedApp !== undefined) return adaptCommands`  devcluster logs ${deployedApp}`;
   // An existing cluster may have the samples already, so they are only suggested for a new one.
-  return outcome === 'created' ? adaptCommands('  devcluster samples deploy') : adaptCommands('  devcluster logs -f');
+  return outcome === 'created' ? adaptCommands('  devcluster samples deploy') : adaptCommands('  devcluster apps');
 }

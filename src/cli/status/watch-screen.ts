@@ -1,3 +1,4 @@
+import measureTruncated from 'fast-string-truncated-width';
 import type { AppDiagnosisSummary } from '../../cluster/status.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import type { Style } from '../spec.ts';
@@ -32,7 +33,8 @@ export function renderStatusScreen(
   const toWrappedLines = (text: string) =>
     clean(text)
       .split('\n')
-      .flatMap((line) => wrapLine(line, columns));
+      .flatMap((line) => wrapLine(line, columns))
+      .flatMap((line) => splitAtEdge(line, columns));
   const { troubles: diagnoses = [], ...statusWithoutDiagnoses } = status;
   const clusterLines = toWrappedLines(formatStatus(statusWithoutDiagnoses, style));
   const footerLines = toWrappedLines(style.dim('Ctrl-C ends'));
@@ -54,6 +56,15 @@ export function renderStatusScreen(
   return [...[...clusterLines, ...appLines].slice(0, Math.max(0, rows - footerLines.length - 1)), ...footerLines];
 }
 
+/** The screen is drawn row by row, so a word that is wider than the window can't be left for the terminal to wrap. */
+function splitAtEdge(line: string, limit: number): string[] {
+  const { truncated, index } = measureTruncated(line, { limit });
+  if (!truncated || index === 0) return [line];
+  // A list of addresses is split after a comma.
+  const end = line.lastIndexOf(',', index - 1) + 1 || index;
+  return [line.slice(0, end), ...splitAtEdge(line.slice(end), limit)];
+}
+
 function formatApps(
   apps: readonly AppInfo[],
   diagnoses: ReadonlyMap<string, AppDiagnosisSummary>,
@@ -67,5 +78,5 @@ function formatApps(
       const { mark, text } = diagnosis ? formatDiagnosis(diagnosis, style) : { mark: style.green('✔'), text: '' };
       return [mark, app.id, count, text];
     });
-  return formatTable(rows);
+  return formatTable(rows, style);
 }

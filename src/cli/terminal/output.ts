@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { DevclusterError, systemCode } from '../../support/errors.ts';
-import type { CommandContext, Output } from '../spec.ts';
-import { createStyle } from './style.ts';
+import type { CommandContext, Output, OutputStream } from '../spec.ts';
+import { createStyle, createTextWriter, sanitizeFor } from './style.ts';
 
 /**
  * Like `JSON.stringify`, but also escapes the control characters that JSON allows in strings and terminals interpret.
@@ -43,18 +43,22 @@ export interface OutputOptions {
   color: boolean;
 }
 
-/** @param write writes to stdout */
-export function createOutput(write: (text: string) => void, options: OutputOptions): Output {
+export function createOutput(stdout: OutputStream, options: OutputOptions): Output {
+  const color = options.color && !options.json;
+  const writeText = createTextWriter(stdout, color);
+  const writeVerbatim = (text: string) => void stdout.write(sanitizeFor(stdout, text, color));
+  const print = (text: string, isVerbatim: boolean) => (isVerbatim ? writeVerbatim : writeText)(text);
   return {
     json: options.json,
-    color: options.color && !options.json,
-    style: createStyle(options.color && !options.json),
-    result(document, text) {
-      if (options.json) write(`${jsonText(document, 2)}\n`);
-      else if (text !== '') write(text.endsWith('\n') ? text : `${text}\n`);
+    color,
+    style: createStyle(color, stdout),
+    isTerminal: stdout.isTTY === true,
+    result(document, text, { isVerbatim = false } = {}) {
+      if (options.json) writeVerbatim(`${jsonText(document, 2)}\n`);
+      else if (text !== '') print(text.endsWith('\n') ? text : `${text}\n`, isVerbatim);
     },
-    event(document, text) {
-      write(`${options.json ? jsonText(document) : text}\n`);
+    event(document, text, { isVerbatim = false } = {}) {
+      print(`${options.json ? jsonText(document) : text}\n`, options.json || isVerbatim);
     },
   };
 }

@@ -1,12 +1,6 @@
 import type { Progress, Step } from '../../support/logging/progress.ts';
 import type { Variables } from '../../support/processes/variables.ts';
-import type { Style } from '../spec.ts';
-import type { OutputStream } from './style.ts';
-
-export interface CliProgress extends Progress {
-  /** Ends the steps that are still shown as running; resolves when nothing more will be drawn. */
-  close(): Promise<void>;
-}
+import type { OutputStream, Style } from '../spec.ts';
 
 export interface ProgressOptions {
   quiet: boolean;
@@ -15,8 +9,8 @@ export interface ProgressOptions {
 }
 
 /**
- * Whether steps can be redrawn in place. listr2 draws on stdout, so that must be a terminal, too: pipes and files only
- * get the result.
+ * Whether steps can be redrawn in place. They are drawn on stderr, but stdout must be a terminal too: the reader of a
+ * pipe, such as `tee` or `less`, may write to the same terminal.
  */
 export function canRedrawSteps({
   stdout,
@@ -28,7 +22,7 @@ export function canRedrawSteps({
 }
 
 /** Prints a plain line for everything that was done, for pipes and logs. In quiet mode, it only prints warnings. */
-export function createPlainProgress(write: (text: string) => void, options: ProgressOptions): CliProgress {
+export function createPlainProgress(write: (text: string) => void, options: ProgressOptions): Progress {
   const { quiet, verbose, style } = options;
   const line = (text: string) => {
     if (!quiet) write(`${text}\n`);
@@ -44,6 +38,7 @@ export function createPlainProgress(write: (text: string) => void, options: Prog
           },
           done: (text) => line(`${style.green('✔')} ${title}${text ? style.dim(` ${text}`) : ''}`),
           fail: (text) => line(`${style.red('✖')} ${title}${text ? ` ${text}` : ''}`),
+          dismiss() {},
         };
       }),
     note: (text) => line(text),
@@ -51,6 +46,5 @@ export function createPlainProgress(write: (text: string) => void, options: Prog
     detail(text) {
       if (verbose) line(style.dim(text));
     },
-    async close() {},
   };
 }

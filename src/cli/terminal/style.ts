@@ -1,19 +1,19 @@
 import { styleText } from 'node:util';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
-import type { Style } from '../spec.ts';
+import type { OutputStream, Style } from '../spec.ts';
+import { wrapText } from './wrap.ts';
 
-/** The part of stdout or stderr that printing needs. */
-export interface OutputStream {
-  write(text: string): unknown;
-  isTTY?: boolean;
-  columns?: number;
-}
-
-/** @param isEnabled if false, every function returns the text unchanged */
-export function createStyle(isEnabled: boolean): Style {
+/**
+ * @param isEnabled if false, every function returns the text unchanged
+ * @param stream where the text is printed; by default, a pipe
+ */
+export function createStyle(isEnabled: boolean, stream?: OutputStream): Style {
   const paint = (format: Parameters<typeof styleText>[0]) => (text: string) =>
     isEnabled ? styleText(format, text) : text;
   return {
+    get columns() {
+      return columnsOf(stream);
+    },
     bold: paint('bold'),
     dim: paint('dim'),
     red: paint('red'),
@@ -23,9 +23,14 @@ export function createStyle(isEnabled: boolean): Style {
   };
 }
 
+/** The present width of a terminal. Lines in a pipe have no limit. */
+function columnsOf(stream: OutputStream | undefined): number {
+  return (stream?.isTTY && stream.columns) || Infinity;
+}
+
 /** Whether a stream gets colours: only a terminal, unless the user has disabled them (https://no-color.org). */
 export function wantsColor(
-  stream: { isTTY?: boolean },
+  stream: Pick<OutputStream, 'isTTY'>,
   env: Readonly<Record<string, string | undefined>>,
   allowed: boolean,
 ): boolean {
@@ -36,6 +41,11 @@ export function wantsColor(
  * Removes harmful control sequences from text for a terminal, since much of it comes from apps and servers. A pipe gets
  * the text unchanged, as from `cat`.
  */
-export function sanitizeFor(stream: { isTTY?: boolean }, text: string, color: boolean): string {
+export function sanitizeFor(stream: Pick<OutputStream, 'isTTY'>, text: string, color: boolean): string {
   return stream.isTTY === true ? sanitizeForTerminal(text, color) : text;
+}
+
+/** Returns a function that prints text for people. For a terminal, it sanitizes the text and wraps it between words. */
+export function createTextWriter(stream: OutputStream, color: boolean): (text: string) => void {
+  return (text) => void stream.write(wrapText(sanitizeFor(stream, text, color), columnsOf(stream)));
 }

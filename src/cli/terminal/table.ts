@@ -1,24 +1,51 @@
-import { stripVTControlCharacters } from 'node:util';
+import measureWidth from 'fast-string-width';
+import type { Style } from '../spec.ts';
+import { wrapLine } from './wrap.ts';
+
+type Rows = readonly (readonly string[])[];
+
+const columnGap = 2;
+/** In a narrower column, wrapped text would be hard to read. */
+const minWrappedWidth = 24;
 
 /**
  * Formats rows in columns as wide as their widest cell; a row's last cell may be longer. ANSI colours have no width.
+ * A cell that doesn't fit in the window moves to an indented line below its row.
  */
-export function formatTable(rows: readonly (readonly string[])[], indent = ''): string {
-  const widths: number[] = [];
-  for (const row of rows)
-    for (const [i, cell] of row.slice(0, -1).entries()) widths[i] = Math.max(widths[i] ?? 0, width(cell));
-  return rows
-    .map((row) => indent + row.map((cell, i) => (i === row.length - 1 ? cell : pad(cell, widths[i]!))).join('  '))
+export function formatTable(rows: Rows, { columns }: Pick<Style, 'columns'>, indent = ''): string {
+  const unlimited = layOutTable(rows, Infinity, indent);
+  if (unlimited.split('\n').every((line) => measureWidth(line) <= columns)) return unlimited;
+  // A long first cell gets a line of its own, so that it doesn't push all other cells out of the window.
+  const splitRows = rows.flatMap(([first = '', ...others]) =>
+    measureWidth(first) > columns * 0.6 && others.length > 0 ? [[first], ['', ...others]] : [[first, ...others]],
+  );
+  return layOutTable(splitRows, columns, indent);
+}
+
+function layOutTable(rows: Rows, columns: number, indent: string): string {
+  const laidOut = rows.map((cells) => ({ cells, line: indent, overflow: [] as string[] }));
+  for (let i = 0, offset = indent.length; rows.some((row) => i < row.length); i++) {
+    const freeColumns = columns - offset;
+    let columnWidth = 0;
+    for (const row of laidOut.filter(({ cells }) => measureWidth(cells[i] ?? '') > 0)) {
+      const cell = row.cells[i]!;
+      const isLast = i === row.cells.length - 1;
+      const lines = isLast && freeColumns >= minWrappedWidth ? wrapLine(cell, freeColumns, 0) : [cell];
+      const fits = lines.every((line) => measureWidth(line) <= freeColumns);
+      if (fits || i === 0) row.line = pad(row.line, offset) + lines.join(`\n${' '.repeat(offset)}`);
+      else row.overflow.push(cell);
+      if (fits && !isLast) columnWidth = Math.max(columnWidth, measureWidth(cell));
+    }
+    offset += columnWidth + columnGap;
+  }
+  return laidOut
+    .flatMap(({ line, overflow }) => [line, ...overflow.map((cell) => `${indent}  ${cell}`)])
     .map((line) => line.trimEnd())
     .join('\n');
 }
 
 function pad(text: string, columns: number): string {
-  return text + ' '.repeat(Math.max(0, columns - width(text)));
-}
-
-function width(text: string): number {
-  return stripVTControlCharacters(text).length;
+  return text + ' '.repeat(Math.max(0, columns - measureWidth(text)));
 }
 
 /** Words separated by commas, in lines of at most 80 columns. */
@@ -27,9 +54,9 @@ export function formatList(heading: string, words: readonly string[], indent = '
   let line = `${indent}${heading}`;
   for (const [i, word] of words.entries()) {
     const text = i < words.length - 1 ? `${word},` : word;
-    if (width(line) + 1 + width(text) > 80) {
+    if (measureWidth(line) + 1 + measureWidth(text) > 80) {
       lines.push(line);
-      line = `${indent}${' '.repeat(width(heading))}`;
+      line = `${indent}${' '.repeat(measureWidth(heading))}`;
     }
     line += ` ${text}`;
   }

@@ -1,6 +1,6 @@
 import { shortId } from '../../apps/deployments/instance-progress.ts';
 import type { TaskLines } from '../../apps/tasks/stream-reader.ts';
-import type { CommandContext } from '../spec.ts';
+import type { CommandContext, OutputStream } from '../spec.ts';
 import { jsonText } from './output.ts';
 import { createSourceColors } from './source-colors.ts';
 import { sanitizeFor } from './style.ts';
@@ -11,7 +11,7 @@ import { sanitizeFor } from './style.ts';
  */
 export function createTaskLinePrinter(
   { output }: Pick<CommandContext, 'output'>,
-  stdout: NodeJS.WritableStream & { isTTY?: boolean } = process.stdout,
+  stdout: OutputStream = process.stdout,
 ): (lines: TaskLines) => Promise<void> {
   const colorize = createSourceColors(output.color);
   /** The last printed line, if its task hasn't finished it yet. */

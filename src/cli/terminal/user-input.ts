@@ -17,10 +17,11 @@ function rethrowAsInterrupt(error: unknown): never {
 
 /** Runs inquirer's prompts on stderr, so that stdout only contains results. */
 export async function runPrompts<T>(
+  { renderer }: CommandContext,
   question: (prompts: typeof import('./prompts.ts'), context: { output: NodeJS.WriteStream }) => Promise<T>,
 ): Promise<T> {
   const prompts = await import('./prompts.ts');
-  return question(prompts, { output: process.stderr }).catch(rethrowAsInterrupt);
+  return renderer.pause(() => question(prompts, { output: process.stderr })).catch(rethrowAsInterrupt);
 }
 
 /**
@@ -40,7 +41,7 @@ export async function confirm(context: CommandContext, question: string, what: r
       },
     );
   for (const line of what) context.progress.note(line);
-  const yes = await runPrompts((prompts, promptContext) =>
+  const yes = await runPrompts(context, (prompts, promptContext) =>
     prompts.confirm({ message: sanitizeForTerminal(question, false), default: false }, promptContext),
   );
   if (!yes) throw new DevclusterError('interrupted', 'DECLINED', 'Nothing was changed');
@@ -63,6 +64,6 @@ export async function readSecretInput(context: CommandContext, message: string):
       hint: 'Pipe it in: printf %s "$VALUE" | devcluster …',
     });
   return Buffer.from(
-    await runPrompts((prompts, promptContext) => prompts.password({ message, mask: '*' }, promptContext)),
+    await runPrompts(context, (prompts, promptContext) => prompts.password({ message, mask: '*' }, promptContext)),
   );
 }

@@ -246,13 +246,14 @@ function updateReadiness({ register, options, startedMs }: ReadinessWait, check:
 }
 
 /** Shows what each component is waiting for, and ends the wait when all services are ready. */
-function reportProgress({ checks, steps, finish }: ReadinessWait): void {
+function reportProgress({ checks, steps, finish, options }: ReadinessWait): void {
   for (const [component, step] of steps) {
     const componentChecks = awaitedChecksOf(checks, component);
     const pendingCheck = componentChecks.find(isPending);
     if (pendingCheck) step.update(`${pendingCheck.id}: ${pendingCheck.reason}`);
     else {
-      step.done(summarizeComponent(component, componentChecks));
+      if (options.progress.isBrief) step.dismiss();
+      else step.done(summarizeComponent(component, componentChecks));
       steps.delete(component);
     }
   }

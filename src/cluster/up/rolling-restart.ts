@@ -3,7 +3,7 @@ import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
 import type { UnitStatus } from '../../runtime/types.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import type { Progress } from '../../support/logging/progress.ts';
+import { noProgress, type Progress } from '../../support/logging/progress.ts';
 import { describeBuild, thisBuild } from '../../support/package/build-info.ts';
 import { defectDescriptions } from '../nodes/node-failure.ts';
 import { resumeNodes, runStartActions, type StartAction } from '../nodes/start-actions.ts';
@@ -102,5 +102,5 @@ export async function runRollingRestart(
 
 /** Returns a `Progress` that shows notes and warnings, but no steps. */
 export function withoutSteps(progress: Progress): Progress {
-  return { ...progress, steps: (titles) => titles.map(() => ({ update() {}, done() {}, fail() {} })) };
+  return { ...progress, steps: noProgress.steps };
 }

@@ -185,7 +185,7 @@ async function buildOne({ progress, signal }: OperationContext, image: BuiltImag
     image.content = (await inspectImage(image.name, signal).catch(() => undefined))?.content ?? '';
     return;
   }
-  const [step] = progress.steps([`image ${image.name}`]);
+  const [step] = progress.steps([`image ${progress.isBrief ? image.name.replace(/:[^:/]*$/, '') : image.name}`]);
   try {
     const onLine = (line: string) => step?.update(line);
     const { result, content } = await buildImage(image.name, image, {
@@ -197,11 +197,14 @@ async function buildOne({ progress, signal }: OperationContext, image: BuiltImag
     });
     image.isRebuilt = result === 'rebuilt';
     image.content = content;
+    if (progress.isBrief && result === 'present') return step?.dismiss();
     step?.done(
       { present: 'already exists', built: 'built', rebuilt: 'built again', same: 'built again, the same' }[result],
     );
   } catch (error) {
-    step?.fail();
+    // A build that was stopped because another one has failed is no failure of its own.
+    if (signal.aborted) step?.dismiss();
+    else step?.fail();
     throw error;
   }
 }

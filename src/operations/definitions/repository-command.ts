@@ -59,6 +59,7 @@ export async function runRepositoryCommand(context: OperationContext, options: R
   const ended = new AbortController();
   context.signal.addEventListener('abort', () => stop('was interrupted'), { signal: ended.signal });
   context.runningCommands?.add(command);
+  const [step] = context.progress.isBrief ? context.progress.steps([command]) : [];
   try {
     const closed = new Promise((resolve) => child.once('close', resolve));
     const [code, signal] = await once(child, 'exit');
@@ -69,6 +70,7 @@ export async function runRepositoryCommand(context: OperationContext, options: R
     result.failure = `can't be started in ${folder}: ${messageOf(error)}`;
   } finally {
     clearTimeout(timer);
+    step?.dismiss();
     context.runningCommands?.delete(command);
     ended.abort();
     child.stdout.destroy();

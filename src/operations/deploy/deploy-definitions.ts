@@ -12,15 +12,19 @@ import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notic
 import { type Deployed, type DeployOptions, runDeployment } from './deploy.ts';
 import { recordPatchedFields } from './patched-fields.ts';
 
-/**
- * Deploys definitions, one deployment after the other, in the order of their dependencies.
- * @param options `titlePrefix` precedes the apps' names in the titles of the steps
- */
+interface DefinitionsOptions extends DeployOptions {
+  /** Precedes the apps' names in the titles of the steps. */
+  titlePrefix?: string;
+  /** Is called after each deployment, with the ids of its apps or of its group. */
+  onDeployed?: (outcome: Deployed, roots: readonly string[]) => void;
+}
+
+/** Deploys definitions, one deployment after the other, in the order of their dependencies. */
 export async function deployDefinitions(
   context: OperationContext,
   destination: Destination,
   definitions: readonly Pick<Definitions, 'apps' | 'groups' | 'shellValues' | 'patchedFields'>[],
-  { titlePrefix = '', ...options }: DeployOptions & { titlePrefix?: string },
+  { titlePrefix = '', onDeployed, ...options }: DefinitionsOptions,
 ): Promise<Deployed[]> {
   const deployed: Deployed[] = [];
   const changes = orderByDependencies(definitions).flatMap((each) => splitIntoChanges(destination.marathon, each));
@@ -42,6 +46,7 @@ export async function deployDefinitions(
         throw await restoreDataAfterRollback(context, destination, error, { ...options, losses });
       });
       deployed.push(outcome);
+      onDeployed?.(outcome, next.apps);
     } catch (error) {
       const undeployedApps = changes.slice(i + 1).flatMap((each) => each.apps);
       if (undeployedApps.length > 0) context.progress.warn(`not deployed: ${undeployedApps.join(', ')}`);

@@ -244,7 +244,8 @@ function finishDeployment(run: DeploymentRun, outcome: DeploymentOutcome): Deplo
   run.hasEnded = true;
   if (deploymentId) destination.ownDeployments.end(deploymentId);
   if (outcome.state === 'success') {
-    step?.done(`in ${outcome.seconds} s`);
+    if (run.context.progress.isBrief && outcome.apps.length === 0) step?.dismiss();
+    else step?.done(`in ${outcome.seconds} s`);
     return outcome;
   }
   step?.fail(outcome.reason);

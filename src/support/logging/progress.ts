@@ -5,10 +5,14 @@ export interface Step {
   /** @param text the result, shown after the title */
   done(text?: string): void;
   fail(text?: string): void;
+  /** Ends the step without leaving a line. */
+  dismiss(): void;
 }
 
 /** Progress messages of long operations. They never contain results, so all of them may be dropped. */
 export interface Progress {
+  /** Whether a person reads the messages as they come, and wants only what has changed. A log gets everything. */
+  isBrief?: boolean;
   /** Starts parallel steps, which are shown in this order. */
   steps(titles: readonly string[]): Step[];
   /** Shows a sentence, whatever is in progress. */
@@ -32,7 +36,7 @@ export async function runAsStep<T>(progress: Progress, title: string, work: () =
   }
 }
 
-const noStep: Step = { update() {}, done() {}, fail() {} };
+const noStep: Step = { update() {}, done() {}, fail() {}, dismiss() {} };
 
 export const noProgress: Progress = {
   steps: (titles) => titles.map(() => noStep),

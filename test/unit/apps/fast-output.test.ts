@@ -224,7 +224,7 @@ it.each([
       done();
     },
   });
-  const output = createOutput(() => {}, { json, color: false });
+  const output = createOutput({ write() {} }, { json, color: false });
   const print = createTaskLinePrinter({ output }, Object.assign(stdout, { isTTY }));
   await print({ taskId: 'web', stream: 'stderr', lines: ['\x1b[1ma', 'b\x1b[2J'] });
   expect(writes).toEqual([expected]);

@@ -18,7 +18,7 @@ function follow(showsUnfinished = true) {
       done();
     },
   });
-  const print = createTaskLinePrinter({ output: createOutput(() => {}, { json: false, color: false }) }, stdout);
+  const print = createTaskLinePrinter({ output: createOutput({ write() {} }, { json: false, color: false }) }, stdout);
   const open = (stream: TaskLines['stream']) =>
     createStreamReader({ mesos, sandbox: { taskId: 'web' } as Sandbox, stream }, { showsUnfinished }, print);
   const readers = { stdout: open('stdout'), stderr: open('stderr') };

@@ -15,16 +15,16 @@ describe('a result', () => {
     const write = (text: string) => {
       written += text;
     };
-    createOutput(write, { json: false, color: false }).result({ a: 1 }, 'hello');
+    createOutput({ write }, { json: false, color: false }).result({ a: 1 }, 'hello');
     expect(written).toBe('hello\n');
     written = '';
-    createOutput(write, { json: true, color: true }).result({ a: 1 }, 'hello');
+    createOutput({ write }, { json: true, color: true }).result({ a: 1 }, 'hello');
     expect(JSON.parse(written)).toEqual({ a: 1 });
   });
 
   it('is one line per event for a stream', () => {
     const lines: string[] = [];
-    const output = createOutput((text) => lines.push(text), { json: true, color: false });
+    const output = createOutput({ write: (text) => lines.push(text) }, { json: true, color: false });
     output.event({ text: 'a\nb' }, '');
     output.event({ text: 'c' }, '');
     expect(lines.map((line) => JSON.parse(line))).toEqual([{ text: 'a\nb' }, { text: 'c' }]);
@@ -139,10 +139,13 @@ describe('colours', () => {
   it('have no width in a table', () => {
     const red = '\u001b[31mab\u001b[39m';
     expect(
-      formatTable([
-        [red, 'x'],
-        ['abcd', 'y'],
-      ]),
+      formatTable(
+        [
+          [red, 'x'],
+          ['abcd', 'y'],
+        ],
+        createStyle(false),
+      ),
     ).toBe(`${red}    x\nabcd  y`);
   });
 });

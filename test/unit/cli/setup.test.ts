@@ -86,10 +86,13 @@ describe('a status that is watched', () => {
 describe('what fits 80 columns', () => {
   it('is a table whose long last cells push nothing aside', () => {
     expect(
-      formatTable([
-        ['Marathon', 'http://127.1.1.1:8080', 'led by node-1'],
-        ['ZooKeeper', '127.1.1.1:2181,127.1.1.2:2181,127.1.1.3:2181'],
-      ]),
+      formatTable(
+        [
+          ['Marathon', 'http://127.1.1.1:8080', 'led by node-1'],
+          ['ZooKeeper', '127.1.1.1:2181,127.1.1.2:2181,127.1.1.3:2181'],
+        ],
+        { columns: 80 },
+      ),
     ).toBe('Marathon   http://127.1.1.1:8080  led by node-1\nZooKeeper  127.1.1.1:2181,127.1.1.2:2181,127.1.1.3:2181');
   });
 

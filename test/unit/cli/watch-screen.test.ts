@@ -1,28 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { renderStatusScreen } from '../../../src/cli/status/watch-screen.ts';
 import { createStyle } from '../../../src/cli/terminal/style.ts';
-import { wrapLine } from '../../../src/cli/terminal/wrap.ts';
 import type { AppDiagnosisSummary, StatusDocument } from '../../../src/cluster/status.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
-
-describe('a line that is too long', () => {
-  it('wraps without splitting an address', () => {
-    const line = 'ZooKeeper  127.1.1.1:2181,127.1.1.2:2181,127.1.1.3:2181';
-    expect(wrapLine(line, 80)).toEqual([line]);
-    expect(wrapLine(line, 30)).toEqual(['ZooKeeper  127.1.1.1:2181,', '    127.1.1.2:2181,', '    127.1.1.3:2181']);
-  });
-
-  it('splits a word only if it is longer than the line', () => {
-    expect(wrapLine('abcdefgh ij', 5)).toEqual(['abcde', 'fgh', '   ij']);
-    for (const width of [1, 2, 3, 7, 19])
-      for (const piece of wrapLine('node-1  127.1.1.1  running  ZooKeeper* master', width))
-        expect(piece.length).toBeLessThanOrEqual(width);
-  });
-
-  it('keeps its colours, which have no width', () => {
-    expect(wrapLine('\u001b[31mred\u001b[39m text', 8)).toEqual(['\u001b[31mred\u001b[39m text']);
-  });
-});
 
 describe('the screen of a watched cluster', () => {
   const endpoints = { zookeeper: '127.1.1.1:2181,127.1.1.2:2181', marathon: 'http://127.1.1.1:8080' };

@@ -1,4 +1,5 @@
 import type { ClusterPlan } from '../../plan/types.ts';
+import { findAppUrl } from '../../protocols/marathon/app-url.ts';
 import { balancerUrlOf } from '../../protocols/marathon-lb/browser.ts';
 import { type BalancedApp, listBalancerServices } from '../../protocols/marathon-lb/services.ts';
 import { findLocalhostAddress } from './localhost-address.ts';
@@ -15,6 +16,21 @@ export async function findBalancerUrls(plan: ClusterPlan, apps: readonly Balance
   return new Map(
     exposedApps.flatMap((app) => {
       const url = address && balancerUrlOf(app, address);
+      return url ? [[app.id, url]] : [];
+    }),
+  );
+}
+
+/** Finds the stable URLs of the apps that have one, by app id. */
+export async function findAppUrls(plan: ClusterPlan, apps: readonly BalancedApp[]): Promise<Map<string, string>> {
+  if (apps.length === 0) return new Map();
+  const [appsAt, balancerAt] = await Promise.all([
+    findLocalhostAddress(plan, 'console'),
+    findLocalhostAddress(plan, 'load-balancer'),
+  ]);
+  return new Map(
+    apps.flatMap((app) => {
+      const url = findAppUrl(app, { appsAt, balancerAt });
       return url ? [[app.id, url]] : [];
     }),
   );

@@ -1,0 +1,100 @@
+/** What `deploy --watch` prints: a line for each app that a save has changed. With --verbose, it prints every step. */
+import type { Deployed } from '../../operations/deploy/deploy.ts';
+import type { PlannedChange } from '../../operations/deploy/plan.ts';
+import type { Destination } from '../../operations/destination.ts';
+import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import type { Progress, Step } from '../../support/logging/progress.ts';
+import type { CommandContext } from '../spec.ts';
+import { type AppUrls, fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
+import { formatChanges } from './changes-text.ts';
+import { listFiles } from './deploy-on-save.ts';
+
+/** Follows the deployment of one save. */
+export interface SaveReport {
+  progress: Progress;
+  onPlanned(changes: readonly PlannedChange[]): void;
+  onDeployed(outcome: Deployed, roots: readonly string[]): void;
+  onFinished(outcomes: readonly Deployed[]): Promise<void>;
+  /** Removes the spinners that an error has left. */
+  close(): void;
+}
+
+/** @param signal aborts when a newer save replaces the deployment */
+export type SaveReporter = (saved: readonly string[], signal: AbortSignal) => SaveReport;
+
+const maxNamedFiles = 3;
+
+export function createSaveReporter(context: CommandContext, { cluster }: Destination): SaveReporter {
+  const { progress, output, renderer, globals } = context;
+  /** The changes that have no line yet, by app id. A replaced deployment leaves its own to the next one. */
+  const unreported = new Map<string, PlannedChange['change']>();
+  /** The notes and warnings of the last deployment that finished; undefined before the first. */
+  let lastMessages: ReadonlySet<string> | undefined;
+  let knownUrls: AppUrls = {};
+  return (saved, signal) => {
+    const startedAt = performance.now();
+    const brief = createBriefProgress(progress, lastMessages ?? new Set(), signal);
+    const savedText = `saved: ${listFiles(context.cwd, saved, maxNamedFiles)}`;
+    let ids: string[] = [];
+    let hasChanges = false;
+    return {
+      progress: globals.verbose ? progress : brief.progress,
+      onPlanned(changes) {
+        ids = changes.map(({ id }) => id);
+        const changed = changes.filter(({ change }) => change !== 'none');
+        // The first deployment names every app, so that the user and scripts see when all of them run.
+        for (const { id, change } of lastMessages ? changed : changes) unreported.set(id, change);
+        if (saved.length > 0) progress.detail(`${savedText}\n${formatChanges(changed, renderer.style)}`.trimEnd());
+      },
+      onDeployed(outcome, roots) {
+        const finished = [...unreported].filter(([id]) => roots.some((root) => isWithin(id, root)));
+        hasChanges ||= finished.length > 0;
+        if ('state' in outcome && outcome.state === 'failed') return;
+        for (const [id] of finished) unreported.delete(id);
+        const time = 'state' in outcome ? `in ${((performance.now() - startedAt) / 1000).toFixed(1)} s` : 'submitted';
+        printChanges(context, finished, saved.length > 0 ? `${time} (${savedText})` : time);
+      },
+      async onFinished(outcomes) {
+        lastMessages = brief.messages;
+        if (!hasChanges) progress.note(`${savedText} (no app has changed)`);
+        const appUrls = hasChanges ? await fetchAppUrls(cluster?.plan, (id) => ids.includes(id)) : knownUrls;
+        const newUrls = Object.entries(appUrls).filter(([id, url]) => knownUrls[id] !== url);
+        knownUrls = { ...knownUrls, ...appUrls };
+        if (newUrls.length > 0) progress.note(formatAppUrls(Object.fromEntries(newUrls), renderer.style));
+        if (output.json) for (const deployment of outcomes) output.event({ deployment, appUrls }, '');
+      },
+      close: brief.close,
+    };
+  };
+}
+
+/** With --verbose, the deployment's own steps have said this already. */
+function printChanges({ progress, globals }: CommandContext, changes: [id: string, change: string][], result: string) {
+  const titles = changes.map(([id, change]) => `${change === 'remove' ? 'remove' : 'deploy'} ${id}`);
+  if (!globals.verbose) for (const step of progress.steps(titles)) step.done(result);
+}
+
+/** Steps leave a line only if they fail, and messages only if they are new. A replaced deployment says nothing more. */
+function createBriefProgress(original: Progress, knownMessages: ReadonlySet<string>, signal: AbortSignal) {
+  const messages = new Set<string>();
+  const startedSteps: Step[] = [];
+  const printIfNew = (print: (text: string) => void) => (text: string) => {
+    messages.add(text);
+    if (!knownMessages.has(text) && !signal.aborted) print(text);
+  };
+  const toBriefStep = (step: Step): Step => {
+    startedSteps.push(step);
+    return { ...step, done: step.dismiss, fail: (text) => (signal.aborted ? step.dismiss() : step.fail(text)) };
+  };
+  const progress: Progress = {
+    isBrief: true,
+    steps: (titles) => original.steps(titles).map(toBriefStep),
+    note: printIfNew(original.note),
+    warn: printIfNew(original.warn),
+    detail: original.detail,
+  };
+  const close = () => {
+    for (const step of startedSteps) step.dismiss();
+  };
+  return { progress, messages, close };
+}

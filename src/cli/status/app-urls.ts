@@ -1,0 +1,44 @@
+/** Tells the user where apps are, after a command has started or changed them. */
+import { findAppUrls } from '../../cluster/access/app-urls.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { withDeadline } from '../../support/async/deadline.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import type { Style } from '../spec.ts';
+import { formatTable } from '../terminal/table.ts';
+
+/** The stable URLs by app id, as `--json` prints them. */
+export type AppUrls = Record<string, string>;
+
+const maxListedApps = 12;
+const timeoutMs = 5000;
+
+/**
+ * Fetches the URLs of the apps that have one. The command has done its work by now, so a failure only leaves them out.
+ * @param plan undefined for a target, whose URLs are unknown
+ */
+export async function fetchAppUrls(
+  plan: ClusterPlan | undefined,
+  isListed: (id: string) => boolean = () => true,
+): Promise<AppUrls> {
+  if (!plan || plan.endpoints.marathon.length === 0) return {};
+  const fetchUrls = async () => {
+    const apps = await createClusterClients(plan).marathon.apps();
+    const listed = apps.filter(({ id, instances }) => instances > 0 && isListed(id));
+    return Object.fromEntries(await findAppUrls(plan, listed));
+  };
+  return withDeadline(fetchUrls(), performance.now() + timeoutMs, () => new Error('no response')).catch(() => ({}));
+}
+
+/**
+ * Formats a row for each app. The user's own apps come before the samples.
+ * @param otherIds apps that are listed even without a URL
+ */
+export function formatAppUrls(urls: AppUrls, style: Style, otherIds: readonly string[] = []): string {
+  const rank = (id: string) => `${id.startsWith('/samples/') ? 2 : 1}${urls[id] ? 1 : 2}${id}`;
+  const ids = [...new Set([...Object.keys(urls), ...otherIds])].sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
+  const rows = ids.slice(0, maxListedApps).map((id) => (urls[id] ? [id, style.cyan(urls[id])] : [id]));
+  const unlisted = ids.length - rows.length;
+  const footer = unlisted > 0 ? adaptCommands`\n  and ${unlisted} more; see \`devcluster apps\`` : '';
+  return formatTable(rows, style, '  ') + footer;
+}

@@ -1,0 +1,95 @@
+/** The one owner of a command's terminal. It keeps all printed text apart from the spinners of the running steps. */
+import type { Progress, Step } from '../../support/logging/progress.ts';
+import type { Variables } from '../../support/processes/variables.ts';
+import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
+import type { CommandRenderer, OutputStream } from '../spec.ts';
+import { createLiveArea } from './live-area.ts';
+import { canRedrawSteps, createPlainProgress, type ProgressOptions } from './progress.ts';
+import { createTextWriter } from './style.ts';
+
+export interface Renderer extends CommandRenderer {
+  stderr: OutputStream;
+  progress: Progress;
+  /** Removes the spinners of steps that haven't ended. */
+  close(): void;
+}
+
+interface RunningStep {
+  title: string;
+  /** What the step is waiting for. */
+  text: string;
+}
+
+const spinnerFrames = '⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏';
+
+export function createRenderer(
+  io: Record<'stdout' | 'stderr', OutputStream> & { env: Variables },
+  options: ProgressOptions & { color: boolean },
+  area = createLiveArea(io.stderr),
+): Renderer {
+  const running = new Set<RunningStep>();
+  /** The writes that wait for the end of a prompt; undefined if there is none. */
+  let heldWrites: (() => void)[] | undefined;
+  const hasSpinners = !options.quiet && canRedrawSteps(io);
+  const render = (frame: number) =>
+    hasSpinners && !heldWrites ? [...running].map((step) => formatRunningStep(step, frame, options)) : [];
+  const guard = (stream: OutputStream): OutputStream => ({
+    isTTY: stream.isTTY,
+    get columns() {
+      return stream.columns;
+    },
+    write(text, onWritten) {
+      if (heldWrites) return heldWrites.push(() => stream.write(text, onWritten));
+      area.erase();
+      return stream.write(text, onWritten);
+    },
+  });
+  const stderr = guard(io.stderr);
+  const lines = createPlainProgress(createTextWriter(stderr, options.color), options);
+  const addSpinner = (printed: Step, title: string): Step => {
+    const step = { title, text: '' };
+    running.add(step);
+    area.show(render);
+    const end = (print: (text?: string) => void) => (text?: string) => {
+      if (!running.delete(step)) return;
+      area.show(render);
+      print(text);
+    };
+    const update = (text: string) => {
+      step.text = text;
+      printed.update(text);
+    };
+    return { update, done: end(printed.done), fail: end(printed.fail), dismiss: end(printed.dismiss) };
+  };
+  return {
+    stdout: guard(io.stdout),
+    stderr,
+    style: options.style,
+    progress: {
+      ...lines,
+      isBrief: io.stderr.isTTY === true && !options.verbose,
+      steps: (titles) => lines.steps(titles).map((step, i) => addSpinner(step, titles[i]!)),
+    },
+    async pause(prompt) {
+      const writes: (() => void)[] = [];
+      heldWrites = writes;
+      area.show(render);
+      try {
+        return await prompt();
+      } finally {
+        heldWrites = undefined;
+        for (const write of writes) write();
+        area.show(render);
+      }
+    },
+    close() {
+      running.clear();
+      area.show(render);
+    },
+  };
+}
+
+function formatRunningStep({ title, text }: RunningStep, frame: number, { style }: ProgressOptions): string {
+  const toLine = (part: string) => sanitizeForTerminal(part, false).replace(/\s+/g, ' ').trim();
+  return `${style.yellow(spinnerFrames[frame % spinnerFrames.length]!)} ${toLine(title)}  ${style.dim(toLine(text))}`;
+}

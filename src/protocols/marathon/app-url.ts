@@ -1,0 +1,27 @@
+import { balancerUrlOf } from '../marathon-lb/browser.ts';
+import type { BalancedApp } from '../marathon-lb/services.ts';
+import { hostnameOf } from './definition/path-id.ts';
+
+/** `<cluster>.localhost:<port>` of the console's proxy and of the load balancer, if the cluster has them. */
+interface AppDomains {
+  appsAt?: string | undefined;
+  balancerAt?: string | undefined;
+}
+
+/** The usual ports of ZooKeeper, MySQL, PostgreSQL, RabbitMQ, Redis, Cassandra, Kafka, Memcached and MongoDB. */
+const nonHttpPorts = new Set([2181, 3306, 5432, 5672, 6379, 9042, 9092, 11211, 27017]);
+
+/** The URL that outlives an app's tasks: its virtual host at the load balancer, or else its name at the console. */
+export function findAppUrl(app: BalancedApp, { appsAt, balancerAt }: AppDomains): string | undefined {
+  const ownUrl = appsAt && mayServeHttp(app) ? `http://${hostnameOf(app.id)}.${appsAt}/` : undefined;
+  return (balancerAt && balancerUrlOf(app, balancerAt)) || ownUrl;
+}
+
+/** The console forwards to an app's first host port, which counts unless something shows that it has another protocol. */
+function mayServeHttp({ container, portDefinitions = [], healthChecks = [], labels = {} }: BalancedApp): boolean {
+  const first = container?.portMappings?.find(({ hostPort }) => hostPort !== undefined) ?? portDefinitions[0];
+  if (!first || first.protocol === 'udp') return false;
+  if (nonHttpPorts.has('containerPort' in first ? first.containerPort : first.port)) return false;
+  // The catalog's entries that serve HTTP are checked with it.
+  return !('devcluster.catalog' in labels) || healthChecks.some(({ protocol }) => protocol.includes('HTTP'));
+}

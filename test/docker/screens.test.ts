@@ -1,0 +1,68 @@
+// What commands that build images leave on the screen of a terminal.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { createTypist, expectUrlsToAnswer } from '../integration/typist.ts';
+import { block, commandsOf } from '../support/manual.ts';
+import { skipped, skippedWithout } from '../support/skipped.ts';
+import { createDockerWorkspace, nodeImage } from './cluster.ts';
+import { engineAnswers } from './test-engine.ts';
+
+const subject = 'screens of builds';
+const none =
+  skipped(await engineAnswers(), subject, 'no Docker engine answers') ||
+  ['git', 'python3'].some((program) => skippedWithout(program, subject));
+
+/** Copies examples/repository, with a base image that needs no registry. */
+async function copyExample(columns: number) {
+  const workspace = await createDockerWorkspace({ DEVCLUSTER_NODES: '1' });
+  // `init` names the cluster after the folder, and the images get that name too.
+  const cwd = join(workspace.folder, workspace.cluster);
+  onTestFinished(async () => {
+    await workspace.close();
+    const list = `docker images --format '{{.Repository}}:{{.Tag}}' 'devcluster/${workspace.cluster}/*'`;
+    spawnSync('sh', ['-c', `${list} | xargs docker rmi --force`]);
+  });
+  cpSync(fileURLToPath(new URL('../../examples/repository', import.meta.url)), cwd, { recursive: true });
+  const edit = (file: string, before: string, after: string) =>
+    writeFileSync(join(cwd, file), readFileSync(join(cwd, file), 'utf8').replace(before, after));
+  const base = `${await nodeImage(workspace)}\nENTRYPOINT []`;
+  for (const service of ['web', 'quotes']) edit(`${service}/Dockerfile`, 'node:22-alpine', base);
+  execFileSync('sh', ['-c', 'git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm a'], {
+    cwd,
+  });
+  return { workspace, edit, typist: createTypist(workspace, { columns, cwd }) };
+}
+
+describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
+  it("README's three commands end with URLs that answer, and name only what has changed", async () => {
+    const { workspace, edit, typist } = await copyExample(columns);
+    const [init, up, deploy = ''] = commandsOf(block('ownRepository'));
+    const first = typist.start(`${init} && ${up}`);
+    const started = await typist.finish(first);
+    expect(await expectUrlsToAnswer(workspace, started)).toHaveLength(2);
+    expect(started.match(/image devcluster/g)).toHaveLength(2);
+    edit('quotes/server.mjs', 'Measure twice.', 'Cut once.');
+    const second = typist.start(deploy);
+    const deployed = await typist.finish(second);
+    await expectUrlsToAnswer(workspace, deployed);
+    expect(deployed).not.toMatch(/web|labels|[\da-f]{12}/);
+    // The prompts take four more rows.
+    if (columns === 80)
+      expect((await first.screen.countRows()) + (await second.screen.countRows())).toBeLessThanOrEqual(36);
+  });
+
+  it('a build that fails beside another one shows its error, and has one line', async () => {
+    const { edit, typist } = await copyExample(columns);
+    edit(
+      'web/Dockerfile',
+      'EXPOSE',
+      'RUN ["node", "-e", "setTimeout(() => { console.log(6 * 7); process.exit(1) }, 1500)"]\nEXPOSE',
+    );
+    const text = await typist.compareWithPipe('devcluster init --from . --build -q --yes && devcluster up', 7);
+    expect(text).toMatch(/^ +42$/m);
+    expect(text.match(/. image devcluster\S+web/g)).toEqual([expect.stringMatching(/^✖/)]);
+  });
+});
