@@ -1,11 +1,12 @@
 import { graceMs, withDeadline } from '../support/async/deadline.ts';
 import { DevclusterError } from '../support/errors.ts';
+import { formatSeconds } from '../support/time/format-seconds.ts';
 import { nameStatusCommand } from '../support/wording.ts';
 import type { MarathonClient } from './marathon.ts';
 
 /** Creates the error for a service that hasn't responded when the user's timeout ends. */
 export function createNoResponseError(service: string, timeoutMs: number): DevclusterError {
-  const message = `${service} does not answer within the timeout of ${timeoutMs / 1000} s`;
+  const message = `${service} does not answer within the timeout of ${formatSeconds(timeoutMs)}`;
   return new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, {
     hint: `Check that it runs, on a cluster with ${nameStatusCommand()}, or allow more time.`,
   });

@@ -55,7 +55,7 @@ export function createProber(network: Network): Prober {
         resolve(result);
       };
       const timer = setTimeout(
-        () => finish({ responded: false, cause: `no connection in ${timeoutMs} ms` }),
+        () => finish({ responded: false, cause: `no connection in ${Math.round(timeoutMs)} ms` }),
         timeoutMs,
       );
       socket.once('connect', () => finish({ responded: true, status: 200, contentType: '', body: '' }));
@@ -93,7 +93,7 @@ function describeProbeError(error: unknown, timeoutMs: number): string {
     case 'ECONNREFUSED':
       return 'Connection refused';
     case 'ETIMEDOUT':
-      return `Timeout: no answer in ${timeoutMs} ms`;
+      return `Timeout: no answer in ${Math.round(timeoutMs)} ms`;
     default:
       return messageOf(error);
   }

@@ -139,7 +139,7 @@ function exchange(
     const onReply = (reply: Buffer) => {
       if (reply.length >= 12 && reply.readUInt16BE(0) === id) settle(() => resolve(reply));
     };
-    const cancelTimeout = clock.after(timeoutMs, () => fail(new Error(`no answer in ${timeoutMs} ms`)));
+    const cancelTimeout = clock.after(timeoutMs, () => fail(new Error(`no answer in ${Math.round(timeoutMs)} ms`)));
     signal.addEventListener('abort', onAbort, { once: true });
     if (transport === 'tcp') {
       const socket = network.connect(resolver.port, resolver.host);

@@ -216,7 +216,7 @@ function readStream<M>(state: State<M>, response: IncomingMessage, master: Maste
   const header = response.headers[idHeader.toLowerCase()];
   const breakOff = (reason: string) => resubscribe(state, stream, reason);
   const startWatchdog = (silenceMs: number) =>
-    createWatchdog(clock, silenceMs, () => breakOff(`no message within ${silenceMs} ms`));
+    createWatchdog(clock, silenceMs, () => breakOff(`no message within ${Math.round(silenceMs)} ms`));
   let watchdog: Watchdog = startWatchdog(responseTimeoutMs);
   const stream: OpenStream = {
     id: typeof header === 'string' ? header : '',

@@ -9,7 +9,7 @@ import type { Socket } from 'node:net';
 export function sendFourLetterWord(word: string, socket: Socket, timeoutMs: number): Promise<string> {
   return new Promise((resolve, reject) => {
     let response = '';
-    const timedOut = () => Object.assign(new Error(`no answer in ${timeoutMs} ms`), { code: 'ETIMEDOUT' });
+    const timedOut = () => Object.assign(new Error(`no answer in ${Math.round(timeoutMs)} ms`), { code: 'ETIMEDOUT' });
     const timer = setTimeout(() => socket.destroy(timedOut()), timeoutMs);
     socket.on('connect', () => socket.write(word));
     socket.on('data', (chunk) => {

@@ -15,6 +15,7 @@ import { systemCode, valueOr } from '../errors.ts';
 import { closeIdleConnections, findKnownServer, knownServersAgent, recordSocketUse } from '../net/known-servers.ts';
 import { createConnectError } from '../net/network.ts';
 import type { Credentials } from '../secrets/credentials.ts';
+import { formatSeconds } from '../time/format-seconds.ts';
 import { routeThroughProxy } from './forward-proxy.ts';
 
 export interface HttpCall {
@@ -242,5 +243,5 @@ function protocolOf(agent: Agent): string | undefined {
 }
 
 function createTimeoutError(url: string, ms: number): Error {
-  return Object.assign(new Error(`no answer from ${url} in ${ms} ms`), { code: 'ETIMEDOUT' });
+  return Object.assign(new Error(`no answer from ${url} in ${formatSeconds(ms)}`), { code: 'ETIMEDOUT' });
 }

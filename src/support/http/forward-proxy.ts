@@ -1,9 +1,11 @@
 /** Sends requests through a forward proxy. Source: RFC 9112, 3.2.2 for `http`, and RFC 9110, 9.3.6 for `https`. */
+
 import { once } from 'node:events';
 import { type IncomingMessage, type RequestOptions, request } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import { unescape as decode } from 'node:querystring';
 import { connect } from 'node:tls';
+import { formatSeconds } from '../time/format-seconds.ts';
 
 interface ProxyCall {
   ca?: string | undefined;
@@ -36,7 +38,7 @@ async function openTunnel(options: RequestOptions, { signal, timeoutMs: timeout 
     Object.assign(new Error(message, cause && { cause }), { code: 'EHOSTUNREACH' });
   tunnel.once('timeout', () => {
     const cause = Object.assign(new Error('CONNECT timed out'), { code: 'ETIMEDOUT' });
-    tunnel.destroy(createTunnelError(`no answer from the proxy in ${timeout} ms`, cause));
+    tunnel.destroy(createTunnelError(`no answer from the proxy in ${formatSeconds(timeout ?? 0)}`, cause));
   });
   const [{ statusCode = 0, statusMessage }, socket] = (await once(tunnel, 'connect')) as [IncomingMessage, Socket];
   if (statusCode >= 200 && statusCode < 300) return socket.setTimeout(0);

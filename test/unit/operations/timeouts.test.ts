@@ -63,6 +63,13 @@ it.each([
   expect(await errorAfter(7.1, deploy(destinationWith(faults)))).toMatchObject({ code, message });
 });
 
+it('the remainder of a timeout is rounded in its error', async () => {
+  const { marathon } = withTimeout(destinationWith({ pods: never }), 14.94538154600095);
+  expect(await errorAfter(15, marathon.pods())).toMatchObject({
+    message: 'Marathon does not answer within the timeout of 14.95 s',
+  });
+});
+
 it('a change that is not waited for times out, too', async () => {
   expect(await errorAfter(7.1, deploy(destinationWith({ putApp: never }), false))).toMatchObject({
     message: maybeStored,

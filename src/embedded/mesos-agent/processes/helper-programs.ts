@@ -165,7 +165,7 @@ function enforceLimits(
     if (progress !== lastProgress || isUnobservable) {
       lastProgress = progress;
       activeAt = clock.monotonic();
-    } else if (clock.monotonic() - activeAt >= stallMs) fail(new ProgramError(`no data for ${stallMs} ms`));
+    } else if (clock.monotonic() - activeAt >= stallMs) fail(new ProgramError(`no data for ${Math.round(stallMs)} ms`));
     const writtenBytes = Math.max(
       0,
       ...[...io.matchAll(/^(?:wchar|write_bytes): (\d+)$/gm)].map(([, bytes]) => Number(bytes)),

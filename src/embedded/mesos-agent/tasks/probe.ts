@@ -97,7 +97,7 @@ export function createTaskProber({ hosts, network, clock, run }: TaskProberOptio
   const probeOnce: TaskProber['probe'] = async (target, timeoutMs, signal) => {
     const timeout = new AbortController();
     const cancel = clock.after(timeoutMs, () =>
-      timeout.abort(Object.assign(new Error(`no result in ${timeoutMs} ms`), { code: 'ETIMEDOUT' })),
+      timeout.abort(Object.assign(new Error(`no result in ${Math.round(timeoutMs)} ms`), { code: 'ETIMEDOUT' })),
     );
     const combined = AbortSignal.any([signal, timeout.signal]);
     try {

@@ -49,3 +49,8 @@ it.each([
   for await (const { eventType } of events(new AbortController().signal)) expect(eventType).toBe('x');
   expect(seen).toEqual([isLeader ? password : undefined]);
 });
+
+it('rounds a timeout that is the remainder of a longer one in its error', async () => {
+  const url = `http://${await serve(() => {})}/`;
+  await expect(httpCall(url, { timeoutMs: 20.38154600095 })).rejects.toThrow(/^no answer from .* in 0\.02 s$/);
+});
