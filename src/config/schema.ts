@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import { components, type PortName, portNames, standardPorts } from '../protocols/components.ts';
+import { components, type PortName, portNames, portTable } from '../protocols/components.ts';
 import { parseFieldPath } from '../protocols/marathon/field-path.ts';
 import { validateAttributeValue } from '../protocols/mesos/attributes.ts';
 import { nodeNamePattern } from './names.ts';
@@ -164,8 +164,11 @@ const portDescriptions: Record<PortName, string> = {
   'load-balancer-apps': 'The port on which the load balancer serves virtual hosts under names that end in .localhost',
 };
 
-const fixedPort = (name: PortName) =>
-  withDescription(port(), `${portDescriptions[name]}. Default: ${standardPorts[name]}, if it is free`);
+function fixedPort(name: PortName) {
+  const { number, localhost } = portTable[name];
+  const byDefault = localhost ? 'a free port from 20000 up' : `${number}, if it is free`;
+  return withDescription(port(), `${portDescriptions[name]}. Default: ${byDefault}`);
+}
 
 const secretSource = z.union([
   z.strictObject({

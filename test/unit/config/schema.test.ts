@@ -9,6 +9,13 @@ describe('schema/devcluster.schema.json', () => {
     expect(properties.timing?.default).toBe('development');
     expect(Object.values(properties).every(({ description }) => description)).toBe(true);
   });
+
+  it.each(['console-apps', 'load-balancer-apps'])('promises no standard port for %s, which never gets one', (name) => {
+    expect(jsonSchema()).toHaveProperty(
+      ['properties', 'ports', 'properties', name, 'description'],
+      expect.stringContaining('Default: a free port from 20000 up'),
+    );
+  });
 });
 
 describe('the default name of a cluster', () => {
