@@ -67,7 +67,8 @@ const table = [
       targetOption,
     ],
     details: `If no task of an app is running, the last one that ended is shown. Lines from stderr are marked with !.
---since goes by the times in the lines of a task; a task that writes none is shown from its start.`,
+--since goes by the times in the lines of a task; a task that writes none is shown from its start.
+An app's first slash may be left out, unless a node or a component has the same name.`,
     examples: [
       'devcluster logs /shop/web -f --tail 20',
       'devcluster logs node-2/marathon --since 5m',

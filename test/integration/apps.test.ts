@@ -148,6 +148,24 @@ describe("an app's life", () => {
     expect(seen).toContain('to-stdout');
     await workspace.run('remove', '/talker', '--json').json();
   });
+
+  it('is found by `logs` and `exec` without its slash, unless a node has that name', async () => {
+    const apps = ['/shop/bare', '/node-1'].map((id) => ({
+      id,
+      cmd: 'echo app-line >&2; sleep 99',
+      cpus: 0.1,
+      mem: 16,
+    }));
+    await definition('bare.json', apps);
+    await workspace.run('deploy', 'bare.json', '--json').json();
+    expect((await workspace.spawn('logs', 'shop/bare', '--stderr')).stdout).toContain('app-line');
+    expect((await workspace.spawn('exec', 'shop/bare', '--', 'printenv', 'MARATHON_APP_ID')).stdout).toBe(
+      '/shop/bare\n',
+    );
+    expect((await workspace.run('logs', 'node-1', '--tail', '1')).stdout).toContain('node-1/marathon');
+    expect(JSON.parse((await workspace.run('logs', 'node-2', '--json')).stdout).error.code).toBe('NO_SUCH_NODE');
+    for (const id of ['/shop/bare', '/node-1']) await workspace.run('remove', id, '--json').json();
+  });
 });
 
 describe('a folder of production definitions', () => {

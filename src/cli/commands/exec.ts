@@ -1,7 +1,7 @@
 import { explainAppState } from '../../apps/diagnosis/fetch.ts';
 import { assertAppExists, findTask, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import type { Sandbox } from '../../clients/mesos.ts';
-import { findNode, partOf } from '../../cluster/nodes/parts.ts';
+import { findNode } from '../../cluster/nodes/parts.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -9,12 +9,13 @@ import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
+import { resolvePart } from '../resolve-part.ts';
 
 /** `exec NODE|app:ID|task:ID -- COMMAND…`: exits with the command's exit code. */
 export async function run(context: Context<'exec'>): Promise<number> {
   const cluster = await openCluster(context);
   const { runtime, plan } = cluster;
-  const part = partOf(context.arguments.part) ?? '';
+  const part = (await resolvePart(context.arguments.part, plan, async () => cluster.marathon)) ?? '';
   const command = context.arguments.command;
   if (part.startsWith('app:') || part.startsWith('task:')) {
     const id = part.startsWith('app:')

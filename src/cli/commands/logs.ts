@@ -1,5 +1,4 @@
 import { explainAppState } from '../../apps/diagnosis/fetch.ts';
-import { partOf } from '../../cluster/nodes/parts.ts';
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { Destination } from '../../operations/destination.ts';
@@ -12,6 +11,7 @@ import type { Context } from '../commands.ts';
 import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
+import { resolvePart } from '../resolve-part.ts';
 import { createSourceColors } from '../terminal/source-colors.ts';
 import { createTaskLinePrinter } from '../terminal/task-lines.ts';
 
@@ -19,7 +19,10 @@ import { createTaskLinePrinter } from '../terminal/task-lines.ts';
  * `logs [PART]`: reads the logs of services and nodes through the runtime, and those of apps and tasks from the agents.
  */
 export async function run(context: Context<'logs'>): Promise<void> {
-  const part = partOf(context.arguments.part);
+  // The apps of a target can be read without a cluster.
+  const ownCluster = await openCluster(context).catch(() => undefined);
+  const openMarathon = async () => (await openDestination(context)).marathon;
+  const part = await resolvePart(context.arguments.part, ownCluster?.plan, openMarathon);
   const selection = parseTaskSelection(part, toAbsoluteAppId, context.options.finished ? 'all' : 'latest');
   if (selection) {
     const destination = await openDestination(context);
@@ -29,7 +32,7 @@ export async function run(context: Context<'logs'>): Promise<void> {
     throw new DevclusterError('usage', 'USAGE', '--stderr and --finished are for apps and tasks', {
       hint: adaptCommands('For instance: devcluster logs /shop/web --stderr'),
     });
-  const cluster = await openCluster(context);
+  const cluster = ownCluster ?? (await openCluster(context));
   await failIfClusterRemoved(context, cluster, () => printServiceLogs(context, cluster, part));
 }
 

@@ -51,6 +51,6 @@ export function partOf(text: string | undefined): string | undefined {
   return text?.startsWith('/') ? `app:${text}` : text;
 }
 
-function isComponent(text: string): text is Component {
+export function isComponent(text: string): text is Component {
   return (components as readonly string[]).includes(text);
 }
