@@ -53,6 +53,7 @@ async function loadDefinitionFiles(context: Context<'generate'>): Promise<Render
   const { definitions } = await loadDefinitions(context, {
     paths: definitionPaths(context),
     cluster: configuredValues(config),
+    ignoredVariables: config.variables,
     containers: true,
     image: (file) => unbuiltImage(basename(dirname(resolve(context.cwd, file)))),
     lenient: true,

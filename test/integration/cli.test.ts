@@ -121,6 +121,25 @@ describe('before there is a cluster', () => {
     }
   });
 
+  it('`generate kubernetes` says that `variables` are only for the own cluster', async () => {
+    const folder = join(workspace.folder, 'kubernetes');
+    await mkdir(folder);
+    await writeFile(join(folder, 'devcluster.yml'), 'variables: { TAG: v7, COUNT: 1 }');
+    await writeFile(join(folder, 'tag.json'), '{"id": "/a", "container": {"docker": {"image": "web:$TAG"}}}');
+    await writeFile(join(folder, 'count.json'), '{"id": "/a", "instances": $COUNT}');
+    expect(await workspace.with({ folder }).spawn('generate', 'kubernetes', 'tag.json')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('web:$TAG'),
+      stderr: expect.stringContaining('tag.json:1: $TAG has a value in devcluster.yml, which is only for your own'),
+    });
+    expect(
+      failure(await workspace.with({ folder }).spawn('generate', 'kubernetes', 'count.json', '--json')),
+    ).toMatchObject({
+      code: 'NOT_A_DEFINITION',
+      hint: expect.stringContaining('only for your own cluster'),
+    });
+  });
+
   it('a wrong configuration reports every mistake with its line, and exit code 2', async () => {
     const file = join(workspace.folder, 'devcluster.yml');
     await writeFile(file, 'version: 1\nnodez: 3\nruntime: dokcer\n');

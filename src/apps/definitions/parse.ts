@@ -105,23 +105,29 @@ function createSyntaxError(source: DefinitionText, fault: SyntaxFault, variables
 /** Matches the statements, filters and calls of Jinja, Go, Mustache and ERB. */
 const templateLogic = /\{%|<%(?![=-] *@?[\w.]+ *-?%>)|\{\{-? *(?:[#^/]|(?:if|range|with|end|else)\b|[\w.]+ *[|(])/;
 
-/** Explains a syntax error that is caused by a placeholder without a value, or by a template's logic. */
+/** Explains a syntax error that is caused by a placeholder outside of quotes, or by a template's logic. */
 function explainTemplateFault(
   { text, isYaml }: DefinitionText,
   { line, column }: TextPosition,
-  { declared }: TemplateVariables,
+  { declared, unfilledHint }: TemplateVariables,
 ): { what: string; hint: string } | undefined {
   const lineText = text.split('\n', line).at(-1) ?? '';
   const unfilled = findPlaceholders(lineText)
-    .filter((each) => !Object.hasOwn(declared, each.name) && !isBuiltIn(each))
+    .filter((each) => !Object.hasOwn(declared, each.name))
     // YAML's parser may notice the error anywhere in a value that begins with the placeholder, and JSON's at the start
     // of a value that contains it.
     .find(({ start, end }) =>
       isYaml
         ? /(?:^|[:\-[,]) *$/.test(lineText.slice(0, start))
-        : column <= end && !/[\s",:]/.test(lineText.slice(column - 1, start)),
+        : column <= end && !/[\s",:\\]/.test(lineText.slice(column - 1, start)),
     );
-  if (unfilled) return { what: `nothing fills in ${unfilled.text}`, hint: hintOnUnfilled(unfilled.name) };
+  if (unfilled && isBuiltIn(unfilled))
+    return {
+      what: `${unfilled.text} is a placeholder outside of quotes`,
+      hint: `Put the whole value in quotes, even if it is a number: "${unfilled.text}".`,
+    };
+  if (unfilled)
+    return { what: `nothing fills in ${unfilled.text}`, hint: unfilledHint ?? hintOnUnfilled(unfilled.name) };
   if (!templateLogic.test(lineText)) return undefined;
   return {
     what: `${lineText.includes('{%') ? '{% … %}' : 'this expression'} is for another program; devcluster only fills in variables`,

@@ -17,6 +17,8 @@ export interface TemplateVariables {
   env: Readonly<Record<string, string | undefined>>;
   /** The value of a variable that the shell lacks. By default, that is an error. */
   unset?: string;
+  /** Replaces the advice to declare a variable, where that wouldn't help. */
+  unfilledHint?: string | undefined;
 }
 
 /** A template whose declared placeholders are replaced by markers. */

@@ -18,17 +18,28 @@ export interface ReadOptions {
   local?: LocalSettings | undefined;
   /** For a target, the variables that the definitions must not use. */
   forbiddenVariables?: TemplateVariables['declared'] | undefined;
+  /** For manifests, the variables whose placeholders stay as they are, with a warning. */
+  ignoredVariables?: TemplateVariables['declared'] | undefined;
 }
+
+const fillInHint = "Fill in the target's values with your deployment script, and use its output.";
 
 /** @throws DevclusterError usage with the location of the error; deployment if a command fails */
 export async function readDefinitions(context: OperationContext, options: ReadOptions): Promise<DefinitionFile[]> {
-  const { local, forbiddenVariables = {} } = options;
+  const { local, forbiddenVariables = {}, ignoredVariables = {} } = options;
+  const unfilledHint = local ? undefined : `\`variables\` are only for your own cluster. ${fillInHint}`;
   const files: DefinitionFile[] = [];
   // Commands run one after the other, as in a script.
   for (const path of options.paths) {
     const texts = typeof path === 'string' ? await readTexts(path) : [await readCommandOutput(context, path, local)];
-    for (const text of texts) assertNoLocalVariables(text, forbiddenVariables);
-    files.push(...(await parseDefinitionTexts(texts, { declared: local?.variables ?? {}, env: context.env })));
+    const [message] = describeLocalVariables(texts, forbiddenVariables);
+    if (message)
+      throw new DevclusterError('usage', 'LOCAL_VARIABLE', message, { hint: `Nothing was sent. ${fillInHint}` });
+    for (const use of describeLocalVariables(texts, ignoredVariables))
+      context.progress.warn(`${use}, so it isn't filled in`);
+    files.push(
+      ...(await parseDefinitionTexts(texts, { declared: local?.variables ?? {}, env: context.env, unfilledHint })),
+    );
   }
   return files;
 }
@@ -46,12 +57,14 @@ async function readCommandOutput(
   return toDefinitionText(name, decodeText(output));
 }
 
-function assertNoLocalVariables({ path, text }: DefinitionText, variables: TemplateVariables['declared']): void {
-  const [first] = findDeclaredPlaceholders(text, variables);
-  if (!first) return;
-  const { line } = offsetToPosition(text, first.start);
-  const message = `${path}:${line}: ${first.text} has a value in devcluster.yml, which is only for your own cluster`;
-  throw new DevclusterError('usage', 'LOCAL_VARIABLE', message, {
-    hint: "Nothing was sent. Fill in the target's values with your deployment script, and deploy its output.",
-  });
+/** Describes the first use of each variable in each text. */
+function describeLocalVariables(texts: readonly DefinitionText[], variables: TemplateVariables['declared']): string[] {
+  return texts.flatMap(({ path, text }) =>
+    findDeclaredPlaceholders(text, variables)
+      .filter(({ name }, i, all) => all.findIndex((each) => each.name === name) === i)
+      .map(
+        (use) =>
+          `${path}:${offsetToPosition(text, use.start).line}: ${use.text} has a value in devcluster.yml, which is only for your own cluster`,
+      ),
+  );
 }

@@ -134,6 +134,26 @@ describe("a variable from the user's shell", () => {
   });
 });
 
+describe("a placeholder of devcluster's own", () => {
+  it.each([
+    ['a.json', '{"id": "/a",\n"instances": {{env.COUNT}}}', '{{env.COUNT}}'],
+    ['a.json', '{"id": "/a",\n"args": ["x", {{ folder }}]}', '{{ folder }}'],
+    ['a.yml', 'id: /a\ninstances: {{env.COUNT}}\n', '{{env.COUNT}}'],
+  ])('is reported if it is outside of quotes: %s %j', async (name, text, placeholder) => {
+    await expect(parse(name, text)).rejects.toMatchObject({
+      code: 'NOT_A_DEFINITION',
+      details: { line: 2, what: `${placeholder} is a placeholder outside of quotes` },
+      hint: expect.stringContaining(`"${placeholder}"`),
+    });
+  });
+
+  it("isn't blamed for an error in its string", async () => {
+    await expect(parse('a.json', String.raw`{"cmd": "\q{{folder}}"}`)).rejects.toMatchObject({
+      hint: expect.stringContaining('Correct the syntax'),
+    });
+  });
+});
+
 describe('an unfilled placeholder', () => {
   it.each([
     ['a.json', '{"id": "/a",\n"mem": ${MEM}}', '${MEM}'],
