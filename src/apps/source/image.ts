@@ -1,10 +1,12 @@
 // Names, builds and pushes the Docker image of `{{image}}`, or of an item of `build`.
+
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { isMissingProgram } from '../../support/processes/program-path.ts';
+import { chooseWording, nameSettings } from '../../support/wording.ts';
 import type { GitInfo } from './git-info.ts';
 
 /** Labels of images that `deploy` built; `images prune` finds them by the first. */
@@ -141,16 +143,21 @@ async function runBuild(name: string, source: ImageSource, options: BuildOptions
   );
   if (code === 0) return;
   const last = lines.slice(-lastLines);
-  if (last.some((line) => engineUnreachable.test(line)))
-    throw new DevclusterError('missing', 'NO_DOCKER', `The image can't be built: ${last.join(' ')}`, {
-      hint: adaptCommands('Start Docker, then try again; `devcluster doctor` checks it.'),
+  const reason = last.find((line) => engineUnreachable.test(line));
+  if (reason) {
+    const isDenied = /permission denied/i.test(reason);
+    const message = `Docker ${isDenied ? "can't be used" : "isn't running"}, so ${name} can't be built\n${reason}`;
+    throw new DevclusterError('missing', 'NO_DOCKER', message, {
+      hint: adaptCommands`${isDenied ? "Join Docker's group" : 'Start Docker'}, then try again; \`devcluster doctor\` checks it.`,
     });
+  }
+  const verbose = chooseWording({ cli: '--verbose', library: '`docker build`' });
   throw new DevclusterError(
     'deployment',
     'IMAGE_BUILD_FAILED',
     [`Building ${name} failed. Its last lines:`, ...last.map((line) => `  ${line}`)].join('\n'),
     {
-      hint: `Correct ${dockerfile} or the files that it uses; nothing was deployed. The build context is ${folder}; \`build\` in devcluster.yml can set another one.`,
+      hint: `Correct ${dockerfile} or the files that it uses; nothing was deployed. ${verbose} shows the build's whole output. The build context is ${folder}; \`build\` in ${nameSettings()} can set another one.`,
       details: { image: name, lines: last },
     },
   );
