@@ -58,10 +58,12 @@ export async function loadProject(
   const objects = apps.filter((app) => !isPathOrCommand(app));
   const loadObjects = (values: ClusterValues, warn: (text: string) => void) => {
     const patch = (document: Json) => patchObjects(context, document, local, { cluster: values, usage: local.usage });
-    return objects.length > 0 ? [loadDefinitionObjects(warn, objects, options.containers, patch)] : [];
+    // `loadDefinitions` rejects the objects' images if there are no containers.
+    return objects.length > 0 ? [loadDefinitionObjects(warn, objects, true, patch)] : [];
   };
   const { fillIn, imageSet, images, unreadFolders } = await loadDefinitions(context, {
     ...options,
+    config,
     objects: loadObjects(cluster, context.progress.warn),
     paths: apps.filter(isPathOrCommand),
     cluster,

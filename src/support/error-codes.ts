@@ -157,7 +157,7 @@ export const errorCodes = {
     LOCAL_VARIABLE: 'A definition for a target uses one of the `variables`, whose values are only for your cluster.',
     REPOSITORY_COMMAND_FAILED: 'A command of `apps` or `build` failed or timed out. The message has its last lines.',
     BAD_APP_ID: "An id isn't the whole path of an app, pod or group.",
-    NO_CONTAINERS: 'An app has an image, but the cluster runs tasks as local processes.',
+    NO_CONTAINERS: "An app has an image, but Docker can't be used, or the cluster runs tasks as local processes.",
     NO_DOCKERFILE: 'There is no Dockerfile for `{{image}}`, or for an item of `build`.',
     SAME_IMAGE: 'Two folders would build images with the same name.',
     IMAGE_BUILD_FAILED: '`docker build` failed. The message has its last lines.',

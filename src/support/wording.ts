@@ -39,3 +39,11 @@ export function nameStartTimeout(): string {
 export function describeNextStart(): string {
   return chooseWording({ cli: adaptCommands('run `devcluster up` again'), library: 'start the cluster again' });
 }
+
+/** Says how to get containers if the cluster runs tasks as processes. */
+export function describeMoveToDocker(): string {
+  const cli = adaptCommands(
+    'use a cluster in Docker: `devcluster up --runtime docker`, with another name or after `devcluster down`, which deletes its data.',
+  );
+  return chooseWording({ cli, library: "start the cluster with `runtime: 'docker'`." });
+}

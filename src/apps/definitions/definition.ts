@@ -1,10 +1,12 @@
 // The `Definitions` of one file, and helpers that classify and list its apps, pods and groups.
+
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { TextPosition } from '../../support/text/code-frame.ts';
 import { isObject } from '../../support/values/is-object.ts';
+import { describeMoveToDocker } from '../../support/wording.ts';
 import type { Json } from './template.ts';
 
 /** The apps, pods and groups that one file defines. */
@@ -199,19 +201,16 @@ export function replaceImage(definition: AppInput, image: string, by: string): A
  * @throws DevclusterError missing / NO_CONTAINERS, which names them
  */
 export function assertNoImages(definitions: readonly Definitions[]): void {
-  const withImage = definitions.flatMap(allApps).flatMap(({ id, definition }) => {
-    const [image] = imagesOf(definition);
-    return image === undefined ? [] : [`${id} (${image})`];
+  const apps = describeImageUses(definitions);
+  if (!apps) return;
+  const message = `This cluster runs tasks as processes and has no containers for ${apps}`;
+  throw new DevclusterError('missing', 'NO_CONTAINERS', message, {
+    hint: `Leave out the image, or ${describeMoveToDocker()}`,
   });
-  if (withImage.length === 0) return;
-  throw new DevclusterError(
-    'missing',
-    'NO_CONTAINERS',
-    `This cluster runs tasks as processes and has no containers for ${withImage.join(', ')}`,
-    {
-      hint: adaptCommands(
-        'Leave out the image, or use a cluster in Docker: `devcluster up --runtime docker`, with another name or after `devcluster down`, which deletes its data.',
-      ),
-    },
-  );
+}
+
+/** Lists the apps and pods that have an image, as in `/web (nginx:1)`. Returns '' if there are none. */
+export function describeImageUses(definitions: readonly Definitions[]): string {
+  const uses = definitions.flatMap(allApps).map(({ id, definition }) => ({ id, image: imagesOf(definition)[0] }));
+  return uses.flatMap(({ id, image }) => (image === undefined ? [] : `${id} (${image})`)).join(', ');
 }

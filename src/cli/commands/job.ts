@@ -1,9 +1,8 @@
-import { fstatSync } from 'node:fs';
-import { assertNoImages } from '../../apps/definitions/definition.ts';
 import { referenceSecrets } from '../../apps/definitions/secret-references.ts';
 import { describeAbsent } from '../../apps/diagnosis/text.ts';
 import { type Job, type JobOptions, jobDefaults, runJob } from '../../apps/job.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
+import { assertNoContainersNeeded } from '../../operations/definitions/no-containers.ts';
 import { jobAdvice } from '../../operations/deploy/start-advice.ts';
 import { type Destination, requireMesos } from '../../operations/destination.ts';
 import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
@@ -12,7 +11,8 @@ import { servicesOf } from '../../plan/services.ts';
 import { megabyte } from '../../protocols/budgets.ts';
 import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError, messageOf, valueOr } from '../../support/errors.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { hasPendingInput } from '../../support/processes/pending-input.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { confirmChange, openDestination } from '../deploying/destination.ts';
@@ -57,9 +57,11 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
     });
   const destination = await openDestination(context);
   if (image !== undefined && destination.cluster?.plan.runtime === 'process')
-    assertNoImages([{ source: '', apps: [{ id: 'the job', container: { docker: { image } } }], groups: [] }]);
+    await assertNoContainersNeeded(context, [
+      { source: '', apps: [{ id: 'the job', container: { docker: { image } } }], groups: [] },
+    ]);
   if (context.options.stdin) await assertInputSupported(destination);
-  else warnOfIgnoredInput(context);
+  const isInputSettled = context.options.stdin || (await warnOfIgnoredInput(context));
   const mesos = await requireMesos(
     destination,
     'Jobs are run by Mesos itself; its Marathon needs --mesos_leader_ui_url.',
@@ -103,6 +105,8 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
       throw new DevclusterError(kind, code, message, { hint: `${lostNodesText}.\n${hint}`, details, cause: error });
     }),
   );
+  // A slow program, as in `pg_dump | devcluster job run`, may have written to the pipe only by now.
+  if (!isInputSettled) await warnOfIgnoredInput(context);
   // Only a job without an image can fail for lack of the user's files or programs.
   const mayLackFiles = exitCode !== 0 && image === undefined;
   const runtime = mayLackFiles && destination.cluster?.plan.runtime;
@@ -132,13 +136,13 @@ async function assertInputSupported({ cluster }: Destination): Promise<void> {
     );
 }
 
-/** Only a file is certain to be input. Scripts and CI often leave an unused pipe open. */
-function warnOfIgnoredInput({ progress }: Context<'job'>): void {
-  const stats = valueOr(() => fstatSync(0), undefined);
-  if (stats?.isFile() && stats.size > 0)
-    progress.warn(
-      "The job doesn't get the file on standard input. Add --stdin to pass it, or </dev/null to silence this.",
-    );
+/** Returns whether it has warned. Scripts and CI often leave an unused pipe open, so only data counts as input. */
+async function warnOfIgnoredInput({ progress }: Context<'job'>): Promise<boolean> {
+  if (!(await hasPendingInput())) return false;
+  progress.warn(
+    "The job doesn't get the data on standard input. Add --stdin to pass it, or </dev/null to silence this.",
+  );
+  return true;
 }
 
 /** Describes the nodes and agents that are down, with the command that brings them back. Returns '' if all are up. */

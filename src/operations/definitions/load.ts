@@ -1,17 +1,13 @@
 import { dirname, resolve } from 'node:path';
 import { assertGroupsNotSplit } from '../../apps/definitions/cross-validate.ts';
-import {
-  assertNoImages,
-  type Definitions,
-  describeRedefinitions,
-  toDefinitions,
-} from '../../apps/definitions/definition.ts';
+import { type Definitions, describeRedefinitions, toDefinitions } from '../../apps/definitions/definition.ts';
 import { findInvisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
 import type { DefinitionFile } from '../../apps/definitions/parse.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../../apps/definitions/render.ts';
 import { checkUnfilled } from '../../apps/definitions/unfilled.ts';
 import { describeUnknownFields } from '../../apps/definitions/unknown-fields.ts';
 import { isUnversioned } from '../../apps/source/git.ts';
+import type { ClusterConfig } from '../../config/types.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterValues } from './cluster-values.ts';
@@ -27,6 +23,7 @@ import {
 } from './images.ts';
 import { patchFiles } from './local-patches.ts';
 import { withMaskedOutput } from './masked-output.ts';
+import { assertNoContainersNeeded } from './no-containers.ts';
 import { type ReadOptions, readDefinitions } from './read.ts';
 
 export interface LoadOptions extends ReadOptions {
@@ -34,6 +31,8 @@ export interface LoadOptions extends ReadOptions {
   cluster: ClusterValues;
   /** Whether tasks can be containers. */
   containers: boolean;
+  /** The settings of the cluster, if it is being started. */
+  config?: ClusterConfig;
   /** If this is a function, it returns the name of `{{image}}` for a file, and nothing is built. */
   image: ImageOptions | ((file: string) => string);
   /** Whether to label the apps with their commit. */
@@ -69,7 +68,8 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
   return withMaskedOutput(context, unpatchedFiles, async (masked) => {
     const files = await adaptFiles(masked, unpatchedFiles, options);
     const unrenderedDefinitions = files.map(({ path, document }) => toDefinitions(path, document));
-    if (!options.containers) assertNoImages(unrenderedDefinitions);
+    if (!options.containers)
+      await assertNoContainersNeeded(masked, [...unrenderedDefinitions, ...objects], options.config);
     if (!lenient) assertNotEmpty(unrenderedDefinitions);
     const imageSet = createImageSet(masked, typeof image === 'function' ? { build: 'never' } : image, local);
     await prepareBuilds(imageSet, [...unrenderedDefinitions, ...objects]);

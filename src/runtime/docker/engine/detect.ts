@@ -5,10 +5,9 @@ import { withDeadline } from '../../../support/async/deadline.ts';
 import { withResolvers } from '../../../support/async/promises.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
 import { noProgress, type Progress } from '../../../support/logging/progress.ts';
-import { formatRuntimeOption } from '../../../support/wording.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 import { busyEngineMs, type DockerEngine, openEngine } from './engine.ts';
-import { engineError } from './errors.ts';
+import { engineError, processRuntimeHint } from './errors.ts';
 
 /** The state of this user's Docker engine. */
 export type DockerDetection =
@@ -91,7 +90,7 @@ async function waitForDetection(
       () => {
         if (runtime === 'auto') progress.warn('Docker is there but does not answer, so this command does without it');
         const message = `The Docker engine at ${describeEndpoint(engine.endpoint)} does not answer within ${limit}`;
-        const hint = `Check it (docker version) or restart it, or use ${formatRuntimeOption('process')} for a new cluster.`;
+        const hint = `Check it (docker version) or restart it, ${processRuntimeHint}`;
         return new DevclusterError('missing', 'NO_DOCKER', message, { hint });
       },
     );

@@ -5,7 +5,7 @@ import { DevclusterError, type ErrorCode, messageOf, systemCode } from '../../..
 import { formatEngineOption, formatRuntimeOption } from '../../../support/wording.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 
-const processRuntimeHint = `or use ${formatRuntimeOption('process')} for a new cluster, which needs no Docker.`;
+export const processRuntimeHint = `or use ${formatRuntimeOption('process')} for a new cluster, which needs no Docker.`;
 
 /**
  * Returns the hint for an unreachable engine. If a setting names the engine, Docker may well be installed and running.
