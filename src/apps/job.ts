@@ -182,7 +182,9 @@ async function deliverOutput(mesos: MesosClient, taskId: string, ended: Promise<
 function outputLostError(taskId: string, cause: unknown): DevclusterError {
   const message = `The job has succeeded, but its output is incomplete: ${messageOf(cause)}`;
   return new DevclusterError('deployment', 'JOB_OUTPUT_LOST', message, {
-    hint: 'If it may run twice, run it again. For large output, redirect to a file or raise budgets.endedSandboxes.',
+    hint: /no space left|quota exceeded/i.test(message)
+      ? "The disk with the cluster's data was full. Free some space and, if the job may run twice, run it again."
+      : 'If it may run twice, run it again. For large output, redirect to a file or raise budgets.endedSandboxes.',
     details: { task: taskId, exitCode: 0 },
     cause,
   });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
+import { skipped } from '../support/skipped.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
@@ -126,6 +127,31 @@ describe('a job', () => {
       stdout: 'ran\nrow\n',
       stderr: expect.stringContaining('Add --stdin'),
     });
+  });
+
+  it('leaves a pipe with data unread without --stdin, and warns of that', async () => {
+    expect(await runScript('echo row | { job -- echo ran; cat; }')).toEqual({
+      stdout: 'ran\nrow\n',
+      stderr: expect.stringMatching(/^warning: .*Add --stdin.*\n$/),
+    });
+  });
+
+  it("doesn't warn of a pipe that is closed or idle", async () => {
+    const script = 'true | job -- echo closed; mkfifo idle; job -- echo idle <>idle';
+    expect(await runScript(script)).toEqual({ stdout: 'closed\nidle\n', stderr: '' });
+  });
+
+  it.skipIf(
+    skipped(process.platform === 'linux', "a job's lost output", 'elsewhere, jobs write their files themselves'),
+  )("runs to its end if its output can't be stored, and then fails with the cause", async () => {
+    // The job's stdout is copied into its sandbox by a `cat`, whose end stands for a failed write.
+    const findCopier = 'for p in /proc/[0-9]*; do [ $p/fd/1 -ef stdout ] && grep -qx cat $p/comm && basename $p; done';
+    const script = `until p=$(${findCopier}); [ "$p" ]; do sleep 0.05; done 2>/dev/null; kill -KILL $p; seq 100000 && echo end >&2`;
+    const { code, stderr } = await workspace.spawn('job', 'run', '-q', '--', 'sh', '-c', script);
+    expect([code, stderr]).toEqual([
+      7,
+      expect.stringMatching(/^end\n.*output is incomplete: its node can't store it/s),
+    ]);
   });
 
   it('is cancelled by Ctrl-C', async () => {

@@ -9,6 +9,7 @@ import { parseStat } from '../../support/processes/process.ts';
  *
  *     started 4711 (sh) S 1 4711 4711 …          Linux: the line of /proc/<pid>/stat
  *     started 4711 UTC Sun Nov 22 17:00:00 2026  elsewhere: the pid, and the start time as `ps -o lstart=` prints it
+ *     lost output                                a job's output can't be written; the line before it says why
  *     Killed                                     what the shell says when a signal ended the command
  *     ended 137                                  the shell's $? for the command
  *
@@ -27,6 +28,8 @@ export interface TaskRecord {
   leader: ProcessIdentity;
   /** Absent while it runs, and also if the wrapper was killed. */
   end?: CommandEnd;
+  /** Why some of the output of a job that has ended is missing, such as `No space left on device`. */
+  outputLoss?: string;
 }
 
 /** Parses a record, even while it is being written; undefined until the first line is complete. */
@@ -38,8 +41,10 @@ export function parseTaskRecord(text: string): TaskRecord | undefined {
   if (!leader) return undefined;
   const endLineIndex = lines.findLastIndex((line) => /^ended \d{1,3}$/.test(line));
   if (endLineIndex < 1) return { leader };
+  const lossLineIndex = lines.indexOf('lost output');
   return {
     leader,
+    ...(lossLineIndex > 0 && { outputLoss: lines[lossLineIndex - 1]!.replace(/.*: /, '') }),
     end: interpretStatus(Number(lines[endLineIndex]!.slice(6)), lines.slice(1, endLineIndex).join('\n')),
   };
 }

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -81,6 +81,16 @@ describe.each(shells)('the wrapper run by %s', (shell) => {
       expect(await (await launchJob("trap '' TERM; sleep 1000 & echo done")).exited).toEqual({ status: 0 });
       expect(await readOutput()).toEqual(['done\n', '']);
     });
+
+    test.skipIf(skipped(process.platform === 'linux', "a job's full disk", 'only Linux has /dev/full'))(
+      'records that the disk is full, and lets the command run to its end',
+      async () => {
+        await symlink('/dev/full', join(directory, 'stdout'));
+        expect(await (await launchJob('seq 100000 && echo end >&2')).exited).toEqual({ status: 0 });
+        expect(await readFile(join(directory, 'stderr'), 'utf8')).toBe('end\n');
+        expect((await readTaskRecord(directory))?.outputLoss).toContain('No space left on device');
+      },
+    );
 
     test('passes input that the command opens as /dev/stdin', async () => {
       const job = await launchJob('cat /dev/stdin', true);

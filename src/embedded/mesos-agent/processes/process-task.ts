@@ -1,4 +1,4 @@
-import { hasJobInput, isJobTask } from '../../../protocols/budgets.ts';
+import { hasJobInput, isJobTask, lostOutputPrefix } from '../../../protocols/budgets.ts';
 import { saveTaskEnvironment } from '../../../protocols/mesos/task-exec-context.ts';
 import { usesHostNameResolution } from '../../../protocols/mesos/task-name-resolution.ts';
 import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
@@ -25,7 +25,7 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
 
   const follow = (started: RunningCommand, variables: ProcessEnvironment): StartedTask => {
     runningCommand = started;
-    void started.exited.then((commandEnd) => ended.resolve({ commandEnd }));
+    void started.exited.then(async (commandEnd) => ended.resolve(await toTaskEnd(spec, commandEnd)));
     const environment = addCommandVariables(spec.environment, variables);
     return { checks: { prober: tools.prober, environment, directory, pid: started.pid } };
   };
@@ -65,7 +65,7 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
       await tools.commands.killSandboxProcesses(directory);
       const end = record?.end ?? (stopped ? killedOutright : undefined);
       if (!end) return undefined;
-      ended.resolve({ commandEnd: end });
+      ended.resolve(await toTaskEnd(spec, end));
       return { endedBy: stopped ? 'node-stopped' : inferKillCause(end) };
     },
 
@@ -73,6 +73,13 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
     kill: (graceMs) => runningCommand?.kill(graceMs),
     release: () => runningCommand?.release(),
   };
+}
+
+/** A job whose command has succeeded fails if some of its output is missing. */
+async function toTaskEnd({ task, directory }: TaskSpec, commandEnd: CommandEnd | undefined): Promise<TaskEnd> {
+  const hasSucceeded = commandEnd && 'status' in commandEnd && commandEnd.status === 0;
+  const loss = hasSucceeded && isJobTask(task) && (await readTaskRecord(directory))?.outputLoss;
+  return loss ? { failure: `${lostOutputPrefix}its node can't store it: ${loss}` } : { commandEnd };
 }
 
 const killedOutright: CommandEnd = { signal: 'SIGKILL', coreDumped: false };

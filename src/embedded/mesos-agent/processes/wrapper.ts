@@ -58,12 +58,18 @@ s=$?`;
  * A job's streams are pipes, because Linux opens /dev/stdout and /dev/stdin anew: that would truncate a file, and fails
  * for the socket by which the agent sends input. Two `cat`s append the output to the files. After the command has
  * ended, the wrapper ends what it left behind and waits for them, but only three seconds if a daemon holds the pipes.
+ * If a `cat` can't write, the loss is recorded and the rest is discarded, since SIGPIPE would end a migration halfway.
+ * If not even the record can be written, the status 0 becomes 1.
  * The `cat` for the input survives a kill's SIGTERM, since its end would look like the end of a complete input.
  */
 const runJob = `devcluster_copiers=
+devcluster_copy() {
+  trap '' ${groupSignals}; exec <"$1"
+  command -p cat || { echo 'lost output' >&2; s=$?; command -p cat >/dev/null; exit $s; }
+}
 if [ -d /proc/self/fd ] && command -p mkfifo -m 600 .stdout .stderr 2>/dev/null; then
-  (trap '' ${groupSignals}; command -p cat <.stdout 2>&3) & devcluster_copiers=$!
-  (trap '' ${groupSignals}; command -p cat <.stderr >&3) & devcluster_copiers="$devcluster_copiers $!"
+  (devcluster_copy .stdout) & devcluster_copiers=$!
+  (devcluster_copy .stderr >&3) & devcluster_copiers="$devcluster_copiers $!"
   exec >.stdout 3>.stderr
   command -p rm .stdout .stderr
 fi
