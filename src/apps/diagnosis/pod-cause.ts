@@ -35,12 +35,21 @@ export function findPodCause(
   queued: QueuePodItem | undefined,
   endOf: FindPastEnd = () => undefined,
 ): Cause | undefined {
-  if (isPodRunning(pod)) return undefined;
+  if (isPodRunning(pod)) return findUpgradeCause(pod, queued, endOf);
   return (
     findUnreachableNode(pod.instances.map(locateInstance), false, queued) ??
     findDeclinedOffers(queued) ??
     findPodCrash(pod, queued, endOf) ?? { kind: 'starting', awaits: queued ? anOffer : 'its start' }
   );
+}
+
+/** Why a pod's new instances don't come up, while enough of its earlier ones still run. */
+function findUpgradeCause(pod: PodStatus, queued: QueuePodItem | undefined, endOf: FindPastEnd): Cause | undefined {
+  const current = pod.instances.filter(({ specReference }) => specReference.endsWith(pod.spec.version));
+  if (current.length === pod.instances.length) return undefined;
+  const instances = current.filter(({ status }) => status !== 'STABLE');
+  const terminationHistory = pod.terminationHistory.filter((end) => instances.some(({ id }) => id === end.instanceID));
+  return findDeclinedOffers(queued) ?? findPodCrash({ ...pod, instances, terminationHistory }, queued, endOf);
 }
 
 function locateInstance({ agentHostname: host = '', containers, localVolumes }: PodInstanceStatus): InstanceLocation {

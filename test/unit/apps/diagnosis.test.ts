@@ -366,9 +366,14 @@ it('an instance that is being replaced is not called unhealthy', () => {
 
 describe('the diagnosis of a pod', () => {
   const resources = { cpus: 0.5, mem: 32, disk: 0, gpus: 0 };
-  const spec = { scaling: { instances: 1 }, role: '*', containers: [{ resources }, { resources }] };
+  const spec = { version: 'new', scaling: { instances: 1 }, role: '*', containers: [{ resources }, { resources }] };
   const pod = (containers: object[], terminationHistory: object[] = []) =>
-    ({ id: '/mail', spec, instances: [{ containers }], terminationHistory }) as unknown as PodStatus;
+    ({
+      id: '/mail',
+      spec,
+      instances: [{ containers, specReference: 'new' }],
+      terminationHistory,
+    }) as unknown as PodStatus;
   const queued = (steps: DeclinedOfferStep[]) =>
     ({
       pod: { id: '/mail' },
@@ -389,6 +394,23 @@ describe('the diagnosis of a pod', () => {
     expect(await why(pod([{ name: 'web', status: 'TASK_RUNNING' }, smtp]))).toEqual([
       'smtp exited with 4 after 3 starts, last line: `no mail`; next try in 7 s',
     ]);
+  });
+
+  it('explains an upgrade while an earlier instance still runs', async () => {
+    const containers = [{ name: 'smtp', status: 'TASK_RUNNING' }];
+    const earlier = { id: 'a', status: 'STABLE', specReference: 'old', containers };
+    const next = { id: 'b', status: 'DEGRADED', specReference: 'new', containers };
+    const upgrade = (instances: object[], instanceID?: string) => {
+      const crashed = [{ containerId: `mail.${instanceID}.smtp.2`, lastKnownState: 'TASK_FAILED' }];
+      const history = instanceID ? [{ instanceID, message: 'Command exited with status 3', containers: crashed }] : [];
+      return { ...pod([], history), instances } as PodStatus;
+    };
+    expect(await why(upgrade([earlier, next], 'b'))).toEqual([expect.stringMatching(/^smtp exited with 3.*`no mail`/)]);
+    expect(await why(upgrade([earlier]), [{ reason: 'InsufficientMemory', declined: 1, processed: 1 }])).toHaveLength(
+      1,
+    );
+    expect(await why(upgrade([earlier, next], 'a'))).toEqual([]);
+    expect(await why(upgrade([earlier, { ...next, status: 'STABLE' }], 'b'))).toEqual([]);
   });
 
   it('ignores a container that exited with 0, unless all did', async () => {
