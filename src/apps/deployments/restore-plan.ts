@@ -22,6 +22,8 @@ export interface SourceFolder {
   path: string;
   /** The folder's git state. It is undefined if it can't be read, as in the console. */
   git?: Pick<GitInfo, 'version' | 'commit' | 'branch' | 'dirty'> | undefined;
+  /** The present value of the version's label `devcluster.files`, if it is known. */
+  files?: string | undefined;
 }
 
 /** Says that a folder's files aren't those of a version, and how to get them. */
@@ -51,10 +53,12 @@ export function planRestore(
   if (!folder || keepsTasks || hasFilesOf(folder, desired)) return { kind: 'stored' };
   const isSourceOnly = current !== undefined && differInSourceOnly(current, desired);
   const canDescribeMismatch = isSourceOnly || commitOf(desired) !== undefined;
+  // The commit label also changes with the definition's own file, which tasks don't run.
+  const hasSameCode = folder.files !== undefined && folder.files === desired.labels?.[sourceLabels.files];
   return {
     kind: 'relabelled',
     definition: { ...definitionOf(desired), labels: labelsFor(desired, folder, now) },
-    mismatch: canDescribeMismatch ? describeMismatch(desired, folder) : undefined,
+    mismatch: canDescribeMismatch && !hasSameCode ? describeMismatch(desired, folder) : undefined,
     isSourceOnly,
   };
 }
@@ -79,10 +83,10 @@ export function hasFilesOf({ git }: SourceFolder, app: Pick<StoredVersion, 'labe
  * Returns the labels for tasks that start from the folder now. If the folder's git state is unknown, they name no
  * commit.
  */
-export function labelsFor(app: Pick<StoredVersion, 'labels'>, { path, git }: SourceFolder, now: Date) {
-  const { [sourceLabels.commit]: _commit, [sourceLabels.branch]: _branch, ...others } = app.labels ?? {};
+export function labelsFor(app: Pick<StoredVersion, 'labels'>, { path, git, files }: SourceFolder, now: Date) {
   return {
-    ...others,
+    ...omitSourceLabels(app),
+    ...(files && { [sourceLabels.files]: files }),
     ...(git && { [sourceLabels.commit]: git.version, [sourceLabels.branch]: git.branch }),
     [sourceLabels.time]: now.toISOString(),
     [sourceLabels.folder]: path,
@@ -96,8 +100,10 @@ export function differInSourceOnly(a: StoredVersion, b: StoredVersion): boolean 
 function describeMismatch(desired: StoredVersion, folder: SourceFolder): SourceMismatch {
   const { path, git } = folder;
   const label = commitOf(desired);
-  const state = git ? `which are at ${shortCommit(git.version)}, not` : 'which may not be';
-  const what = label ? `${state} at that version's ${shortCommit(label)}` : "and that version's commit is unknown";
+  const [now, then] = [git?.version.slice(0, 7), label?.slice(0, 7)];
+  const state = now ? `which are at ${now}, not` : 'which may not be';
+  const difference = now === then ? 'which have changed since that version' : `${state} at that version's ${then}`;
+  const what = then ? difference : "and that version's commit is unknown";
   return { message: `${desired.id} runs the files in ${path}, ${what}`, hint: checkoutHint(desired, folder) };
 }
 
@@ -131,12 +137,12 @@ function withoutScale(app: StoredVersion): object {
   return { ...definitionOf(app), instances: 0, scaling: 0 };
 }
 
-/**
- * Removes the labels about the source folder. The image's label stays, because an image is restored with the
- * definition.
- */
 function withoutSource(app: StoredVersion): object {
-  const { commit, branch, time, folder } = sourceLabels;
-  const { [commit]: _commit, [branch]: _branch, [time]: _time, [folder]: _folder, ...labels } = app.labels ?? {};
-  return { ...definitionOf(app), labels };
+  return { ...definitionOf(app), labels: omitSourceLabels(app) };
+}
+
+/** Omits the labels about the source folder. The image's label stays, since an image is restored with the definition. */
+function omitSourceLabels({ labels }: Pick<StoredVersion, 'labels'>): Record<string, string> {
+  const omitted: string[] = Object.values(sourceLabels).filter((name) => name !== sourceLabels.image);
+  return Object.fromEntries(Object.entries(labels ?? {}).filter(([name]) => !omitted.includes(name)));
 }

@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import { valueOr } from '../../support/errors.ts';
 import {
   commitOf,
@@ -9,6 +10,7 @@ import {
   type SourceFolder,
   type StoredVersion,
 } from '../deployments/restore-plan.ts';
+import { hashFiles } from './files-label.ts';
 import { hasCommit, readGitInfo } from './git.ts';
 
 /**
@@ -18,7 +20,10 @@ import { hasCommit, readGitInfo } from './git.ts';
  */
 export async function findSourceFolder(app: StoredVersion, other?: StoredVersion): Promise<SourceFolder | undefined> {
   const path = labelledFolder(app, other) ?? (await unlabelledFolder(app, commitOf(app) ?? (other && commitOf(other))));
-  return path === undefined ? undefined : { path, git: await readGitInfo(path).catch(() => undefined) };
+  if (path === undefined) return undefined;
+  const definition = app.labels?.[sourceLabels.files]?.replace(/^\S+ /, '');
+  const files = definition && (await hashFiles(path, definition).catch(() => undefined));
+  return { path, git: await readGitInfo(path).catch(() => undefined), files };
 }
 
 /**

@@ -2,6 +2,7 @@ import { resolve, sep } from 'node:path';
 import { allApps, imagesOf } from '../../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { type PlannedChanges, planChanges } from '../../apps/deployments/plan-changes.ts';
+import { labelFiles } from '../../apps/source/files-label.ts';
 import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import type { OperationContext } from '../context.ts';
 import type { LoadedDefinitions } from '../definitions/load.ts';
@@ -32,13 +33,13 @@ export async function compareWithRunning(
   const contents = new Map(images.map(({ name, content }) => [name, content]));
   const definitionFiles = definitions.map(({ source }) => resolve(context.cwd, source));
   const sourceFiles = saved.filter((file) => !definitionFiles.includes(file));
-  const compare = (file: RenderedDefinitions) => {
+  const compare = async (file: RenderedDefinitions) => {
     const { sources: sourceFolder = '' } = file;
     const hasChangedSources =
       unreadFolders.has(sourceFolder) || sourceFiles.some((each) => each.startsWith(`${sourceFolder}${sep}`));
     return planChanges(
       destination.marathon,
-      file,
+      await labelFiles(file, resolve(context.cwd, file.source)),
       (app, id) =>
         outdatedApps.has(id) ||
         imagesOf(app).some((image) => rebuiltImages.includes(image)) ||

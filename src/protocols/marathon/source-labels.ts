@@ -7,6 +7,8 @@ export const sourceLabels = {
   time: 'devcluster.time',
   /** The folder of that commit, if the app runs files from it. */
   folder: 'devcluster.folder',
+  /** Identifies the content of that folder without the app's definition: `<content hash> <definition's path>`. */
+  files: 'devcluster.files',
   /** Identifies the content of the image that was built for it. */
   image: 'devcluster.image',
 } as const;

@@ -46,6 +46,8 @@ async function project(id: string) {
     warnings,
     run,
     write: (definition: object) => writeFile(join(cwd, 'app.json'), JSON.stringify(definition)),
+    git,
+    writeCode: (code: string) => writeFile(join(cwd, 'code'), code),
     taskIds: async () => (await marathon.app(id)).tasks?.map((task) => task.id),
     async commit(code: string, fields: object = {}) {
       const cmd = 'cd {{folder}} && ! grep -q crash code && echo $(cat code) $WORD > answer && exec sleep 1000';
@@ -113,6 +115,34 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     follow(warnings[0]);
     await deploy();
     await answers('good one');
+  });
+
+  test('is rolled back with a warning only if a file besides its definition has changed', async () => {
+    const id = '/same';
+    const { git, write, writeCode, deploy, rollback, answers, warnings } = await project(id);
+    const cmd = 'cd {{folder}} && echo $(cat code) $WORD > answer && exec sleep 1000';
+    const deployWord = (WORD: string) => write({ id, cmd, ...small, env: { WORD } }).then(() => deploy());
+    git('commit', '--allow-empty', '-qm', 'first');
+    await writeCode('good');
+    await deployWord('one');
+    await deployWord('two');
+    await rollback();
+    await answers('good one');
+
+    // A commit of the same files changes nothing.
+    git('add', '.');
+    git('commit', '-qm', 'second');
+    await deployWord('three');
+    await rollback();
+    expect(warnings).toEqual([]);
+
+    await writeCode('draft');
+    await deployWord('four');
+    await writeCode('other draft');
+    await deployWord('five');
+    await rollback();
+    await answers('other draft four');
+    expect(warnings).toEqual([expect.stringContaining('which have changed since that version. ')]);
   });
 
   test('keeps its healthy task when `deploy --rollback` cancels a deployment of broken files', async () => {
