@@ -127,11 +127,13 @@ function declareCommand(command: Command, spec: CommandSpec): Command {
 }
 
 function readRequest(program: Command, command: Command, spec: CommandSpec): CommandRequest {
+  // An option that wasn't given has a key too, so that `'force' in options` tells whether the command has it.
+  const declared = Object.fromEntries(command.options.map((option) => [option.attributeName(), undefined]));
   return {
     kind: 'command',
     command: spec,
     arguments: Object.fromEntries((spec.arguments ?? []).map(({ name }, i) => [name, command.processedArgs[i]])),
-    options: command.optsWithGlobals<Record<string, OptionValue>>(),
+    options: { ...declared, ...command.optsWithGlobals<Record<string, OptionValue>>() },
     globals: toGlobals(program.opts(), command.opts()),
   };
 }

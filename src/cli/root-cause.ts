@@ -1,3 +1,4 @@
+import { locksOf } from '../apps/deployments/submit-when-unlocked.ts';
 import { mayHaveBeenProcessed } from '../clients/http.ts';
 import { outageOf } from '../cluster/status.ts';
 import type { Outage } from '../protocols/outage.ts';
@@ -12,7 +13,7 @@ const usesTarget = (context: CommandContext) => 'target' in context.options && f
 
 /** Replaces a command's error by one that names the root cause: a stopped cluster, lost nodes or a full disk. */
 export async function explainRootCause(thrown: unknown, context: CommandContext): Promise<unknown> {
-  const error = await explainUnreachable(thrown, context);
+  const error = await explainUnreachable(withLockOption(thrown, context), context);
   if (!mayComeFromFullDisk(error)) return error;
   try {
     if (await usesTarget(context)) return error;
@@ -22,6 +23,16 @@ export async function explainRootCause(thrown: unknown, context: CommandContext)
   } catch {
     return error;
   }
+}
+
+/** Adds to the hint of a lock the option that gets past it, if this command has one that wasn't given. */
+function withLockOption(error: unknown, { options }: CommandContext): unknown {
+  if (!(error instanceof DevclusterError)) return error;
+  const isDeployment = locksOf(error).length > 0;
+  if (!isDeployment && error.code !== 'CLUSTER_LOCKED') return error;
+  const lacks = (name: string) => name in options && !(options as Record<string, unknown>)[name];
+  const option = isDeployment && lacks('force') ? '--force to cancel it' : lacks('wait') && '--wait';
+  return option ? Object.assign(error, { hint: `Wait until it is done, or add ${option}.` }) : error;
 }
 
 /** Adds the outage behind the servers' errors to the message. The code and exit code stay, since scripts use them. */

@@ -28,7 +28,7 @@ import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
 import { httpStream } from '../support/http/client.ts';
 import { systemClock } from '../support/time/clock.ts';
-import { nameSettings, nameStatusCommand } from '../support/wording.ts';
+import { chooseWording, nameSettings, nameStatusCommand } from '../support/wording.ts';
 import { splitGroupDefinition } from './group-parts.ts';
 import { buildAuthHeaders, requestAnyInstance, type ServiceEndpoint, tryInstances } from './http.ts';
 import { assertFromMarathon } from './not-marathon.ts';
@@ -241,15 +241,14 @@ export function marathonError(
       hint: adaptCommands('See `devcluster apps`.'),
       details,
     });
-  if (status === 409)
-    return new DevclusterError(
-      'conflict',
-      'MARATHON_CONFLICT',
-      body.deployments?.length
-        ? `${message}\nLocked by deployment ${body.deployments.map(({ id }) => id).join(', ')}`
-        : message,
-      { hint: 'Wait for the running deployment, or repeat with --force to cancel it.', details },
-    );
+  if (status === 409) {
+    const ids = body.deployments?.map(({ id }) => id).join(', ');
+    const hint = ids ? lockHint : 'Choose another id, or remove what has this one.';
+    const text = ids ? `${message}\nLocked by deployment ${ids}` : message;
+    return new DevclusterError('conflict', 'MARATHON_CONFLICT', text, { hint, details });
+  }
+  if (status === 403 && /of running deployments/.test(message))
+    return new DevclusterError('missing', 'MARATHON_REFUSED', message, { hint: lockHint, details });
   if (status === 401 || status === 403)
     return new DevclusterError(
       'missing',
@@ -280,6 +279,12 @@ function formatErrorDetails({ details }: ErrorBody, sent: unknown): string[] {
   return typeof details === 'string' ? [`  ${details}`] : [];
 }
 
+/** The command line adds the option that gets past a lock, since that differs from command to command. */
+const lockHint = chooseWording({
+  cli: 'Wait until the other deployment is done, then try again.',
+  library: 'Wait for the other deployment, or end it with cluster.marathon.cancelDeployment(id, { force: true }).',
+});
+
 const dcosHint = `On a local cluster, \`platform: dcos\` in ${nameSettings()} runs the definition unchanged.`;
 
 /** Chooses a hint for a rejected definition. Marathon's errors have no codes, so this goes by its message. @internal */
@@ -294,6 +299,8 @@ export function chooseRejectionHint(message: string, path: string): string {
     return adaptCommands(
       'Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On embedded agents, which have a trash, you can also remove it, deploy it again, and get the data back with `devcluster trash restore`.',
     );
+  if (/change the role for existing reservations/.test(message))
+    return `Keep its role, or accept that with ${chooseWording({ cli: adaptCommands('`devcluster deploy --force`'), library: "putApp's option `force`" })}.`;
   if (/acceptedResourceRoles can only contain/.test(message))
     return adaptCommands(
       'For slave_public on a local cluster, add `platform: dcos` to devcluster.yml and run `devcluster up`. Otherwise an app may only accept "*" and its own `role`.',

@@ -7,6 +7,7 @@ import { dirname } from 'node:path';
 import type { Force } from '../clients/marathon.ts';
 import { createSharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
 import { type ClusterContext, createClusterContext } from '../cluster/context.ts';
+import { waitTimeoutMs } from '../cluster/state/lock.ts';
 import { chooseRuntimeAndEngine } from '../cluster/up/choose-runtime.ts';
 import { undoUp } from '../cluster/up/undo.ts';
 import { type UpOptions, type UpResult, up } from '../cluster/up.ts';
@@ -14,6 +15,7 @@ import type { LoadedConfig } from '../config/load.ts';
 import type { ClusterConfig } from '../config/types.ts';
 import { componentsIn } from '../plan/services.ts';
 import { appComponents, componentTable } from '../protocols/components.ts';
+import { sleep } from '../support/async/retry.ts';
 import { trace } from '../support/logging/trace.ts';
 import { nameSettings } from '../support/wording.ts';
 import type { OperationContext } from './context.ts';
@@ -52,7 +54,7 @@ export async function bringUp(
   const phase: DeployPhase = { context, cluster, loaded, logsInstanceChanges };
   try {
     await storeSecretsOrWarn(phase);
-    const deployed = await deploySamplesAndProject(phase, project);
+    const deployed = await deploySamplesAndProject(phase, project, options.wait);
     const waitedSeconds = await waitForExistingApps(phase);
     context.signal.throwIfAborted();
     return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed };
@@ -82,15 +84,29 @@ async function storeSecretsOrWarn({ context, cluster, loaded }: DeployPhase): Pr
 }
 
 /** The samples are deployed after the project has been checked, so that an invalid project changes no app. */
-async function deploySamplesAndProject(phase: DeployPhase, project: Project | undefined): Promise<Deployed[]> {
+async function deploySamplesAndProject(
+  phase: DeployPhase,
+  project: Project | undefined,
+  wait: boolean,
+): Promise<Deployed[]> {
   const { context, cluster, loaded, logsInstanceChanges } = phase;
   const destination = createClusterDestination(context, cluster, async () => secretSourcesOf(context, loaded));
   if (!project) return ensureSamples(phase, destination);
+  if (wait) await waitForOtherDeployments(context, destination);
   const { checkProject, deployCheckedProject } = await import('./project.ts');
   const checked = await checkProject(context, destination, project);
   const samples = await ensureSamples(phase, destination);
   const options: DeployOptions = { ...configuredTimeout(loaded.config), logsInstanceChanges };
   return [...samples, ...(await deployCheckedProject(context, destination, checked, options))];
+}
+
+/** Waits while other commands wait for deployments, for at most as long as for the cluster's lock. */
+async function waitForOtherDeployments(context: OperationContext, { marathon, ownDeployments }: Destination) {
+  const isBusy = async () => (await marathon.deployments()).some(({ id }) => !ownDeployments.isAbandoned(id));
+  if (!(await isBusy())) return;
+  context.progress.note('waiting for the deployment of another command');
+  const deadline = performance.now() + waitTimeoutMs;
+  while (performance.now() < deadline && (await isBusy())) await sleep(250, context.signal);
 }
 
 /**

@@ -240,6 +240,7 @@ describe('clean-up', () => {
       refused = both.find(({ code }) => code !== 0);
     }
     expect([refused.code, JSON.parse(refused.stdout).error.code]).toEqual([6, 'CLUSTER_LOCKED']);
+    expect(JSON.parse(refused.stdout).error.hint).toContain('--wait');
     expect((await workspace.spawn('up', '--no-samples')).code).toBe(0);
   });
 

@@ -1,3 +1,4 @@
+import { explainMessage } from '../../protocols/marathon/definition/explain.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
 import { hideUriCredentials } from '../../support/secrets/uri-credentials.ts';
@@ -32,7 +33,7 @@ export function describeEvent(event: MarathonEvent): string {
     case 'group_change_success':
       return event.groupId;
     case 'group_change_failed':
-      return `${event.groupId}: ${event.reason}`;
+      return `${event.groupId}: ${explainMessage(event.reason)}`;
     case 'add_health_check_event':
     case 'remove_health_check_event':
     case 'app_terminated_event':

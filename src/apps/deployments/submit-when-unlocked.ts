@@ -37,7 +37,8 @@ export async function submitWhenUnlocked(
   });
 }
 
-function locksOf(error: unknown): string[] {
+/** Lists the deployments for which Marathon has rejected a change. */
+export function locksOf(error: unknown): string[] {
   if (!(error instanceof DevclusterError) || error.code !== 'MARATHON_CONFLICT') return [];
   return ((error.details as ErrorBody).deployments ?? []).map(({ id }) => id);
 }

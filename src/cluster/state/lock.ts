@@ -18,7 +18,7 @@ export interface LockOptions {
 }
 
 /** How long `--wait` waits for one command. */
-const waitTimeoutMs = 10 * 60_000;
+export const waitTimeoutMs = 10 * 60_000;
 
 /**
  * Runs `work` while no other command can change the cluster.
@@ -52,7 +52,7 @@ export async function withClusterLock<T>(
       'conflict',
       'CLUSTER_LOCKED',
       `The cluster '${name}' is being changed by another command${holder ? ` (${holder})` : ''}`,
-      { hint: 'Wait until it is done, or add --wait.', details: { cluster: name, ...(holder ? { holder } : {}) } },
+      { hint: 'Wait until it is done, then try again.', details: { cluster: name, ...(holder ? { holder } : {}) } },
     );
   }
 }

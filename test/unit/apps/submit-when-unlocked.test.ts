@@ -6,9 +6,12 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { submitWhenUnlocked } from '../../../src/apps/deployments/submit-when-unlocked.ts';
 import { createMarathonClient, type Force, type MarathonClient, marathonError } from '../../../src/clients/marathon.ts';
+import { withHint } from '../../../src/fixture/hints.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { runDeployment } from '../../../src/operations/deploy/deploy.ts';
 import { trackOwnDeployments } from '../../../src/operations/deploy/own-deployments.ts';
+import { problems } from '../../../src/protocols/marathon/definition/problem.ts';
+import { validateRoleChange } from '../../../src/protocols/marathon/definition/validate.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 
 const result = { version: '2026-01-01T00:00:00.000Z', deploymentId: 'new' };
@@ -19,6 +22,15 @@ async function lockedChange({ force }: Force) {
   if (!force) throw marathonError('PUT', '/v2/apps/a', 409, JSON.stringify(body));
   return result;
 }
+
+it.each([
+  ['a lock', problems.locked(['old'])],
+  ['too many deployments', problems.tooManyDeployments(100)],
+  ['another role', { status: 422, body: { message: 'Object is not valid', details: validateRoleChange('a', 'b') } }],
+])("the error about %s names no parameter of Marathon's API", (_, { status, body }) => {
+  const error = withHint(marathonError('PUT', '/v2/apps/a', status, JSON.stringify(body))) as DevclusterError;
+  expect(error.message).not.toMatch(/force=true|the option `force|password/);
+});
 
 describe('a deployment that blocks a change', () => {
   let folder: string;

@@ -75,7 +75,10 @@ export function explainMessage(message: string): string {
   if (message === 'illegal protocol COMMAND for non-command health check')
     return 'a health check with the protocol COMMAND needs "command": {"value": "…"}';
   if (message === 'must not be an empty string') return 'cmd needs at least two characters';
-  return /^illegal constraint specification ./.test(message) ? `${message}: write its operator in capitals` : message;
+  if (/is locked by one or more deployments/.test(message)) return 'Another deployment is changing the same apps';
+  if (/^illegal constraint specification ./.test(message)) return `${message}: write its operator in capitals`;
+  // Marathon's advice names a parameter of its API, which no command has.
+  return message.replace(/\. (?:In order to continue|Wait for existing deployments).*force=true.*/, '');
 }
 
 const formatValue = (value: unknown) => {
