@@ -1,3 +1,4 @@
+import { recordPatchedFields } from '../../operations/deploy/patched-fields.ts';
 import { planRollback } from '../../operations/deploy/restore-version.ts';
 import type { Context } from '../commands.ts';
 import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
@@ -10,5 +11,9 @@ import { openDestination } from '../deploying/destination.ts';
 export async function run(context: Context<'rollback'>): Promise<number> {
   const id = toAbsoluteAppId(context.arguments.app);
   const destination = await openDestination(context);
-  return changeApps(context, destination, await planRollback(context, destination.marathon, id, context.options.to));
+  const deployment = await planRollback(context, destination.marathon, id, context.options.to);
+  const exitCode = await changeApps(context, destination, deployment);
+  // Only the patches of the undone version are known, so the record of them is cleared.
+  await recordPatchedFields(context, destination, [{ apps: [{ id }], groups: [] }]);
+  return exitCode;
 }

@@ -72,6 +72,19 @@ async function poll(feed: Feed, source: string, step: (onSuccess: () => void) =>
   }
 }
 
+/** Lists the apps whose definition comes from a rollback. An upstream Marathon doesn't tell that. */
+export async function listRolledBackApps(services: ServiceClient): Promise<string[]> {
+  const log = await services
+    .marathon(buildActivityPath({}))
+    .then(readJsonResponse<Activity>)
+    .catch(() => undefined);
+  const changes =
+    log?.entries.flatMap((each) => (each.type === 'deployment' || each.type === 'rollback' ? each : [])) ?? [];
+  return [...new Map(changes.map(({ app, type }) => [app, type]))]
+    .filter(([, type]) => type === 'rollback')
+    .map(([app]) => app);
+}
+
 function followHistory(feed: Feed): void {
   let lastRevision: number | undefined;
   // A Marathon without the activity route (an upstream one) responds with 4xx. The page is told once, by `partial`, and

@@ -3,7 +3,7 @@ import { valueOr } from '../../support/errors.ts';
 import { readTextIfExists } from '../../support/files/file-io.ts';
 import { HttpError, type HttpHandler, type HttpRequest, type handled } from '../../support/http/server.ts';
 import type { ServiceContext } from '../service.ts';
-import { streamActivity } from './activity.ts';
+import { listRolledBackApps, streamActivity } from './activity.ts';
 import { commonHeaders } from './browser-security.ts';
 import { findApiUrl } from './cluster-info.ts';
 import type { EventHub } from './events.ts';
@@ -87,7 +87,9 @@ export function createConsoleRoutes(
       path: /^\/api\/patches$/,
       async handler() {
         const text = settings.patchesFile && (await readTextIfExists(settings.patchesFile));
-        return { status: 200, headers: commonHeaders, body: valueOr(() => JSON.parse(text ?? ''), {}) };
+        const body: Record<string, unknown> = valueOr(() => JSON.parse(text ?? ''), {});
+        for (const id of await listRolledBackApps(services)) delete body[id];
+        return { status: 200, headers: commonHeaders, body };
       },
     },
     {
