@@ -1,5 +1,6 @@
 import { partialNotice } from '../apps/activity/partial.ts';
 import { readActivity } from '../apps/activity/read.ts';
+import { dateByOutcome } from '../apps/activity/text.ts';
 import { isUnreachable } from '../clients/http.ts';
 import { formatActivityEntry } from '../operations/activity.ts';
 import type { Destination } from '../operations/destination.ts';
@@ -18,8 +19,11 @@ export async function printHistory(
   const { output, progress, signal, options } = context;
   const { style } = output;
   let lastRevision = 0;
+  let known: ActivityEntry[] = [];
   const print = (entries: readonly ActivityEntry[]) => {
-    for (const entry of entries) {
+    known = [...known.filter(({ id }) => !entries.some((entry) => entry.id === id)), ...entries];
+    // Programs get the entries as Marathon has recorded them, with the changes in the order of their starts.
+    for (const entry of output.json ? entries : dateByOutcome(entries, known)) {
       const { time, subject, text, tone } = formatActivityEntry(entry, cluster?.plan);
       output.event(entry, `${style.dim(time)} ${style.cyan(subject)} ${tone === 'bad' ? style.red(text) : text}`);
       lastRevision = Math.max(lastRevision, entry.revision);

@@ -49,6 +49,99 @@ describe('a crash that nobody saw', () => {
   });
 });
 
+describe('the outcome of a deployment in `events --since`', () => {
+  const small = { cpus: 0.1, mem: 16, backoffSeconds: 0 };
+
+  it('follows the crashes that made it fail', async () => {
+    const healthChecks = [{ protocol: 'TCP' }];
+    await definition('crash.json', { id: '/crash', cmd: 'exit 3', ...small, healthChecks });
+    expect((await workspace.run('deploy', 'crash.json')).code).toBe(7);
+    const { stdout } = await workspace.run('events', '--since', '1h', '--app', 'crash');
+    const { stdout: json } = await workspace.run('events', '--since', '1h', '--app', 'crash', '--json');
+    await workspace.run('remove', '/crash', '--json').json();
+    expect(stdout).toMatch(/^.* \/crash exited with 3 .*\n.* \/crash deployment failed: exited with 3\n$/);
+    expect(json.match(/(?<="type":")\w+/g)).toEqual(['deployment', 'crash']);
+  });
+
+  it('follows a crash that it has overcome', async () => {
+    const cmd = `cd ${workspace.folder}; test -e tried || { touch tried; exit 3; }; touch ready; exec sleep 1000`;
+    const command = { value: `test -e ${workspace.folder}/ready` };
+    const healthChecks = [{ protocol: 'COMMAND', command, intervalSeconds: 1, delaySeconds: 0 }];
+    await definition('late.json', { id: '/late', cmd, ...small, healthChecks });
+    await workspace.run('deploy', 'late.json', '--json').json();
+    const readEvents = async () => (await workspace.run('events', '--since', '1h', '--app', 'late')).stdout;
+    await expect.poll(readEvents).toContain('deployment: done');
+    expect(await readEvents()).toMatch(/^.* \/late exited with 3.*\n.* \/late deployment: done\n$/);
+    await workspace.run('remove', '/late', '--json').json();
+  });
+});
+
+describe('an app that another command deploys', () => {
+  it('makes each command name its own option, and `up --wait` wait', async () => {
+    const gate = join(workspace.folder, 'gate');
+    const check = { protocol: 'COMMAND', command: { value: `test -e ${gate}` }, intervalSeconds: 1, delaySeconds: 0 };
+    const busy = { id: '/busy', cmd: 'exec sleep 1000', cpus: 0.1, mem: 16, healthChecks: [check] };
+    await definition('theirs.json', busy);
+    await definition('ours.json', { ...busy, mem: 32 });
+    await definition('busy.yml', { nodes: 1, samples: false, apps: ['ours.json'] });
+    const spawnUntil = async (text: string, ...args: string[]) => {
+      const { child, ended } = workspace.spawn(...args);
+      const printed = new Promise((resolve) =>
+        child.stderr?.on('data', (each) => `${each}`.includes(text) && resolve(0)),
+      );
+      await Promise.race([printed, ended]);
+      return { ended };
+    };
+    const theirs = await spawnUntil(': running', 'deploy', 'theirs.json');
+
+    for (const [args, hint] of [
+      [['scale', '/busy', '2'], 'Wait until it is done, or add --force to cancel it.'],
+      [['up'], 'Wait until it is done, or add --wait.'],
+      [['onboard', '--yes'], 'Wait until the other deployment is done, then try again.'],
+    ] as const) {
+      const { code, stderr } = await workspace.run(...args, '--config', 'busy.yml');
+      expect.soft(stderr).toContain('error: Another deployment is changing the same apps\nLocked by deployment ');
+      expect.soft([code, /hint: (.*)/.exec(stderr)?.[1]]).toEqual([6, hint]);
+    }
+
+    const ours = await spawnUntil('of another command', 'up', '--wait', '--config', 'busy.yml');
+    await writeFile(gate, '');
+    const codes = [(await theirs.ended).code, (await ours.ended).code];
+    const { stdout: differences } = await workspace.run('diff', 'theirs.json');
+    await workspace.run('remove', '/busy', '--json').json();
+    expect([codes, differences]).toEqual([[0, 0], expect.stringContaining('mem: 32 → 16')]);
+  });
+});
+
+describe("the console's patched fields", () => {
+  it.each(['command', 'console'])('are not those of a version that the %s has rolled back', async (kind) => {
+    const id = `/patched-${kind}`;
+    const { url } = await workspace.run('open', '--json').json<{ url: string }>();
+    const { MARATHON_URL } = await workspace.run('env', '--json').json<Record<string, string>>();
+    const readFields = async () => ((await (await fetch(`${url}/api/patches`)).json()) as Record<string, string[]>)[id];
+    const deployWith = async (path: string) => {
+      await definition('patched.yml', { patches: [{ app: id, set: { [path]: 'x' } }] });
+      await workspace.run('deploy', 'patched.json', '--config', 'patched.yml', '--json').json();
+    };
+    await definition('patched.json', { id, cmd: 'exec sleep 1000', instances: 0 });
+    await deployWith('env.OLD');
+    const body = JSON.stringify({ version: (await app(id))?.version });
+    await deployWith('env.NEW');
+    const headers = { 'Content-Type': 'application/json' };
+    if (kind === 'console') await fetch(`${MARATHON_URL}/v2/apps${id}`, { method: 'PUT', headers, body });
+    else
+      for (const args of [
+        ['rollback', id],
+        ['update', id, '--set', 'mem=64'],
+      ])
+        await workspace.run(...args, '--json').json();
+    expect(await readFields()).toBeUndefined();
+    await deployWith('env.NEW');
+    expect(await readFields()).toEqual(['env.NEW']);
+    await workspace.run('remove', id, '--json').json();
+  });
+});
+
 describe("an app's life", () => {
   it('is deployed from an ordinary definition, scaled, updated, rolled back and removed', async () => {
     const serve =

@@ -16,6 +16,21 @@ interface ActivityNames {
   time(at: string): string;
 }
 
+/**
+ * Gives each change the time of its outcome, which is what its text reports, and sorts the entries by time. A version
+ * that failed follows its last crash.
+ * @param known all entries that may have such a crash, oldest first
+ */
+export function dateByOutcome(entries: readonly ActivityEntry[], known = entries): ActivityEntry[] {
+  const crashes = known.filter((entry) => entry.type === 'crash');
+  const dated = entries.map((entry) => {
+    const { app, version, failure, endedAt } = entry as Partial<ChangeActivity>;
+    const crash = failure ? crashes.findLast((each) => each.app === app && each.version === version) : undefined;
+    return { ...entry, at: crash?.at ?? endedAt ?? entry.at };
+  });
+  return dated.sort((a, b) => Date.parse(a.at) - Date.parse(b.at) || Number('failure' in a) - Number('failure' in b));
+}
+
 export function describeActivity(entry: ActivityEntry, names: ActivityNames): ActivityText {
   const repetitions =
     'count' in entry && entry.count > 1 ? ` (${entry.count} times since ${names.time(entry.firstAt)})` : '';

@@ -1,6 +1,7 @@
 // The state of the Activity page: Marathon's activity log and the output of all tasks, streamed from the server.
 import { computed, signal } from '@preact/signals';
 import { partialActivity } from '../../apps/activity/partial.ts';
+import { dateByOutcome } from '../../apps/activity/text.ts';
 import type { ActivityMessage } from '../../protocols/console-activity.ts';
 import type { Activity } from '../../protocols/marathon/activity.ts';
 import { type ActivityRow, type Position, rowOfEntry, rowsOfChunk, sortByTime, trimFairly } from '../model/activity.ts';
@@ -26,7 +27,7 @@ export const activity = computed(() =>
 const entryRows = computed(() => {
   const nodeAt = (address: string) =>
     cluster.value?.nodes.find(({ services }) => services.some((each) => each.address === address))?.name;
-  return (activity.value?.entries ?? []).map((entry) => rowOfEntry(entry, nodeAt));
+  return dateByOutcome(activity.value?.entries ?? []).map((entry) => rowOfEntry(entry, nodeAt));
 });
 
 /** The history and the output, oldest first. */

@@ -1,7 +1,8 @@
 import { partialNotice } from '../../apps/activity/partial.ts';
 import { readActivity } from '../../apps/activity/read.ts';
+import { dateByOutcome } from '../../apps/activity/text.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
-import { compareActivityByTime, matchesQuery } from '../../protocols/marathon/activity.ts';
+import { matchesQuery } from '../../protocols/marathon/activity.ts';
 import { formatActivityEntry } from '../activity.ts';
 import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
 import type { ReportSubject } from './write.ts';
@@ -18,9 +19,9 @@ export async function summarizeActivity({ record, env, isOwn }: ReportSubject, s
     readActivity(createClusterClients(record.plan).marathon, { since }).catch(() => ({ entries: [], partial: false })),
     readRemovedOutput(removedOutputFolder(env, record.name), since).catch(() => []),
   ]);
-  const all = [...removed.flatMap(({ activity = [] }) => activity), ...entries]
-    .filter((entry) => matchesQuery(entry, { since }) && (!('app' in entry) || isOwn(entry.app)))
-    .sort(compareActivityByTime);
+  const all = dateByOutcome([...removed.flatMap(({ activity = [] }) => activity), ...entries]).filter(
+    (entry) => matchesQuery(entry, { since }) && (!('app' in entry) || isOwn(entry.app)),
+  );
   if (all.length === 0) return [];
   const lines = all.slice(-maxEntries).map((entry) => {
     const { time, subject, text } = formatActivityEntry(entry, record.plan);

@@ -39,6 +39,8 @@ export interface ChangeActivity {
   deployment?: string;
   /** The deployment's state as Marathon reports it. It is absent if unknown. */
   state?: 'running' | 'succeeded' | 'cancelled';
+  /** When the deployment ended. The entry's `at` is its start. */
+  endedAt?: Timestamp;
   /** Why this version is known to have failed, whatever Marathon reported. */
   failure?: string;
   /** Set once a task of this version has ended after being up for long. */
@@ -119,7 +121,8 @@ export function appOfEntry(entry: ActivityContent): PathId {
 
 export function matchesQuery(entry: ActivityEntry, { app = '/', since = 0, after = 0, type }: ActivityQuery): boolean {
   const isOfType = type === undefined || entry.type === type;
-  return isOfType && entry.revision > after && isWithin(appOfEntry(entry), app) && Date.parse(entry.at) >= since;
+  const lastAt = ('endedAt' in entry && entry.endedAt) || entry.at;
+  return isOfType && entry.revision > after && isWithin(appOfEntry(entry), app) && Date.parse(lastAt) >= since;
 }
 
 export function compareActivityByTime(a: ActivityEntry, b: ActivityEntry): number {

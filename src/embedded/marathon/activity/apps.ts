@@ -114,6 +114,7 @@ export function recordDeploymentEnd(log: ActivityLog, event: EventOf<'deployment
     for (const entry of entriesOf(log, app ?? pod ?? '').filter(isChange)) {
       if (entry.deployment !== event.id || entry.state !== 'running') continue;
       entry.state = event.eventType === 'deployment_success' ? 'succeeded' : 'cancelled';
+      entry.endedAt = currentLogTime(log);
       markEntryChanged(log, entry);
     }
 }
