@@ -2,9 +2,9 @@ import type { Readable } from 'node:stream';
 import { readEventData } from '../protocols/event-stream.ts';
 import { destroyOnLeaderChange } from '../protocols/leader-change.ts';
 import {
-  type Activity,
   type ActivityQuery,
   buildActivityPath,
+  type DefaultActivity,
   definitionRollbackParameter,
   purposeParameter,
 } from '../protocols/marathon/activity.ts';
@@ -104,9 +104,9 @@ export interface MarathonClient {
   /** Live events until the signal aborts or the stream ends. The first one is `event_stream_attached`. */
   events(signal: AbortSignal, types?: readonly MarathonEventType[]): AsyncIterable<MarathonEvent>;
   /** Fetches the embedded Marathon's activity log; undefined if this Marathon keeps none. @internal */
-  activity(query: ActivityQuery): Promise<Activity | undefined>;
+  activity(query: Omit<ActivityQuery, 'withInterceptions'>): Promise<DefaultActivity | undefined>;
   /** Removes a group's entries from the activity log, and returns them. @internal */
-  clearActivity(group: string): Promise<Activity | undefined>;
+  clearActivity(group: string): Promise<DefaultActivity | undefined>;
 }
 
 /** Wraps a pod's entry of the queue, so that `app` is an alias of `pod`; see {@link QueuedPod}. */
@@ -200,12 +200,12 @@ async function requestActivity(
   endpoint: ServiceEndpoint,
   method: string,
   query: ActivityQuery,
-): Promise<Activity | undefined> {
+): Promise<DefaultActivity | undefined> {
   const { status, body } = await requestAnyInstance('Marathon', endpoint, buildActivityPath(query), {
     method,
     maxRedirects: 0,
   });
-  const json = valueOr(() => JSON.parse(body.toString('utf8')) as Activity | null, null);
+  const json = valueOr(() => JSON.parse(body.toString('utf8')) as DefaultActivity | null, null);
   return status === 200 && Array.isArray(json?.entries) ? json : undefined;
 }
 

@@ -42,6 +42,10 @@ export function describeActivity(entry: ActivityEntry, names: ActivityNames): Ac
       const text = `failed its health check${entry.message && `: ${entry.message}`}${repetitions}${recovery}`;
       return { subject: entry.app, text, tone: recovery ? 'plain' : 'bad' };
     }
+    case 'interception': {
+      const ports = entry.ports?.length ? `, at ${entry.ports.map((port) => `localhost:${port}`).join(', ')}` : '';
+      return { subject: entry.app, text: `interception ${entry.state}${ports}`, tone: 'plain' };
+    }
     case 'node-lost':
       return { subject: entry.node, text: 'became unreachable', tone: 'bad' };
     case 'node-back':

@@ -92,7 +92,8 @@ function followHistory(feed: Feed): void {
   let partial = false;
   void poll(feed, 'marathon', async () => {
     if (partial) return;
-    const response = await feed.services.marathon(buildActivityPath({ after: lastRevision }), { signal: feed.signal });
+    const path = buildActivityPath({ after: lastRevision, withInterceptions: true });
+    const response = await feed.services.marathon(path, { signal: feed.signal });
     const { statusCode = 500 } = response;
     partial = statusCode >= 400 && statusCode < 500;
     if (partial) response.resume();

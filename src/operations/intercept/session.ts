@@ -109,6 +109,7 @@ async function connectToLeader(session: Session, candidates: readonly string[]):
         action: 'hold',
         app: session.appId,
         runtime: session.runtime,
+        ports: session.ports.join(),
       });
       return followLeader(session, address, control);
     } catch (error) {

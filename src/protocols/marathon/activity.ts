@@ -87,7 +87,17 @@ interface LeaderActivity {
   address: string;
 }
 
-export type ActivityContent = ChangeActivity | CrashActivity | HealthActivity | NodeActivity | LeaderActivity;
+/** `devcluster intercept` has begun or ended. */
+export interface InterceptionActivity {
+  type: 'interception';
+  app: PathId;
+  state: 'began' | 'ended';
+  /** The command's ports on the host machine, from `PORT0` on. Earlier releases don't report them. */
+  ports?: number[];
+}
+
+type AppActivity = ChangeActivity | CrashActivity | HealthActivity | InterceptionActivity;
+export type ActivityContent = AppActivity | NodeActivity | LeaderActivity;
 
 export type ActivityEntry = ActivityContent & {
   /** Stays the same when the entry is updated. */
@@ -98,12 +108,15 @@ export type ActivityEntry = ActivityContent & {
   at: Timestamp;
 };
 
-export interface Activity {
+export interface Activity<Entry = ActivityEntry> {
   /** Oldest first. */
-  entries: ActivityEntry[];
+  entries: Entry[];
   /** Whether Marathon keeps no record, so that only each app's last change, scaling and failure are known. */
   partial: boolean;
 }
+
+/** The response to a query that doesn't ask for interceptions. */
+export type DefaultActivity = Activity<Exclude<ActivityEntry, InterceptionActivity>>;
 
 export interface ActivityQuery {
   /** An app or a group. Entries about nodes and leaders belong to `/`. */
@@ -113,13 +126,17 @@ export interface ActivityQuery {
   /** Only entries with a greater revision. */
   after?: number | undefined;
   type?: string | undefined;
+  /** Interceptions are only included on request, since clients of earlier releases take them for changes of the app. */
+  withInterceptions?: boolean | undefined;
 }
 
 export function appOfEntry(entry: ActivityContent): PathId {
   return 'app' in entry ? entry.app : '/';
 }
 
-export function matchesQuery(entry: ActivityEntry, { app = '/', since = 0, after = 0, type }: ActivityQuery): boolean {
+export function matchesQuery(entry: ActivityEntry, query: ActivityQuery): boolean {
+  const { app = '/', since = 0, after = 0, type, withInterceptions } = query;
+  if (entry.type === 'interception' && !withInterceptions) return false;
   const isOfType = type === undefined || entry.type === type;
   const lastAt = ('endedAt' in entry && entry.endedAt) || entry.at;
   return isOfType && entry.revision > after && isWithin(appOfEntry(entry), app) && Date.parse(lastAt) >= since;

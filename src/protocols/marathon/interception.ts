@@ -15,8 +15,11 @@ export const tokenHeader = 'x-interception-token';
 
 /** The query of a CONNECT request. */
 export type TunnelRequest =
-  /** The command line intercepts the app until this connection closes. It reads one `InterceptionEvent` per line. */
-  | { action: 'hold'; app: string; runtime: 'docker' | 'process' }
+  /**
+   * The command line intercepts the app until this connection closes. It reads one `InterceptionEvent` per line.
+   * `ports` lists the command's ports, with commas, for the activity log.
+   */
+  | { action: 'hold'; app: string; runtime: 'docker' | 'process'; ports?: string }
   /** A relay reports that its ports are open. */
   | { action: 'listening'; task: string }
   /** A relay passes on a connection to the app's port with this index. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { partialActivity } from '../../../src/apps/activity/partial.ts';
-import { recordStatus } from '../../../src/embedded/marathon/activity/apps.ts';
+import { recordInterceptionEnd, recordStatus } from '../../../src/embedded/marathon/activity/apps.ts';
 import {
   activityLimits,
   addEntry,
@@ -70,6 +70,38 @@ describe('the history', () => {
     change('/web', 'removal');
     recordStatus(log, marathon, { taskStatus: 'TASK_FAILED', taskId: 't' } as Parameters<typeof recordStatus>[2]);
     expect(entriesOf(log, '/web')).toMatchObject([{ type: 'removal' }]);
+  });
+
+  it("keeps an app's deployment however often the app is intercepted", () => {
+    const { log, change } = newLog();
+    change('/web');
+    for (let i = 0; i < 100; i++) addEntry(log, { type: 'interception', app: '/web', state: 'began' });
+    expect(entriesOf(log, '/web')).toHaveLength(activityLimits.perApp + 1);
+    expect(entriesOf(log, '/web')[0]?.type).toBe('deployment');
+  });
+
+  it('ends with the removal of an intercepted app', () => {
+    const { log, change } = newLog();
+    addEntry(log, { type: 'interception', app: '/web', state: 'began' });
+    change('/web', 'removal');
+    recordInterceptionEnd(log, '/web');
+    expect(entriesOf(log, '/web').at(-1)?.type).toBe('removal');
+  });
+
+  it('ends the interceptions of the previous leader, and lists them only on request', () => {
+    const began = addEntry(newLog().log, { type: 'interception', app: '/web', state: 'began' });
+    const recorder = createActivityRecorder({
+      stored: { entries: [began], nodes: new Map(), paths: [] },
+      writer: { put: () => {} },
+      clock: systemClock,
+      log: noLogger,
+    } as unknown as Parameters<typeof createActivityRecorder>[0]);
+    recorder.close();
+    expect(recorder.read({ app: '/web' })).toEqual([]);
+    expect(recorder.read({ app: '/web', withInterceptions: true })).toMatchObject([
+      { state: 'began' },
+      { state: 'ended' },
+    ]);
   });
 
   it("is stored at once when it is cleared, even if another document can't be", () => {

@@ -1,6 +1,7 @@
 /** Turns changes, crashes and failed health checks of apps and pods into entries of the activity log. */
 import { type ActivityEntry, type ChangeActivity, parseExitCode } from '../../../protocols/marathon/activity.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
+import type { PathId } from '../../../protocols/marathon/types.ts';
 import { hasEndedWithNode } from '../../../protocols/mesos/executor-end.ts';
 import { redact } from '../../../support/secrets/redact.ts';
 import type { GroupChange } from '../core/changes.ts';
@@ -15,7 +16,15 @@ import { isMarathonCheck } from '../model/probe-target.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
 import { isUpgrade } from '../model/versions.ts';
 import { diagnoseVersionFailure, observedUpMs, provenUptimeMs } from './failure.ts';
-import { type ActivityLog, addEntry, addOrCountEntry, currentLogTime, entriesOf, markEntryChanged } from './log.ts';
+import {
+  type ActivityLog,
+  addEntry,
+  addOrCountEntry,
+  currentLogTime,
+  entriesOf,
+  kindOf,
+  markEntryChanged,
+} from './log.ts';
 
 type EventOf<T> = Extract<EventContent, { eventType: T }>;
 
@@ -102,11 +111,15 @@ function changesOf(log: ActivityLog, { id, versionInfo }: RunSpec) {
     .filter(({ version }) => version === versionInfo.lastConfigChangeAt);
 }
 
-/**
- * Whether the entry is about a change of an app. The app's other entries, crashes and failed checks, have a `count`.
- */
 function isChange(entry: ActivityEntry): entry is ActivityEntry & ChangeActivity {
-  return 'app' in entry && !('count' in entry);
+  return 'app' in entry && kindOf(entry) === 'change';
+}
+
+/** Records the end of the app's interception, if it has one. A removal must stay the last entry, and says enough. */
+export function recordInterceptionEnd(log: ActivityLog, app: PathId): void {
+  const last = entriesOf(log, app).findLast(({ type }) => type === 'interception' || type === 'removal');
+  if (last?.type === 'interception' && last.state === 'began')
+    addEntry(log, { type: 'interception', app, state: 'ended' });
 }
 
 export function recordDeploymentEnd(log: ActivityLog, event: EventOf<'deployment_success' | 'deployment_failed'>) {

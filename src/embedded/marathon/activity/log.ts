@@ -24,7 +24,7 @@ export interface ActivityLog {
 }
 
 export const activityLimits = {
-  /** This limit applies twice: to an app's changes, and to its tasks' crashes and failed checks. */
+  /** This limit applies separately to an app's changes, to its crashes and failed checks, and to its interceptions. */
   perApp: 50,
   removedApps: 100,
   total: 2000,
@@ -60,11 +60,16 @@ export function addEntry<T extends ActivityContent>(
   const revision = nextRevision(log);
   const entry = { id: revision, revision, at, ...content } as T & ActivityEntry;
   const all = [...entriesOf(log, app), entry];
-  // Only crashes and failed checks have a `count`. They and the other entries each have their own limit.
-  const sameKind = all.filter((each) => 'count' in each === 'count' in entry);
+  const sameKind = all.filter((each) => kindOf(each) === kindOf(entry));
   setEntries(log, app, sameKind.length > activityLimits.perApp ? all.filter((each) => each !== sameKind[0]) : all);
   if (content.type === 'removal' || log.size > activityLimits.total) evictEntries(log);
   return entry;
+}
+
+/** Each kind of entry has its own limit. Only crashes and failed checks have a `count`. */
+export function kindOf(entry: ActivityContent): 'change' | 'task' | 'interception' {
+  if (entry.type === 'interception') return 'interception';
+  return 'count' in entry ? 'task' : 'change';
 }
 
 /** Adds a crash or a failed health check, or increases the count of a recent entry with the same message. */

@@ -30,6 +30,7 @@ import {
   recordChange,
   recordDeploymentEnd,
   recordHealth,
+  recordInterceptionEnd,
   recordStatus,
   updateVersionFailure,
 } from './apps.ts';
@@ -49,6 +50,8 @@ export interface ActivityRecorder {
   onChange(plan: DeploymentPlan, change: GroupChange): void;
   onEvent(event: EventContent): void;
   onMesosEvent(event: SchedulerEvent): void;
+  onInterceptionStart(app: PathId, ports: number[]): void;
+  onInterceptionEnd(app: PathId): void;
   /** Brings the entries that the query selects up to date, and passes the changes to the writer. */
   update(query: ActivityQuery): Promise<void>;
   read(query: ActivityQuery): ActivityEntry[];
@@ -121,10 +124,16 @@ export function createActivityRecorder(options: RecorderOptions): ActivityRecord
   };
   const { activity } = state;
   recordLeader(activity, 'marathon', options.address);
+  // Interceptions end with the leader that held them.
+  for (const app of activity.entries.keys()) recordInterceptionEnd(activity, app);
   return {
     onChange: guarded((plan, change) => recordChange(activity, marathon(), plan, change)),
     onEvent: guarded((event) => recordMarathonEvent(state, event)),
     onMesosEvent: guarded((event) => recordMesosEvent(state, event)),
+    onInterceptionStart: guarded((app, ports) =>
+      addEntry(activity, { type: 'interception', app, state: 'began', ports }),
+    ),
+    onInterceptionEnd: guarded((app) => recordInterceptionEnd(activity, app)),
     async update({ app = '/', type }) {
       for (const spec of marathon().specs.values())
         if (isWithin(spec.id, app)) updateVersionFailure(activity, marathon(), spec, false);

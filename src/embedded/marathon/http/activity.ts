@@ -16,7 +16,9 @@ export function activityRoutes(context: ApiContext): Route[] {
 async function readActivity(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const { activity, waitForWrites } = context.scheduler();
   const [since, after] = [readNumberParameter(request, 'since'), readNumberParameter(request, 'after')];
-  const query = { app: readAppParameter(request), since, after, type: request.query.get('type') ?? undefined };
+  const type = request.query.get('type') ?? undefined;
+  const withInterceptions = request.query.get('withInterceptions') === 'true';
+  const query = { app: readAppParameter(request), since, after, type, withInterceptions };
   await activity.update(query);
   const body: Activity = { entries: activity.read(query), partial: false };
   await waitForWrites();

@@ -65,6 +65,7 @@ export function createInterceptionListener(
 
 const tokenOf = ({ headers }: IncomingMessage) => String(headers[tokenHeader] ?? '');
 const hashOf = (token: string) => createHash('sha256').update(token).digest('hex');
+const parsePorts = (list: string) => (/^\d{1,5}(,\d{1,5}){0,99}$/.test(list) ? list.split(',').map(Number) : []);
 
 /** @returns the response's status */
 function beginSession(server: Server, sessions: Sessions, request: IncomingMessage, query: URLSearchParams): number {
@@ -99,6 +100,7 @@ function beginSession(server: Server, sessions: Sessions, request: IncomingMessa
       cancelStatus();
       for (const socket of [control, ...session.tunnels]) socket.destroy();
       server.scheduler?.applyInput((marathon) => setInterception(marathon, appId, undefined));
+      server.scheduler?.activity.onInterceptionEnd(appId);
       context.log.info('interception ended', { app: appId });
     },
   };
@@ -111,6 +113,7 @@ function beginSession(server: Server, sessions: Sessions, request: IncomingMessa
     hasContainers: query.get('runtime') === 'docker',
   };
   scheduler.applyInput((marathon) => setInterception(marathon, appId, { id: randomUUID(), relays }));
+  scheduler.activity.onInterceptionStart(appId, parsePorts(query.get('ports') ?? ''));
   context.log.info('interception begins', { app: appId });
   return 200;
 }
