@@ -62,6 +62,15 @@ export interface ConsoleConnection {
 /** The response to `GET /api/patches`: by the id of each app or pod, the paths that its last deployment patched. */
 export type PatchedFields = Readonly<Record<string, readonly string[]>>;
 
+/** A request that a node's load balancer has logged. `time` is its duration, such as `12ms`. */
+export type LoggedRequest = Record<'at' | 'node' | 'method' | 'host' | 'path' | 'status' | 'time' | 'task', string>;
+
+/** An app's requests are searched in this many lines at the end of each load balancer's log. */
+export const searchedLines = 5000;
+
+/** The response to `GET /api/requests?app=ID&nodes=A,B&filter=WORDS`: the newest of `total` matching requests. */
+export type AppRequests = { requests: LoggedRequest[]; total: number; problems: string[] };
+
 /** The settings of a console. */
 export interface ConsoleSettings {
   /** The node that the console runs on. */

@@ -2,6 +2,8 @@ import { existsSync, type Stats } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { dirname, join } from 'node:path';
+import { finished } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { components } from '../../protocols/components.ts';
 import type { ConsoleSettings } from '../../protocols/console.ts';
 import { HttpError, type HttpRequest, handled } from '../../support/http/server.ts';
@@ -13,6 +15,11 @@ const maxBytes = 10 << 20;
 const defaultBytes = 64 << 10;
 /** A log is polled at this interval, since file notifications aren't reliable on all systems. */
 const pollMs = 250;
+/** Docker selects logs by lines. This estimate is low on purpose, since only some of a node's lines are the service's. */
+const bytesPerLine = 20;
+
+/** Which end of a log is read: `bytes` of a file, or `lines` of a container. */
+type LogRange = { bytes: number; lines: number; signal: AbortSignal; follows: boolean; clock: Clock };
 
 /** Streams the end of a service's log, and then new lines until the client disconnects. */
 export async function streamLog(
@@ -24,7 +31,10 @@ export async function streamLog(
   const { node = '', component = '' } = request.params;
   const requestedBytes = Number(request.query.get('bytes') ?? defaultBytes);
   const bytes = Number.isFinite(requestedBytes) ? Math.min(Math.max(0, requestedBytes), maxBytes) : defaultBytes;
-  const write = await openLog(settings, { node, component }, bytes, clock);
+  const disconnected = new AbortController();
+  finished(response, () => disconnected.abort());
+  const range = { bytes, lines: Math.ceil(bytes / bytesPerLine), follows: true, signal: disconnected.signal, clock };
+  const log = await openLog(settings, { node, component }, range);
   response.writeHead(200, {
     ...commonHeaders,
     'Content-Type': 'text/plain; charset=utf-8',
@@ -32,22 +42,22 @@ export async function streamLog(
     'Cache-Control': 'no-store',
   });
   response.flushHeaders();
-  write(response);
+  // The pipeline reads only as fast as the client does.
+  pipeline(log, response).catch(() => {});
   return handled;
 }
 
 /**
- * @returns a function that writes the log to a response, and closes the log's files afterwards
+ * @returns the log's chunks, which the caller must read, since that closes the log's files
  * @throws HttpError if there is no log, or it isn't accessible
  */
-async function openLog(
+export async function openLog(
   { nodesDir, engineSocket, cluster }: ConsoleSettings,
-  service: { node: string; component: string },
-  bytes: number,
-  clock: Clock,
-): Promise<(response: ServerResponse) => void> {
-  const { node, component } = service;
-  if (engineSocket !== undefined) return openContainerLog(engineSocket, { cluster: cluster.name, ...service }, bytes);
+  { node, component }: { node: string; component: string },
+  range: LogRange,
+): Promise<AsyncIterable<string | Buffer>> {
+  if (engineSocket !== undefined)
+    return openContainerLog(engineSocket, { cluster: cluster.name, node, component }, range);
   if (nodesDir === undefined)
     throw new HttpError(501, {
       message: "The console can't read the logs of these nodes",
@@ -57,38 +67,34 @@ async function openLog(
   const path = join(nodesDir, node, 'logs', `${component}.log`);
   const file = isKnown && /^[\w-][\w.-]*$/.test(node) ? await open(path).catch(() => undefined) : undefined;
   if (!file) throw new HttpError(404, { message: `There is no log of ${node}/${component}` });
-  return (response) => void followLogFile({ path, file }, bytes, response, clock);
+  return readLogFile(path, file, range);
 }
 
-/** Copies the last `bytes` of an open log, and then new lines. Continues with the next file when the log is rotated. */
-async function followLogFile(
-  log: { path: string; file: FileHandle },
-  bytes: number,
-  response: ServerResponse,
-  clock: Clock,
-) {
-  const { path } = log;
-  let { file } = log;
+/** Yields the end of an open log, and maybe new lines. Continues with the next file when the log is rotated. */
+async function* readLogFile(path: string, file: FileHandle, { bytes, signal, follows, clock }: LogRange) {
   try {
+    // Soon after a rotation, most of the log's end is in the previous file.
+    const isShort = !follows && (await file.stat()).size < bytes;
+    const previous = isShort && (await open(`${path}.1`).catch(() => undefined));
+    if (previous) yield* previous.createReadStream({ start: await findTailStart(previous, bytes) });
     let offset = await findTailStart(file, bytes);
-    while (!response.destroyed) {
-      offset += await copyNewBytes(file, offset, response);
+    while (!signal.aborted) {
+      offset += yield* readNewBytes(file, offset);
+      // During a rotation the file is missing for a moment, but the folder only disappears when the node is removed.
+      if (!follows || !existsSync(dirname(path))) return;
       const newFile = (await isCurrent(path, await file.stat())) ? undefined : await open(path).catch(() => undefined);
       if (!newFile) {
-        // During a rotation the file is missing for a moment, but the folder only disappears when the node is removed.
-        if (!existsSync(dirname(path))) break;
         await new Promise<void>((resolve) => void clock.after(pollMs, resolve));
         continue;
       }
-      // The old file may have new lines from before the rotation.
-      await copyNewBytes(file, offset, response);
-      await file.close();
-      file = newFile;
-      offset = 0;
+      try {
+        // The old file may have new lines from before the rotation.
+        yield* readNewBytes(file, offset);
+      } finally {
+        await file.close();
+        [file, offset] = [newFile, 0];
+      }
     }
-    response.end();
-  } catch {
-    response.destroy();
   } finally {
     await file.close();
   }
@@ -109,29 +115,12 @@ async function findTailStart(file: FileHandle, bytes: number): Promise<number> {
   return end < 0 ? from : from + end;
 }
 
-/**
- * Copies the file from an offset to its current end. @returns the number of bytes copied
- * @returns the number of bytes
- */
-async function copyNewBytes(file: FileHandle, from: number, response: ServerResponse): Promise<number> {
-  let copied = 0;
-  for (;;) {
-    const { bytesRead, buffer } = await file.read(Buffer.alloc(64 << 10), 0, 64 << 10, from + copied);
-    if (bytesRead === 0 || response.destroyed) return copied;
-    copied += bytesRead;
-    if (!response.write(buffer.subarray(0, bytesRead))) await waitForDrain(response);
+/** Yields the file from an offset to its current end. @returns the number of bytes */
+async function* readNewBytes(file: FileHandle, from: number): AsyncGenerator<Buffer, number> {
+  for (let count = 0; ; ) {
+    const { bytesRead, buffer } = await file.read(Buffer.alloc(64 << 10), 0, 64 << 10, from + count);
+    if (bytesRead === 0) return count;
+    count += bytesRead;
+    yield buffer.subarray(0, bytesRead);
   }
-}
-
-/** Also resolves when the client disconnects. */
-function waitForDrain(response: ServerResponse): Promise<void> {
-  return new Promise((resolve) => {
-    const done = () => {
-      response.off('drain', done);
-      response.off('close', done);
-      resolve();
-    };
-    response.once('drain', done);
-    response.once('close', done);
-  });
 }

@@ -10,6 +10,7 @@ import type { EventHub } from './events.ts';
 import { streamLog } from './logs.ts';
 import { runNodeAction } from './node-actions.ts';
 import { proxyToService } from './proxy.ts';
+import { serveAppRequests } from './requests.ts';
 import type { ServiceClient } from './service-client.ts';
 import { readZnode } from './znodes.ts';
 
@@ -105,6 +106,7 @@ export function createConsoleRoutes(
       method: 'POST',
       handler: ({ params }) => runNodeAction(settings, params),
     },
+    { path: /^\/api\/requests$/, handler: ({ query }) => serveAppRequests(settings, query, context.clock) },
     { path: /^\/api\/activity$/, handler: (_request, response) => streamActivity(services, context.clock, response) },
     { path: /^\/api\/events$/, handler: (_request, response) => events.attach(response) },
   ];

@@ -1,11 +1,10 @@
 import { once } from 'node:events';
 import { appendFile, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
-import type { ServerResponse } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Writable } from 'node:stream';
-import { finished } from 'node:stream/promises';
+import { finished, pipeline } from 'node:stream/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { openContainerLog } from '../../../src/embedded/console/container-logs.ts';
@@ -353,9 +352,8 @@ describe("a service's log", () => {
       },
     });
     const service = { cluster: 'demo', node: 'node-1', component: 'marathon' };
-    const write = await openContainerLog(docker.socketPath, service, 10 << 20);
-    write(reader as unknown as ServerResponse);
-    await finished(reader);
+    const range = { lines: 1000, follows: true, signal: new AbortController().signal };
+    await pipeline(await openContainerLog(docker.socketPath, service, range), reader);
     expect([read.length, read.slice(-9)]).toEqual([30 * 100_000 + 7, 'x\nthe end']);
     expect(mostWaiting).toBeLessThan(1_000_000);
   });

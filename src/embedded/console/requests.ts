@@ -1,0 +1,50 @@
+/** Collects an app's requests from the logs of all load balancers, which load-balancer/request-log.ts writes. */
+import { text } from 'node:stream/consumers';
+import { type AppRequests, type ConsoleSettings, type LoggedRequest, searchedLines } from '../../protocols/console.ts';
+import { parseTaskId } from '../../protocols/console-activity.ts';
+import { messageOf, valueOr } from '../../support/errors.ts';
+import { matchesWords } from '../../support/text/word-filter.ts';
+import type { Clock } from '../../support/time/clock.ts';
+import { commonHeaders } from './browser-security.ts';
+import { openLog } from './logs.ts';
+
+const maxRequests = 200;
+
+export async function serveAppRequests(settings: ConsoleSettings, query: URLSearchParams, clock: Clock) {
+  const [app, filter] = [query.get('app') ?? '', query.get('filter') ?? ''];
+  const range = { lines: searchedLines, bytes: 1_500_000, follows: false, signal: AbortSignal.timeout(10_000), clock };
+  const problems: string[] = [];
+  const readNode = async (node: string) => {
+    const log = await openLog(settings, { node, component: 'load-balancer' }, range)
+      .then(text)
+      .catch((error: unknown) => void problems.push(`The requests through ${node} are missing: ${messageOf(error)}.`));
+    // The last line may be incomplete.
+    const lines = log?.split('\n').slice(-searchedLines - 1, -1) ?? [];
+    return lines.reverse().flatMap((line) => parseRequest(line, node, app) ?? []);
+  };
+  const matching = (await Promise.all([...new Set(query.get('nodes')?.split(','))].map(readNode)))
+    .flat()
+    .filter(({ method, host, path, status, node }) =>
+      matchesWords(`${method} ${host}${path} ${status} ${node}`, filter),
+    )
+    .sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
+  const body: AppRequests = {
+    requests: matching.slice(0, maxRequests),
+    total: matching.length,
+    problems: problems.sort(),
+  };
+  return { status: 200, headers: commonHeaders, body };
+}
+
+/** @returns undefined unless the line is about a request to this app */
+function parseRequest(line: string, node: string, app: string): LoggedRequest | undefined {
+  const [, at = '', rest = ''] = /^(\S+) INFO +\S+: request( .*)/s.exec(line) ?? [];
+  const fields: Record<string, string> = {};
+  // Clients choose the host and the path. The logger quotes values with spaces or `=`, so they can't pass for fields.
+  for (const [, key = '', value = ''] of rest.matchAll(/ (\w+)=("(?:[^"\\]|\\.)*"|\S*)/g))
+    fields[key] = value.startsWith('"') ? valueOr(() => JSON.parse(value), value) : value;
+  const { method = '', host = '', path = '', status = '', time = '', task = '' } = fields;
+  // A request to a VIP is logged with the VIP's name, and only its task names the app.
+  const isForApp = fields.app === app || parseTaskId(task)?.app === app;
+  return isForApp && !Number.isNaN(Date.parse(at)) ? { at, node, method, host, path, status, time, task } : undefined;
+}
