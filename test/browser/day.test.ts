@@ -126,11 +126,37 @@ describe.skipIf(
     await page.locator('.cm-changedText, .cm-deletedChunk, .cm-changedLine').first().waitFor();
   });
 
-  step('the app is marked while it is intercepted', async () => {
+  step('the tab of requests says that they need a load balancer', async () => {
+    await page.getByRole('link', { name: 'Requests' }).click();
+    await page.getByText('“loadBalancer: true” in devcluster.yml adds one').waitFor();
+  });
+
+  let localAddress: string;
+
+  step('an intercepted app says at which port it runs, until the command is killed', async () => {
     const badge = page.getByText('intercepted', { exact: true });
-    const { command } = await interceptForIde(workspace, '/shop/checkout');
-    await badge.waitFor().finally(() => signalAndWait(command, 'SIGINT'));
+    const note = page.locator('dl', { hasText: 'Runs on your machine' });
+    const { command, variables } = await interceptForIde(workspace, '/shop/checkout');
+    localAddress = `localhost:${variables.PORT0}`;
+    try {
+      await badge.waitFor();
+      await expect.poll(() => note.allTextContents()).toEqual([expect.stringContaining(localAddress)]);
+      expect(await barriers(page)).toEqual([]);
+    } finally {
+      await signalAndWait(command, 'SIGKILL');
+    }
     await badge.waitFor({ state: 'detached' });
+    await note.waitFor({ state: 'detached' });
+  });
+
+  step('Activity shows when the interception began and ended, and `events` leaves it out', async () => {
+    await page.getByRole('link', { name: 'Activity' }).click();
+    await expect
+      .poll(() => page.getByText(/^interception/).allTextContents())
+      .toEqual([`interception began, at ${localAddress}`, 'interception ended']);
+    const { stdout } = await workspace.run('events', '--since', '1h', '--json');
+    expect(stdout).toContain('"deployment"');
+    expect(stdout).not.toContain('interception');
   });
 
   for (const [name, seen] of [
@@ -156,7 +182,7 @@ describe.skipIf(
     async () => {
       const before = new URL(page.url()).hostname;
       await page.getByRole('link', { name: 'Apps' }).click();
-      await page.getByRole('link', { name: 'checkout' }).click();
+      await page.getByRole('link', { name: 'checkout', exact: true }).click();
       await page.getByRole('link', { name: 'Definition', exact: true }).click();
       await page.getByRole('textbox', { name: 'Definition of the app' }).click();
       await page.keyboard.type(' ');
@@ -176,7 +202,7 @@ describe.skipIf(
       await page.getByRole('region', { name: 'What happened' }).getByText(`${name} has failed`).waitFor();
       await page.getByRole('listitem', { name: name! }).getByText('failed').waitFor();
       await page.getByRole('link', { name: 'Apps' }).click();
-      await page.getByRole('row', { name: /checkout running 3 of 3/ }).waitFor();
+      await page.getByRole('row', { name: /checkout .* running 3 of 3/ }).waitFor();
     },
   );
 

@@ -577,7 +577,7 @@ describe.skipIf(
     await deploy({ id: '/while-hidden', ...sleeper });
     await show(tabs[0]!, 'visible');
     await tabs[0]!.getByRole('link', { name: 'Apps' }).click();
-    await tabs[0]!.getByRole('row', { name: /while-hidden running/ }).waitFor();
+    await tabs[0]!.getByRole('row', { name: /while-hidden .* running/ }).waitFor();
   });
 
   it('the notice of a failure goes when its reader does', async () => {
@@ -593,7 +593,7 @@ describe.skipIf(
   it('a filtered list is the same after a reload', async () => {
     await deploy({ id: '/filtered', ...sleeper, labels: { team: 'web' } });
     const page = await visit('#/apps?state=running&search=team%3Dweb');
-    await page.getByRole('row', { name: /filtered running/ }).waitFor();
+    await page.getByRole('row', { name: /filtered .* running/ }).waitFor();
     expect(await page.getByRole('table', { name: '1 app' }).count()).toBe(1);
     await page.getByRole('button', { name: /^running\s*1$/ }).waitFor();
     await page.getByRole('searchbox').fill('filtered');
@@ -701,12 +701,12 @@ describe.skipIf(
     const node = /node-\d/.exec(row!)![0];
     await deploy({ ...sleeper, id: '/unchecked', constraints: [['node', 'LIKE', node]] });
     const list = await visit('#/apps?search=unchecked');
-    await list.getByRole('row', { name: new RegExp(`unchecked running 1 of 1 .* ${node}`) }).waitFor();
+    await list.getByRole('row', { name: new RegExp(`unchecked .* running 1 of 1 .* ${node}`) }).waitFor();
     // Marathon learns it later.
     await list.route(/\/marathon\//, (route) => route.abort());
     await workspace.spawn('node', 'kill', node);
     await list
-      .getByRole('row', { name: new RegExp(`unchecked starting 0 of 1 .* rescheduled: ${node} is unreachable`) })
+      .getByRole('row', { name: new RegExp(`unchecked .* starting 0 of 1 .* rescheduled: ${node} is unreachable`) })
       .waitFor();
     await list.getByRole('link', { name: 'Cluster', exact: true }).click();
     await list.getByRole('listitem', { name: node }).getByText('0 tasks').waitFor();

@@ -1,7 +1,11 @@
 import { writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { createWorkspace } from '../integration/workspace.ts';
+import { text } from 'node:stream/consumers';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { httpCall } from '../../src/support/http/client.ts';
+import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
 import { barriers, newContext, pageTimeoutMs, startBrowser } from './browser.ts';
@@ -20,7 +24,7 @@ const config = {
 };
 const web = {
   id: 'web',
-  cmd: `exec node -e "require('http').createServer((q, s) => s.end('hi')).listen(process.env.PORT0, process.env.HOST)"`,
+  cmd: `exec node -e "require('http').createServer((q, s) => s.writeHead(q.method === 'GET' ? 200 : 418).end('hi')).listen(process.env.PORT0, process.env.HOST)"`,
   cpus: 0.1,
   mem: 4096,
   constraints: [['rack', 'UNIQUE']],
@@ -28,23 +32,78 @@ const web = {
   labels: { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'shop.example.com' },
 };
 
-it.skipIf(noBrowser)(
-  "shows the routes, and an app's aliases, VIPs and patched fields",
-  { timeout: 5 * pageTimeoutMs },
-  async () => {
-    const workspace = await createWorkspace();
-    onTestFinished(() => workspace.close());
-    const write = (name: string, value: object) => writeFile(join(workspace.folder, name), JSON.stringify(value));
+const idle = { cmd: 'exec sleep 1000', cpus: 0.1, mem: 32, instances: 0 };
+const others = [
+  { ...idle, id: 'api' },
+  { ...idle, id: 'worker', portDefinitions: [] },
+];
+
+describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { timeout: 5 * pageTimeoutMs }, () => {
+  let workspace: Workspace;
+  let browser: Browser;
+  let page: Page;
+  let url: string;
+  let balancerUrl: string;
+  const write = (name: string, value: object) => writeFile(join(workspace.folder, name), JSON.stringify(value));
+
+  beforeAll(async () => {
+    workspace = await createWorkspace();
     const patches = [{ app: '/shop/*', set: { mem: 64 }, remove: ['constraints', 'env.UNUSED'] }];
     await write('devcluster.yml', { ...config, patches });
-    await write('shop.json', { id: '/shop', apps: [web] });
-    const browser = await startBrowser();
-    onTestFinished(() => browser.close());
+    await write('shop.json', { id: '/shop', apps: [web, ...others] });
+    browser = await startBrowser();
     await workspace.spawn('up', '--nodes', '1', '--json').json();
     await workspace.spawn('deploy', 'shop.json', '--json').json();
-    const { url } = await workspace.run('open', '--json').json<{ url: string }>();
-    const page = await (await newContext(browser)).newPage();
+    ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
+    ({ balancerUrl } = await workspace.run('open', '/shop/web', '--json').json<{ balancerUrl: string }>());
+    page = await (await newContext(browser)).newPage();
+  }, 5 * pageTimeoutMs);
+  afterAll(async () => {
+    await browser?.close();
+    await workspace?.close();
+  });
 
+  it('lists each app that has a port with its stable URL', async () => {
+    await page.goto(`${url}/#/apps`);
+    const findLink = (name: string) =>
+      page.getByRole('row', { name: new RegExp(`^${name} `) }).getByRole('link', { name: '↗' });
+    await expect.poll(() => findLink('web').allTextContents()).toEqual([`${new URL(balancerUrl).host} ↗`]);
+    expect(await findLink('web').getAttribute('href')).toBe(balancerUrl);
+    expect(await findLink('api').getAttribute('href')).toMatch(
+      new RegExp(`^http://api.shop.${workspace.cluster}.localhost:\\d+/$`),
+    );
+    expect(await findLink('worker').count()).toBe(0);
+    // The link that covers the whole row must not take this click.
+    await findLink('web').click({ trial: true });
+    expect(await barriers(page)).toEqual([]);
+  });
+
+  it("shows an app's requests as they arrive, as text, and filters them", async () => {
+    const { host, port } = new URL(balancerUrl);
+    const send = async (method: string, path: string) =>
+      (await httpCall(`http://127.0.0.1:${port}${path}`, { method, headers: { Host: host } })).status;
+    const listRequests = () =>
+      page.getByRole('region', { name: 'Requests' }).locator('td:nth-child(3)').allTextContents();
+    await page.goto(`${url}/#/apps/%2Fshop%2Fweb/requests`);
+    await expect.poll(() => page.getByText('No recent request has reached this app').count()).toBe(1);
+    await expect.poll(() => send('GET', '/ready')).toBe(200);
+
+    await send('POST', '/cart?token=secret');
+    const hostilePath = '/<img/src="x"onerror=alert(1)>';
+    const client = connect(Number(port), '127.0.0.1');
+    client.write(`GET ${hostilePath} HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`);
+    await text(client);
+    await expect.poll(async () => (await listRequests()).slice(0, 2)).toEqual([`GET ${hostilePath}`, 'POST /cart']);
+    await page.getByRole('row', { name: /418 POST \/cart \d+\sms shop\.example\.com\S* [0-9a-f]{8} node-1/ }).waitFor();
+    expect(await barriers(page)).toEqual([]);
+
+    await page.getByRole('searchbox', { name: 'Filter' }).fill('node-1 -get');
+    await expect.poll(listRequests).toEqual(['POST /cart']);
+    await page.goto(`${url}/#/apps/%2Fshop%2Fapi/requests`);
+    await page.getByText('The labels HAPROXY_GROUP and HAPROXY_0_VHOST put an app behind it').waitFor();
+  });
+
+  it("shows the routes, and an app's aliases, VIPs and patched fields", async () => {
     await page.goto(`${url}/#/routes`);
     const row = page.getByRole('row', { name: /shop\.example\.com.*HTTP \/shop\/web 127\./ });
     const link = await row.getByRole('link', { name: 'shop.example.com' }).getAttribute('href');
@@ -60,8 +119,8 @@ it.skipIf(noBrowser)(
     expect(await barriers(page)).toEqual([]);
 
     await write('devcluster.yml', config);
-    await write('shop.json', { id: '/shop', apps: [{ ...web, mem: 32, constraints: [] }] });
+    await write('shop.json', { id: '/shop', apps: [{ ...web, mem: 32, constraints: [] }, ...others] });
     await workspace.spawn('deploy', 'shop.json', '--json').json();
     await expect.poll(listFacts).toEqual(names);
-  },
-);
+  });
+});

@@ -1,3 +1,4 @@
+import { type Activity, buildActivityPath, type InterceptionActivity } from '../../protocols/marathon/activity.ts';
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, MarathonInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { getJson, RequestError } from './requests.ts';
@@ -42,4 +43,11 @@ async function unlessMissing<T, D>(request: Promise<T>, otherwise: D): Promise<T
     if (error instanceof RequestError && error.status === 404) return otherwise;
     throw error;
   });
+}
+
+/** Fetches the local ports of the app's latest interception. Earlier releases record none. */
+export async function readInterceptedPorts(app: string, signal: AbortSignal): Promise<number[]> {
+  const path = buildActivityPath({ app, type: 'interception', withInterceptions: true });
+  const { entries } = await getJson<Activity<InterceptionActivity>>(`marathon${path}`, signal);
+  return entries.findLast((entry) => entry.app === app)?.ports ?? [];
 }

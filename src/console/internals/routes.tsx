@@ -1,8 +1,8 @@
-import { useEffect, useState } from 'preact/hooks';
 import { isHostName } from '../../protocols/marathon-lb/labels.ts';
 import type { RouteEntry, RouteTable } from '../../protocols/marathon-lb/route-table.ts';
 import { getJson } from '../data/requests.ts';
 import { cluster } from '../data/store.ts';
+import { findBalancers } from '../model/cluster.ts';
 import { formatRoute } from '../model/routes.ts';
 import { type Column, Listing } from '../parts/listing.tsx';
 import { useResource } from '../parts/use-resource.ts';
@@ -27,33 +27,16 @@ const columns: Column<RouteEntry>[] = [
   },
 ];
 
-/** The balancer sends no events, and may learn of a change later than the page. */
-const pollMs = 2000;
-
-/** The routes of the nearest load balancer that runs. */
+/** The routes of the nearest load balancer that runs. They are polled, since the balancer sends no events. */
 export function RoutesView() {
-  const [polls, setPolls] = useState(0);
-  useEffect(() => {
-    const timer = setInterval(() => document.hidden || setPolls((count) => count + 1), pollMs);
-    return () => clearInterval(timer);
-  }, []);
-  const isClusterLoaded = cluster.value !== undefined;
-  const balancers = (cluster.value?.nodes ?? []).flatMap(({ name, services }) =>
-    services.filter(({ component }) => component === 'load-balancer').map(({ state }) => ({ name, state })),
-  );
+  const { balancers, absence } = findBalancers(cluster.value);
   const node = balancers.find(({ state }) => state !== 'down')?.name;
   const { value, error } = useResource(
     async (signal) => (node === undefined ? undefined : getJson<RouteTable>(`balancer/${node}/routes`, signal)),
-    [node, polls],
+    [node],
+    true,
   );
-  if (isClusterLoaded && node === undefined)
-    return (
-      <p class="panel empty">
-        {balancers.length > 0
-          ? 'No load balancer responds.'
-          : 'This cluster has no load balancer. “loadBalancer: true” in devcluster.yml adds one.'}
-      </p>
-    );
+  if (cluster.value && node === undefined) return <p class="panel empty">{absence ?? 'No load balancer responds.'}</p>;
   return (
     <>
       {value?.problems.map((problem) => (

@@ -6,6 +6,7 @@ import { type OutputChunk, parseTaskId } from '../../protocols/console-activity.
 import { type ActivityEntry, appOfEntry } from '../../protocols/marathon/activity.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
+import { matchesWords } from '../../support/text/word-filter.ts';
 import { formatBytes, formatTime } from './format.ts';
 import type { Query } from './routes.ts';
 
@@ -110,12 +111,10 @@ export function trimFairly(rows: readonly ActivityRow[], limit: number): readonl
  */
 export function buildRowFilter({ app = '', show = '', text = '' }: Query): (row: ActivityRow) => boolean {
   const groups = app.split(',').filter(Boolean);
-  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   return (row) => {
     if (groups.length > 0 && row.app !== '/' && !groups.some((group) => isWithin(row.app, group))) return false;
     if (show === 'errors' && row.kind !== 'stderr' && row.kind !== 'bad') return false;
     if (show === (isEntry(row) ? 'output' : 'events')) return false;
-    const all = words.length > 0 ? `${row.app} ${row.text} ${row.line ?? ''}`.toLowerCase() : '';
-    return words.every((word) => (/^-./.test(word) ? !all.includes(word.slice(1)) : all.includes(word)));
+    return matchesWords(`${row.app} ${row.text} ${row.line ?? ''}`, text);
   };
 }

@@ -101,3 +101,14 @@ export function leaderOf(cluster: ConsoleCluster, component: string): string | u
   return cluster.nodes.find(({ services }) => services.some((each) => each.component === component && each.leader))
     ?.name;
 }
+
+/** Lists the load balancers by their nodes' names. `absence` is the sentence for a cluster that is known to have none. */
+export function findBalancers(cluster: ConsoleCluster | undefined) {
+  const balancers = (cluster?.nodes ?? []).flatMap(({ name, services }) =>
+    services.filter(({ component }) => component === 'load-balancer').map(({ state }) => ({ name, state })),
+  );
+  const absence = cluster?.target
+    ? 'The console doesn’t know the load balancers of a target.'
+    : 'This cluster has no load balancer. “loadBalancer: true” in devcluster.yml adds one.';
+  return { balancers, absence: cluster && balancers.length === 0 ? absence : undefined };
+}

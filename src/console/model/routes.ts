@@ -4,7 +4,7 @@
 export const taskViews = ['output', 'files', 'environment', 'resources', 'details', 'shell'] as const;
 export type TaskView = (typeof taskViews)[number];
 
-export const appTabs = ['tasks', 'output', 'definition', 'versions'] as const;
+export const appTabs = ['tasks', 'output', 'requests', 'definition', 'versions'] as const;
 type AppTab = (typeof appTabs)[number];
 
 /** The pages about the services below the apps. */

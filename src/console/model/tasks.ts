@@ -119,7 +119,7 @@ function fromMarathon(task: Task, mesosTask: MesosTask | undefined, message: str
   return {
     id: task.id,
     instance: instanceOf(task.id),
-    name: nameOf(task.id),
+    name: formatTaskName(task.id),
     state: task.state,
     end: endText(task.state, message),
     agentId: task.slaveId,
@@ -138,7 +138,7 @@ function fromMesos(task: MesosTask): TaskRow {
   return {
     id: task.id,
     instance: instanceOf(task.id),
-    name: nameOf(task.id),
+    name: formatTaskName(task.id),
     state: task.state,
     end: endText(task.state, lastStatusOf(task)?.message),
     agentId: task.slave_id,
@@ -199,7 +199,7 @@ export function locateSandbox(
 }
 
 /** `shop_web.instance-6e9074ef-fa65-…._app.3` → `6e9074ef, start 3`. */
-function nameOf(taskId: string): string {
+export function formatTaskName(taskId: string): string {
   const starts = Number(/\._app\.(\d+)$/.exec(taskId)?.[1] ?? 1);
   return starts > 1 ? `${shortId(taskId)}, start ${starts}` : shortId(taskId);
 }

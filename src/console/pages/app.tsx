@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { DataLossNote } from './app-data-loss.tsx';
 import './app.css';
 import { appOperations, podOperations, type WorkloadOperations } from '../data/actions.ts';
-import { findAppUrl, findDnsName } from '../data/addresses.ts';
+import { findDnsName } from '../data/addresses.ts';
 import { sendJson } from '../data/requests.ts';
 import { createGuardedNavigate } from '../data/router.ts';
 import { apps, diagnoses, loaded, pods, refreshStore, workloads } from '../data/store.ts';
@@ -11,6 +11,7 @@ import { formatCpus, formatMemory } from '../model/format.ts';
 import { appTabs, formatRoute, type Route } from '../model/routes.ts';
 import { type MesosTasks, rememberedTasks } from '../model/tasks.ts';
 import type { Workload } from '../model/workloads.ts';
+import { AppLink } from '../parts/app-link.tsx';
 import { Copyable } from '../parts/copyable.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
@@ -21,13 +22,20 @@ import { DefinitionTab } from './app-definition.tsx';
 import { DiagnosisPanel } from './app-diagnosis.tsx';
 import { LocalFacts } from './app-local-facts.tsx';
 import { OutputTab } from './app-output.tsx';
+import { RequestsTab } from './app-requests.tsx';
 import { TasksTab } from './app-tasks.tsx';
 import { VersionsTab } from './app-versions.tsx';
 import { OrphanedDraft } from './new.tsx';
 
 type AppRoute = Extract<Route, { page: 'app' }>;
 
-const tabTitles = { tasks: 'Tasks', output: 'All output', definition: 'Definition', versions: 'Versions' };
+const tabTitles = {
+  tasks: 'Tasks',
+  output: 'All output',
+  requests: 'Requests',
+  definition: 'Definition',
+  versions: 'Versions',
+};
 
 export function AppPage({ route }: { route: AppRoute }) {
   const { id, tab } = route;
@@ -49,7 +57,7 @@ export function AppPage({ route }: { route: AppRoute }) {
   return (
     <div class="page app-page">
       <Heading workload={workload} />
-      <LocalFacts id={id} />
+      <LocalFacts key={id} id={id} />
       <DiagnosisPanel id={id} mesosTasks={tasks ?? []} />
       <nav class="choices tabs" aria-label="About the app">
         {appTabs.map((each) => (
@@ -66,6 +74,7 @@ export function AppPage({ route }: { route: AppRoute }) {
         <TasksTab id={id} mesosTasks={tasks} chosenTaskId={route.task} view={route.view ?? 'output'} />
       )}
       {tab === 'output' && <OutputTab id={id} />}
+      {tab === 'requests' && <RequestsTab key={id} id={id} />}
       {tab === 'definition' && <DefinitionTab key={id} id={id} />}
       {tab === 'versions' && <VersionsTab id={id} />}
     </div>
@@ -91,8 +100,6 @@ function Missing({ id }: { id: string }) {
 
 function Heading({ workload }: { workload: Workload }) {
   const { id, condition, instances, running, healthy, cpus, mem, deploying } = workload;
-  const app = apps.value.get(id);
-  const address = app && findAppUrl(app);
   const name = findDnsName(id);
   const diagnosis = diagnoses.value.get(id);
   return (
@@ -121,11 +128,7 @@ function Heading({ workload }: { workload: Workload }) {
           and {formatMemory(mem)} each
         </span>
         {name && <Copyable text={name} />}
-        {address && (
-          <a href={address} target="_blank" rel="noreferrer">
-            {address.replace(/^http:\/\/|\/$/g, '')} ↗
-          </a>
-        )}
+        <AppLink id={id} />
         {diagnosis && toneOf(diagnosis) === 'starting' && (
           <span class="soft">
             <DiagnosisText diagnosis={diagnosis} />

@@ -17,6 +17,7 @@ import { toNodeState } from '../model/down-nodes.ts';
 import { formatCpus, formatMemory, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
 import { type Condition, conditions, type Workload } from '../model/workloads.ts';
+import { AppLink } from '../parts/app-link.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { DiagnosisText } from '../parts/sentence.tsx';
 import { VirtualRows } from '../parts/virtual-rows.tsx';
@@ -194,6 +195,7 @@ function List() {
     >
       <div class="app-row heads" role="row">
         <span role="columnheader">Name</span>
+        <span role="columnheader">URL</span>
         <span role="columnheader">State</span>
         <span role="columnheader">Instances</span>
         <span role="columnheader">Per instance</span>
@@ -242,6 +244,9 @@ function AppRow({ workload, depth }: { workload: Workload; depth: number }) {
         {pod && <span class="badge">pod</span>}
         {workload.intercepted && <span class="badge busy">intercepted</span>}
         {deploying && <span class="badge busy">deploying</span>}
+      </span>
+      <span role="cell">
+        <AppLink id={id} />
       </span>
       <span role="cell">
         <span class={`condition ${condition}`}>{condition}</span>

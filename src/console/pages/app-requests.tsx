@@ -1,0 +1,47 @@
+import type { AppRequests, LoggedRequest } from '../../protocols/console.ts';
+import { getJson } from '../data/requests.ts';
+import { query, setQuery } from '../data/router.ts';
+import { apps, cluster } from '../data/store.ts';
+import { findBalancers } from '../model/cluster.ts';
+import { formatDate, formatTime } from '../model/format.ts';
+import { describeRequestCount, explainNoRequests } from '../model/requests.ts';
+import { formatTaskName } from '../model/tasks.ts';
+import { type Column, Listing } from '../parts/listing.tsx';
+import { SearchField } from '../parts/search-field.tsx';
+import { useResource } from '../parts/use-resource.ts';
+
+const columns: Column<LoggedRequest>[] = [
+  { title: 'Time', cell: ({ at }) => <time title={formatDate(at)}>{formatTime(at)}</time> },
+  { title: 'Status', cell: ({ status }) => <span class={Number(status) < 400 ? '' : 'badge bad'}>{status}</span> },
+  { title: 'Request', cell: ({ method, path }) => <span class="mono">{`${method} ${path}`}</span> },
+  { title: 'Duration', number: true, cell: ({ time }) => time.replace('ms', '\u00a0ms') },
+  { title: 'Host', cell: ({ host }) => host },
+  { title: 'Instance', cell: ({ task }) => task && formatTaskName(task) },
+  { title: 'Through', cell: ({ node }) => node },
+];
+
+/** The requests that the load balancers of all nodes have passed to the app. */
+export function RequestsTab({ id }: { id: string }) {
+  const { filter = '' } = query.value;
+  const { balancers, absence } = findBalancers(cluster.value);
+  const path = `requests?${new URLSearchParams({ app: id, nodes: balancers.map(({ name }) => name).join(), filter })}`;
+  const load = async (signal: AbortSignal) => (balancers.length > 0 ? getJson<AppRequests>(path, signal) : undefined);
+  const { value, error } = useResource(load, [path], true);
+  if (absence) return <p class="panel empty">Only the load balancer records requests. {absence}</p>;
+  return (
+    <div class="requests">
+      <search class="toolbar">
+        <SearchField label="Filter" hint=": POST -200" value={filter} onSearch={(to) => setQuery({ filter: to })} />
+        <span class="soft small">{value && (error ?? describeRequestCount(value))}</span>
+      </search>
+      {value?.problems[0] && <p class="route-problem">{value.problems.join(' ')}</p>}
+      <Listing
+        label="Requests"
+        items={{ value: value?.requests, error }}
+        columns={columns}
+        keyOf={(request) => JSON.stringify(request)}
+        empty={explainNoRequests(apps.value.get(id), filter)}
+      />
+    </div>
+  );
+}

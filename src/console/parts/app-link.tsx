@@ -1,0 +1,13 @@
+import { apps, cluster } from '../data/store.ts';
+import { findAppUrl } from '../model/app-names.ts';
+
+/** Links to an app's stable URL, if it has one. */
+export function AppLink({ id }: { id: string }) {
+  const app = apps.value.get(id);
+  const url = app && findAppUrl(app, cluster.value ?? {});
+  return url ? (
+    <a class="app-link" href={url} title={url} target="_blank" rel="noreferrer">
+      {url.replace(/^http:\/\/|\/$/g, '')} ↗
+    </a>
+  ) : null;
+}
