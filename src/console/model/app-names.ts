@@ -1,23 +1,13 @@
-// Finds an app's URL, and the further names by which other apps call an app or pod.
+// Finds the further names by which other apps call an app or pod.
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import { parseAliasTarget } from '../../protocols/extra-names.ts';
 import { hostnameOf } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
-import { balancerUrlOf } from '../../protocols/marathon-lb/browser.ts';
-import { type BalancedApp, listBalancerServices } from '../../protocols/marathon-lb/services.ts';
+import { listBalancerServices } from '../../protocols/marathon-lb/services.ts';
 import { listLabelledPorts, planVips } from '../../protocols/vips.ts';
 
 type Definition = AppDefinition | PodDefinition;
-
-/** The URL that outlives an app's tasks: its virtual host at the load balancer, or else its name at the console. */
-export function findAppUrl(app: BalancedApp, { appsAt, balancerAt }: Pick<ConsoleCluster, 'appsAt' | 'balancerAt'>) {
-  const { id, container, portDefinitions = [] } = app;
-  const hasHostPort =
-    portDefinitions.length > 0 || container?.portMappings?.some(({ hostPort }) => hostPort !== undefined);
-  const ownUrl = appsAt && hasHostPort ? `http://${hostnameOf(id)}.${appsAt}/` : undefined;
-  return (balancerAt && balancerUrlOf(app, balancerAt)) || ownUrl;
-}
 
 /** `/shop/db` is both `db.shop` and `db-shop` in DNS. */
 const withDashes = (name: string) => name.replaceAll('.', '-');

@@ -1,5 +1,5 @@
+import { findAppUrl } from '../../protocols/marathon/app-url.ts';
 import { apps, cluster } from '../data/store.ts';
-import { findAppUrl } from '../model/app-names.ts';
 
 /** Links to an app's stable URL, if it has one. */
 export function AppLink({ id }: { id: string }) {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findAppUrl, listAliases, listVips } from '../../../src/console/model/app-names.ts';
+import { listAliases, listVips } from '../../../src/console/model/app-names.ts';
 import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
 
 const dns = {
@@ -30,13 +30,4 @@ it.each([
   expect(listVips('/db', definitions as unknown as AppDefinition[], cluster)).toEqual([
     { address: 'db.marathon.l4lb.thisdcos.directory:5432', problem },
   ]);
-});
-
-it("gives an app the console's URL only if the console can reach one of its ports", () => {
-  const findUrl = (mapping: object) =>
-    findAppUrl({ id: '/shop/web', container: { portMappings: [mapping] } } as unknown as AppDefinition, {
-      appsAt: 'dev.localhost:8186',
-    });
-  expect(findUrl({ containerPort: 80, hostPort: 0 })).toBe('http://web.shop.dev.localhost:8186/');
-  expect(findUrl({ containerPort: 80 })).toBeUndefined();
 });
