@@ -14,7 +14,9 @@ const clusterlessCommands = 'version list prune completion target'.split(' ');
  */
 export function assertWorksWithoutFolder({ command, globals, options }: CommandRequest, env: Variables): void {
   const needsFolder = folderCommands.includes(command.name);
-  const isClusterNamed = Boolean(globals.cluster || env.DEVCLUSTER_NAME || options.target);
+  const isClusterNamed = Boolean(
+    globals.cluster || globals.config?.startsWith('/') || env.DEVCLUSTER_NAME || options.target,
+  );
   if (!needsFolder && (isClusterNamed || clusterlessCommands.includes(command.name))) return;
   const alternative = needsFolder ? '' : ', or name the cluster with -c';
   throw new DevclusterError('missing', 'FOLDER_DELETED', 'The current folder no longer exists', {

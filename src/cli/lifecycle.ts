@@ -5,6 +5,7 @@ import { inspectCluster } from '../cluster/status.ts';
 import type { Context } from './commands.ts';
 import { resolveClusterName, toClusterContext } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
+import { withAppUrls } from './status/app-urls.ts';
 
 /** Runs `stop`, `start` or `restart` and prints the result; with --json, the status. */
 export async function runLifecycle(
@@ -38,8 +39,6 @@ export async function printLifecycleResult(
   text: string,
 ): Promise<void> {
   const { record, runtime } = result;
-  context.output.result(
-    context.output.json ? await inspectCluster(record, runtime, { troubles: fetchDiagnoses }) : undefined,
-    text,
-  );
+  const status = context.output.json && (await inspectCluster(record, runtime, { troubles: fetchDiagnoses }));
+  context.output.result(status && (await withAppUrls(status, record.plan)), text);
 }

@@ -3,6 +3,7 @@
  * and exit code.
  */
 
+import { devNull } from 'node:os';
 import { setCommandAdapter } from '../support/command-lines.ts';
 import { exitCodes, systemCode, valueOr } from '../support/errors.ts';
 import { resolveProgramName } from './command-name.ts';
@@ -19,7 +20,8 @@ async function main(argv: readonly string[]): Promise<never> {
   if (isFolderDeleted) process.chdir('/');
   const cwd = process.cwd();
   const exitCode = await runCli(argv, {
-    programName: resolveProgramName({ program: process.argv[1] ?? '', cwd, env }),
+    // No relative path leads from a deleted folder to the program.
+    programName: resolveProgramName({ program: process.argv[1] ?? '', cwd: isFolderDeleted ? devNull : cwd, env }),
     cwd,
     isFolderDeleted,
     env,

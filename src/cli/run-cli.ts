@@ -111,7 +111,8 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
       progress.warn('interrupted, cleaning up; press Ctrl-C again to quit at once');
     },
     onExit: () => {
-      for (const message of interruptMessages) createTextWriter(stderr, false)(`\n${message}\n`);
+      if (stderr.isTTY || interruptMessages.size > 0) stderr.write('\n');
+      for (const message of interruptMessages) createTextWriter(stderr, false)(`${message}\n`);
     },
   });
   const color = wantsColor(io.stdout, env, globals.color);

@@ -4,6 +4,7 @@
  */
 
 import { dirname } from 'node:path';
+import { locksOf } from '../apps/deployments/submit-when-unlocked.ts';
 import type { Force } from '../clients/marathon.ts';
 import { createSharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
 import { type ClusterContext, createClusterContext } from '../cluster/context.ts';
@@ -54,7 +55,7 @@ export async function bringUp(
   const phase: DeployPhase = { context, cluster, loaded, logsInstanceChanges };
   try {
     await storeSecretsOrWarn(phase);
-    const deployed = await deploySamplesAndProject(phase, project, options.wait);
+    const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, project);
     const waitedSeconds = await waitForExistingApps(phase);
     context.signal.throwIfAborted();
     return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed };
@@ -84,15 +85,10 @@ async function storeSecretsOrWarn({ context, cluster, loaded }: DeployPhase): Pr
 }
 
 /** The samples are deployed after the project has been checked, so that an invalid project changes no app. */
-async function deploySamplesAndProject(
-  phase: DeployPhase,
-  project: Project | undefined,
-  wait: boolean,
-): Promise<Deployed[]> {
+async function deploySamplesAndProject(phase: DeployPhase, project: Project | undefined): Promise<Deployed[]> {
   const { context, cluster, loaded, logsInstanceChanges } = phase;
   const destination = createClusterDestination(context, cluster, async () => secretSourcesOf(context, loaded));
   if (!project) return ensureSamples(phase, destination);
-  if (wait) await waitForOtherDeployments(context, destination);
   const { checkProject, deployCheckedProject } = await import('./project.ts');
   const checked = await checkProject(context, destination, project);
   const samples = await ensureSamples(phase, destination);
@@ -100,13 +96,20 @@ async function deploySamplesAndProject(
   return [...samples, ...(await deployCheckedProject(context, destination, checked, options))];
 }
 
-/** Waits while other commands wait for deployments, for at most as long as for the cluster's lock. */
-async function waitForOtherDeployments(context: OperationContext, { marathon, ownDeployments }: Destination) {
-  const isBusy = async () => (await marathon.deployments()).some(({ id }) => !ownDeployments.isAbandoned(id));
-  if (!(await isBusy())) return;
-  context.progress.note('waiting for the deployment of another command');
+/** Waits for other commands' deployments of the same apps, for at most as long as for the cluster's lock. */
+async function deployWhenUnlocked(phase: DeployPhase, project: Project | undefined): Promise<Deployed[]> {
+  const { marathon } = createClusterDestination(phase.context, phase.cluster);
   const deadline = performance.now() + waitTimeoutMs;
-  while (performance.now() < deadline && (await isBusy())) await sleep(250, context.signal);
+  for (;;)
+    try {
+      return await deploySamplesAndProject(phase, project);
+    } catch (error) {
+      const locks = locksOf(error);
+      if (locks.length === 0 || performance.now() > deadline) throw error;
+      phase.context.progress.note('waiting for the deployment of another command');
+      const isLocked = async () => (await marathon.deployments()).some(({ id }) => locks.includes(id));
+      while (performance.now() < deadline && (await isLocked())) await sleep(250, phase.context.signal);
+    }
 }
 
 /**

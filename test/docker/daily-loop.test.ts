@@ -4,6 +4,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { openReaderShell } from '../integration/reader-shell.ts';
+import { createTypist } from '../integration/typist.ts';
 import { bin } from '../integration/workspace.ts';
 import { until } from '../support/eventually.ts';
 import { block, commandsOf, findMissingLines, parseTranscript } from '../support/manual.ts';
@@ -75,11 +76,13 @@ describe.skipIf(none)(title, () => {
 
   it('deploys a save', async () => {
     const [{ command, shown } = { command: '', shown: '' }] = parseTranscript(block('watchShop'));
-    const watch = start(command);
-    await expect.poll(() => watch.output, { timeout: 120_000 }).toContain('✔ deploy /shop');
+    const watch = createTypist(workspace, { cwd: project() }).start(`exec ${command}`);
+    await watch.sees('✔ deploy /shop');
     saveGreeting('saved');
     await expectGreeting('saved');
-    await expect.poll(() => findMissingLines(shown, watch.output)).toEqual([]);
+    await expect.poll(async () => findMissingLines(shown, await watch.screen.read())).toEqual([]);
+    watch.type('\u0003');
+    await watch.ended;
   });
 
   it("shows a task's output and files", () => {

@@ -39,7 +39,7 @@ it("`up` keeps the console's address as its first URL, and adds those of the app
 it('--json has the URL of each app that has one', async () => {
   const apps = await workspace.run('apps', '--json').json<{ url?: string }[]>();
   expect(apps.map((app) => app.url)).toEqual([url, undefined]);
-  for (const command of [['up', '--nodes', '1', '--no-samples'], ['deploy']]) {
+  for (const command of [['up', '--nodes', '1', '--no-samples'], ['status'], ['deploy']]) {
     const { appUrls } = await workspace.run(...command, '--json').json<{ appUrls: object }>();
     expect(appUrls).toEqual({ '/shop/web': url });
   }

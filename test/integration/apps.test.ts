@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
@@ -103,6 +103,15 @@ describe('an app that another command deploys', () => {
       expect.soft(stderr).toContain('error: Another deployment is changing the same apps\nLocked by deployment ');
       expect.soft([code, /hint: (.*)/.exec(stderr)?.[1]]).toEqual([6, hint]);
     }
+
+    // A deployment of other apps is nothing to wait for.
+    await definition('idle.json', { id: '/idle', cmd: 'exec sleep 1000', instances: 0 });
+    await definition('idle.yml', {
+      ...JSON.parse(await readFile(join(workspace.folder, 'busy.yml'), 'utf8')),
+      apps: ['idle.json'],
+    });
+    await workspace.run('up', '--wait', '--config', 'idle.yml', '--json').json();
+    await workspace.run('remove', '/idle', '--json').json();
 
     const ours = await spawnUntil('of another command', 'up', '--wait', '--config', 'busy.yml');
     await writeFile(gate, '');

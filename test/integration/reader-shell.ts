@@ -5,7 +5,12 @@ import { withoutEscapes } from '../support/terminal.ts';
 import { bin, type Workspace } from './workspace.ts';
 
 /** If npx doesn't find this devcluster, it must not download another, and curl must not ask a proxy for local apps. */
-const offline = { npm_config_offline: 'true', npm_config_update_notifier: 'false', no_proxy: '*' };
+const offline = {
+  npm_config_offline: 'true',
+  npm_config_update_notifier: 'false',
+  npm_config_progress: 'false',
+  no_proxy: '*',
+};
 
 /** Stands in for a global installation. */
 const installed = `devcluster() { '${process.execPath}' '${bin}' "$@"; };`;

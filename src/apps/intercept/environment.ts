@@ -49,7 +49,7 @@ export function listMissingFeatures(app: AppDefinition): string[] {
     ...(app.container?.volumes ?? []).map(({ containerPath }) => `the volume ${containerPath}`),
     ...listLabelledPorts(app).flatMap(({ protocol, index }) => (protocol.includes('udp') ? `UDP on PORT${index}` : [])),
     ...(app.fetch.length > 0 ? ['the files of `fetch`'] : []),
-    ...(image === undefined ? [] : [`the files and variables of the image ${image}`]),
+    ...(image === undefined ? [] : ["the image's files and variables"]),
     ...machineVariables.filter((name) => Object.hasOwn(app.env, name)).map((name) => `the app's ${name}`),
     "the cluster's names in configuration files and code",
   ];

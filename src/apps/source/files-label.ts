@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
@@ -25,11 +25,12 @@ export async function hashFiles(folder: string, excluded: string): Promise<strin
   const list = async (...args: string[]) => `${await git(['ls-files', '-z', ...args])}`.split('\0').filter(Boolean);
   const [index, changed] = await Promise.all([list('--stage', '-v'), list('-m', '--others', '--exclude-standard')]);
   if (changed.length > manyFiles || index.some((entry) => !entry.startsWith('H 100'))) return undefined;
-  const objects = new Map(index.map((entry) => [entry.slice(entry.indexOf('\t') + 1), entry.split(' ')[2]]));
+  const objects = new Map(index.map((entry) => [entry.slice(entry.indexOf('\t') + 1), entry.split(' ', 3).join(' ')]));
   const existing = changed.filter((name) => existsSync(join(folder, name)));
   const hashes = await git(['hash-object', '--stdin-paths'], existing.map((name) => join(folder, name)).join('\n'));
   for (const name of changed) objects.delete(name);
-  for (const [i, hash] of `${hashes}`.split('\n', existing.length).entries()) objects.set(existing[i]!, hash);
+  for (const [i, hash] of `${hashes}`.split('\n', existing.length).entries())
+    objects.set(existing[i]!, `H ${statSync(join(folder, existing[i]!)).mode & 0o100 ? 100755 : 100644} ${hash}`);
   objects.delete(excluded);
   const hash = createHash('sha256').update([...objects].sort().join('\0'));
   return `${hash.digest('hex').slice(0, 12)} ${excluded}`;

@@ -142,7 +142,9 @@ async function runBuild(name: string, source: ImageSource, options: BuildOptions
     options,
   );
   if (code === 0) return;
-  const last = lines.slice(-lastLines);
+  // Before the build begins, Docker may advise installing buildx, which would read like the remedy.
+  const start = lines.findIndex((line) => line.startsWith('Sending build context'));
+  const last = lines.slice(Math.max(0, start)).slice(-lastLines);
   const reason = last.find((line) => engineUnreachable.test(line));
   if (reason) {
     const isDenied = /permission denied/i.test(reason);
@@ -155,7 +157,10 @@ async function runBuild(name: string, source: ImageSource, options: BuildOptions
   throw new DevclusterError(
     'deployment',
     'IMAGE_BUILD_FAILED',
-    [`Building ${name} failed. Its last lines:`, ...last.map((line) => `  ${line}`)].join('\n'),
+    [
+      `Building ${name.slice(0, name.lastIndexOf(':'))} failed. Its last lines:`,
+      ...last.map((line) => `  ${line}`),
+    ].join('\n'),
     {
       hint: `Correct ${dockerfile} or the files that it uses; nothing was deployed. ${verbose} shows the build's whole output. The build context is ${folder}; \`build\` in ${nameSettings()} can set another one.`,
       details: { image: name, lines: last },

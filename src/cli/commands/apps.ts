@@ -24,7 +24,8 @@ const causeLength = 40;
 /** `apps`: lists the apps, as a document and as a table. */
 export async function run(context: Context<'apps'>): Promise<void> {
   const withTasks = context.options.tasks === true;
-  const apps = (await fetchRows(await openDestination(context), withTasks)).toSorted((a, b) =>
+  const withUrls = context.output.json || context.output.isTerminal;
+  const apps = (await fetchRows(await openDestination(context), withTasks, withUrls)).toSorted((a, b) =>
     a.document.id < b.document.id ? -1 : 1,
   );
   const documents = apps.map(({ document, restarts, url, balancerUrl }) => ({
@@ -36,7 +37,7 @@ export async function run(context: Context<'apps'>): Promise<void> {
   context.output.result(documents, formatAppsTable(apps, withTasks, context.output.style, context.output.isTerminal));
 }
 
-async function fetchRows(destination: Destination, withTasks: boolean): Promise<Row[]> {
+async function fetchRows(destination: Destination, withTasks: boolean, withUrls: boolean): Promise<Row[]> {
   const { marathon, mesos, cluster } = destination;
   const queryLostNodes = cluster && createLostNodesQuery(cluster);
   const [responses, locate, lostNodes, recordedCrashes] = await Promise.all([
@@ -51,9 +52,10 @@ async function fetchRows(destination: Destination, withTasks: boolean): Promise<
   const findLostNodes = lostNodes && (async (thorough: boolean) => (thorough ? queryLostNodes!(true) : lostNodes));
   const diagnosisList = await diagnoseApps(responses, createEvidence(mesos, cluster?.plan, findLostNodes));
   const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
-  const [urls, balancerUrls] = await Promise.all(
-    [findAppUrls, findBalancerUrls].map((find) => cluster && find(cluster.plan, responses.apps)),
-  );
+  const [urls, balancerUrls] = await Promise.all([
+    cluster && findAppUrls(cluster.plan, withUrls ? responses.apps : []),
+    cluster && findBalancerUrls(cluster.plan, responses.apps),
+  ]);
   return [
     ...responses.apps.map((app) => ({
       ...toAppListing(app, diagnoses.get(app.id), locate, lostNodes),

@@ -3,6 +3,7 @@ import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts
 import { exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { resolveClusterName, toClusterContext } from '../open-cluster.ts';
+import { withAppUrls } from '../status/app-urls.ts';
 import { withDisk } from '../status/disk.ts';
 import { formatStatus } from '../status/text.ts';
 
@@ -12,7 +13,9 @@ export async function run(context: Context<'status'>): Promise<number> {
   const { output } = context;
   if (context.options.watch === true) return (await import('../status/watch.ts')).watchStatus(context, name);
   const status = await withDisk(context, await fetchClusterStatus(toClusterContext(context), name, fetchDiagnoses));
-  output.result(status, formatStatus(status, output.style));
+  const record =
+    output.json && status.state === 'running' ? await toClusterContext(context).records.read(name) : undefined;
+  output.result(record ? await withAppUrls(status, record.plan) : status, formatStatus(status, output.style));
   return exitCodeOf(status);
 }
 

@@ -11,7 +11,7 @@ export async function run(context: Context<'support-bundle'>): Promise<void> {
   const name = await resolveClusterName(context);
   const collected = await collectBundle(context, name);
   const files = [
-    { name: 'CONTENTS.txt', content: `${formatContents(collected, context.output.style)}\n`, removed: 0 },
+    { name: 'CONTENTS.txt', content: `${formatContents(collected, { columns: Infinity })}\n`, removed: 0 },
     ...collected,
   ];
   const time = new Date().toISOString().replace(/\D/g, '').slice(0, 14);
@@ -33,7 +33,7 @@ export async function run(context: Context<'support-bundle'>): Promise<void> {
   );
 }
 
-function formatContents(files: readonly BundleFile[], style: Style): string {
+function formatContents(files: readonly BundleFile[], style: Pick<Style, 'columns'>): string {
   const rows = files.map(({ name, content, removed }) => [name, String(Buffer.byteLength(content)), String(removed)]);
   return formatTable([['FILE', 'BYTES', 'VALUES REMOVED'], ...rows], style);
 }

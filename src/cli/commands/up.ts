@@ -13,7 +13,7 @@ import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
 import { toClusterContext } from '../open-cluster.ts';
 import { settingValues } from '../setting-options.ts';
-import { fetchAppUrls } from '../status/app-urls.ts';
+import { fetchAppUrls, withAppUrls } from '../status/app-urls.ts';
 import { formatUpSummary } from '../status/up-summary.ts';
 import { findNameConflict, shouldWaitForCtrlC, waitBeforeChangingOtherProject } from '../wrong-cluster.ts';
 
@@ -67,14 +67,13 @@ async function printResult(
   result: BringUpResult,
   { suggestsCommands = true, startedAt = 0 }: StepOptions,
 ): Promise<void> {
-  const urlsPromise = fetchAppUrls(result.record.plan);
   if (output.json) {
     // `troubles` is the JSON field with the apps' diagnoses. `ready` allows slow responses, since all services just
     // worked.
     const status = await inspectCluster(result.record, result.runtime, { ready: true, troubles: fetchDiagnoses });
-    output.result({ ...status, appUrls: await urlsPromise }, '');
+    output.result(await withAppUrls(status, result.record.plan), '');
   } else {
-    const [diagnoses, urls] = await Promise.all([diagnoseExistingApps(result), urlsPromise]);
+    const [diagnoses, urls] = await Promise.all([diagnoseExistingApps(result), fetchAppUrls(result.record.plan)]);
     const seconds = (performance.now() - startedAt) / 1000;
     output.result(undefined, formatUpSummary({ ...result, seconds }, { diagnoses, urls, suggestsCommands }, output));
   }

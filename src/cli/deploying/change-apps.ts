@@ -10,8 +10,9 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes } from '../../support/errors.ts';
 import type { WaitingOptions } from '../app-commands.ts';
 import { configSources } from '../configuration.ts';
-import type { CommandContext } from '../spec.ts';
+import type { CommandContext, Style } from '../spec.ts';
 import { type AppUrls, formatAppUrls } from '../status/app-urls.ts';
+import { formatTable } from '../terminal/table.ts';
 import { confirmChange } from './destination.ts';
 
 /** Reads a deployment's options. The timeout comes from --timeout, else the configuration file, else the last `up`. */
@@ -83,17 +84,24 @@ export function reportDeployments(
       ? describeOutcome(result, removedRoot)
       : adaptCommands`deployment ${result.deploymentId} goes on; see \`devcluster apps\``,
   );
-  if (output.isTerminal && !output.json) {
-    const changedUrls = Object.entries(appUrls ?? {}).filter(([id]) => changedApps.size === 0 || changedApps.has(id));
-    const table = formatAppUrls(Object.fromEntries(changedUrls), output.style);
-    output.result(undefined, [text.join('\n') || 'deployed: nothing to change', table].join('\n').trimEnd());
-  } else {
-    // Scripts compare the lines of stdout, so the URLs go to stderr.
-    if (Object.keys(appUrls ?? {}).length > 0) progress.note(formatAppUrls(appUrls!, renderer.style));
-    output.result({ deployments, appUrls }, [...text, ...unchanged].join('\n'));
-  }
+  // Scripts compare the lines of stdout, so a pipe gets the URLs on stderr.
+  const urlTable = formatAppUrls(appUrls ?? {}, renderer.style);
+  if (!output.isTerminal && urlTable) progress.note(urlTable);
+  const lines = output.isTerminal ? [addUrls(text, appUrls ?? {}, output.style)] : [...text, ...unchanged];
+  output.result({ deployments, appUrls }, lines.join('\n'));
   return failed.length > 0 ? exitCodes.deployment : exitCodes.ok;
 }
+
+/** Gives each deployed app a row with its URL. If nothing has changed, the URLs of all apps follow. */
+function addUrls(outcomes: readonly string[], urls: AppUrls, style: Style): string {
+  const lines = outcomes.flatMap((text) => text.split('\n')).filter((line) => line !== nothingChanged);
+  if (lines.length === 0) return `${nothingChanged}\n${formatAppUrls(urls, style)}`.trimEnd();
+  const toRow = (id: string) => [`deployed: ${id}`, style.cyan(urls[id] ?? '')];
+  const rows = lines.flatMap((line) => /^deployed: (.*)/.exec(line)?.[1]?.split(', ').map(toRow) ?? [[line]]);
+  return formatTable(rows, style);
+}
+
+const nothingChanged = 'deployed: nothing to change';
 
 function describeOutcome(
   { state, apps, removed = [], reason }: DeploymentOutcome,

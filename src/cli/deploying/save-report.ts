@@ -35,6 +35,10 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
     const startedAt = performance.now();
     const brief = createBriefProgress(progress, lastMessages ?? new Set(), signal);
     const savedText = `saved: ${listFiles(context.cwd, saved, maxNamedFiles)}`;
+    // Scripts wait for the line `saved:`, and for one that names a deployment's apps or group together.
+    const hasOneLinePerApp = progress.isBrief === true;
+    if (saved.length > 0 && !hasOneLinePerApp) progress.note(savedText);
+    const cause = saved.length > 0 && hasOneLinePerApp ? ` (${savedText})` : '';
     let ids: string[] = [];
     let hasChanges = false;
     return {
@@ -43,20 +47,23 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
         ids = changes.map(({ id }) => id);
         const changed = changes.filter(({ change }) => change !== 'none');
         // The first deployment names every app, so that the user and scripts see when all of them run.
-        for (const { id, change } of lastMessages ? changed : changes) unreported.set(id, change);
-        if (saved.length > 0) progress.detail(`${savedText}\n${formatChanges(changed, renderer.style)}`.trimEnd());
+        for (const { id, change } of changes)
+          if (change !== 'none' || !lastMessages || unreported.has(id)) unreported.set(id, change);
+        if (lastMessages && changed.length > 0) progress.detail(formatChanges(changed, renderer.style));
       },
       onDeployed(outcome, roots) {
         const finished = [...unreported].filter(([id]) => roots.some((root) => isWithin(id, root)));
-        hasChanges ||= finished.length > 0;
+        if (finished.length === 0 && lastMessages) return;
+        hasChanges = true;
         if ('state' in outcome && outcome.state === 'failed') return;
         for (const [id] of finished) unreported.delete(id);
         const time = 'state' in outcome ? `in ${((performance.now() - startedAt) / 1000).toFixed(1)} s` : 'submitted';
-        printChanges(context, finished, saved.length > 0 ? `${time} (${savedText})` : time);
+        const titles = hasOneLinePerApp ? finished.map(toTitle) : [`deploy ${roots.join(', ')}`];
+        printSteps(context, titles, `${time}${cause}`);
       },
       async onFinished(outcomes) {
         lastMessages = brief.messages;
-        if (!hasChanges) progress.note(`${savedText} (no app has changed)`);
+        if (!hasChanges) progress.note(`no app has changed${cause}`);
         const appUrls = hasChanges ? await fetchAppUrls(cluster?.plan, (id) => ids.includes(id)) : knownUrls;
         const newUrls = Object.entries(appUrls).filter(([id, url]) => knownUrls[id] !== url);
         knownUrls = { ...knownUrls, ...appUrls };
@@ -68,9 +75,10 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
   };
 }
 
+const toTitle = ([id, change]: [string, string]) => `${change === 'remove' ? 'remove' : 'deploy'} ${id}`;
+
 /** With --verbose, the deployment's own steps have said this already. */
-function printChanges({ progress, globals }: CommandContext, changes: [id: string, change: string][], result: string) {
-  const titles = changes.map(([id, change]) => `${change === 'remove' ? 'remove' : 'deploy'} ${id}`);
+function printSteps({ progress, globals }: CommandContext, titles: string[], result: string): void {
   if (!globals.verbose) for (const step of progress.steps(titles)) step.done(result);
 }
 

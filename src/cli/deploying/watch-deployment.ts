@@ -119,7 +119,6 @@ async function deployAgain(
   watchPlannedSources(context, watch, planned, startedAt);
   for (const { id } of planned.definitions.flatMap((each) => [...each.apps, ...each.groups]))
     watch.followedApps.add(id);
-  report.onPlanned(planned.changes);
   if (planned.losses.length > 0) {
     const apps = planned.losses.map(({ app }) => app).join(', ');
     throw new DevclusterError(
@@ -133,6 +132,7 @@ async function deployAgain(
       },
     );
   }
+  report.onPlanned(planned.changes);
   const options = await readDeployOptions(context, destination);
   await pushImages(context, destination, planned.images);
   const outcomes = await deployDefinitions(context, destination, planned.definitions, {

@@ -1,6 +1,7 @@
 /** Tells the user where apps are, after a command has started or changed them. */
 import { findAppUrls } from '../../cluster/access/app-urls.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
+import type { StatusDocument } from '../../cluster/status.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -28,6 +29,11 @@ export async function fetchAppUrls(
     return Object.fromEntries(await findAppUrls(plan, listed));
   };
   return withDeadline(fetchUrls(), performance.now() + timeoutMs, () => new Error('no response')).catch(() => ({}));
+}
+
+/** Adds the URLs to the status of a running cluster, for --json. Asking a damaged cluster for them could take long. */
+export async function withAppUrls<S extends StatusDocument>(status: S, plan: ClusterPlan | undefined) {
+  return status.state === 'running' ? { ...status, appUrls: await fetchAppUrls(plan) } : status;
 }
 
 /**

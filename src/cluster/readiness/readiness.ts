@@ -43,7 +43,7 @@ export function awaitReady(options: ReadinessOptions): Readiness {
   const progressSteps = options.progress.steps(awaitedComponents.map((component) => componentTable[component].title));
   const steps = new Map(awaitedComponents.map((component, i) => [component, progressSteps[i]!]));
   const cleanUp = () => {
-    for (const step of steps.values()) step.fail();
+    for (const step of steps.values()) (signal.aborted ? step.dismiss : step.fail)();
     steps.clear();
     void scope.close();
   };

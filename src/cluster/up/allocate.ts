@@ -37,7 +37,10 @@ export async function allocateAddresses({
 
   if (initialRecord.allocation) reportSubnetChange(progress, initialRecord.allocation, allocation);
   const alreadyReported = previous?.allocation?.warnings ?? [];
-  for (const warning of allocation.warnings) if (!alreadyReported.includes(warning)) progress.note(warning);
+  // A note that only names the subnet is of use in a log, but not to a person.
+  const isRoutine = (warning: string) => progress.isBrief && warning.endsWith(` ${allocation.subnet}.`);
+  for (const warning of allocation.warnings)
+    if (!alreadyReported.includes(warning) && !isRoutine(warning)) progress.note(warning);
 
   return {
     runtime,
