@@ -74,7 +74,7 @@ it("a reset clears the worker's history, and a later report still says what happ
   const test = { file: 'b.test.js', name: 'a test', startedAt: Date.now() };
   await Promise.all([worker!.deploy(crash, { mayEnd: true }), neighbour!.deploy(crash, { mayEnd: true })]);
   const history = async (app: string) => (await worker!.marathon.activity({ app }))?.entries ?? [];
-  await worker!.waitFor(async () => (await history('/w7')).some(({ type }) => type === 'crash'));
+  await worker!.waitFor(async () => (await history('/w7')).some((each) => each.type === 'crash' && each.line));
   await worker!.reset();
   expect(await history('/w7')).toEqual([]);
   expect(await history('/w8')).not.toEqual([]);

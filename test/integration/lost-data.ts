@@ -110,7 +110,7 @@ export function testLostData(setting: Setting): void {
         await group({ ...db(), id: 'bd' }, web);
         await says(/Not deployed: that would remove \/gr\/db with its data/);
         await group(db(), { ...web, env: { SAVED: 'again' } });
-        await says(/SAVED.*deploy \/gr.* in /s);
+        await says(/with its data.*saved: gr\.json.*deploy \/gr in /s);
       } finally {
         child.kill('SIGINT');
         await ended;

@@ -249,7 +249,9 @@ describe('other data', () => {
       await terminal.sees('add --keep-data');
       terminal.type('\x03');
       expect(await terminal.ended).toBe(130);
-      expect(terminal.shown).toMatch(/persistent volumes of .*\/keep\/live.*, and the trash with the data of \//);
+      expect(terminal.shown.replace(/\s+/g, ' ')).toMatch(
+        /persistent volumes of .*\/keep\/live.*, and the trash with the data of \//,
+      );
       await workspace.run('start', 'node-2', '--json').json();
     },
   );

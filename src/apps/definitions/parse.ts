@@ -108,7 +108,7 @@ const templateLogic = /\{%|<%(?![=-] *@?[\w.]+ *-?%>)|\{\{-? *(?:[#^/]|(?:if|ran
 /** Explains a syntax error that is caused by a placeholder outside of quotes, or by a template's logic. */
 function explainTemplateFault(
   { text, isYaml }: DefinitionText,
-  { line, column }: TextPosition,
+  { line, column, what }: SyntaxFault,
   { declared, unfilledHint }: TemplateVariables,
 ): { what: string; hint: string } | undefined {
   const lineText = text.split('\n', line).at(-1) ?? '';
@@ -123,7 +123,8 @@ function explainTemplateFault(
     );
   if (unfilled && isBuiltIn(unfilled))
     return {
-      what: `${unfilled.text} is a placeholder outside of quotes`,
+      // YAML's error shows the whole value with its quotes.
+      what: `${unfilled.text} is a placeholder outside of quotes${isYaml ? `; ${what}` : ''}`,
       hint: `Put the whole value in quotes, even if it is a number: "${unfilled.text}".`,
     };
   if (unfilled)

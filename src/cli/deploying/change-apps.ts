@@ -85,7 +85,7 @@ export function reportDeployments(
       : adaptCommands`deployment ${result.deploymentId} goes on; see \`devcluster apps\``,
   );
   // Scripts compare the lines of stdout, so a pipe gets the URLs on stderr.
-  const urlTable = formatAppUrls(appUrls ?? {}, renderer.style);
+  const urlTable = appUrls && formatAppUrls(appUrls, renderer.style);
   if (!output.isTerminal && urlTable) progress.note(urlTable);
   const lines = output.isTerminal ? [addUrls(text, appUrls ?? {}, output.style)] : [...text, ...unchanged];
   output.result({ deployments, appUrls }, lines.join('\n'));

@@ -1,5 +1,5 @@
-import measureWidth from 'fast-string-width';
 import type { Style } from '../spec.ts';
+import { measureWidth } from './width.ts';
 import { wrapLine } from './wrap.ts';
 
 type Rows = readonly (readonly string[])[];

@@ -1,4 +1,4 @@
-import measureWidth from 'fast-string-width';
+import { measureWidth } from './width.ts';
 
 const commandStart = String.raw`(?:\$|(?:npx )?[\w./@+-]*devcluster(?:\.js)?|eval|printf|ssh|sudo|kubectl) `;
 /** A command line ends with its line, its clause or its cell of a table. A sentence's comma or full stop rules it out. */

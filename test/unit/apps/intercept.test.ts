@@ -77,7 +77,7 @@ describe("an intercepted app's environment", () => {
 
   it('lacks volumes, UDP and the image', () => {
     expect(listMissingFeatures(app).join('; ')).toMatch(
-      /volume \/data; UDP on PORT1; .*shop\/api; .*configuration files/,
+      /volume \/data; UDP on PORT1; the image's files and variables; .*configuration files/,
     );
   });
 

@@ -142,7 +142,7 @@ describe("a placeholder of devcluster's own", () => {
   ])('is reported if it is outside of quotes: %s %j', async (name, text, placeholder) => {
     await expect(parse(name, text)).rejects.toMatchObject({
       code: 'NOT_A_DEFINITION',
-      details: { line: 2, what: `${placeholder} is a placeholder outside of quotes` },
+      details: { line: 2, what: expect.stringContaining(`${placeholder} is a placeholder outside of quotes`) },
       hint: expect.stringContaining(`"${placeholder}"`),
     });
   });
