@@ -212,6 +212,17 @@ describe('ending tasks by request', () => {
     expect(await all.marathon.app('/web')).toMatchObject({ tasksRunning: 1, tasks: [{ state: 'TASK_RUNNING' }] });
   });
 
+  test('a killed task is announced as Killing, and only its replacement as Running', async () => {
+    await run({ id: '/web' });
+    const events = await all.marathon.events();
+    await all.marathon.call('DELETE', `/v2/apps/web/tasks/${idOf(all.master.running('/web')[0]!)}`);
+    await events.next('instance_changed_event', ({ condition }) => condition === 'Running');
+    const conditions = events.all.flatMap(({ type, data }) =>
+      type === 'instance_changed_event' ? data.condition : [],
+    );
+    expect(conditions.slice(0, 2)).toEqual(['Killing', 'Killed']);
+  });
+
   test('without scaling they are replaced', async () => {
     await run({ id: '/web', instances: 2 });
     const before = all.master.running('/web').map(idOf);

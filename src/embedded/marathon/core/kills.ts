@@ -89,8 +89,10 @@ export function killInstance(marathon: MarathonState, id: string): void {
   }
   if (marathon.kills.has(id)) return;
   marathon.toKill.add(id);
-  // Load balancers read the tasks again after this event, which a new goal has caused already.
-  if (instance.goal === 'Running') publishCondition(marathon, instance);
+  // Load balancers read the tasks again after this event. A new goal has caused one already, and with `task_killing`
+  // the task's status will. The event must not say Running, which clients take for the replacement's start.
+  if (instance.goal === 'Running' && !marathon.options.features.has('task_killing'))
+    publishCondition(marathon, { ...instance, condition: 'Killing' });
   sendQueuedKills(marathon);
 }
 
