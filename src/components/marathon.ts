@@ -29,6 +29,8 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const hasGpus = config.nodes.some((node) => node.gpus > 0);
   const isUpstream = context.engine === 'mesos';
   const { fixedPorts } = config.network;
+  const { subnet } = context.allocation;
+  const settings = encodeServerSettings({ fixedPorts, ...(subnet && { subnet }) });
   const options: Settings = {
     master: zkUrl(context, mesosPath),
     zk: zkUrl(context, marathonPath),
@@ -49,9 +51,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   return buildServicePlan('marathon', context, {
     ...(isUpstream
       ? planUpstreamMarathon(context)
-      : {
-          env: { ...addressVariables(context), ...consoleVariables(context), ...encodeServerSettings({ fixedPorts }) },
-        }),
+      : { env: { ...addressVariables(context), ...consoleVariables(context), ...settings } }),
     args: [...merged].flatMap(([name, value]) => toArguments(name, value)),
     url,
     probe: { url },

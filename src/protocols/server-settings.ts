@@ -30,6 +30,8 @@ export interface ServerSettings {
   blockedNames: readonly string[];
   /** In Docker, the gateway of the cluster's network. The host machine's queries reach Mesos-DNS from there. */
   gateway: string;
+  /** In Docker, the cluster's network, such as `10.210.0.0/24`. Marathon recognises nodes and tasks by it. */
+  subnet: string;
   /** The networks of `network.dockerNetworks`, which stand in for overlay networks. */
   overlayNetworks: readonly string[];
   /**
@@ -65,6 +67,7 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   extraNames: ['DEVCLUSTER_EXTRA_NAMES', JSON.parse],
   blockedNames: ['DEVCLUSTER_BLOCKED_NAMES', splitWords],
   gateway: ['DEVCLUSTER_GATEWAY', String],
+  subnet: ['DEVCLUSTER_TASK_SUBNET', String],
   overlayNetworks: ['DEVCLUSTER_OVERLAY_NETWORKS', splitWords],
   cluster: ['DEVCLUSTER_CLUSTER', String],
   node: ['DEVCLUSTER_NODE', String],

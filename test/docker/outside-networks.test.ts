@@ -86,6 +86,11 @@ describe.skipIf(none)('a cluster in Docker', () => {
       await expect.poll(async () => (await workspace.run('dns', 'named.marathon.mesos')).stdout).toContain(address);
     });
 
+    it('reports to other tasks first the address that they reach', async () => {
+      const tasks = await fetchFromNode('http://marathon.mesos:8080/v2/apps/named/tasks');
+      expect(await fetchFromNode(`http://${JSON.parse(tasks).tasks[0].ipAddresses[0].ipAddress}:8080`)).toBe('named');
+    });
+
     it.each(['named.marathon.mesos:8080', 'marathon-lb.marathon.mesos:10100'])(
       'lets other tasks reach it at %s',
       async (address) => {

@@ -8,6 +8,7 @@ import { createConsoleRedirect } from '../../protocols/console-page.ts';
 import { parseZkUrl } from '../../protocols/mesos/leader.ts';
 import { followElectedMaster, type MasterLocator, useFixedMasters } from '../../protocols/mesos/masters.ts';
 import { createAddressTranslator } from '../../protocols/published-addresses.ts';
+import { readServerSettings } from '../../protocols/server-settings.ts';
 import { createZooKeeperClient, creatorAcl, openAcl, type ZooKeeperClient } from '../../protocols/zookeeper/client.ts';
 import type { Acl } from '../../protocols/zookeeper/records.ts';
 import { createScope, type Scope } from '../../support/async/scope.ts';
@@ -30,6 +31,7 @@ import { createLeaderProxy } from './http/proxy.ts';
 import { queueRoutes } from './http/queue.ts';
 import { type ApiServerOptions, createApiServer } from './http/server.ts';
 import { systemRoutes } from './http/system.ts';
+import { orderAddressesByClient } from './http/task-addresses.ts';
 import { taskRoutes } from './http/tasks.ts';
 import { registerLeaderMetrics } from './leader-metrics.ts';
 import { createLoggers, type Loggers } from './loggers.ts';
@@ -143,6 +145,7 @@ function addressOf({ options, port }: Server): string {
 async function listen(server: Server): Promise<void> {
   const { context, options, scope } = server;
   const { clock, env, log, network } = context;
+  const { subnet } = readServerSettings(env);
   const streams = createEventStreams(server.events, clock, options.eventStreamMaxOutstanding);
   server.metrics.gauge('http.event-streams.active.gauge', () => streams.count);
   const serverOptions: ApiServerOptions = {
@@ -152,8 +155,8 @@ async function listen(server: Server): Promise<void> {
     page: createConsoleRedirect(env, /^\/(?:ui\/?(?:index\.html)?)?$/),
     proxy: (request, response) => server.proxy(request, response),
     routes: [
-      { method: 'GET', path: /^\/v2\/events\/?$/, handler: (request, response) => streams.attach(request, response) },
-      ...createApiRoutes(server),
+      { method: 'GET', path: /^\/v2\/events\/?$/, handler: (...args) => streams.attach(...args, subnet) },
+      ...orderAddressesByClient(subnet, createApiRoutes(server)),
     ],
   };
   const failWith = (code: number) => async (error: unknown) => {

@@ -12,6 +12,13 @@ export function selectClosestAddress(addresses: readonly string[], peer: string 
   return addresses.toSorted((a, b) => countSharedBits(b) - countSharedBits(a))[0];
 }
 
+/** Whether an IPv4 address is in a subnet such as `10.210.0.0/24`, and isn't its gateway, which has the first address. */
+export function isHostInSubnet(address: string, subnet: string): boolean {
+  const [base = '', prefixLength] = subnet.split('/');
+  const offset = (parseIPv4(address) ?? Number.NaN) - (parseIPv4(base) ?? Number.NaN);
+  return offset > 1 && offset < 2 ** (32 - Number(prefixLength));
+}
+
 function parseIPv4(text: string): number | undefined {
   if (!/^\d{1,3}(\.\d{1,3}){3}$/.test(text)) return undefined;
   return text.split('.').reduce((bits, octet) => bits * 256 + Number(octet), 0);

@@ -156,13 +156,14 @@ export async function startMarathon(
   master: FakeMaster | string,
   flags: Record<string, string | number> = {},
   clock: Clock = systemClock,
+  env: Record<string, string> = {},
 ): Promise<MarathonForTests> {
   const port = await freePort();
   const argv = argumentsOf(zk, master, port, flags);
   const { context, close } = contextOf(argv, `marathon:${port}`, clock);
   const api = apiOf(`http://127.0.0.1:${port}`);
   const program = process.env.DEVCLUSTER_TEST_MARATHON;
-  const service = await (program ? startProgram(program, argv, api) : startMarathonService(context));
+  const service = await (program ? startProgram(program, argv, api) : startMarathonService({ ...context, env }));
   return {
     ...api,
     service,

@@ -2,13 +2,14 @@ import type { ServerResponse } from 'node:http';
 import { HttpError, type HttpRequest, handled } from '../../../support/http/server.ts';
 import type { Clock } from '../../../support/time/clock.ts';
 import type { MarathonEventBus } from '../events.ts';
+import { isFromCluster, preferAddressesIn } from './task-addresses.ts';
 
 export interface EventStreams {
   /**
-   * Handles GET /v2/events.
+   * Handles GET /v2/events. `subnet` is the cluster's network in Docker.
    * @throws HttpError 405 unless the client accepts text/event-stream
    */
-  attach(request: HttpRequest, response: ServerResponse): typeof handled;
+  attach(request: HttpRequest, response: ServerResponse, subnet?: string): typeof handled;
   readonly count: number;
   /** Ends all streams, as when leadership is lost. */
   close(): void;
@@ -23,7 +24,7 @@ const keepAliveMs = 10_000;
 export function createEventStreams(bus: MarathonEventBus, clock: Clock, maxOutstanding: number): EventStreams {
   const streams = new Set<() => void>();
   return {
-    attach(request, response) {
+    attach(request, response, subnet) {
       if (!/text\/event-stream/.test(String(request.headers.accept ?? ''))) throw new HttpError(405, '');
       const requestedTypes = new Set(request.query.getAll('event_type'));
       const { remoteAddress } = request;
@@ -33,10 +34,13 @@ export function createEventStreams(bus: MarathonEventBus, clock: Clock, maxOutst
       });
       response.flushHeaders();
       let outstanding = 0;
+      const isInCluster = subnet !== undefined && isFromCluster(request, subnet);
       const unsubscribe = bus.subscribe((type, json) => {
         if (requestedTypes.size > 0 && !requestedTypes.has(type)) return;
         if (++outstanding > maxOutstanding) return close();
-        response.write(`event: ${type}\r\ndata: ${json}\r\n\r\n`, () => outstanding--);
+        const needsReordering = isInCluster && type === 'status_update_event';
+        const data = needsReordering ? JSON.stringify(preferAddressesIn(subnet, JSON.parse(json))) : json;
+        response.write(`event: ${type}\r\ndata: ${data}\r\n\r\n`, () => outstanding--);
       });
       const stopKeepAlive = clock.every(keepAliveMs, () => response.write('\r\n'));
       const close = () => {
