@@ -55,8 +55,9 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
     lifecycle: createLifecycle(scope, log),
     startedAt,
     tools,
-    updates: createStatusUpdateManager(clock, (task, status) => {
-      const send = () => sendToMaster(agent, { type: 'UPDATE', framework_id: { value: task.frameworkId }, status });
+    updates: createStatusUpdateManager(clock, (task, status, latest_state) => {
+      const update = { framework_id: { value: task.frameworkId }, status, ...(latest_state && { latest_state }) };
+      const send = () => sendToMaster(agent, { type: 'UPDATE', ...update });
       // A client may connect as soon as it knows that the task is running.
       if (openPorts) void openPorts().then(send);
       else send();

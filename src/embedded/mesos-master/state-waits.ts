@@ -1,5 +1,4 @@
 import { longestWaitMs } from '../../protocols/mesos/state-tag.ts';
-import type { TaskStatus } from '../../protocols/mesos/types.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import type { ClusterEvent } from './core/model.ts';
 
@@ -21,8 +20,6 @@ export interface StateWaits {
   close(): void;
 }
 
-const isStarting = ({ state }: TaskStatus) => state === 'TASK_STARTING';
-
 export function createStateWaits(masterId: string, clock: Clock): StateWaits {
   let changeCount = 0;
   let announcedCount = 0;
@@ -35,7 +32,7 @@ export function createStateWaits(masterId: string, clock: Clock): StateWaits {
     recordEvent(event) {
       // A task gets no DNS record until it runs, so its first events don't count.
       const isBeforeRunning =
-        event?.type === 'TASK_ADDED' || (event?.type === 'TASK_UPDATED' && isStarting(event.status));
+        event?.type === 'TASK_ADDED' || (event?.type === 'TASK_UPDATED' && event.task.state === 'TASK_STARTING');
       if (!isBeforeRunning) changeCount++;
     },
     notifyWaiters() {

@@ -14,6 +14,7 @@ import type {
   KillPolicy,
   Resource,
   TaskInfo,
+  TaskState,
   TaskStatus,
   Value,
 } from './types.ts';
@@ -54,9 +55,9 @@ export type AgentMessage =
   | { type: 'PONG' }
   /**
    * The master forwards the status to the framework. The status has a `uuid`, and the framework's ACKNOWLEDGE goes back
-   * to the agent.
+   * to the agent. A repeated update has the task's `latest_state`, since later statuses wait behind it.
    */
-  | { type: 'UPDATE'; framework_id: Value; status: TaskStatus }
+  | { type: 'UPDATE'; framework_id: Value; status: TaskStatus; latest_state?: TaskState }
   | { type: 'EXECUTOR_EXITED'; framework_id: Value; executor_id: Value; status: number }
   /** From a custom executor to its framework. */
   | { type: 'MESSAGE'; framework_id: Value; executor_id: Value; data: string }

@@ -11,7 +11,7 @@ function setUp() {
   const updates = createStatusUpdateManager(clock, (_task, status) =>
     sent.push(`${status.uuid}@${Math.round((clock.monotonic() - started) / 1000)}`),
   );
-  const task = { info: { task_id: { value: 't' } }, pending: [] as TaskStatus[] } as unknown as AgentTask;
+  const task = { info: { task_id: { value: 't' } }, statuses: [], pending: [] as TaskStatus[] } as unknown as AgentTask;
   const add = (uuid: string) => {
     task.pending.push({ task_id: { value: 't' }, state: 'TASK_RUNNING', uuid });
     updates.added(task);
@@ -30,6 +30,22 @@ describe('status updates', () => {
     add('a');
     clock.advance(1500_000);
     expect(sent).toEqual(['a@0', 'a@10', 'a@30', 'a@70', 'a@150', 'a@310', 'a@630', 'a@1230']);
+  });
+
+  test("carry the task's latest state when they are repeated", () => {
+    const clock = createManualClock();
+    const sent: unknown[] = [];
+    const updates = createStatusUpdateManager(clock, (_task, status, latest) => sent.push([status.state, latest]));
+    const task = { statuses: [{ state: 'TASK_FINISHED' }], pending: [{ state: 'TASK_STARTING' }] } as AgentTask;
+    updates.resume([]);
+    updates.added(task);
+    clock.advance(10_000);
+    updates.resume([task]);
+    expect(sent).toEqual([
+      ['TASK_STARTING', undefined],
+      ['TASK_STARTING', 'TASK_FINISHED'],
+      ['TASK_STARTING', 'TASK_FINISHED'],
+    ]);
   });
 
   test('go out one at a time, each after the acknowledgement of the one before', () => {

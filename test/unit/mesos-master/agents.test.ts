@@ -30,6 +30,34 @@ function comeBack(world: World, agent: Agent, framework: Framework, taskIds: rea
   });
 }
 
+describe('a task that ends behind an update that is not acknowledged', () => {
+  function finish() {
+    const { world, agent, framework } = begin();
+    const status = { task_id: { value: 'a' }, state: 'TASK_RUNNING', uuid: 'dXVpZA==' } as const;
+    const framework_id = { value: framework.id };
+    world.sendFromAgent(agent, { type: 'UPDATE', framework_id, status, latest_state: 'TASK_FINISHED' });
+    return { world, agent, framework, status };
+  }
+
+  it('frees its resources, and stays until its end is acknowledged', () => {
+    const { world, agent, framework, status } = finish();
+    expect([agent.used, framework.used]).toEqual([[], []]);
+    expect(world.updates(framework)).toMatchObject([{ state: 'TASK_RUNNING' }]);
+    world.acknowledge(framework, agent, status);
+    expect(framework.tasks.get('a')?.state).toBe('TASK_FINISHED');
+    world.acknowledge(framework, agent, world.report(agent, framework, 'a', 'TASK_FINISHED'));
+    expect(framework.completedTasks).toMatchObject([{ id: 'a', state: 'TASK_FINISHED' }]);
+    expect(world.cluster.counters.get('master/tasks_finished')).toBe(1);
+  });
+
+  it('is reported to its framework if the agent is removed first', () => {
+    const { world, agent, framework } = finish();
+    world.events(framework);
+    markGone(world.cluster, agent.id);
+    expect(world.updates(framework)).toMatchObject([{ state: 'TASK_GONE_BY_OPERATOR' }]);
+  });
+});
+
 describe('an agent that registers', () => {
   it('gets an id, the ping timeout and the limit of missed pings', () => {
     const world = createWorld();

@@ -1,7 +1,7 @@
-import type { TaskStatus } from '../../../protocols/mesos/types.ts';
+import type { TaskState, TaskStatus } from '../../../protocols/mesos/types.ts';
 import { computeBackoffDelay } from '../../../support/async/backoff.ts';
 import type { Cancel, Clock } from '../../../support/time/clock.ts';
-import type { AgentTask } from '../records.ts';
+import { type AgentTask, getTaskState } from '../records.ts';
 
 /**
  * The status update manager, which delivers updates reliably. Each task has one update in flight, which is repeated
@@ -25,7 +25,7 @@ const resendPolicy = { firstMs: 10_000, maxMs: 600_000 };
 
 export function createStatusUpdateManager(
   clock: Clock,
-  send: (task: AgentTask, status: TaskStatus) => void,
+  send: (task: AgentTask, status: TaskStatus, latestState: TaskState | undefined) => void,
 ): StatusUpdateManager {
   const timers = new Map<AgentTask, Cancel>();
   let paused = true;
@@ -34,14 +34,14 @@ export function createStatusUpdateManager(
     timers.get(task)?.();
     timers.delete(task);
   };
-  const sendOldestPending = (task: AgentTask, resends = 0) => {
+  const sendOldestPending = (task: AgentTask, resends = 0, isRepeat = resends > 0) => {
     const [status] = task.pending;
     if (paused || !status) return;
     timers.set(
       task,
       clock.after(computeBackoffDelay(resendPolicy, resends), () => sendOldestPending(task, resends + 1)),
     );
-    send(task, status);
+    send(task, status, isRepeat ? getTaskState(task) : undefined);
   };
   return {
     added(task) {
@@ -56,7 +56,7 @@ export function createStatusUpdateManager(
       paused = false;
       for (const task of tasks) {
         forget(task);
-        sendOldestPending(task);
+        sendOldestPending(task, 0, true);
       }
     },
     pause() {

@@ -17,7 +17,7 @@ export function handleAgentMessage(
     case 'PONG':
       return;
     case 'UPDATE':
-      forwardStatusUpdate(cluster, agent, message.framework_id.value, message.status);
+      forwardStatusUpdate(cluster, agent, message);
       return;
     case 'EXECUTOR_EXITED': {
       incrementCounter(cluster, 'master/messages_exited_executor');
@@ -47,9 +47,10 @@ export function handleAgentMessage(
   }
 }
 
-function forwardStatusUpdate(cluster: MesosCluster, agent: Agent, frameworkId: string, given: TaskStatus): void {
+function forwardStatusUpdate(cluster: MesosCluster, agent: Agent, update: AgentMessage & { type: 'UPDATE' }): void {
+  const frameworkId = update.framework_id.value;
   incrementCounter(cluster, 'master/messages_status_update');
-  const status: TaskStatus = { ...given, agent_id: { value: agent.id } };
+  const status: TaskStatus = { ...update.status, agent_id: { value: agent.id } };
   const framework = cluster.frameworks.get(frameworkId);
   const task = agent.tasks.get(taskKey(frameworkId, status.task_id.value));
   incrementCounter(
@@ -61,7 +62,7 @@ function forwardStatusUpdate(cluster: MesosCluster, agent: Agent, frameworkId: s
       cluster.effects.toAgent(agent.id, { type: 'SHUTDOWN_FRAMEWORK', framework_id: { value: frameworkId } });
     return;
   }
-  if (task) updateTaskStatus(cluster, task, status);
+  if (task) updateTaskStatus(cluster, task, status, update.latest_state);
   sendUpdate(cluster, framework, status);
 }
 

@@ -100,8 +100,9 @@ function removeAgentAndEndTasks(
 
 /** Ends a task with a status from the master, for when the agent can't report one. */
 export function endTask(cluster: MesosCluster, framework: Framework, task: Task, fields: FinalStatusFields): void {
-  if (isTerminal(task.state)) {
-    // The task has ended, but the acknowledgement can't reach the agent any more.
+  const hasEnded = isTerminal(task.state);
+  if (hasEnded && task.statuses.at(-1)?.state === task.state) {
+    // The agent has reported the task's end, but the acknowledgement can't reach it any more.
     removeTask(cluster, task);
     return;
   }
@@ -112,7 +113,7 @@ export function endTask(cluster: MesosCluster, framework: Framework, task: Task,
     ...(task.executorId === undefined ? {} : { executor_id: { value: task.executorId } }),
   });
   updateTaskStatus(cluster, task, status);
-  removeTask(cluster, task, fields.unreachable_time !== undefined);
+  removeTask(cluster, task, !hasEnded && fields.unreachable_time !== undefined);
   sendUpdate(cluster, framework, status);
 }
 

@@ -139,9 +139,13 @@ export function removeExecutor(cluster: MesosCluster, agent: Agent, executor: Ex
   releaseUsed(cluster, agent, executor.frameworkId, executor.resources);
 }
 
-/** Adds a status to the task's history, updates its state, and frees its resources if it has ended. */
-export function updateTaskStatus(cluster: MesosCluster, task: Task, status: TaskStatus): void {
-  if (!isTerminal(task.state)) task.state = status.state;
+/**
+ * Adds a status to the task's history, updates its state, and frees its resources if it has ended.
+ * @param latest the state on the agent, which is ahead of the status while the framework doesn't acknowledge
+ */
+export function updateTaskStatus(cluster: MesosCluster, task: Task, status: TaskStatus, latest = status.state): void {
+  const isNewState = !isTerminal(task.state) && task.state !== latest;
+  if (isNewState) task.state = latest;
   const { data: _, ...storedStatus } = status;
   const last = task.statuses.at(-1);
   const isSameState = last?.state === status.state;
@@ -149,10 +153,10 @@ export function updateTaskStatus(cluster: MesosCluster, task: Task, status: Task
   else task.statuses.push(storedStatus);
   const isCheck =
     status.reason === 'REASON_TASK_CHECK_STATUS_UPDATED' || status.reason === 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED';
-  if (!isSameState || isCheck) cluster.effects.toOperators({ type: 'TASK_UPDATED', task, status });
+  if (isNewState || !isSameState || isCheck) cluster.effects.toOperators({ type: 'TASK_UPDATED', task, status });
   if (!task.released && (isTerminal(task.state) || task.state === 'TASK_UNREACHABLE')) {
     task.released = true;
-    countTaskEnd(cluster, status);
+    countTaskEnd(cluster, latest === status.state ? status : { state: latest });
     releaseUsed(cluster, cluster.agents.get(task.agentId), task.frameworkId, task.resources);
   }
 }

@@ -69,6 +69,7 @@ function validateMessageShape(message: unknown): string | undefined {
       case 'UPDATE':
         return [
           ...findInvalidFields(['framework_id'], isValue),
+          ...findInvalidFields(['latest_state'], (state) => state === undefined || typeof state === 'string'),
           ...findInvalidFields(['status'], (status) => {
             const { task_id, state } = (status ?? {}) as { task_id?: unknown; state?: unknown };
             return isValue(task_id) && typeof state === 'string';
