@@ -2,8 +2,11 @@ import { locksOf } from '../apps/deployments/submit-when-unlocked.ts';
 import { mayHaveBeenProcessed } from '../clients/http.ts';
 import { outageOf } from '../cluster/status.ts';
 import type { Outage } from '../protocols/outage.ts';
+import { graceMs, withDeadline } from '../support/async/deadline.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
+import { describeMachineLoad } from '../support/time/cpu-contention.ts';
+import { describeOverload } from '../support/time/lag-aware-clock.ts';
 import { findSelectedTarget } from './deploying/destination.ts';
 import { findFullClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.ts';
 import { openCluster } from './open-cluster.ts';
@@ -13,7 +16,7 @@ const usesTarget = (context: CommandContext) => 'target' in context.options && f
 
 /** Replaces a command's error by one that names the root cause: a stopped cluster, lost nodes or a full disk. */
 export async function explainRootCause(thrown: unknown, context: CommandContext): Promise<unknown> {
-  const error = await explainUnreachable(withLockOption(thrown, context), context);
+  const error = await explainOverload(await explainUnreachable(withLockOption(thrown, context), context), context);
   if (!mayComeFromFullDisk(error)) return error;
   try {
     if (await usesTarget(context)) return error;
@@ -23,6 +26,22 @@ export async function explainRootCause(thrown: unknown, context: CommandContext)
   } catch {
     return error;
   }
+}
+
+/** Adds to a timeout on the user's own cluster that the machine is overloaded, by its load or by a node's report. */
+async function explainOverload(error: unknown, context: CommandContext): Promise<unknown> {
+  if (!(error instanceof DevclusterError) || error.message.includes('is overloaded')) return error;
+  // Nodes that are down explain the error already.
+  if ((error.details as { outage?: Outage } | undefined)?.outage) return error;
+  const isTimeout = error.kind === 'timeout' || ['DEPLOYMENT_TIMEOUT', 'SERVICE_UNREACHABLE'].includes(error.code);
+  const findOverload = async () => {
+    if (await usesTarget(context)) return undefined;
+    const readUnits = () => openCluster(context).then(({ plan, runtime }) => runtime.inspect(plan));
+    const units = await withDeadline(readUnits(), performance.now() + graceMs, () => error).catch(() => []);
+    return describeOverload('a node', Math.max(0, ...units.map(({ lostMs = 0 }) => lostMs))) ?? describeMachineLoad();
+  };
+  const overload = isTimeout && (await findOverload().catch(() => undefined));
+  return overload ? Object.assign(error, { message: `${error.message}\nPossible cause: ${overload}` }) : error;
 }
 
 /** Adds to the hint of a lock the option that gets past it, if this command has one that wasn't given. */

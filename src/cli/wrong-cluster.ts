@@ -24,27 +24,38 @@ export async function waitForCtrlC({ progress, signal }: CommandContext, purpose
   await sleep(graceSeconds * 1000, signal);
 }
 
-/** A cluster that DEVCLUSTER_NAME selects in place of the one that the configuration file names. */
+/** A cluster that may not be the one that the user means. */
 interface NameConflict {
   warning: string;
-  /** Whether the cluster was set up from another project's file, as after `eval "$(devcluster env)"` there. */
+  /** Whether the cluster was set up from another folder's file, as in a second clone or after `devcluster env` there. */
   isOfOtherProject: boolean;
+  /** What gives this project its own cluster. */
+  remedy: string;
 }
 
+/** Finds out if DEVCLUSTER_NAME hides the file's name, or if the cluster belongs to another folder. -c is deliberate. */
 export async function findNameConflict(context: CommandContext, name: string): Promise<NameConflict | undefined> {
   const sources = configSources(context);
-  const configuredName = await nameHiddenByVariable(sources);
-  const file = configuredName && (await findFile(sources));
+  const file = context.globals.cluster === undefined && (await findFile(sources).catch(() => undefined));
   if (!file) return undefined;
-  const warning = `DEVCLUSTER_NAME selects '${name}', not '${configuredName}' of the configuration file`;
-  const { records } = toClusterContext(context);
-  const { configFolder } = (await records.read(name).catch(() => undefined)) ?? {};
-  // A folder that is gone may be this project's former location.
-  const ownerFolder = configFolder && valueOr(() => realpathSync(configFolder), undefined);
-  if (!ownerFolder || ownerFolder === realpathSync(dirname(file.path))) return { warning, isOfOtherProject: false };
-  return { warning: `${warning}. '${name}' belongs to the project in ${configFolder}`, isOfOtherProject: true };
+  const { configFolder } =
+    (await toClusterContext(context)
+      .records.read(name)
+      .catch(() => undefined)) ?? {};
+  // A folder that is gone may be this project's former location, and a pipe has no folder.
+  const [ownFolder, ownerFolder] = [dirname(file.path), configFolder].map((folder) =>
+    folder && !/^\/(dev|proc)(\/|$)/.test(folder) ? valueOr(() => realpathSync(folder), undefined) : undefined,
+  );
+  const isOfOtherProject = Boolean(ownFolder && ownerFolder && ownFolder !== ownerFolder);
+  const configuredName = await nameHiddenByVariable(sources);
+  const sentences = [
+    ...(configuredName ? [`DEVCLUSTER_NAME selects '${name}', not '${configuredName}' of the configuration file`] : []),
+    ...(isOfOtherProject ? [`'${name}' belongs to the project in ${configFolder}`] : []),
+  ];
+  const remedy = configuredName ? 'unset DEVCLUSTER_NAME' : 'give it another name with -c';
+  return sentences.length > 0 ? { warning: sentences.join('. '), isOfOtherProject, remedy } : undefined;
 }
 
-export function waitBeforeChangingOtherProject(context: CommandContext): Promise<void> {
-  return waitForCtrlC(context, "use this project's cluster", 'unset DEVCLUSTER_NAME');
+export function waitBeforeChangingOtherProject(context: CommandContext, { remedy }: NameConflict): Promise<void> {
+  return waitForCtrlC(context, "use this project's cluster", remedy);
 }

@@ -14,12 +14,13 @@ import { findOutage, type LostNodes, type Outage } from '../protocols/outage.ts'
 import { stoppedOnRequest } from '../runtime/stopped-services.ts';
 import type { PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
 import { adaptCommands } from '../support/command-lines.ts';
+import { describeMachineLoad } from '../support/time/cpu-contention.ts';
 import { describeOverload } from '../support/time/lag-aware-clock.ts';
 import { createClusterClients } from './access/clients.ts';
 import { credentialsOf } from './access/credentials.ts';
 import type { ClusterContext } from './context.ts';
 import { defectDescriptions, describeNodeFailure, type NodeFailure } from './nodes/node-failure.ts';
-import { probe } from './readiness/probes.ts';
+import { probe, timeoutReason } from './readiness/probes.ts';
 import type { Leaders } from './readiness/state.ts';
 import type { PlannedRecord } from './state/record.ts';
 
@@ -391,7 +392,13 @@ function warningOf(
 ): Pick<NodeReport, 'warning'> {
   const nodeUnits = node.units.flatMap((unit) => units.get(unit.id) ?? []);
   // `lostMs` is how long a busy machine kept the unit from running; `other` is set if it runs another devcluster build.
-  const lostMs = Math.max(0, ...nodeUnits.map((unit) => unit.lostMs ?? 0));
+  const reports = [...nodeUnits, ...services.flatMap(({ health }) => (health.ready ? health : []))];
+  const lostMs = Math.max(0, ...reports.map((each) => each.lostMs ?? 0));
+  // A node that is too starved to say so only shows in the machine's load.
+  const isUnresponsive =
+    nodeUnits.some(({ state }) => state === 'running') &&
+    services.some(({ health }) => !health.ready && health.reason === timeoutReason);
+  const overload = describeOverload('this node', lostMs) ?? (isUnresponsive ? describeMachineLoad() : undefined);
   const buildWarnings = nodeUnits.flatMap(({ state, other }) =>
     other && state !== 'stopped' ? describeOtherProgram(other) : [],
   );
@@ -402,7 +409,7 @@ function warningOf(
       ? defectDescriptions[defect]
       : adaptCommands`${defectDescriptions[defect]}; \`devcluster up\` repairs that and keeps tasks and data`;
   });
-  const warnings = [describeOverload('this node', lostMs) ?? [], serviceWarnings, defectWarnings, buildWarnings].flat();
+  const warnings = [overload ?? [], serviceWarnings, defectWarnings, buildWarnings].flat();
   return warnings.length === 0 ? {} : { warning: warnings.join('; ') };
 }
 

@@ -11,6 +11,8 @@ export type Health =
       register?: MasterRegistry;
       /** Problems that don't keep it from working, as parts of sentences. */
       troubles?: readonly string[];
+      /** For how long its node couldn't run in the last minute, if that is overloaded. */
+      lostMs?: number | undefined;
     }
   /**
    * `reason` says why the service isn't ready, as a part of a sentence.

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { type Budgets, defaultBudgets } from '../protocols/budgets.ts';
+import { lostTimeMetric } from '../protocols/control.ts';
 import { formatRanges, mergeRanges } from '../protocols/mesos/ranges.ts';
 import { encodeServerSettings } from '../protocols/server-settings.ts';
 import { adaptCommands } from '../support/command-lines.ts';
@@ -227,7 +228,7 @@ function planUpstreamAgent(context: ComponentContext): {
 async function probe({ url }: { url: string }, limits: ProbeLimits): Promise<Health> {
   const { status, json } = await httpJson<Record<string, number>>(`${url}/metrics/snapshot`, limits);
   if (status !== 200 || !json) return notReady(`/metrics/snapshot answered ${status}`);
-  if (json['slave/registered'] === 1) return { ready: true, leader: false };
+  if (json['slave/registered'] === 1) return { ready: true, leader: false, lostMs: json[lostTimeMetric] };
   return notReady('it is not registered with a master');
 }
 

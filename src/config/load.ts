@@ -23,6 +23,8 @@ export interface LoadedConfig {
   config: ClusterConfig;
   /** The configuration file that was read. */
   file: string | undefined;
+  /** Whether the settings are those that the cluster's record has from `file`, which wasn't read again. */
+  isRecorded?: boolean;
   /** The user's settings, without the defaults. */
   raw: RawConfig;
   /** The settings of the cluster itself that came from variables and flags. */
@@ -35,12 +37,13 @@ export interface LoadedConfig {
 
 /**
  * Loads the configuration: the file, overridden by `DEVCLUSTER_*` variables, then by flags.
+ * @param withoutFile the settings that apply if there is no file
  * @throws DevclusterError usage with all validation errors at once, each with its source
  */
-export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> {
+export async function loadConfig(sources: ConfigSources, withoutFile: RawConfig = {}): Promise<LoadedConfig> {
   const file = await readFile(sources);
   const overrides = collectOverrides(sources);
-  const { raw, errors, sources: overridden } = applyOverrides(file?.raw ?? {}, overrides);
+  const { raw, errors, sources: overridden } = applyOverrides(file?.raw ?? withoutFile, overrides);
   const messages: { text: string; detail: object }[] = [
     ...(file?.errors ?? []).map((error) => ({
       text: `${error.file}:${error.line}: ${error.path ? `${error.path}: ` : ''}${error.message}`,

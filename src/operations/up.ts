@@ -50,11 +50,14 @@ export async function bringUp(
 ): Promise<BringUpResult> {
   const { loaded } = options;
   const clusterContext = createClusterContext(context);
-  const project = await loadConfiguredProject(context, clusterContext, loaded, labelledFile);
+  // Recorded settings only repair the nodes: this folder and this shell aren't the project's.
+  const project = loaded.isRecorded
+    ? undefined
+    : await loadConfiguredProject(context, clusterContext, loaded, labelledFile);
   const cluster = await up(clusterContext, options);
   const phase: DeployPhase = { context, cluster, loaded, logsInstanceChanges };
   try {
-    await storeSecretsOrWarn(phase);
+    if (!loaded.isRecorded) await storeSecretsOrWarn(phase);
     const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, project);
     const waitedSeconds = await waitForExistingApps(phase);
     context.signal.throwIfAborted();

@@ -166,6 +166,8 @@ export interface NumberedStatus {
    */
   number: number;
   services: readonly ServiceStatus[];
+  /** As in `HostStatus`. It is only kept up to date while the node is overloaded. */
+  lostMs?: number;
 }
 
 export type ControlEvent =
@@ -275,3 +277,6 @@ export function parseControlEvent(line: string): ControlEvent | undefined {
       return undefined;
   }
 }
+
+/** The metric by which an embedded agent reports `lostMs` while its node is overloaded. */
+export const lostTimeMetric = 'devcluster/lost_ms';

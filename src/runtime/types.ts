@@ -28,7 +28,7 @@ export interface UnitStatus {
   /**
    * For how long the node host couldn't run in the last minute because the machine was busy, if the host reports it.
    */
-  lostMs?: number;
+  lostMs?: number | undefined;
   /** Is only set for a node host that runs another build of devcluster. */
   other?: OtherProgram | undefined;
   /** What a running unit has lost; only a restart of the unit repairs that. */

@@ -1,8 +1,9 @@
 // The guards against acting on a cluster that the user hasn't meant.
 import { execFile } from 'node:child_process';
-import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
+import { openSecretStore } from '../../src/operations/secrets.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { it } from './fixture.ts';
@@ -52,6 +53,65 @@ describe("DEVCLUSTER_NAME of another project's cluster", () => {
       expect((await workspace.with({ folder: cwd }).run('down', '--quiet')).stderr).toBe(warningOf(workspace));
     },
   );
+});
+
+describe('a second clone', () => {
+  it('makes `up` and `down` name the folder that the cluster belongs to', async ({ workspace }) => {
+    const [first, second] = await Promise.all(
+      ['first', 'second'].map(async (name) => {
+        const folder = join(workspace.folder, name);
+        await mkdir(folder);
+        await writeFile(join(folder, 'devcluster.yml'), `name: ${workspace.cluster}`);
+        return workspace.with({ folder, env: { DEVCLUSTER_NAME: '' } });
+      }),
+    );
+    const warningOf = (owner: string) =>
+      `warning: '${workspace.cluster}' belongs to the project in ${join(workspace.folder, owner)}\n`;
+    expect((await first!.run(...up, '--quiet')).stderr).toBe('');
+    expect(await second!.run(...up, '--quiet')).toMatchObject({ code: 0, stderr: warningOf('first') });
+    expect(await first!.run('down', '--quiet')).toMatchObject({ code: 0, stderr: warningOf('second') });
+  });
+});
+
+describe('`up` without the file that the cluster came from', () => {
+  it("keeps the settings in another folder, and drops them with a warning in the file's own", async ({ workspace }) => {
+    const project = workspace.with({ folder: join(workspace.folder, 'project'), env: { TOKEN: 'first' } });
+    const pathOf = (name: string) => join(workspace.folder, 'project', name);
+    await mkdir(pathOf(''));
+    const app = { id: '/app', cmd: 'exec sleep 1000', instances: 0 };
+    const config = {
+      nodes: [{ cpus: 6 }],
+      samples: false,
+      loadBalancer: true,
+      network: { blocked: ['db.example.com'] },
+      apps: [{ command: `echo run >>runs; echo '${JSON.stringify(app)}'` }],
+      secrets: { TOKEN: { env: 'TOKEN' } },
+    };
+    await writeFile(pathOf('devcluster.yml'), JSON.stringify(config));
+    await project.run('up', '--json').json();
+    await project.run('remove', '/app', '--json').json();
+
+    const elsewhere = workspace.with({ env: { TOKEN: 'second' } });
+    expect(await elsewhere.run('up')).toMatchObject({
+      stdout: expect.stringContaining('nothing had to be changed'),
+      stderr: expect.stringContaining(`got from ${pathOf('devcluster.yml')}`),
+    });
+    await workspace.run('down', '--keep-data', '--json').json();
+    expect((await elsewhere.with({ env: { DEVCLUSTER_TIMING: 'production' } }).run('up')).code).toBe(0);
+    expect((await workspace.run('dns', 'db.example.com')).stderr).toContain('blocked');
+    expect(await workspace.run('apps', '--json').json()).toEqual([]);
+    expect(await readFile(pathOf('runs'), 'utf8')).toBe('run\n');
+    const record = await readFile(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'), 'utf8');
+    expect(JSON.parse(record).config).toMatchObject({ timing: 'production', loadBalancer: true });
+    expect(await openSecretStore({ env: workspace.environment }, workspace.cluster).read('TOKEN')).toEqual(
+      Buffer.from('first'),
+    );
+
+    await rm(pathOf('devcluster.yml'));
+    expect((await project.run('up', '--quiet')).stderr).toMatch(
+      /^warning: \S+ is gone, so .*loadBalancer.*network\.blocked/,
+    );
+  });
 });
 
 describe('an option that npm reads as its own', () => {

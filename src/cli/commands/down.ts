@@ -32,7 +32,8 @@ export async function run(context: Context<'down'>): Promise<void> {
   const conflict = await findNameConflict(context, name);
   if (conflict) context.progress.warn(conflict.warning);
   const losesData = await warnOfDataLoss(context, [name]);
-  if (conflict?.isOfOtherProject && shouldWaitForCtrlC(context)) await waitBeforeChangingOtherProject(context);
+  if (conflict?.isOfOtherProject && shouldWaitForCtrlC(context))
+    await waitBeforeChangingOtherProject(context, conflict);
   else if (losesData) await waitBeforeDataLoss(context);
   const recordBefore = await clusterContext.records.read(name).catch(() => undefined);
   const removed = await down(clusterContext, name, options);

@@ -10,8 +10,9 @@ import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { trace } from '../../support/logging/trace.ts';
 import type { Context } from '../commands.ts';
-import { readConfiguration } from '../configuration.ts';
+import { configSources } from '../configuration.ts';
 import { toClusterContext } from '../open-cluster.ts';
+import { loadConfigOrRecorded } from '../recorded-configuration.ts';
 import { settingValues } from '../setting-options.ts';
 import { fetchAppUrls, withAppUrls } from '../status/app-urls.ts';
 import { formatUpSummary } from '../status/up-summary.ts';
@@ -41,7 +42,7 @@ export async function run(context: Context<'up'>, { labelledFile, ...stepOptions
 
 /** Merges devcluster.yml, the variables and the command's options. */
 async function loadConfiguration(context: Context<'up'>): Promise<LoadedConfig> {
-  const loaded = await readConfiguration(context, settingValues('up', context.options));
+  const loaded = await loadConfigOrRecorded(context, configSources(context, settingValues('up', context.options)));
   if (loaded.warning) context.progress.warn(loaded.warning);
   trace('configuration read');
   return loaded;
@@ -52,7 +53,7 @@ async function warnOfOtherProject(context: Context<'up'>, { config }: LoadedConf
   const conflict = await findNameConflict(context, config.name);
   if (!conflict?.isOfOtherProject) return;
   context.progress.warn(conflict.warning);
-  if (shouldWaitForCtrlC(context)) await waitBeforeChangingOtherProject(context);
+  if (shouldWaitForCtrlC(context)) await waitBeforeChangingOtherProject(context, conflict);
 }
 
 function toBringUpOptions({ options }: Context<'up'>, loaded: LoadedConfig): BringUpOptions {

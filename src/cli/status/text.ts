@@ -1,5 +1,6 @@
 /** Formats a cluster's status as text. `up`, `apps` and `catalog` reuse the parts for endpoints and diagnoses. */
 
+import { timeoutReason } from '../../cluster/readiness/probes.ts';
 import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts';
 import type { AppDiagnosisSummary, Endpoints, NodeReport } from '../../cluster/status.ts';
 import {
@@ -51,13 +52,7 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
     formatCount(marathon?.deployments, 'deployment'),
   ].flat();
   if (counts.length > 0) lines.push('', style.dim(counts.join(', ')));
-  const unreadyServices = status.nodes.flatMap((node) =>
-    node.state === 'running' || node.state === 'partitioned'
-      ? node.services
-          .filter((service) => !service.ready)
-          .map((service) => `${style.red('✖')} ${node.name}/${service.component}: ${service.reason ?? service.state}`)
-      : [],
-  );
+  const unreadyServices = status.nodes.flatMap((node) => formatUnreadyServices(node, style));
   const warnings = status.nodes.flatMap(({ name, warning }) =>
     warning === undefined ? [] : [`${style.yellow('!')} ${name}: ${warning}`],
   );
@@ -78,6 +73,20 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
   ];
   if (problems.length > 0) lines.push('', ...problems);
   return lines.join('\n');
+}
+
+/** The services of an overloaded node are only slow, so they share one line. */
+function formatUnreadyServices({ name, state, services, warning }: NodeReport, style: Style): string[] {
+  if (state !== 'running' && state !== 'partitioned') return [];
+  const unready = services.filter(({ ready }) => !ready);
+  const slow = warning?.includes('is overloaded') ? unready.filter(({ reason }) => reason === timeoutReason) : [];
+  const failed = unready.filter((service) => !slow.includes(service));
+  return [
+    ...failed.map((service) => `${style.red('✖')} ${name}/${service.component}: ${service.reason ?? service.state}`),
+    ...(slow.length > 0
+      ? [`${style.yellow('…')} ${name}: too slow to answer: ${slow.map(({ component }) => component).join(', ')}`]
+      : []),
+  ];
 }
 
 /** Formats the root causes, a full disk or an outage, which are listed before the problems that they cause. */

@@ -6,7 +6,7 @@ import type { Runtime } from '../../runtime/types.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { describeContention, readCpuContention } from '../../support/time/cpu-contention.ts';
+import { describeMachineLoad } from '../../support/time/cpu-contention.ts';
 import { describeNextStart, nameSettings, nameStartTimeout } from '../../support/wording.ts';
 import { findFullDisk } from '../state/full-disk.ts';
 import { findKnownCause, removeLogNoise } from './known-causes.ts';
@@ -64,7 +64,7 @@ function describeWaitFailure(culprit: string, { component, reason, pending, limi
   const lines = [`${culprit} did not get ready in time, ${timeoutText}: ${reason}`];
   const otherPending = pending.map(({ service }) => service).filter((service) => service !== culprit);
   if (otherPending.length > 0) lines.push(`Not ready either: ${formatShortList(otherPending)}`);
-  const overload = describeContention(readCpuContention());
+  const overload = describeMachineLoad();
   if (overload) lines.push(`Possible cause: ${overload}`);
   return lines;
 }

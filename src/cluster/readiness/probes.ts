@@ -3,6 +3,8 @@ import { componentDefinitions } from '../../components/index.ts';
 import type { NodePlan, ServicePlan } from '../../plan/types.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
 
+export const timeoutReason = 'it does not answer in time';
+
 /** Checks, in the service's own protocol, whether the service is ready. Never throws. */
 export async function probe(service: ServicePlan, node: NodePlan, limits: ProbeLimits): Promise<Health> {
   try {
@@ -18,7 +20,7 @@ function describeProbeError(error: unknown): string {
       return 'it does not listen yet';
     case 'ETIMEDOUT':
       // The probe's own timeout has no `syscall`. The system's error has one, and its message names the address.
-      return (error as NodeJS.ErrnoException).syscall ? messageOf(error) : 'it does not answer in time';
+      return (error as NodeJS.ErrnoException).syscall ? messageOf(error) : timeoutReason;
     case 'ECONNRESET':
     case 'EPIPE':
       // Docker's proxies accept connections before the service listens.

@@ -48,7 +48,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
  * Settings that an earlier `up` got from flags or variables stay in effect until a flag, a variable or the file sets
  * them again. A plain `up` therefore changes nothing.
  */
-function applyStoredOverrides(loaded: LoadedConfig, stored: ClusterRecord | undefined): ClusterConfig {
+export function applyStoredOverrides(loaded: LoadedConfig, stored: ClusterRecord | undefined): ClusterConfig {
   if (!stored?.overrides) return loaded.config;
   const configured = Object.fromEntries(Object.entries(loaded.raw).filter(([, value]) => value !== undefined));
   return applyDefaults({ ...stored.overrides, ...configured }, loaded.config.name);

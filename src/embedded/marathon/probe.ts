@@ -2,6 +2,8 @@ import { messageOf, systemCode } from '../../support/errors.ts';
 import { isOutOfFiles } from '../../support/files/open-files.ts';
 import { probeHttp } from '../../support/http/probe.ts';
 import type { Network } from '../../support/net/network.ts';
+import { type Clock, systemClock } from '../../support/time/clock.ts';
+import { afterRunningTime } from '../../support/time/running-time.ts';
 
 /** The result of a health or readiness probe: the task's status and the start of the body, or why it didn't respond. */
 export type ProbeResult =
@@ -17,21 +19,22 @@ export interface Prober {
   probe(url: string, timeoutMs: number, bodyBytes: number): Promise<ProbeResult>;
 }
 
-/** Probes tasks over the node's own network. */
-export function createProber(network: Network): Prober {
+/** Probes tasks over the node's own network. On an overloaded machine, a task gets longer than its timeout. */
+export function createProber(network: Network, clock: Clock = systemClock): Prober {
+  const startTimer = (timeoutMs: number, onTimeout: () => void) =>
+    afterRunningTime(clock, timeoutMs + clock.lagAllowanceMs(), onTimeout);
   const get = async (url: string, timeoutMs: number, bodyBytes: number): Promise<ProbeResult> => {
     let informationalStatus: number | undefined;
     const onInformation = (status: number) => void (informationalStatus = status);
     const timeout = new AbortController();
-    const timer = setTimeout(
-      () => timeout.abort(Object.assign(new Error('timeout'), { code: 'ETIMEDOUT' })),
-      timeoutMs,
-    );
+    const abort = () => timeout.abort(Object.assign(new Error('timeout'), { code: 'ETIMEDOUT' }));
+    let cancelTimer = startTimer(timeoutMs, abort);
     try {
       const probe = { network, userAgent: 'marathon', signal: timeout.signal, onInformation };
       return await probeHttp(new URL(url), probe, async ({ statusCode, headers, body }) => {
         // The body has the same time limit again.
-        timer.refresh();
+        cancelTimer();
+        cancelTimer = startTimer(timeoutMs, abort);
         const contentType = headers['content-type'] ?? '';
         return { responded: true, status: statusCode, contentType, body: await readUpTo(body, bodyBytes) };
       });
@@ -41,7 +44,7 @@ export function createProber(network: Network): Prober {
         return { responded: true, status: informationalStatus, contentType: '', body: '' };
       return toFailedProbe(error, timeoutMs);
     } finally {
-      clearTimeout(timer);
+      cancelTimer();
     }
   };
 
@@ -50,13 +53,12 @@ export function createProber(network: Network): Prober {
       const { hostname, port } = new URL(url);
       const socket = network.connect(Number(port), hostname.replace(/^\[|\]$/g, ''));
       const finish = (result: ProbeResult) => {
-        clearTimeout(timer);
+        cancelTimer();
         socket.destroy();
         resolve(result);
       };
-      const timer = setTimeout(
-        () => finish({ responded: false, cause: `no connection in ${Math.round(timeoutMs)} ms` }),
-        timeoutMs,
+      const cancelTimer = startTimer(timeoutMs, () =>
+        finish({ responded: false, cause: `no connection in ${Math.round(timeoutMs)} ms` }),
       );
       socket.once('connect', () => finish({ responded: true, status: 200, contentType: '', body: '' }));
       socket.once('error', (error) => finish(toFailedProbe(error, timeoutMs)));

@@ -102,7 +102,7 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
   scope.defer(() => masters.close());
   const storage = await openStoreInScope(input, scope);
   const { store } = storage;
-  const prober = createProber(network);
+  const prober = createProber(network, connectionClock);
 
   // The recorder, the driver and the core refer to each other, so each reaches the later ones through callbacks.
   const activity = createActivityRecorder({

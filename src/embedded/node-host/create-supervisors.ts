@@ -79,7 +79,8 @@ function createEventPublisher(host: HostContext, control: ControlServer): (event
   const reporter =
     statusFile === undefined
       ? undefined
-      : createStatusReporter(statusFile, createLogStream(2), () => listServiceStatuses(host));
+      : createStatusReporter(statusFile, createLogStream(2), () => listServiceStatuses(host), host.clock.lostMs);
+  if (reporter) host.scope.defer(host.clock.every(5000, reporter.refresh));
   return (event) => {
     logEvent(host.log, event);
     control.publish(event);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { ControlEvent, NumberedEvent, NumberedStatus, ServiceStatus } from '../../protocols/control.ts';
 import { writeFileAtomicSync } from '../../support/files/file-io.ts';
+import { overloadMs } from '../../support/time/lag-aware-clock.ts';
 import type { LogStream } from './stream-log.ts';
 
 /**
@@ -9,6 +10,8 @@ import type { LogStream } from './stream-log.ts';
  */
 export interface StatusReporter {
   report(event: ControlEvent): void;
+  /** Writes the file again if the node's overload has changed. */
+  refresh(): void;
 }
 
 const retryMs = 1000;
@@ -23,12 +26,16 @@ export function createStatusReporter(
   path: string,
   events: LogStream,
   services: () => readonly ServiceStatus[],
+  readLostMs = () => 0,
 ): StatusReporter {
   // Later hosts of a node continue with higher numbers, even if the file is lost or the clock was set back.
   const firstNumber = Math.max(Date.now() * 1000, readLastEventNumber(path) + 1);
   let number = firstNumber;
+  const readOverload = () => (readLostMs() >= overloadMs ? Math.round(readLostMs()) : 0);
+  let lostMs = 0;
   const write = () => {
-    const status: NumberedStatus = { number, services: services() };
+    lostMs = readOverload();
+    const status: NumberedStatus = { number, services: services(), ...(lostMs > 0 && { lostMs }) };
     writeFileAtomicSync(path, JSON.stringify(status));
   };
   write();
@@ -43,6 +50,7 @@ export function createStatusReporter(
     }
   };
   return {
+    refresh: () => (lostMs === readOverload() ? undefined : update()),
     report(event) {
       number++;
       update();

@@ -24,7 +24,7 @@ export async function inspectUnits(
         const status = await inspectUnit(plan, node, unit, containers, inspections);
         if (!container || status.state !== 'running' || !servicesOn.some(({ name }) => name === node.name))
           return status;
-        return { ...status, stoppedServices: await stoppedServices(docker, container, unit) };
+        return { ...status, ...(await inspectServices(docker, container, unit)) };
       }),
     ),
   );
@@ -111,14 +111,14 @@ export function containerState(container: ClusterContainer | undefined): UnitSta
   }
 }
 
-async function stoppedServices(
+async function inspectServices(
   docker: Docker,
   container: ClusterContainer,
   unit: UnitPlan,
-): Promise<UnitStatus['stoppedServices']> {
-  if (!isHost(unit)) return stoppedBySupervisor(docker, container, unit);
+): Promise<Pick<UnitStatus, 'stoppedServices' | 'lostMs'>> {
+  if (!isHost(unit)) return { stoppedServices: await stoppedBySupervisor(docker, container, unit) };
   const status = await readStatus(docker, container.id);
-  return listStoppedServices(status?.services ?? []);
+  return { stoppedServices: listStoppedServices(status?.services ?? []), lostMs: status?.lostMs };
 }
 
 /** A supervisor in a service's own container has a file while its program is stopped on request. */

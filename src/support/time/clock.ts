@@ -19,6 +19,8 @@ export interface Clock {
    * run its processes on time.
    */
   lagAllowanceMs(): number;
+  /** For how many milliseconds this process couldn't run in the last minute, if the clock measures that. */
+  lostMs?(): number;
 }
 
 /**

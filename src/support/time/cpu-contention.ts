@@ -1,6 +1,7 @@
 // Measures how many processes compete for the CPU, so that timeouts can stretch on an overloaded machine.
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { valueOr } from '../errors.ts';
 
 /** From this many processes per core on, a cluster's servers wait longer than they work. */
 const overloadThreshold = 4;
@@ -38,4 +39,22 @@ export function createLoadAdjustedStopwatch(perCore = readCpuContention): () => 
 export function describeContention(perCore: number): string | undefined {
   if (perCore < overloadThreshold) return undefined;
   return `the machine is overloaded: ${Math.round(perCore)} processes compete for each core`;
+}
+
+/** From this percentage of time on, in which all programs stall, the disk or the memory is the bottleneck. */
+const stallThreshold = 25;
+
+/** Like `describeContention`, and also notices stalls. Source: Documentation/accounting/psi.rst of Linux. */
+export function describeMachineLoad(readFile = (path: string) => readFileSync(path, 'utf8')): string | undefined {
+  for (const [resource, name] of [
+    ['io', 'the disk'],
+    ['memory', 'memory'],
+  ]) {
+    const percent = Number(
+      /^full avg10=([\d.]+)/m.exec(valueOr(() => readFile(`/proc/pressure/${resource}`), ''))?.[1],
+    );
+    if (percent >= stallThreshold)
+      return `the machine is overloaded: programs wait for ${name} ${Math.round(percent)} % of the time`;
+  }
+  return describeContention(readCpuContention());
 }

@@ -15,14 +15,13 @@ const longTurnMs = 30;
 /** The machine's load is read at most this often, since reading it is costly and callers come in bursts. */
 const loadSampleIntervalMs = 200;
 /** Losing this much of a minute counts as overload. */
-const overloadMs = 2000;
+export const overloadMs = 2000;
 
 /**
  * A clock that measures event-loop lag by how late its timers fire. Periodic work runs at multiples of its interval, so
  * an idle node wakes only once for all of it. All nodes wake at the same time, and can respond to each other at once.
  */
 export interface LagAwareClock extends Clock {
-  /** For how many milliseconds this process couldn't run in the last minute. */
   lostMs(): number;
 }
 

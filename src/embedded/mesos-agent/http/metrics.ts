@@ -1,6 +1,8 @@
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
+import { lostTimeMetric } from '../../../protocols/control.ts';
 import { scalarOf } from '../../../protocols/mesos/resources.ts';
 import type { Resource } from '../../../protocols/mesos/types.ts';
+import { overloadMs } from '../../../support/time/lag-aware-clock.ts';
 import { type Agent, getTotalResources } from '../agent.ts';
 import { type AgentRecords, getTaskState, iterateExecutors, iterateTasks, sumAllocatedResources } from '../records.ts';
 import { fetcherCacheBytes } from '../sandbox/fetcher.ts';
@@ -9,6 +11,7 @@ import { fetcherCacheBytes } from '../sandbox/fetcher.ts';
 export function buildAgentMetrics(agent: Agent): Record<string, number> {
   const { counters, gc, context, tools } = agent;
   const { records } = agent.journal;
+  const lostMs = Math.round(context.clock.lostMs?.() ?? 0);
   const fetchCounts = tools.fetcher.counts;
   const executors = [...iterateExecutors(records)];
   const allFrameworks = [...records.frameworks.values(), ...records.completedFrameworks];
@@ -16,6 +19,7 @@ export function buildAgentMetrics(agent: Agent): Record<string, number> {
     [...iterateTasks(records)].filter((task) => getTaskState(task) === state).length;
   const [load1 = 0, load5 = 0, load15 = 0] = loadavg();
   return {
+    ...(lostMs >= overloadMs && { [lostTimeMetric]: lostMs }),
     'containerizer/fetcher/cache_size_total_bytes': fetcherCacheBytes,
     'containerizer/fetcher/cache_size_used_bytes': fetchCounts.cacheBytes,
     'containerizer/fetcher/task_fetches_failed': fetchCounts.failed,

@@ -1,0 +1,31 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { applyStoredOverrides } from '../cluster/up/prepare.ts';
+import { type ConfigSources, type LoadedConfig, loadConfig } from '../config/load.ts';
+import { listChangedSettings, toRawConfig } from '../config/recorded.ts';
+import { valueOr } from '../support/errors.ts';
+import { isWithin } from '../support/files/links.ts';
+import { toClusterContext } from './open-cluster.ts';
+import type { CommandContext } from './spec.ts';
+
+/**
+ * Loads the configuration of `up`. If the cluster came from a file and none is found here, the recorded settings take
+ * the file's place, since the defaults would silently drop some, such as `network.blocked`.
+ */
+export async function loadConfigOrRecorded(context: CommandContext, sources: ConfigSources): Promise<LoadedConfig> {
+  const loaded = await loadConfig(sources);
+  const record = loaded.file ? undefined : await toClusterContext(context).records.read(loaded.config.name);
+  const file = record?.configFile;
+  if (!record || !file) return loaded;
+  const isInFolder = valueOr(() => isWithin(realpathSync(dirname(file)), realpathSync(context.cwd)), false);
+  if (isInFolder && !existsSync(file)) {
+    const dropped = listChangedSettings(record.config, applyStoredOverrides(loaded, record));
+    const warning = `${file} is gone, so these settings return to their defaults: ${dropped.join(', ')}`;
+    return dropped.length > 0 ? { ...loaded, warning } : loaded;
+  }
+  context.progress.note(
+    `Using the settings that '${record.name}' got from ${file}; its apps aren't deployed from here.`,
+  );
+  const recorded = await loadConfig(sources, toRawConfig(record.config));
+  return { ...recorded, overrides: loaded.overrides, file, isRecorded: true };
+}

@@ -1,0 +1,27 @@
+// A cluster's record has its configuration with all defaults. These functions treat that like a configuration file.
+import { valueAt } from '../support/values/value-at.ts';
+import { settingRows, settings } from './settings.ts';
+import type { ClusterConfig, RawConfig } from './types.ts';
+
+/** Converts a configuration back to settings from which `applyDefaults` makes the same one. */
+export function toRawConfig({ nodes, components, ...config }: ClusterConfig): RawConfig {
+  const rawComponents = Object.entries(components).map(([name, { leftOut, ...component }]) => [
+    name,
+    // `loadBalancer` says whether that component runs, and one that is `newer` than the cluster is added by `up`.
+    leftOut === true && (name !== 'load-balancer' || config.loadBalancer) ? false : component,
+  ]);
+  return {
+    ...config,
+    nodes: nodes.map(({ taskPorts, ...node }) => ({ ...node, ports: taskPorts })),
+    components: Object.fromEntries(rawComponents),
+    // The record may have the short --timeout of one earlier command.
+    timeouts: { ...config.timeouts, up: Math.max(config.timeouts.up, settings['timeouts.up'].default) },
+  };
+}
+
+/** Lists the settings in which two configurations differ, such as `network.blocked`. */
+export function listChangedSettings(before: ClusterConfig, after: ClusterConfig): string[] {
+  const [a, b] = [before, after].map(toRawConfig);
+  const serialize = (raw: RawConfig | undefined, path: string) => JSON.stringify(valueAt(raw, path.split('.')));
+  return settingRows.flatMap(([path]) => (serialize(a, path) === serialize(b, path) ? [] : path));
+}
