@@ -6,7 +6,7 @@ import {
   type DriverOptions,
   type SchedulerDriver,
 } from '../protocols/mesos/scheduler/driver.ts';
-import type { AgentCall, Amounts, ContainerID } from '../protocols/mesos/types.ts';
+import type { AgentCall, Amounts, ContainerID, MasterCall } from '../protocols/mesos/types.ts';
 import { encodeRecord } from '../protocols/recordio.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { type HttpCall, type HttpReply, httpCall } from '../support/http/client.ts';
@@ -75,6 +75,8 @@ export interface MesosClient {
   state(): Promise<MasterState>;
   /** Removes a framework with all its tasks; one that doesn't exist is ignored. */
   teardown(frameworkId: string): Promise<void>;
+  /** Reads the JSON of a master's endpoint, or posts `call` to it. @internal */
+  request<T>(path: string, call?: MasterCall): Promise<T>;
   /** @throws notFound when neither the master nor the agent knows the task (any more) */
   sandbox(taskId: string, state?: MasterState): Promise<Sandbox>;
   /** At most 64 KiB from `offset`; a negative offset gives the file's size as `offset` and no data. */
@@ -131,13 +133,17 @@ export function createMesosClient(
   agentUrl: (agent: { hostname: string; pid: string }) => string = (agent) =>
     `http://${agent.pid.slice(agent.pid.indexOf('@') + 1)}`,
 ): MesosClient {
-  const state = async (): Promise<MasterState> => {
-    const reply = await requestAnyInstance('The Mesos master', endpoint, '/state');
-    if (reply.status !== 200) throw mesosError('GET /state: the Mesos master answered', reply);
-    return JSON.parse(reply.body.toString('utf8')) as MasterState;
+  const request = async <T>(path: string, call?: MasterCall): Promise<T> => {
+    const headers = { 'Content-Type': 'application/json' };
+    const post = call && { method: 'POST', headers, body: JSON.stringify(call) };
+    const reply = await requestAnyInstance('The Mesos master', endpoint, path, post);
+    if (reply.status !== 200) throw mesosError(`${call?.type ?? 'GET'} ${path}: the Mesos master answered`, reply);
+    return (call ? undefined : JSON.parse(reply.body.toString('utf8'))) as T;
   };
+  const state = () => request<MasterState>('/state');
   return {
     state,
+    request,
     async teardown(frameworkId) {
       const reply = await requestAnyInstance('The Mesos master', endpoint, '/teardown', {
         method: 'POST',

@@ -71,10 +71,14 @@ async function probe({ url }: { url: string }, limits: ProbeLimits): Promise<Hea
   if (reply.status === 307) return { ready: true, leader: false };
   if (reply.status === 503) return notReady(reply.text.trim() || 'it knows no leader');
   if (reply.status !== 200 || !reply.json) return notReady(`/state-summary answered ${reply.status}`);
-  return { ready: true, leader: true, register: summarise(reply.json) };
+  const unenforced = reply.json.devcluster_unenforced?.join(', ').replace('windows', 'maintenance windows');
+  const troubles = unenforced && [`the master stores ${unenforced}, but they don't shape its offers`];
+  return { ready: true, leader: true, register: summarise(reply.json), ...(troubles && { troubles }) };
 }
 
 interface StateSummary {
+  /** The kinds of policies that are set on an embedded master. */
+  devcluster_unenforced?: string[];
   slaves?: { pid: string; active?: boolean; deactivated?: boolean; TASK_RUNNING?: number }[];
   frameworks?: { name: string; active?: boolean; TASK_RUNNING?: number }[];
 }

@@ -102,6 +102,28 @@ describe('a cluster of three nodes', () => {
     expect((await cluster.marathon.apps()).map(({ id }) => id)).toEqual(['/first']);
   });
 
+  it('restores quotas, weights and the maintenance schedule, of which the status warns', async () => {
+    const paths = ['/quota', '/weights', '/maintenance/schedule'];
+    const send = (path: string, init?: RequestInit) => fetch(`${cluster.endpoints.mesos[0]}${path}`, init);
+    const read = () => Promise.all(paths.map(async (path) => (await send(path)).json()));
+    const listWarnings = async () => (await cluster.status()).nodes.flatMap(({ warning }) => warning ?? []).join();
+    const bodies = [
+      { role: 'data', guarantee: [{ name: 'cpus', type: 'SCALAR', scalar: { value: 500 } }] },
+      [{ role: 'data', weight: 2 }],
+      { windows: [{ machine_ids: [{ hostname: 'node-1' }], unavailability: { start: { nanoseconds: 1 } } }] },
+    ];
+    for (const [i, path] of paths.entries())
+      await send(path, { method: path === '/weights' ? 'PUT' : 'POST', body: JSON.stringify(bodies[i]) });
+    const [stored, snapshot] = [await read(), await cluster.snapshot()];
+    expect(await listWarnings()).toContain("quotas, weights, maintenance windows, but they don't shape");
+    await cluster.reset();
+    expect(await read()).toEqual([{}, [], {}]);
+    expect(await listWarnings()).not.toContain('shape');
+    await cluster.reset(snapshot);
+    expect(await read()).toEqual(stored);
+    await cluster.reset();
+  });
+
   it('removes frameworks that a test has left', async () => {
     const frameworks = async () => (await cluster.mesos.state()).frameworks.map(({ name }) => name);
     const { leader_info: leader } = await cluster.mesos.state();

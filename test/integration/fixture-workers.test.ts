@@ -37,6 +37,15 @@ it('the first workers to join clear the namespaces of processes that have ended'
   expect(await own()).toEqual(['/w1/job']);
 });
 
+it("a worker's reset restores only the weights of its own roles", async () => {
+  const worker = await joinCluster({ run, worker: 'w9' });
+  const url = `${worker.endpoints.mesos[0]}/weights`;
+  const weights = ['w9', 'w9/batch', 'w90'].map((role) => ({ role, weight: 2 }));
+  await fetch(url, { method: 'PUT', body: JSON.stringify(weights) });
+  await worker.reset();
+  expect(await (await fetch(url)).json()).toEqual([{ role: 'w90', weight: 2 }]);
+});
+
 it('workers can read the apps of all, but not change them', async () => {
   const worker = await joinCluster({ run, worker: 'w4' });
   expect((await worker.waitFor('/shared')).tasksRunning).toBe(1);

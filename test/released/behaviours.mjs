@@ -93,7 +93,68 @@ const programsOf020 = {
   },
 };
 
+/** Kills the task of a new app, and returns the conditions that Marathon announces, up to the first `Running`. */
+async function listConditionsAfterKill(devcluster, workbench, id) {
+  await deploy(devcluster, workbench, { id, cmd: 'exec sleep 1000' });
+  const { MARATHON_URL: marathon } = await devcluster(['env']);
+  const events = await fetch(`${marathon}/v2/events?event_type=instance_changed_event`, {
+    headers: { Accept: 'text/event-stream' },
+    signal: AbortSignal.timeout(120_000),
+  });
+  await fetch(`${marathon}/v2/apps${id}/tasks`, { method: 'DELETE' });
+  let text = '';
+  for await (const chunk of events.body) {
+    text += Buffer.from(chunk);
+    const all = [...text.matchAll(/^data: (.*)\r?\n/gm)].map(([, json]) => JSON.parse(json));
+    const conditions = all.filter(({ runSpecId }) => runSpecId === id).map(({ condition }) => condition);
+    if (conditions.includes('Running')) return conditions.slice(0, conditions.indexOf('Running') + 1);
+  }
+  throw new Error('the event stream has ended');
+}
+
+const programsOf030 = {
+  async "the first `Running` after a kill is the replacement's"(devcluster, workbench) {
+    const conditions = await listConditionsAfterKill(devcluster, workbench, '/replaced');
+    assert.ok(conditions.includes('Killed'), `Marathon announces ${conditions.join(', ')}`);
+  },
+
+  async 'a task reaches the first address of a task in a named network'(devcluster, workbench) {
+    const { image, network } = workbench;
+    await deploy(devcluster, workbench, {
+      id: '/backend',
+      cmd: 'echo hello >/tmp/index.html; exec httpd -f -p 8000 -h /tmp',
+      networks: [{ mode: 'container', name: network }],
+      container: { type: 'DOCKER', docker: { image }, portMappings: [{ containerPort: 8000 }] },
+    });
+    const script = `
+      const { tasks } = await (await fetch('http://marathon.mesos:8080/v2/apps/backend/tasks')).json();
+      const page = await fetch('http://' + tasks[0].ipAddresses[0].ipAddress + ':8000/');
+      process.stdout.write(await page.text());`;
+    const { stdout } = await devcluster(['job', 'run', '--', 'node', '--input-type=module', '-e', script]);
+    assert.equal(stdout, 'hello\n');
+  },
+
+  async 'a set-up script sets a quota, a weight and a maintenance schedule, twice'(devcluster) {
+    const { MESOS_MASTER_URL: master } = await devcluster(['env']);
+    const window = { machine_ids: [{ hostname: 'node-1' }], unavailability: { start: { nanoseconds: 1 } } };
+    const requests = [
+      ['POST', '/quota', { role: 'data', guarantee: [{ name: 'cpus', type: 'SCALAR', scalar: { value: 500 } }] }],
+      ['PUT', '/weights', [{ role: 'data', weight: 2 }]],
+      ['POST', '/maintenance/schedule', { windows: [window] }],
+    ];
+    for (const [method, path, body] of [...requests, ...requests]) {
+      const response = await fetch(`${master}${path}`, { method, body: JSON.stringify(body) });
+      assert.equal(response.status, 200, `${method} ${path}: ${await response.text()}`);
+    }
+  },
+};
+
 const programsOf040 = {
+  async 'a kill is announced before the task ends'(devcluster, workbench) {
+    const [first] = await listConditionsAfterKill(devcluster, workbench, '/announced');
+    assert.notEqual(first, 'Killed');
+  },
+
   async '`build` runs an app from the checkout, and again after an edit'(devcluster, { folder, image }) {
     const context = join(folder, 'context');
     mkdirSync(context);
@@ -140,4 +201,4 @@ const programsOf040 = {
 };
 
 /** The programs by the commit of the release that they were written against. */
-export const behaviours = { '3dd9372': programsOf020, '3add970': programsOf040 };
+export const behaviours = { '3dd9372': programsOf020, ad66f07: programsOf030, '3add970': programsOf040 };

@@ -25,6 +25,7 @@ import { endpointRoutes } from './http/endpoints.ts';
 import { fileRoutes } from './http/files.ts';
 import { libprocessRoute } from './http/libprocess-api.ts';
 import { operatorRoute } from './http/operator-api.ts';
+import { policyRoutes } from './http/policies.ts';
 import { schedulerRoute } from './http/scheduler-api.ts';
 import type { MasterServer } from './http/server.ts';
 import { unsupportedWriteRoutes } from './http/unsupported-writes.ts';
@@ -117,6 +118,7 @@ async function createServer(master: Master): Promise<HttpServer> {
       operatorRoute(server),
       agentRoute(server),
       ...endpointRoutes(server),
+      ...policyRoutes(server),
       ...unsupportedWriteRoutes(server),
       libprocessSwitchesRoute,
       ...fileRoutes(server),

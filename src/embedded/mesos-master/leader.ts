@@ -6,10 +6,11 @@
 import type { ServerResponse } from 'node:http';
 import { type AgentMessage, agentStreamHeader } from '../../protocols/mesos/agent-link.ts';
 import { type Encoding, jsonEncoding } from '../../protocols/mesos/api-content.ts';
+import { fromJson } from '../../protocols/mesos/json-form.ts';
 import { openRecordStream, type RecordStream } from '../../protocols/mesos/record-stream.ts';
 import type { MasterInfo } from '../../protocols/mesos/types.ts';
 import { withResolvers } from '../../support/async/promises.ts';
-import { messageOf } from '../../support/errors.ts';
+import { messageOf, valueOr } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Cancel, Clock } from '../../support/time/clock.ts';
 import { startLagAwareTimer } from '../../support/time/watchdog.ts';
@@ -104,7 +105,9 @@ export function createLeader(options: LeaderOptions): LeadingMaster {
     allocation: undefined,
     closed: false,
   };
-  restoreAgentRecords(leader.cluster, options.registry.records);
+  const { cluster } = leader;
+  restoreAgentRecords(cluster, options.registry.records);
+  cluster.policies = valueOr(() => fromJson('devcluster.Policies', options.registry.policies), cluster.policies);
   waitForRecoveredAgents(leader);
   processPendingWork(leader);
   return leader;

@@ -635,6 +635,11 @@ export type MasterCall = {
   reactivate_agent?: MasterCallReactivateAgent;
   teardown?: MasterCallTeardown;
   mark_agent_gone?: MasterCallMarkAgentGone;
+  update_weights?: MasterCallUpdateWeights;
+  update_maintenance_schedule?: MasterCallUpdateMaintenanceSchedule;
+  update_quota?: MasterCallUpdateQuota;
+  set_quota?: MasterCallSetQuota;
+  remove_quota?: MasterCallRemoveQuota;
 };
 export type MasterEvent =
   | { type: 'SUBSCRIBED'; subscribed: MasterEventSubscribed }
@@ -693,6 +698,11 @@ export type MasterCallDeactivateAgent = { agent_id: AgentID };
 export type MasterCallReactivateAgent = { agent_id: AgentID };
 export type MasterCallTeardown = { framework_id: FrameworkID };
 export type MasterCallMarkAgentGone = { agent_id: AgentID };
+export type MasterCallUpdateWeights = { weight_infos: WeightInfo[] };
+export type MasterCallUpdateMaintenanceSchedule = { schedule: MaintenanceSchedule };
+export type MasterCallUpdateQuota = { force?: boolean; quota_configs: QuotaConfig[] };
+export type MasterCallSetQuota = { quota_request: QuotaRequest };
+export type MasterCallRemoveQuota = { role: string };
 export type MasterResponseGetState = {
   get_tasks?: MasterResponseGetTasks;
   get_executors?: MasterResponseGetExecutors;
@@ -770,6 +780,17 @@ export type MasterResponseGetFrameworksFramework = {
   offer_constraints?: SchedulerOfferConstraints;
 };
 export type MasterResponseGetExecutorsExecutor = { executor_info: ExecutorInfo; agent_id: AgentID };
+export type WeightInfo = { weight: number; role?: string };
+export type MachineID = { hostname?: string; ip?: string };
+export type MaintenanceSchedule = { windows?: MaintenanceWindow[] };
+export type MaintenanceWindow = { machine_ids: MachineID[]; unavailability: Unavailability };
+export type QuotaRequest = { role?: string; guarantee: Resource[] };
+export type QuotaConfig = {
+  role: string;
+  guarantees?: Record<string, ValueScalar>;
+  limits?: Record<string, ValueScalar>;
+};
+export type DevclusterPolicies = { quotas: QuotaConfig[]; weights: WeightInfo[]; windows: MaintenanceWindow[] };
 export type AgentInfoCapability = { type?: AgentInfoCapabilityType };
 export type SchedulerCallType =
   | 'UNKNOWN'

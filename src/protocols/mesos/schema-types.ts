@@ -26,7 +26,7 @@ export function schemaTypes(): string {
  */
 function listMessagesInUse(): MessageType[] {
   const all = messageNames();
-  const names = new Set(all.filter((name) => /\.Call$|\.Event$|^internal\.|^VersionInfo$/.test(name)));
+  const names = new Set(all.filter((name) => /\.Call$|\.Event$|^internal\.|^devcluster\.|^VersionInfo$/.test(name)));
   // The loop also visits the names that it adds, so it finds the parts of parts.
   for (const name of names)
     for (const { type } of messageType(name).fields.values()) if (type.kind === 'message') names.add(type.message);

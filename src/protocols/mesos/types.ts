@@ -7,6 +7,7 @@ import type { TaskState } from './messages.ts';
 export type * from './messages.ts';
 export type {
   CommandInfoURI as CommandUri,
+  DevclusterPolicies as Policies,
   Port as DiscoveryPort,
   ResourceDiskInfo as DiskInfo,
   ResourceReservationInfo as ReservationInfo,

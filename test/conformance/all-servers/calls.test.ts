@@ -27,7 +27,17 @@ function listWriteCalls(message: string): string[] {
 const call = (url: string, json: object) => httpJson(`${url}/api/v1`, { method: 'POST', json });
 
 describe("the master's operator API", () => {
-  const supported = ['TEARDOWN', 'MARK_AGENT_GONE', 'DEACTIVATE_AGENT', 'REACTIVATE_AGENT'];
+  const supported = [
+    'UPDATE_WEIGHTS',
+    'UPDATE_MAINTENANCE_SCHEDULE',
+    'UPDATE_QUOTA',
+    'SET_QUOTA',
+    'REMOVE_QUOTA',
+    'TEARDOWN',
+    'MARK_AGENT_GONE',
+    'DEACTIVATE_AGENT',
+    'REACTIVATE_AGENT',
+  ];
 
   it.each(listWriteCalls('master.Call').filter((type) => !supported.includes(type)))('refuses %s', async (type) => {
     expect((await call(servers.urls.master, { type })).status).toBe(501);

@@ -193,6 +193,9 @@ export async function subscribeFramework({ urls }: Servers, name: string) {
   return { id: await until(findId, Boolean), isRemoved: async () => (await findId()) === undefined };
 }
 
+const quotaOf = (role: string) => ({ role, guarantee: [{ name: 'cpus', type: 'SCALAR', scalar: { value: 1 } }] });
+const shows = (url: string, name: string) => async () => (await getText(url)).includes(name);
+
 /** These writes succeed, and a client can see their effect. */
 export const effectiveWrites: Table<Prepare> = {
   marathon: marathonWrites,
@@ -202,6 +205,19 @@ export const effectiveWrites: Table<Prepare> = {
       const { id, isRemoved } = await subscribeFramework(servers, name);
       return { body: `frameworkId=${id}`, hasEffect: isRemoved };
     },
+    'POST /quota': ({ urls }, name) => ({ body: quotaOf(name), hasEffect: shows(`${urls.master}/quota`, name) }),
+    async 'DELETE /quota/:id'({ urls }, name) {
+      await httpJson(`${urls.master}/quota`, { method: 'POST', json: quotaOf(name) });
+      return { id: name, hasEffect: async () => !(await getText(`${urls.master}/quota`)).includes(name) };
+    },
+    'PUT /weights': ({ urls }, role) => ({
+      body: [{ role, weight: 2 }],
+      hasEffect: shows(`${urls.master}/weights`, role),
+    }),
+    'POST /maintenance/schedule': ({ urls }, hostname) => ({
+      body: { windows: [{ machine_ids: [{ hostname }], unavailability: { start: { nanoseconds: 1 } } }] },
+      hasEffect: shows(`${urls.master}/maintenance/schedule`, hostname),
+    }),
   },
   zookeeper: {
     'GET /commands/set_trace_mask?traceMask=7': ({ urls }) => ({
@@ -217,22 +233,15 @@ export const effectiveWrites: Table<Prepare> = {
   },
 };
 
-const schedule = {
-  windows: [{ machine_ids: [{ hostname: 'node-1' }], unavailability: { start: { nanoseconds: 1 } } }],
-};
 const switches = { 'POST /logging/toggle': [501], 'POST /profiler/start': [501] } as const;
 
 /** These writes are refused with this status. It is 501 if upstream supports them. The default body is `{}`. */
 export const refusedWrites: Table<readonly [status: number, body?: unknown]> = {
   master: {
     ...switches,
-    'POST /quota': [501, { role: 'data', guarantee: [{ name: 'cpus', type: 'SCALAR', scalar: { value: 1 } }] }],
-    'DELETE /quota/data': [501],
     'PUT /quota': [405],
-    'PUT /weights': [501, [{ role: 'data', weight: 2 }]],
     'PUT /master/weights': [400, 'no JSON'],
     'POST /weights': [405, [{ role: 'data', weight: 2 }]],
-    'POST /maintenance/schedule': [501, schedule],
     'POST /master/maintenance/schedule': [400, 'no JSON'],
     'DELETE /maintenance/schedule': [405],
     'POST /maintenance/status': [405],
@@ -256,7 +265,7 @@ export const refusedWrites: Table<readonly [status: number, body?: unknown]> = {
     'DELETE /api/logs/node-1/marathon': [405],
     'PUT /index.html': [405],
     'POST /ready': [405],
-    'POST /api/mesos/quota': [501],
+    'POST /api/mesos/machine/down': [501],
     'POST /api/agents/unknown/api/v1': [404],
     'PUT /api/dns/unknown/v1/config': [404],
     'POST /api/nodes/node-1/kill': [501],

@@ -51,6 +51,11 @@ it('accepts the credentials in its file and no others', async () => {
   expect(await status({ Authorization: 'Basic !' })).toBe(401);
 });
 
+it('protects the removal of a quota', async () => {
+  await startGuarded('--authenticate_http_readwrite');
+  expect((await master.request('/quota/data', { method: 'DELETE' })).status).toBe(401);
+});
+
 it('never shows the path of the credentials', async () => {
   await startGuarded();
   expect(JSON.stringify(await master.json('/flags'))).not.toContain(folder);

@@ -286,6 +286,18 @@ describe('a new leader', () => {
     expect(await third.json('/slaves')).toMatchObject({ slaves: [{ id, active: true, deactivated: false }] });
   });
 
+  it('has the weights that the last leaders have confirmed', async () => {
+    const { contend } = await begin();
+    const masters = [await contend(), await contend(), await contend()];
+    for (const [index, weight] of [2, 3].entries()) {
+      const weights = [{ role: 'data', weight }];
+      await masters[index]!.request('/weights', { method: 'PUT', body: JSON.stringify(weights) });
+      await masters[index]!.vanish();
+      await untilLeading(masters[index + 1]!);
+      expect(await masters[index + 1]!.json('/weights')).toEqual(weights);
+    }
+  });
+
   it('ignores agents in the registry that are none', async () => {
     const { zookeeper, contend } = await begin();
     const first = await contend();
@@ -381,6 +393,14 @@ describe('a master without ZooKeeper', () => {
     expect(await again.json('/slaves')).toMatchObject({ recovered_slaves: [{ id }] });
     await again.agent({ hostname: 'node-1', ip: '127.0.0.9', id });
     expect(await again.json('/slaves')).toMatchObject({ slaves: [{ id, deactivated: true }] });
+  });
+
+  it('keeps weights in that file', async () => {
+    const workDir = await folder();
+    const first = await begin(workDir);
+    await first.request('/weights', { method: 'PUT', body: '[{"role":"data","weight":2}]' });
+    await first.stop();
+    expect(await (await begin(workDir)).json('/weights')).toEqual([{ role: 'data', weight: 2 }]);
   });
 
   it("doesn't confirm what it can't store", async () => {

@@ -139,7 +139,7 @@ describe('operators', () => {
 
   it('get an error for unsupported calls', async () => {
     await begin();
-    const reply = await master.post('/api/v1', { type: 'UPDATE_QUOTA', update_quota: {} });
+    const reply = await master.post('/api/v1', { type: 'DRAIN_AGENT', drain_agent: { agent_id: { value: 'a' } } });
     expect(reply.status).toBe(501);
   });
 });

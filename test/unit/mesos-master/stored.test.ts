@@ -32,6 +32,8 @@ beforeEach(() => {
     settings,
     master: toMasterInfo({ id: 'M', ip: '10.0.0.1', port: 5050, hostname: 'node-1', version: '1.11.0' }),
     registry: {
+      policies: undefined,
+      savePolicies() {},
       records: new Map(),
       save: (id, record) => void saved.set(id, record),
       stored: () => storing.promise,

@@ -10,6 +10,7 @@ import type {
   ExecutorInfo,
   FrameworkInfo,
   MasterInfo,
+  Policies,
   Resource,
   SchedulerEvent,
   TaskInfo,
@@ -209,6 +210,8 @@ export interface MesosCluster {
   readonly unreachableAgents: Map<string, number>;
   readonly goneAgents: Map<string, number>;
   readonly deactivatedAgents: Set<string>;
+  /** The quotas, weights and maintenance windows that operators have set. The allocator ignores them. */
+  policies: Policies;
   readonly frameworks: Map<string, Framework>;
   /** Oldest first. */
   readonly completedFrameworks: Map<string, Framework>;
@@ -238,6 +241,7 @@ export function createMesosCluster(
     unreachableAgents: new Map(),
     goneAgents: new Map(),
     deactivatedAgents: new Set(),
+    policies: { quotas: [], weights: [], windows: [] },
     frameworks: new Map(),
     completedFrameworks: new Map(),
     offers: new Map(),

@@ -26,7 +26,7 @@ const readonlyPaths = [
   'metrics/snapshot',
   'files/(browse|read|download|debug)',
 ];
-const readwritePaths = ['api/v1', 'teardown', 'maintenance/schedule', 'weights', 'quota'];
+const readwritePaths = ['api/v1', 'teardown', 'maintenance/schedule', 'weights', 'quota(/.+)?'];
 
 const realmsByPath: readonly [RegExp, Realm][] = [
   [/^\/(?:master\/)?api\/v1\/scheduler\/?$/, 'frameworks'],

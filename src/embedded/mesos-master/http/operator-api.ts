@@ -11,8 +11,10 @@ import { markGone, setDeactivated } from '../core/agent-removal.ts';
 import { removeFramework } from '../core/frameworks.ts';
 import { applyInput, type LeadingMaster, subscribeOperator } from '../leader.ts';
 import { metricsView } from '../views/metrics.ts';
+import { maintenanceStatusView, quotaView, scheduleView, weightsView } from '../views/policies.ts';
 import { getAgents, getExecutors, getFrameworks, getRoles, getState, getTasks } from '../views/v1.ts';
 import { findFile, readFileChunk } from './files.ts';
+import { changePolicies } from './policies.ts';
 import { type MasterServer, masterRoute, requireLeader } from './server.ts';
 
 type Type = MasterCallType;
@@ -60,12 +62,12 @@ const handlers: Readonly<Partial<Record<Type, Handler>>> = {
   GET_TASKS: { respond: ({ leader }) => getTasks(leader.cluster) },
   GET_ROLES: { respond: ({ leader }) => getRoles(leader.cluster) },
   GET_OPERATIONS: { respond: () => ({}) },
-  GET_QUOTA: { respond: () => ({ status: {} }) },
-  GET_MAINTENANCE_STATUS: { respond: () => ({ status: {} }) },
-  GET_MAINTENANCE_SCHEDULE: { respond: () => ({ schedule: {} }) },
+  GET_QUOTA: { respond: ({ leader }) => ({ status: quotaView(leader.cluster) }) },
+  GET_MAINTENANCE_STATUS: { respond: ({ leader }) => ({ status: maintenanceStatusView(leader.cluster) }) },
+  GET_MAINTENANCE_SCHEDULE: { respond: ({ leader }) => ({ schedule: scheduleView(leader.cluster) }) },
   GET_WEIGHTS: {
     respond: ({ leader }) => {
-      const weights = [...leader.cluster.settings.weights].map(([role, weight]) => ({ role, weight }));
+      const weights = weightsView(leader.cluster);
       return weights.length > 0 ? { weight_infos: weights } : undefined;
     },
   },
@@ -103,6 +105,11 @@ const actions: Readonly<Partial<Record<Type, (leader: LeadingMaster, call: Maste
   },
   DEACTIVATE_AGENT: (leader, call) => deactivate(leader, call.deactivate_agent!.agent_id, true),
   REACTIVATE_AGENT: (leader, call) => deactivate(leader, call.reactivate_agent!.agent_id, false),
+  UPDATE_QUOTA: changePolicies,
+  SET_QUOTA: changePolicies,
+  REMOVE_QUOTA: changePolicies,
+  UPDATE_WEIGHTS: changePolicies,
+  UPDATE_MAINTENANCE_SCHEDULE: changePolicies,
 };
 
 /** The operator API, POST /api/v1. Source: Master::Http::api of Apache Mesos, and recorded responses. */
@@ -124,7 +131,7 @@ export function operatorRoute(server: MasterServer): Route {
       return handled;
     }
     if (action) {
-      action(leader, call);
+      action(leader, { [payload]: call[payload] });
       await leader.options.registry.stored();
       return { status: 200 };
     }

@@ -23,6 +23,8 @@ export interface RegistryState {
   unreachable: Record<string, number>;
   gone: Record<string, number>;
   deactivated: string[];
+  /** Only a master without ZooKeeper stores its policies here. */
+  policies?: unknown;
 }
 
 export function registryFile(workDir: string): string {
@@ -36,13 +38,14 @@ export function registryFile(workDir: string): string {
 export async function openFileRegistry(workDir: string | undefined, clock: Clock, log: Logger): Promise<Registry> {
   const state = workDir === undefined ? undefined : await readRegistryFile(workDir, log);
   const records = new Map(state && toAgentRecords(state));
+  let policies = state?.policies;
   let failure: unknown;
   let lastWrite = Promise.resolve();
   const write = coalesce(async () => {
     if (workDir === undefined) return;
     try {
       await mkdir(workDir, { recursive: true, mode: 0o700 });
-      await writeFileAtomic(registryFile(workDir), JSON.stringify(toState(records, clock.now())));
+      await writeFileAtomic(registryFile(workDir), JSON.stringify({ ...toState(records, clock.now()), policies }));
       failure = undefined;
     } catch (error) {
       failure = error;
@@ -54,6 +57,11 @@ export async function openFileRegistry(workDir: string | undefined, clock: Clock
     save(id, record) {
       if (record) records.set(id, record);
       else records.delete(id);
+      lastWrite = write();
+    },
+    policies,
+    savePolicies(changed) {
+      policies = changed;
       lastWrite = write();
     },
     async stored() {

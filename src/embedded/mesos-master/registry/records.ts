@@ -1,4 +1,4 @@
-import type { AgentInfo } from '../../../protocols/mesos/types.ts';
+import type { AgentInfo, Policies } from '../../../protocols/mesos/types.ts';
 import type { MesosCluster, RecoveredAgent } from '../core/model.ts';
 
 /**
@@ -26,6 +26,9 @@ export interface Registry {
   readonly records: AgentRecords;
   /** Saves an agent's record, or removes it if `record` is undefined. */
   save(id: string, record: AgentRecord | undefined): void;
+  /** The quotas, weights and maintenance windows that the previous leader stored, as unchecked JSON. */
+  readonly policies: unknown;
+  savePolicies(policies: Policies): void;
   /**
    * Resolves when everything saved so far is stored. It never resolves if another master has taken over.
    * @throws if the registry can't be written

@@ -10,6 +10,7 @@ import {
 import { createStateWriter } from '../../../protocols/zookeeper/state/writer.ts';
 import type { Logger } from '../../../support/logging/logger.ts';
 import { describeBuild, thisBuild } from '../../../support/package/build-info.ts';
+import { isObject } from '../../../support/values/is-object.ts';
 import { type AgentRecords, isAgentRecord, type Registry } from './records.ts';
 
 /**
@@ -17,9 +18,11 @@ import { type AgentRecords, isAgentRecord, type Registry } from './records.ts';
  *
  *   writer          who wrote last, with its version and commit, and which batch it was
  *   agents/<id>     an `AgentRecord`
+ *   policies        quotas, weights and maintenance windows; absent until one is set
  *   since           the build that imported the registry files of earlier releases; absent until then
  */
 const folder = 'agents';
+const policiesPath = 'policies';
 const migrationMarkerPath = 'since';
 
 /** ZooKeeper's own limit is 1 MiB. */
@@ -49,9 +52,11 @@ export async function openSharedRegistry(options: SharedRegistryOptions): Promis
   const writerId = `${options.masterId} ${describeBuild(thisBuild())}`;
   const { version, isNew } = await takeOverState(client, { base, folders: [folder], writerId, acl });
   const reader = createStateReader(client, base);
-  const [ids, migrationMarker] = isNew
+  const [ids, migrationMarker, policiesData] = isNew
     ? [[]]
-    : await Promise.all([reader.children(folder), reader.data(migrationMarkerPath)]);
+    : await Promise.all([reader.children(folder), reader.data(migrationMarkerPath), reader.data(policiesPath)]);
+  const reportDamage = (_: string, reason: string) => log.error('ignoring the stored policies', { reason });
+  const policies = policiesData && parseDocument(policiesData, policiesPath, isObject, reportDamage);
   const records = new Map(
     await Promise.all(
       ids.map(async (id) => {
@@ -73,6 +78,7 @@ export async function openSharedRegistry(options: SharedRegistryOptions): Promis
       folder,
       ...ids.map((id) => `${folder}/${id}`),
       ...(migrationMarker ? [migrationMarkerPath] : []),
+      ...(policiesData ? [policiesPath] : []),
     ]),
     writerVersion: version,
     maxNodeSize,
@@ -89,5 +95,6 @@ export async function openSharedRegistry(options: SharedRegistryOptions): Promis
     }
     writer.put(migrationMarkerPath, thisBuild());
   }
-  return { records, save, stored: () => writer.flushed(), close: async () => writer.close() };
+  const savePolicies: Registry['savePolicies'] = (changed) => writer.put(policiesPath, changed);
+  return { records, save, policies, savePolicies, stored: () => writer.flushed(), close: async () => writer.close() };
 }

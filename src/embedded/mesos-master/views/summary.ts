@@ -1,8 +1,9 @@
 import { countRanges } from '../../../protocols/mesos/ranges.ts';
 import { addResources, isReserved, reservationsByRole } from '../../../protocols/mesos/resources.ts';
-import type { Resource, TaskState } from '../../../protocols/mesos/types.ts';
+import type { QuotaConfig, Resource, TaskState } from '../../../protocols/mesos/types.ts';
 import type { MesosCluster } from '../core/model.ts';
 import type { MasterDetails } from './master-details.ts';
+import { weightsView } from './policies.ts';
 import { agentView, frameworkSummary } from './state.ts';
 
 const countedStates = [
@@ -46,7 +47,9 @@ export function summaryView(cluster: MesosCluster, details: MasterDetails) {
       }
     }
   }
+  const unenforced = Object.entries(cluster.policies).flatMap(([kind, list]) => (list.length > 0 ? kind : []));
   return {
+    ...(unenforced.length > 0 && { devcluster_unenforced: unenforced }),
     hostname: cluster.master.hostname,
     ...(details.cluster === undefined ? {} : { cluster: details.cluster }),
     slaves: [...cluster.agents.values()].map((agent) => {
@@ -60,7 +63,10 @@ export function summaryView(cluster: MesosCluster, details: MasterDetails) {
   };
 }
 
-/** GET /roles: every role that a framework has or that resources are reserved for. */
+const toAmounts = (scalars: QuotaConfig['limits'] = {}) =>
+  Object.fromEntries(Object.entries(scalars).map(([name, { value }]) => [name, value]));
+
+/** GET /roles: every role that has a framework, reserved resources, a weight or a quota. */
 export function rolesView(cluster: MesosCluster) {
   return {
     roles: collectRoleUsage(cluster).map((role) => ({
@@ -68,8 +74,8 @@ export function rolesView(cluster: MesosCluster) {
       weight: role.weight,
       quota: {
         role: role.name,
-        guarantee: {},
-        limit: {},
+        guarantee: toAmounts(role.quota?.guarantees),
+        limit: toAmounts(role.quota?.limits),
         consumed: quantities(
           addResources(
             role.allocated.filter((r) => !isReserved(r)),
@@ -89,6 +95,7 @@ export function rolesView(cluster: MesosCluster) {
 export interface RoleUsage {
   name: string;
   weight: number;
+  quota?: QuotaConfig;
   allocated: Resource[];
   offered: Resource[];
   reserved: Resource[];
@@ -101,14 +108,14 @@ export function collectRoleUsage(cluster: MesosCluster): RoleUsage[] {
   const getOrCreateUsage = (name: string) => {
     let usage = roles.get(name);
     if (!usage) {
-      const weight = cluster.settings.weights.get(name) ?? 1;
-      usage = { name, weight, allocated: [], offered: [], reserved: [], frameworks: [] };
+      usage = { name, weight: 1, allocated: [], offered: [], reserved: [], frameworks: [] };
       roles.set(name, usage);
     }
     return usage;
   };
   for (const name of cluster.settings.roles ?? []) getOrCreateUsage(name);
-  for (const name of cluster.settings.weights.keys()) getOrCreateUsage(name);
+  for (const { role, weight } of weightsView(cluster)) getOrCreateUsage(role).weight = weight;
+  for (const quota of cluster.policies.quotas) getOrCreateUsage(quota.role).quota = quota;
   for (const framework of cluster.frameworks.values()) {
     for (const name of framework.roles) getOrCreateUsage(name).frameworks.push(framework.id);
     for (const resource of framework.used) {
