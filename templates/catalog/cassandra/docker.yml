@@ -1,7 +1,7 @@
 id: cassandra
 cmd: |
   export MAX_HEAP_SIZE=$(({{options.mem}} * 2 / 5))M HEAP_NEWSIZE=100M
-  exec docker-entrypoint.sh cassandra -f
+  exec docker-entrypoint.sh cassandra -f -Dcassandra.native_transport_port={{options.port}}
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
@@ -9,7 +9,7 @@ networks: [{ mode: container/bridge }]
 container:
   type: DOCKER
   docker: { image: "cassandra:{{options.version}}" }
-  portMappings: [{ name: cql, containerPort: 9042, hostPort: 0 }]
+  portMappings: [{ name: cql, containerPort: "{{options.port}}", hostPort: 0 }]
   volumes:
     - { containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }
     - { containerPath: /var/lib/cassandra, hostPath: data, mode: RW }

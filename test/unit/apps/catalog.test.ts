@@ -71,6 +71,25 @@ describe('the entries that come with devcluster', async () => {
       },
     );
 
+  for (const name of await entryNames())
+    it.each([true, false])(`every option of ${name} reaches its definition (containers: %s)`, async (containers) => {
+      const { options, programs } = await withEntry(name, finding(), async (entry) => entry);
+      for (const each of programs) await program(`bin/${each}`);
+      const destination = place({ containers, env: { PATH: join(folder, 'bin') } });
+      // A local process runs the installed program, whatever the image.
+      const names = Object.keys(options).filter((option) => containers || !['image', 'version'].includes(option));
+      const values = names.map((option, i) => (typeof options[option] === 'number' ? `${4321 + i}` : `other${i}`));
+      const settings = names.map((option, i) => `${option}=${values[i]}`);
+      // The labels repeat the options, so they prove nothing.
+      const { labels: _, container, healthChecks, ...app } = await deployed(name, destination, { settings });
+      const text = JSON.stringify([app, container, healthChecks]);
+      expect(names.filter((_, i) => !text.includes(values[i]!))).toEqual([]);
+      const port = values[names.indexOf('port')];
+      if (!port) return;
+      expect(JSON.stringify([app.cmd, app.args, app.env])).toContain(port);
+      if (containers) expect(container?.portMappings?.map(({ containerPort }) => `${containerPort}`)).toContain(port);
+    });
+
   it.each(await entryNames())(
     '%s says what it is, where it is reached, how to install it, and what was tested',
     (name) =>
