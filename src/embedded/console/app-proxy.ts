@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { messageOf } from '../../support/errors.ts';
 import { type Exchange, type ProxyReply, sendReply, serveRequests } from '../../support/http/relay/exchange.ts';
-import { forwardRequest } from '../../support/http/relay/forward.ts';
+import { forwardRequest, halfClosedTimeoutMs } from '../../support/http/relay/forward.ts';
 import { mapHeaders } from '../../support/http/relay/headers.ts';
 import { createAppPeer } from '../../support/http/relay/peer.ts';
 import { isRepeatable, type RequestHead } from '../../support/http/relay/request-head.ts';
@@ -56,7 +56,9 @@ export function createAppProxy(
       const connection = await connect(visit);
       if ('status' in connection) return sendReply(exchange, connection);
       const cancel = mayRepeat ? closeIfNodeUnresponsive(dependencies, connection, exchange) : () => {};
-      const failure = await forwardRequest(exchange, createAppPeer(connection.socket), forwarding).finally(cancel);
+      const failure = await forwardRequest(exchange, createAppPeer(connection.socket), forwarding)
+        .finally(cancel)
+        .finally(closeIfAbandoned(dependencies, connection, exchange));
       if (!failure) return;
       recordInstanceFailure(dependencies, visit, connection.instance, failure);
       if (!mayRepeat) return sendReply(exchange, toErrorReply(visit.failure?.error));
@@ -87,6 +89,19 @@ function closeIfNodeUnresponsive(
   return clock.every(probeIntervalMs, async () => {
     if (isWaiting() && (await isUnresponsive(instance.host)) && isWaiting())
       socket.destroy(new Error('its node is silent'));
+  });
+}
+
+/**
+ * Closes the connection if the client has closed its side, and the response then stays silent for a whole interval.
+ * @returns a function that stops watching the response
+ */
+function closeIfAbandoned({ clock }: AppProxyDependencies, { socket }: AppConnection, exchange: Exchange): Cancel {
+  let lastBytesRead: number | undefined;
+  return clock.every(halfClosedTimeoutMs, () => {
+    if (!exchange.client.isEnded || exchange.status === undefined || exchange.status === 101) return;
+    if (socket.bytesRead === lastBytesRead) socket.destroy(new Error('it is idle'));
+    lastBytesRead = socket.bytesRead;
   });
 }
 

@@ -77,7 +77,7 @@ function createAppsListener(settings: ConsoleSettings, context: ServiceContext, 
     for (const client of clients) client.destroy();
   });
   const listen = async (port: number) => {
-    const server = createServer({ noDelay: true }, accept);
+    const server = createServer({ allowHalfOpen: true, noDelay: true }, accept);
     await context.network.listen(server, { host: apps.host, port, forApps: true });
     return server;
   };

@@ -1,8 +1,10 @@
+import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer as createTlsServer, type Server, type TLSSocket } from 'node:tls';
 import { messageOf } from '../../support/errors.ts';
 import { type Exchange, type ProxyReply, sendReply, serveRequests } from '../../support/http/relay/exchange.ts';
 import { listValues } from '../../support/http/relay/headers.ts';
+import type { Cancel } from '../../support/time/clock.ts';
 import { type Balancer, closeIdleConnections } from './balancer.ts';
 import { type Frontend, type RouteTarget, routeCall } from './frontends.ts';
 import { proxyRequest } from './http-proxy.ts';
@@ -20,6 +22,8 @@ export interface Connections {
 
 /** The first byte of a TLS handshake, with which no HTTP request begins. Source: RFC 8446, 5.1. */
 const tlsHandshake = 22;
+/** This equals marathon-lb's `timeout http-request`, which covers a request's headers but not its body. */
+const requestTimeoutMs = 15_000;
 
 export function createConnections(balancer: Balancer): Connections {
   const clients = new Set<Socket>();
@@ -47,7 +51,7 @@ export function createConnections(balancer: Balancer): Connections {
       if (frontend === 'service' && backend && backend.service?.mode !== 'http')
         return void proxyConnection(balancer, backend, client);
       if (frontend !== 'browsers' && frontend !== 'https') return serveHttp(balancer, client);
-      peekFirstByte(client, (byte) => {
+      peekFirstByte(balancer, client, (byte) => {
         if (byte === tlsHandshake) void acceptTls(client);
         else if (frontend === 'browsers') serveHttp(balancer, client);
         else client.destroy();
@@ -68,9 +72,17 @@ function findFrontend({ settings: { browsers, failover, ports }, routes }: Balan
   return (['http', 'https', 'admin', 'appId'] as const).find((name) => ports?.[name] === port) ?? 'service';
 }
 
-function peekFirstByte(client: Socket, listener: (byte: number | undefined) => void): void {
+/** Starts the timer for a request's headers. Only the timing of production has one. */
+function startRequestTimer({ settings, context: { clock } }: Balancer, onTimeout: () => void): Cancel {
+  return settings.silenceMs ? clock.after(requestTimeoutMs + clock.lagAllowanceMs(), onTimeout) : () => {};
+}
+
+function peekFirstByte(balancer: Balancer, client: Socket, listener: (byte: number | undefined) => void): void {
   const close = () => client.destroy();
+  const cancelTimer = startRequestTimer(balancer, close);
+  client.once('close', cancelTimer);
   client.once('end', close).once('data', (chunk: Buffer) => {
+    cancelTimer();
     client.off('end', close).pause().unshift(chunk);
     listener(chunk[0]);
   });
@@ -81,7 +93,9 @@ function peekFirstByte(client: Socket, listener: (byte: number | undefined) => v
 async function openTlsServer(balancer: Balancer): Promise<Server> {
   const { loadTlsOptions } = await import('./certificate.ts');
   const options = await loadTlsOptions(balancer.settings);
-  const server = createTlsServer({ ...options, ALPNProtocols: ['http/1.1', 'http/1.0'] }, (client) => {
+  // Node.js has no server name for a resumed session of TLS 1.2. Without tickets, as in marathon-lb, none is resumed.
+  const secureOptions = constants.SSL_OP_NO_TICKET;
+  const server = createTlsServer({ ...options, secureOptions, ALPNProtocols: ['http/1.1', 'http/1.0'] }, (client) => {
     client.allowHalfOpen = true;
     serveHttp(balancer, client);
   });
@@ -93,6 +107,7 @@ function serveHttp(balancer: Balancer, client: Socket): void {
   const { log } = balancer.context;
   void serveRequests(client, {
     handle: (exchange) => handleRequest(balancer, exchange),
+    startHeadTimer: (onTimeout) => startRequestTimer(balancer, onTimeout),
     onRejected: ({ status, text }) => log.info('request', { status, reason: text }),
     onError: (error) => log.error('request failed', { error: messageOf(error) }),
   });

@@ -1,7 +1,7 @@
 /** Forwards an HTTP request to an instance of an app, and decides whether a failed request may be sent to another. */
 import { systemCode } from '../../support/errors.ts';
 import { type Exchange, sendReply } from '../../support/http/relay/exchange.ts';
-import { type Forwarding, forwardRequest } from '../../support/http/relay/forward.ts';
+import { type Forwarding, forwardRequest, halfClosedTimeoutMs } from '../../support/http/relay/forward.ts';
 import { createAppPeer, type Peer } from '../../support/http/relay/peer.ts';
 import { isRepeatable } from '../../support/http/relay/request-head.ts';
 import { type AttemptFailure, tryInstances } from './attempts.ts';
@@ -9,12 +9,6 @@ import { type Balancer, connectToInstance, type Link, tunnelTimeoutMs } from './
 import type { RouteTarget } from './frontends.ts';
 import { buildRequestHeaders, buildResponseHeaders, readStickyCookie } from './headers.ts';
 import type { BackendInstance } from './routes.ts';
-
-/**
- * A client that has left can't be told from one that has only closed its sending side, until it is sent something.
- * Without this limit, a silent event stream would stay open forever.
- */
-const halfClosedTimeoutMs = 30_000;
 
 /** @returns the last instance that was tried */
 export async function proxyRequest(

@@ -32,6 +32,7 @@ const rejected = (request: string, more?: Partial<Row>) =>
   sending(request, { expected: '400 closed', app: 'none', ...more });
 const invalid = (response: string) => getting(response, { expected: '502' });
 const strict = { difference: 'Requests are read strictly' };
+const manyHeaders = (count: number) => Array.from({ length: count }, (_, i) => `X-${i}: 1`);
 
 export const rows: Record<string, Row> = {
   'a GET': plain,
@@ -52,6 +53,7 @@ export const rows: Record<string, Row> = {
     `${head('POST /api', chunked, 'Trailer: X-Sum')}0A;a=b\r\n0123456789\r\n0\r\nX-Sum: 45\r\n\r\n`,
     { app: 'api' },
   ),
+  'spaces after the size of a chunk': sending(`${head('POST /', chunked)}1 ;a\r\nh\r\n1\t\r\ni\r\n0\r\n\r\n`),
   'Connection: close': sending(head('GET /', 'Connection: close'), { expected: '200 ok closed' }),
   'HTTP/1.0': sending(http10(), { expected: '200 ok closed' }),
   'HTTP/1.0 with keep-alive': sending(http10('Connection: keep-alive')),
@@ -132,6 +134,27 @@ export const rows: Record<string, Row> = {
   'a control character in a request': rejected(head('GET /', 'X-A: \x01'), strict),
   'a repeated length in a request': rejected(`${head('POST /', twoBytes, twoBytes)}hi`, strict),
   'a length together with chunks in a request': rejected(head('POST /', twoBytes, chunked) + chunks, strict),
+  'a tab in the first line': rejected(head('GET\t/'), { difference: 'tabs in the first line' }),
+  'HTTP/1.2': rejected(head('GET /').replace('1.1', '1.2'), { difference: 'other versions than HTTP/1.0 and 1.1' }),
+  'chunks in a request of HTTP/1.0': rejected(http10(chunked) + chunks, { difference: 'chunks in HTTP/1.0' }),
+  'a URL of another scheme': rejected(head(`GET ftp://${virtualHost}/`), { difference: 'other schemes' }),
+  'one host in two spellings': rejected(head('GET /', `Host: ${virtualHost.toUpperCase()}`), {
+    difference: '`Host` in two spellings',
+  }),
+  'an unknown encoding before the chunks': rejected(head('POST /', 'Transfer-Encoding: x, chunked') + chunks, {
+    difference: 'Other encodings get a 400',
+  }),
+  'an upload in gzip and chunks': sending(head('POST /', 'Transfer-Encoding: gzip, chunked') + chunks, {
+    difference: '`Transfer-Encoding: gzip, chunked`',
+  }),
+  'a fragment in the target': sending(head('GET /a#b'), { difference: 'a fragment' }),
+  '150 headers in a request': sending(head('GET /', ...manyHeaders(150)), { difference: 'number of headers' }),
+  '150 headers in a response': getting(`${ok(twoBytes, ...manyHeaders(150))}ok`, { difference: 'number of headers' }),
+  'a WebSocket without a key': sending(head('GET /', ...upgrade('websocket')), { difference: '`Sec-WebSocket-Key`' }),
+  'a status of four digits': getting(`${lines('HTTP/1.1 2000 OK', twoBytes)}ok`, {
+    expected: '502',
+    difference: 'outside 100 to 999',
+  }),
   CONNECT: rejected(head(`CONNECT ${virtualHost}:80`), { difference: '`CONNECT`' }),
   'a head of 60 kB': sending(head('GET /', `Cookie: ${'a'.repeat(60_000)}`), { difference: '64 kB of headers' }),
   'a head of 70 kB': rejected(head('GET /', `Cookie: ${'a'.repeat(70_000)}`), {

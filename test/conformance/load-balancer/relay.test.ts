@@ -27,10 +27,10 @@ const proxies = {
     await setApps(appWith('/web', free[0]!, { HAPROXY_0_VHOST: host }, [taskAt(appPort)]));
     return ports.http;
   },
-  async "an app's address at the console"(appPort: number) {
+  async "an app's address at the console"(appPort: number, ...[, context]: Parameters<typeof startBalancer>) {
     const app = { id: '/web', tasks: [taskAt(appPort)] };
     const marathon = await startMarathon(() => ({ status: 200, body: { app } }));
-    return (await startConsole({ marathon: [marathon.url] })).appsPort;
+    return (await startConsole({ marathon: [marathon.url] }, context)).appsPort;
   },
 };
 const startWeb = proxies['the load balancer'];
@@ -102,6 +102,28 @@ describe.each(Object.entries(proxies))('%s', (_, startProxy) => {
     await closed.promise;
   });
 
+  it('responds to a client that closes its sending side after the request', async () => {
+    const client = openClient(await startProxy(await serveHttp((_, response) => response.end('hello'))));
+    expect(String(await client.end(get()).toArray())).toMatch(/^HTTP\/1.1 200 .*hello$/s);
+  });
+
+  it('ends a silent stream whose client has left, but not one whose client waits', async () => {
+    const { clock, skipMinutes } = createSkippingClock();
+    const streams: ServerResponse[] = [];
+    const app = await serveHttp((_, response) => streams.push(response) && response.flushHeaders());
+    const port = await startProxy(app, {}, { clock });
+    const [leaving, waiting] = [openClient(port), openClient(port)];
+    for (const client of [leaving, waiting]) await ask(client, get());
+    leaving.destroy();
+    const hasEnded = () => {
+      skipMinutes(120);
+      return streams[0]!.destroyed;
+    };
+    await expect.poll(hasEnded).toBe(true);
+    streams[1]!.write('event');
+    expect(String(await once(waiting, 'data'))).toContain('event');
+  });
+
   it('passes a large stream through a tunnel, and then its end', async () => {
     const app = createServer((socket) => socket.once('data', () => socket.end(switched + 'x'.repeat(8 << 20))));
     const client = openClient(await startProxy(await serve(app)));
@@ -138,6 +160,80 @@ it.each([
   expect(connections).toBe(3);
 });
 
+describe('a client that is slow to send its request', () => {
+  /** Starts a balancer whose timers of 15 or 30 seconds end only when the test says so. */
+  async function startWithTimers(settings: { silenceMs?: number } = { silenceMs: 30_000 }) {
+    const timers = new Set<() => void>();
+    const after = (ms: number, work: () => void) => {
+      if (ms < 15_000) return systemClock.after(ms, work);
+      timers.add(work);
+      return () => void timers.delete(work);
+    };
+    const { ports, free, setApps } = await startBalancer(settings, { clock: { ...systemClock, after } });
+    const app = await serveHttp((request, response) => {
+      if (request.method === 'POST') response.flushHeaders();
+      request.pipe(response);
+    });
+    await setApps(appWith('/web', free[0]!, { HAPROXY_0_VHOST: host }, [taskAt(app)]));
+    const endTimers = () => {
+      for (const work of timers) work();
+    };
+    /** Resolves with all that the client receives until its connection is closed. */
+    const waitForTimeout = async (client: Socket) => {
+      await expect.poll(() => timers.size, { timeout: 10_000 }).toBe(1);
+      endTimers();
+      return String(await client.toArray());
+    };
+    return { ports, endTimers, waitForTimeout };
+  }
+
+  it.each(['', 'GET / HTTP/1.1\r\nHost: '])('gets a 408 after %j with the timing of production', async (text) => {
+    const { ports, waitForTimeout } = await startWithTimers();
+    const client = openClient(ports.http);
+    client.write(text);
+    expect(await waitForTimeout(client)).toMatch(/^HTTP\/1.1 408 /);
+  });
+
+  it('may pause in a body and between requests, but not in the headers of a later request', async () => {
+    const { ports, endTimers, waitForTimeout } = await startWithTimers();
+    const client = openClient(ports.http);
+    await ask(client, get('Content-Length: 2\r\n').replace('GET', 'POST'));
+    endTimers();
+    let rest = '';
+    client.on('data', (chunk) => (rest += chunk)).write('hi');
+    await expect.poll(() => rest).toMatch(/hi\r\n0\r\n\r\n$/);
+    endTimers();
+    expect(await ask(client, get())).toMatch(/^HTTP\/1.1 200 /);
+    client.write('GET /');
+    expect(await waitForTimeout(client)).toMatch(/^HTTP\/1.1 408 /);
+  });
+
+  it('is disconnected if it begins no TLS handshake', async () => {
+    const { ports, waitForTimeout } = await startWithTimers();
+    expect(await waitForTimeout(openClient(ports.https))).toBe('');
+  });
+
+  it('has no limit with the timing of development', async () => {
+    const { ports, endTimers } = await startWithTimers({});
+    const client = openClient(ports.http);
+    await ask(client, `${get()}GET / HTTP/1.1\r\n`);
+    endTimers();
+    expect(await ask(client, `Host: ${host}\r\n\r\n`)).toMatch(/^HTTP\/1.1 200 /);
+  });
+});
+
+it.each(['TLSv1.2', 'TLSv1.3'] as const)('routes a client that offers to resume a session of %s', async (version) => {
+  const { ports, free, setApps } = await startBalancer();
+  await setApps(appWith('/web', free[0]!, { HAPROXY_0_VHOST: host }, [taskAt(await serveHttp(echo('web')))]));
+  const options = { host: '127.0.0.1', servername: host, maxVersion: version, rejectUnauthorized: false };
+  let session: Buffer | undefined;
+  for (let i = 0; i < 2; i++) {
+    const client = connectTls({ ...options, port: ports.https, session }).on('session', (next) => (session = next));
+    client.write(get('Connection: close\r\n'));
+    expect(String(await client.toArray())).toMatch(/^HTTP\/1.1 200 /);
+  }
+});
+
 it.each(['TCP connection', 'tunnel'])('closes an idle %s after an hour with the timing of production', async (kind) => {
   const { clock, skipMinutes } = createSkippingClock();
   const { free, setApps } = await startBalancer({ silenceMs: 30_000 }, { clock });
@@ -152,23 +248,6 @@ it.each(['TCP connection', 'tunnel'])('closes an idle %s after an hour with the 
   const ended = new Promise((resolve) => client.once('end', resolve).once('close', resolve));
   skipMinutes(61);
   await ended;
-});
-
-it('ends a silent stream whose client has left, but not one whose client waits', async () => {
-  const { clock, skipMinutes } = createSkippingClock();
-  const streams: ServerResponse[] = [];
-  const app = await serveHttp((_, response) => streams.push(response) && response.flushHeaders());
-  const port = await startWeb(app, {}, { clock });
-  const [leaving, waiting] = [openClient(port), openClient(port)];
-  for (const client of [leaving, waiting]) await ask(client, get());
-  leaving.destroy();
-  const hasEnded = () => {
-    skipMinutes(120);
-    return streams[0]!.destroyed;
-  };
-  await expect.poll(hasEnded).toBe(true);
-  streams[1]!.write('event');
-  expect(String(await once(waiting, 'data'))).toContain('event');
 });
 
 it.each(['http', 'https', 'browsers'] as const)(

@@ -16,7 +16,7 @@ export interface Body {
 }
 
 const chunkSizeLines = {
-  strict: /^0*([\da-f]{1,12})(?:;[\t -~\x80-\xff]*)?\r\n$/i,
+  strict: /^0*([\da-f]{1,12})[ \t]*(?:;[\t -~\x80-\xff]*)?\r\n$/i,
   lenient: /^0*([\da-f]{1,12})[ \t]*(?:;.*)?\r?\n$/i,
 };
 

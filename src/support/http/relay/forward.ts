@@ -26,6 +26,12 @@ interface Relay {
 const maxReplayBytes = 64 << 10;
 
 /**
+ * A client that has left can't be told from one that has only closed its sending side, until it is sent something.
+ * Without this limit, a silent event stream would stay open forever.
+ */
+export const halfClosedTimeoutMs = 30_000;
+
+/**
  * Forwards the request on a connection, which it then owns. After a 101, it resolves when the tunnel has closed.
  * @returns the error if the app has failed before its response began, so that the client still waits for one
  */
