@@ -56,9 +56,8 @@ export function createAppProxy(
       const connection = await connect(visit);
       if ('status' in connection) return sendReply(exchange, connection);
       const cancel = mayRepeat ? closeIfNodeUnresponsive(dependencies, connection, exchange) : () => {};
-      const failure = await forwardRequest(exchange, createAppPeer(connection.socket), forwarding)
-        .finally(cancel)
-        .finally(closeIfAbandoned(dependencies, connection, exchange));
+      connection.socket.once('close', closeIfAbandoned(dependencies, connection, exchange));
+      const failure = await forwardRequest(exchange, createAppPeer(connection.socket), forwarding).finally(cancel);
       if (!failure) return;
       recordInstanceFailure(dependencies, visit, connection.instance, failure);
       if (!mayRepeat) return sendReply(exchange, toErrorReply(visit.failure?.error));
@@ -92,10 +91,7 @@ function closeIfNodeUnresponsive(
   });
 }
 
-/**
- * Closes the connection if the client has closed its side, and the response then stays silent for a whole interval.
- * @returns a function that stops watching the response
- */
+/** Closes the connection if the client has closed its side, and the response then stays silent for a whole interval. */
 function closeIfAbandoned({ clock }: AppProxyDependencies, { socket }: AppConnection, exchange: Exchange): Cancel {
   let lastBytesRead: number | undefined;
   return clock.every(halfClosedTimeoutMs, () => {

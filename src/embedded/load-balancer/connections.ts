@@ -4,7 +4,6 @@ import { createServer as createTlsServer, type Server, type TLSSocket } from 'no
 import { messageOf } from '../../support/errors.ts';
 import { type Exchange, type ProxyReply, sendReply, serveRequests } from '../../support/http/relay/exchange.ts';
 import { listValues } from '../../support/http/relay/headers.ts';
-import type { Cancel } from '../../support/time/clock.ts';
 import { type Balancer, closeIdleConnections } from './balancer.ts';
 import { type Frontend, type RouteTarget, routeCall } from './frontends.ts';
 import { proxyRequest } from './http-proxy.ts';
@@ -73,16 +72,15 @@ function findFrontend({ settings: { browsers, failover, ports }, routes }: Balan
 }
 
 /** Starts the timer for a request's headers. Only the timing of production has one. */
-function startRequestTimer({ settings, context: { clock } }: Balancer, onTimeout: () => void): Cancel {
+function startRequestTimer({ settings, context: { clock } }: Balancer, onTimeout: () => void): () => void {
   return settings.silenceMs ? clock.after(requestTimeoutMs + clock.lagAllowanceMs(), onTimeout) : () => {};
 }
 
 function peekFirstByte(balancer: Balancer, client: Socket, listener: (byte: number | undefined) => void): void {
   const close = () => client.destroy();
   const cancelTimer = startRequestTimer(balancer, close);
-  client.once('close', cancelTimer);
+  client.once('close', cancelTimer).once('data', cancelTimer);
   client.once('end', close).once('data', (chunk: Buffer) => {
-    cancelTimer();
     client.off('end', close).pause().unshift(chunk);
     listener(chunk[0]);
   });

@@ -4,10 +4,9 @@
  */
 import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Cancel } from '../../time/clock.ts';
 import { type Body, createBody, isComplete, takeData } from './body.ts';
 import { formatHead, HttpSyntaxError } from './headers.ts';
-import { createPeer, type Peer, takeBytes, takeHead, waitForEvent, wakeWaiters } from './peer.ts';
+import { createPeer, type Peer, takeBytes, takeHead, waitForEvent } from './peer.ts';
 import { parseRequestHead, type RequestHead } from './request-head.ts';
 
 /** One request of a client and its response, for which several instances of an app may be tried. */
@@ -35,8 +34,8 @@ export interface ProxyReply {
 export interface RequestHandlers {
   /** Responds by `sendReply` or `forwardRequest`. */
   handle(exchange: Exchange): Promise<void>;
-  /** Limits the time in which a request's head must arrive. */
-  startHeadTimer?(onTimeout: () => void): Cancel;
+  /** Limits the time for a request's head, from the connection's start or else the head's. @returns its cancellation */
+  startHeadTimer?(onTimeout: () => void): () => void;
   /** Reports a request with an invalid head, which has got this reply. */
   onRejected?(reply: ProxyReply): void;
   /** Reports an unexpected error of `handle`, after which the connection is closed. */
@@ -49,48 +48,41 @@ const lingerMs = 5_000;
 /** Serves the requests of a connection one after the other, and then closes it. Never rejects. */
 export async function serveRequests(socket: Socket, handlers: RequestHandlers): Promise<void> {
   const client = createPeer(socket);
+  const onTimeout = () => void rejectRequest(client, new HttpSyntaxError('its headers came too slowly', 408), handlers);
+  let cancelTimer = handlers.startHeadTimer?.(onTimeout);
   try {
-    for (let isFirst = true; ; isFirst = false) {
-      const head = await readHead(client, handlers, isFirst);
-      if (head === undefined) break;
-      const exchange = createExchange(client, parseRequestHead(head));
-      await handlers.handle(exchange);
-      if (!exchange.keepsAlive || !(isComplete(exchange.body) || (await discardBody(exchange)))) break;
+    while (socket.writable) {
+      if (socket.writableNeedDrain) {
+        await waitForEvent(client);
+        continue;
+      }
+      const head = takeHead(client, /[!-~]/);
+      if (head !== undefined) {
+        cancelTimer?.();
+        cancelTimer = undefined;
+        const exchange = createExchange(client, parseRequestHead(head));
+        await handlers.handle(exchange);
+        if (!exchange.keepsAlive || !(isComplete(exchange.body) || (await discardBody(exchange)))) break;
+      } else if (client.isEnded) break;
+      else {
+        if (client.input.length > 0) cancelTimer ??= handlers.startHeadTimer?.(onTimeout);
+        await waitForEvent(client);
+      }
     }
   } catch (error) {
-    if (error instanceof HttpSyntaxError) {
-      const reply = describeInvalidRequest(error);
-      socket.write(formatReply(reply, ['Connection', 'close']), 'latin1');
-      handlers.onRejected?.(reply);
-    } else handlers.onError(error);
+    if (error instanceof HttpSyntaxError) return rejectRequest(client, error, handlers);
+    handlers.onError(error);
+  } finally {
+    cancelTimer?.();
   }
   await closeGracefully(client);
 }
 
-/**
- * Waits for the next head. The timer starts with the connection, and for later requests with their first byte.
- * @returns undefined if the connection has ended
- */
-async function readHead(client: Peer, handlers: RequestHandlers, isFirst: boolean): Promise<string | undefined> {
-  const { socket } = client;
-  let isLate = false;
-  let cancelTimer: Cancel | undefined;
-  const onTimeout = () => {
-    isLate = true;
-    wakeWaiters(client);
-  };
-  try {
-    for (; socket.writable; await waitForEvent(client)) {
-      if (socket.writableNeedDrain) continue;
-      const head = takeHead(client, /[!-~]/);
-      if (head !== undefined || client.isEnded) return head;
-      if (isLate) throw new HttpSyntaxError("its headers didn't arrive in time", 408);
-      if (isFirst || client.input.length > 0) cancelTimer ??= handlers.startHeadTimer?.(onTimeout);
-    }
-    return undefined;
-  } finally {
-    cancelTimer?.();
-  }
+function rejectRequest(client: Peer, error: HttpSyntaxError, handlers: RequestHandlers): Promise<void> {
+  const reply = describeInvalidRequest(error);
+  client.socket.write(formatReply(reply, ['Connection', 'close']), 'latin1');
+  handlers.onRejected?.(reply);
+  return closeGracefully(client);
 }
 
 function createExchange(client: Peer, request: RequestHead): Exchange {

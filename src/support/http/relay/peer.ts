@@ -19,7 +19,9 @@ const noBytes = Buffer.alloc(0);
 /** Starts reading a socket, which pauses while more than a head's worth of bytes is waiting. */
 export function createPeer(socket: Socket): Peer {
   const peer: Peer = { socket, input: noBytes, isEnded: socket.destroyed || socket.readableEnded, waiters: [] };
-  const notify = () => wakeWaiters(peer);
+  const notify = () => {
+    for (const wake of peer.waiters.splice(0)) wake();
+  };
   const end = () => {
     peer.isEnded = true;
     notify();
@@ -53,10 +55,6 @@ export function createAppPeer(socket: Socket): Peer {
 /** Resolves when bytes have arrived, the socket takes bytes again, or the connection has ended. */
 export function waitForEvent({ waiters }: Peer): Promise<void> {
   return new Promise((resolve) => waiters.push(resolve));
-}
-
-export function wakeWaiters({ waiters }: Peer): void {
-  for (const wake of waiters.splice(0)) wake();
 }
 
 /** Removes up to `count` bytes from the input. */
