@@ -4,6 +4,7 @@ import type { DeploymentOutcome } from '../../apps/deployments/deployment.ts';
 import { loadDeploymentTimeout } from '../../config/load.ts';
 import { settings } from '../../config/settings.ts';
 import { type Deployed, type Deployment, type DeployOptions, runDeployment } from '../../operations/deploy/deploy.ts';
+import { watchVips } from '../../operations/deploy/moved-vips.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -43,7 +44,9 @@ export async function changeApps(
 ): Promise<number> {
   await confirmChange(context, destination, `${change.title.charAt(0).toUpperCase()}${change.title.slice(1)}`);
   const options = await readDeployOptions(context, destination);
-  return reportDeployments(context, [await runDeployment(context, destination, change, options)], { removedRoot });
+  const warnOfMovedVips = await watchVips(context, destination);
+  const result = await runDeployment(context, destination, change, options).finally(warnOfMovedVips);
+  return reportDeployments(context, [result], { removedRoot });
 }
 
 interface ReportOptions {

@@ -10,6 +10,7 @@ import { withMaskedOutput } from '../definitions/masked-output.ts';
 import type { Destination } from '../destination.ts';
 import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notices.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy.ts';
+import { watchVips } from './moved-vips.ts';
 import { recordPatchedFields } from './patched-fields.ts';
 
 interface DefinitionsOptions extends DeployOptions {
@@ -30,6 +31,7 @@ export async function deployDefinitions(
   const changes = orderByDependencies(definitions).flatMap((each) => splitIntoChanges(destination.marathon, each));
   await noteEarlierData(context, destination, definitions);
   await recordPatchedFields(context, destination, definitions);
+  const warnOfMovedVips = await watchVips(context, destination);
   for (const [i, next] of changes.entries())
     try {
       const earlierApps = changes.slice(0, i).flatMap((each) => each.apps);
@@ -50,8 +52,10 @@ export async function deployDefinitions(
     } catch (error) {
       const undeployedApps = changes.slice(i + 1).flatMap((each) => each.apps);
       if (undeployedApps.length > 0) context.progress.warn(`not deployed: ${undeployedApps.join(', ')}`);
+      await warnOfMovedVips();
       throw error;
     }
+  await warnOfMovedVips();
   return deployed;
 }
 
