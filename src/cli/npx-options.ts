@@ -22,18 +22,36 @@ const protectiveOptions = { 'keep-data': 'keepData', 'dry-run': 'dryRun', target
 export async function assertNoOptionKeptByNpx(context: CommandContext, command: CommandSpec): Promise<void> {
   const { env } = context;
   if (!/^['"]?(\S*\/)?devcluster(\.js)?['"]?$/.test(env.npm_lifecycle_script ?? '')) return;
-  for (const option of ['cluster', 'config', ...Object.keys(protectiveOptions)]) {
+  const shortForms = findShortClusterOptions(env);
+  for (const option of ['cluster', 'config', ...Object.keys(protectiveOptions), ...shortForms.keys()]) {
     // npm passes its settings on in variables.
-    const variable = `npm_config_${option.replace('-', '_')}`;
+    const variable = `npm_config_${option.replaceAll('-', '_')}`;
     const value = env[variable];
-    if (!value || !(await wouldChangeOutcome(context, command, option, value))) continue;
+    const cluster = shortForms.get(option);
+    const meant = cluster ? 'cluster' : option;
+    if (!value || !(await wouldChangeOutcome(context, command, meant, cluster ?? value))) continue;
     // A variable that npx has inherited, as from `npm run NAME --cluster=a`, wasn't on its command line.
     const npx = findNpm(env);
     if (npx === undefined || hasVariable(npx, variable, value) || isInNpmrc(env, option, value)) continue;
-    throw new DevclusterError('usage', 'USAGE', `npm has read --${option} as its own option, so nothing was done`, {
+    const flag = cluster ? '-c' : `--${option}`;
+    throw new DevclusterError('usage', 'USAGE', `npm has read ${flag} as its own option, so nothing was done`, {
       hint: verbatim("Put -- before the program's name: `npx --no -- devcluster …`."),
     });
   }
+}
+
+/** Maps the settings that npm has made of `-cNAME` or `-ycNAME` to the cluster's name. */
+function findShortClusterOptions(env: CommandContext['env']): Map<string, string> {
+  const options = new Map<string, string>();
+  for (const [variable, value] of Object.entries(env)) {
+    const name = variable.replaceAll('_', '-');
+    const [, option, cluster] = /^npm-config-([qvy]*c(?!(?:luster|onfig|olor)$)([a-z][a-z\d-]*))$/.exec(name) ?? [];
+    if (option && cluster && value === 'true') options.set(option, cluster);
+  }
+  // npm splits a name that consists of its own short options, such as `qa` and `app`.
+  if (env.npm_config_all && env.npm_config_loglevel) options.set('all', 'qa');
+  else if (env.npm_config_all && env.npm_config_parseable) options.set('all', 'app');
+  return options;
 }
 
 /** npm also passes on the settings of its files, such as the `target` for which native modules are built. */

@@ -133,6 +133,9 @@ describe('an option that npm reads as its own', () => {
 
   it.for([
     ['npx --no devcluster --cluster=other down', '--cluster'],
+    ['npx --no devcluster -cmy-other down', '-c'],
+    ['npx --no devcluster -ycother down', '-c'],
+    ['npx --no devcluster -cqa down', '-c'],
     ['npx --no devcluster --config=other.yml down', '--config'],
     ['npm exec --no devcluster down --keep-data', '--keep-data'],
   ] as const)('is refused in `%s`', async ([line, option], { workspace }) => {
@@ -144,7 +147,7 @@ describe('an option that npm reads as its own', () => {
 
   it("isn't confused with a setting in .npmrc", async ({ workspace }) => {
     const run = await install(workspace);
-    await writeFile(join(workspace.folder, '.npmrc'), 'target = 30.0.0 ; for native modules\n');
+    await writeFile(join(workspace.folder, '.npmrc'), 'target = 30.0.0 ; for native modules\ncheck-peers=true\n');
     expect((await run('npx --no -- devcluster apps --json')).stdout).toContain('NO_SUCH_CLUSTER');
     expect((await run('npx --no devcluster --target=prod apps')).stderr).toContain('npm has read --target');
   });
@@ -154,6 +157,7 @@ describe('an option that npm reads as its own', () => {
     const [other, own] = ['other', workspace.cluster].map((name) => `There was no cluster '${name}'.\n`);
     expect((await run('npx --no -- devcluster --cluster=other down')).stdout).toBe(other);
     expect((await run(`npx --no devcluster --cluster=${workspace.cluster} down`)).stdout).toBe(own);
+    expect((await run(`npx --no devcluster -c${workspace.cluster} down`)).stdout).toBe(own);
     expect((await run('npm run --silent remove --cluster=other')).stdout).toBe(`${other}${own}`);
   });
 });
