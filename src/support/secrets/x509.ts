@@ -27,7 +27,7 @@ const dayMs = 24 * 3600_000;
 const periodMs = 400 * dayMs;
 const authorityLifetimeMs = 20 * periodMs;
 
-/** The authority can only vouch for `domain` and the names below it, so trusting it exposes no other site. */
+/** The authority can only vouch for `domain` and the names below it, if the client checks a root's constraints; Java doesn't. */
 export async function createAuthority(domain: string, now = Date.now()): Promise<Authority> {
   const [key, serverKey] = await Promise.all([generateKey(), generateKey()]);
   const self = toAuthorityParty(domain, key);
