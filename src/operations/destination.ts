@@ -1,4 +1,6 @@
 import { join, resolve } from 'node:path';
+import { withMaskedMessages } from '../apps/definitions/masked-messages.ts';
+import { listShellValues } from '../apps/definitions/variables.ts';
 import type { Evidence } from '../apps/diagnosis/diagnose.ts';
 import { createEvidence } from '../apps/diagnosis/fetch.ts';
 import type { SecretSources } from '../apps/secrets/configured.ts';
@@ -55,7 +57,7 @@ export function createClusterDestination(
   return {
     name,
     url: plan.endpoints.marathon[0] ?? '',
-    marathon,
+    marathon: withMaskedMessages(marathon, listShellValues(record.config.variables, env)),
     mesos: async () => mesos,
     ownDeployments: trackOwnDeployments(join(statePaths(env).cluster(name).folder, 'deployments'), false),
     cluster: { plan, record, runtime },

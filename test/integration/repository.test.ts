@@ -86,6 +86,43 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
     expect([bundle, ...outputs.map(({ stdout, stderr }) => stdout + stderr)].join()).not.toMatch(/sesame|ledger-9c/);
   });
 
+  describe('a value from the shell that a task prints', () => {
+    const elsewhere = () => workspace.with({ env: { LEDGER: '' } });
+    const print = async (...args: string[]) => {
+      const { stdout, stderr } = await elsewhere().run(...args);
+      return stdout + stderr;
+    };
+
+    beforeAll(async () => {
+      const failure = 'echo cannot log in with ${CONNECTION}; exit 1';
+      const check = { protocol: 'COMMAND', command: { value: `[ -e passed ] || exec touch passed; ${failure}` } };
+      const healthChecks = [
+        { ...check, delaySeconds: 0, intervalSeconds: 2, timeoutSeconds: 1, maxConsecutiveFailures: 0 },
+      ];
+      const apps = [
+        { id: '/leaks/crash', cmd: failure },
+        { id: '/leaks/check', cmd: 'exec sleep 1000', healthChecks },
+      ];
+      await write({
+        'devcluster.yml': configuration('LEDGER'),
+        'leaks.json': JSON.stringify(apps.map((app) => ({ ...app, cpus: 0.1, mem: 16 }))),
+      });
+      await workspace.run('deploy', 'leaks.json', '--no-wait', '--json').json();
+    });
+    afterAll(() => workspace.run('remove', '/leaks', '--force', '--yes', '--json').json());
+
+    it.for([
+      ['status', /\/leaks\/check: unhealthy.*log in with \(secret\)/],
+      ['apps', /\/leaks\/check: unhealthy.*log in with \(secret\)/],
+      ['apps --json', /"line": "cannot log in with \(secret\)"/],
+      ['events --since 1h', /\/leaks\/crash .*log in with \(secret\)/],
+      ['events --since 1h --json', /"line":"cannot log in with \(secret\)"/],
+    ] as const)('is masked in `%s`, also in another shell', async ([line, masked]) => {
+      await expect.poll(() => print(...line.split(' ')), { timeout: 20_000 }).toMatch(masked);
+      expect(await print(...line.split(' '))).not.toContain('sesame');
+    });
+  });
+
   it('names the patch that has set an invalid value', async () => {
     const patches = 'patches: [{ app: /worker, set: { mem: 32 } }, { app: "*", set: { cpus: -1, env.DEBUG: True } }]';
     await write({ 'devcluster.yml': configuration('LEDGER') + patches });

@@ -1,5 +1,6 @@
 // Keeps the values that have come from the user's shell out of output. An app's label lists the fields that hold them,
 // so that they stay masked in another shell, and after the variable has changed.
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import { valueOr } from '../../support/errors.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { listStrings } from '../../support/values/list-strings.ts';
@@ -16,20 +17,47 @@ const contains = (text: string, value: string) =>
 
 /** Labels an app or pod with the paths of the fields that contain one of these values. */
 export function labelMaskedFields<A extends Readonly<Record<string, unknown>>>(app: A, values: readonly string[]): A {
-  const paths = listStrings(app)
-    .filter(({ text }) => values.some((value) => contains(text, value)))
-    // Marathon stores `uris` as `fetch`.
-    .map(({ steps }) => (steps[0] === 'uris' ? ['fetch', steps[1], 'uri'] : steps));
-  if (paths.length === 0 || !isObject(app.labels ?? {})) return app;
-  return { ...app, labels: { ...(app.labels as object | undefined), [maskedLabel]: JSON.stringify(paths) } };
+  const fields = listStrings(app).filter(({ text }) => values.some((value) => contains(text, value)));
+  return addListLabel(app, maskedLabel, fields.map(toStoredPath));
+}
+
+/** Labels an app or pod with the positions of these values in longer texts, since a task may print a value alone. */
+export function labelShellValues<A extends Readonly<Record<string, unknown>>>(app: A, values: readonly string[]): A {
+  const fields = listStrings(app).filter(({ text }) => !values.includes(text));
+  const positions = [...new Set(values)].flatMap((value) => {
+    const field = fields.find(({ text }) => contains(text, value));
+    const start = field?.text.indexOf(value) ?? 0;
+    return field ? [[toStoredPath(field), start, start + value.length]] : [];
+  });
+  return addListLabel(app, sourceLabels.shell, positions);
+}
+
+/** Marathon stores `uris` as `fetch`. */
+const toStoredPath = ({ steps }: { steps: readonly unknown[] }) =>
+  steps[0] === 'uris' ? ['fetch', steps[1], 'uri'] : steps;
+
+function addListLabel<A extends Readonly<Record<string, unknown>>>(app: A, name: string, list: unknown[]): A {
+  if (list.length === 0 || !isObject(app.labels ?? {})) return app;
+  return { ...app, labels: { ...(app.labels as object | undefined), [name]: JSON.stringify(list) } };
+}
+
+function readListLabel(app: unknown, name: string) {
+  const list: unknown = valueOr(() => JSON.parse(String(valueAt(app, ['labels', name]) ?? '[]')), []);
+  return Array.isArray(list) ? list.filter(Array.isArray) : [];
 }
 
 /** Returns the content of the fields that an app's or pod's label lists. */
 export function listMaskedValues(app: unknown): string[] {
-  const label = valueAt(app, ['labels', maskedLabel]);
-  const paths: unknown = typeof label === 'string' ? valueOr(() => JSON.parse(label), []) : [];
-  const values = Array.isArray(paths) ? paths.filter(Array.isArray).map((steps) => valueAt(app, steps)) : [];
+  const values = readListLabel(app, maskedLabel).map((steps) => valueAt(app, steps));
   return values.filter((value) => typeof value === 'string');
+}
+
+/** Lists what an app's or pod's tasks may print: its masked fields, the values inside of them, and their lines. */
+export function listTextsFromShell(app: unknown): string[] {
+  const positions = readListLabel(app, sourceLabels.shell);
+  const values = positions.map(([steps, start, end]) => String(valueAt(app, [steps].flat()) ?? '').slice(start, end));
+  const listLongLines = (text: string) => text.split(/\r?\n/).filter((line) => line.length >= 8);
+  return [...listMaskedValues(app), ...values].flatMap((text) => [text, ...listLongLines(text)]);
 }
 
 /**
@@ -55,4 +83,22 @@ export function maskValues<T>(content: T, values: readonly string[]): T {
   const maskText = (text: string) =>
     longestFirst.reduce((rest, value) => (contains(rest, value) ? rest.replaceAll(value, mask) : rest), text);
   return mapStrings(content as Json, maskText) as T;
+}
+
+/** These fields of events, activity entries and diagnoses have messages, or quote a task or its definition. */
+const messageField =
+  /^(message|reason|failure|lines?|sentence|end|check|answer|awaits|firstCheck|readiness|healthCheck|appDefinition|plan)$/;
+/** These fields inside of those have ids, states and addresses, which programs rely on. */
+const identifyingField = /^(id|app|pod|version|action|type|protocol|host)$/;
+
+export const hasMessage = (record: object) =>
+  Object.entries(record).some(([name, value]) => value && messageField.test(name));
+
+/** Masks these values in the messages of an event, an activity entry or a diagnosis. */
+export function maskMessages<T extends object>(record: T, values: readonly string[]): T {
+  if (values.length === 0) return record;
+  const maskText = (name: string, text: unknown) =>
+    typeof text === 'string' && !identifyingField.test(name) ? maskValues(text, values) : text;
+  const messages = Object.entries(record).filter(([name]) => messageField.test(name));
+  return { ...record, ...JSON.parse(JSON.stringify(Object.fromEntries(messages)), maskText) };
 }

@@ -141,8 +141,8 @@ function withoutSource(app: StoredVersion): object {
   return { ...definitionOf(app), labels: omitSourceLabels(app) };
 }
 
-/** Omits the labels about the source folder. The image's label stays, since an image is restored with the definition. */
+/** Omits the labels about the source folder. The others describe the definition and its image, so they stay. */
 function omitSourceLabels({ labels }: Pick<StoredVersion, 'labels'>): Record<string, string> {
-  const omitted: string[] = Object.values(sourceLabels).filter((name) => name !== sourceLabels.image);
+  const omitted: string[] = Object.values(sourceLabels).filter((name) => !/\.(image|shell)$/.test(name));
   return Object.fromEntries(Object.entries(labels ?? {}).filter(([name]) => !omitted.includes(name)));
 }

@@ -3,7 +3,7 @@
 
 import type { BlockedLookup } from '../../protocols/blocked-names.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
-import { findMaskedValues, maskValues } from '../definitions/masked-values.ts';
+import { listTextsFromShell, maskMessages } from '../definitions/masked-values.ts';
 import { describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
 import { explainPortShortage, explainResourceShortage, fixedPorts, type NodeCapacity } from './capacity.ts';
 import { anOffer, type Cause, findAppCause, type MarathonResponses, type UnreachableNode } from './cause.ts';
@@ -68,23 +68,22 @@ export async function diagnoseApps(responses: MarathonResponses, evidence: Evide
     (item, i) => (findNode && diagnoseLostNode(item, diagnoses[i], findNode)) ?? diagnoses[i] ?? [],
   );
   // A task's last lines may have a value from the user's shell.
-  const masked = all.map(({ app, kind, ...texts }) => {
-    const values = findMaskedValues([...responses.apps, ...responses.pods].find(({ id }) => id === app));
-    return { app, kind, ...maskValues(texts, values) } as Diagnosis;
-  });
-  return withBlockedLookups(masked, responses, evidence);
+  const definitions = [...responses.apps, ...responses.pods.map(({ spec }) => spec)];
+  const masked = all.map((each) =>
+    maskMessages(each, listTextsFromShell(definitions.find(({ id }) => id === each.app))),
+  );
+  return withBlockedLookups(masked, definitions, evidence);
 }
 
 /** Adds the blocked names that may be why tasks end, or don't get healthy. */
 async function withBlockedLookups(
   diagnoses: Diagnosis[],
-  { apps, pods }: MarathonResponses,
+  definitions: readonly { id: string; version: string }[],
   evidence: Evidence,
 ): Promise<Diagnosis[]> {
   const hasRun = ({ kind }: Diagnosis) => kind !== 'unplaced' && kind !== 'held';
   const lookups = diagnoses.some(hasRun) ? await evidence.blockedLookups?.() : undefined;
   if (!lookups?.length) return diagnoses;
-  const definitions = [...apps, ...pods.map(({ spec }) => spec)];
   const allDefinitions = JSON.stringify(definitions);
   return diagnoses.map((diagnosis) => {
     const definition = definitions.find(({ id }) => id === diagnosis.app);

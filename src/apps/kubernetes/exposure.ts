@@ -1,3 +1,4 @@
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { Labels } from '../../protocols/marathon/types.ts';
 import type { Manifest, ReportWarning } from './manifest.ts';
 import { isLabelKey } from './names.ts';
@@ -28,7 +29,7 @@ export function headlessServiceOf(name: string, labels: Labels): Manifest {
 
 /** Labels become annotations, whose values may be of any length. */
 export function annotationsOf(labels: Labels, warn: ReportWarning): Record<string, unknown> {
-  const entries = Object.entries(labels).filter(([key]) => !key.startsWith('HAPROXY_'));
+  const entries = Object.entries(labels).filter(([key]) => !key.startsWith('HAPROXY_') && key !== sourceLabels.shell);
   for (const [key, value] of entries)
     if (!isLabelKey(key))
       warn(

@@ -1,5 +1,7 @@
 import { resolve, sep } from 'node:path';
 import { allApps, imagesOf } from '../../apps/definitions/definition.ts';
+import { mapApps } from '../../apps/definitions/labels.ts';
+import { labelShellValues } from '../../apps/definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { type PlannedChanges, planChanges } from '../../apps/deployments/plan-changes.ts';
 import { labelFiles } from '../../apps/source/files-label.ts';
@@ -34,12 +36,13 @@ export async function compareWithRunning(
   const definitionFiles = definitions.map(({ source }) => resolve(context.cwd, source));
   const sourceFiles = saved.filter((file) => !definitionFiles.includes(file));
   const compare = async (file: RenderedDefinitions) => {
-    const { sources: sourceFolder = '' } = file;
+    const { sources: sourceFolder = '', shellValues = [] } = file;
+    const labelled = mapApps(file, (app) => labelShellValues(app, shellValues));
     const hasChangedSources =
       unreadFolders.has(sourceFolder) || sourceFiles.some((each) => each.startsWith(`${sourceFolder}${sep}`));
     return planChanges(
       destination.marathon,
-      await labelFiles(file, resolve(context.cwd, file.source)),
+      await labelFiles(labelled, resolve(context.cwd, file.source)),
       (app, id) =>
         outdatedApps.has(id) ||
         imagesOf(app).some((image) => rebuiltImages.includes(image)) ||

@@ -11,4 +11,6 @@ export const sourceLabels = {
   files: 'devcluster.files',
   /** Identifies the content of the image that was built for it. */
   image: 'devcluster.image',
+  /** Where the values from the user's shell are inside of longer texts: a list of `[path, start, end]` in JSON. */
+  shell: 'devcluster.shell',
 } as const;

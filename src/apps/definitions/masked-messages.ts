@@ -1,0 +1,42 @@
+// Masks values from the user's shell in what Marathon reports about tasks, so that no command has to.
+import { isUnreachable } from '../../clients/http.ts';
+import type { MarathonClient } from '../../clients/marathon.ts';
+import { findMaskedValues, hasMessage, listTextsFromShell, maskMessages } from './masked-values.ts';
+
+/**
+ * Wraps a client, so that its events, its activity log and the apps' last failures are masked.
+ * @param shellValues this shell's values, which are all that is known of an app whose versions are gone
+ */
+export function withMaskedMessages(marathon: MarathonClient, shellValues: readonly string[]): MarathonClient {
+  const versions = new Map<string, Promise<unknown>>();
+  const fetchVersion = (id: string, version: string) => {
+    const key = `${id} ${version}`;
+    const fetch = () => marathon.version(id, version).catch(() => marathon.podVersion(id, version));
+    // A request that has failed, as during a change of the leader, is repeated for the next message.
+    const forget = (error: unknown) => void (isUnreachable(error) && versions.delete(key));
+    if (!versions.has(key)) versions.set(key, fetch().catch(forget));
+    return versions.get(key);
+  };
+  const mask = async <T extends object>(record: T): Promise<T> => {
+    if (!hasMessage(record)) return record;
+    const { app, appId = app, version } = record as { app?: string; appId?: string; version?: string };
+    const definition = appId && version ? await fetchVersion(appId, version) : undefined;
+    return maskMessages(record, [...shellValues, ...listTextsFromShell(definition), ...findMaskedValues(record)]);
+  };
+  return {
+    ...marathon,
+    async appsWithTasks() {
+      return (await marathon.appsWithTasks()).map((app) => {
+        const values = [...shellValues, ...listTextsFromShell(app)];
+        return app.lastTaskFailure ? { ...app, lastTaskFailure: maskMessages(app.lastTaskFailure, values) } : app;
+      });
+    },
+    async activity(query) {
+      const activity = await marathon.activity(query);
+      return activity && { ...activity, entries: await Promise.all(activity.entries.map(mask)) };
+    },
+    async *events(signal, types) {
+      for await (const event of marathon.events(signal, types)) yield await mask(event);
+    },
+  };
+}

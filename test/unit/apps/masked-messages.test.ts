@@ -1,0 +1,66 @@
+import { expect, it } from 'vitest';
+import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
+import { withMaskedMessages } from '../../../src/apps/definitions/masked-messages.ts';
+import { labelMaskedFields, labelShellValues } from '../../../src/apps/definitions/masked-values.ts';
+import { planChanges } from '../../../src/apps/deployments/plan-changes.ts';
+import type { MarathonClient } from '../../../src/clients/marathon.ts';
+import { DevclusterError } from '../../../src/support/errors.ts';
+
+const version = '2026-01-01T00:00:00.000Z';
+const unlabelled = (value: string) => labelMaskedFields({ id: '/web', cmd: `serve --at ${value}`, version }, [value]);
+const defineApp = (value: string) => labelShellValues(unlabelled(value), [value]);
+
+/** Creates the client of a Marathon that has only this version of an app, and reports these events and entries. */
+function createClient(app: object | undefined, records: object[], shellValues: string[] = []) {
+  const reject = () => Promise.reject(new DevclusterError('notFound', 'MARATHON_NOT_FOUND', 'not found'));
+  const client = {
+    version: async () => app ?? reject(),
+    podVersion: reject,
+    activity: async () => ({ entries: records }),
+    async *events() {
+      yield* records;
+    },
+  };
+  return withMaskedMessages(client as unknown as MarathonClient, shellValues);
+}
+
+async function readEvents(client: MarathonClient): Promise<object[]> {
+  const events = [];
+  for await (const event of client.events(new AbortController().signal)) events.push(event);
+  return events;
+}
+
+it("masks an event's message, and keeps the same text in its address and id", async () => {
+  const event = { appId: '/web', version, host: '127.0.0.1', taskId: 'web.127.0.0.1', message: 'no 127.0.0.1' };
+  expect(await readEvents(createClient(defineApp('127.0.0.1'), [event]))).toEqual([
+    { ...event, message: 'no (secret)' },
+  ]);
+});
+
+it('masks the definitions in events', async () => {
+  const app = defineApp('open-sesame');
+  const events = [
+    { appDefinition: app },
+    { plan: { id: 'a', target: { apps: [app] } } },
+    { appId: '/web', version, healthCheck: { path: '/?key=open-sesame' } },
+  ];
+  expect(JSON.stringify(await readEvents(createClient(app, events)))).not.toContain('sesame');
+});
+
+it('masks a single line of a value with several', async () => {
+  const client = createClient(defineApp('first line\nsecond line'), [{ app: '/web', version, line: 'second line' }]);
+  expect(await client.activity({})).toMatchObject({ entries: [{ line: '(secret)' }] });
+});
+
+it("masks the history of a removed app with the shell's values", async () => {
+  const client = createClient(undefined, [{ app: '/web', version, line: 'no open-sesame' }], ['open-sesame']);
+  expect(await client.activity({})).toMatchObject({ entries: [{ line: 'no (secret)' }] });
+});
+
+it("doesn't change an app that an earlier release has deployed without the values' positions", async () => {
+  const deployed = unlabelled('open-sesame');
+  const marathon = { apps: async () => [deployed], pods: async () => [] } as unknown as MarathonClient;
+  const { changes, definitions } = await planChanges(marathon, toDefinitions('a.json', defineApp('open-sesame')));
+  expect(changes).toMatchObject([{ change: 'none' }]);
+  expect(definitions.apps).toEqual([deployed]);
+});
