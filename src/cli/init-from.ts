@@ -106,7 +106,8 @@ async function propose(context: InitContext, paths: readonly string[], config: C
   const proposal = await proposeConfigForSearch(context, search, config);
   const variables = search.variables.filter(({ name }) => !Object.hasOwn(config.variables ?? {}, name));
   reportSearch(context, { ...search, variables }, build ? proposal.build : undefined);
-  return { ...blockOutsideNames(proposal, config, !build), apps: proposal.files, variables };
+  const unsolved = [...search.broken, ...proposal.unsolved];
+  return { ...blockOutsideNames({ ...proposal, unsolved }, config, !build), apps: proposal.files, variables };
 }
 
 function ignoreUsageError(error: unknown): undefined {
@@ -116,7 +117,7 @@ function ignoreUsageError(error: unknown): undefined {
 /** The shell's variables that the user has to set. */
 function listSecretVariables({ solved, variables }: InitProposal): string[] {
   const secrets = solved.flatMap(({ kind, fix }) =>
-    kind === 'secret' && fix?.type === 'setting' ? Object.values(fix.value as object) : [],
+    kind === 'secret' && fix?.type === 'setting' ? (fix.value as { env: string }).env : [],
   );
   return [...new Set([...variables.flatMap(({ value }) => shellVariableOf(value) ?? []), ...secrets])];
 }

@@ -174,7 +174,10 @@ const secretSource = z.union([
   z.strictObject({
     file: withDescription(z.string(), "The file that holds the secret's value, relative to devcluster.yml"),
   }),
-  z.strictObject({ env: withDescription(z.string(), "The environment variable that holds the secret's value") }),
+  z.strictObject({
+    env: withDescription(z.string(), "The environment variable that holds the secret's value"),
+    fallbackEnv: z.optional(withDescription(z.string(), "The variable that is read if the one in env isn't set")),
+  }),
 ]);
 
 const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {

@@ -166,7 +166,7 @@ export interface Patch {
 }
 
 /** Where to read a secret's value when an app needs it; a configuration never contains the values themselves. */
-export type SecretSource = { file: string } | { env: string };
+export type SecretSource = { file: string } | { env: string; fallbackEnv?: string | undefined };
 
 type Optional<T> = { -readonly [K in keyof T]?: T[K] | undefined };
 

@@ -67,7 +67,8 @@ const nameOfPipe = (file: string) => (/\d$/.test(file) ? `pipe ${basename(file)}
 /** Returns the extension in lower case, because some programs save `APP.JSON`. */
 const extensionOf = (name: string) => extname(name).toLowerCase();
 
-async function listCandidateFiles(path: string): Promise<string[]> {
+/** Lists the files that `deploy` reads for a path. */
+export async function listCandidateFiles(path: string): Promise<string[]> {
   try {
     if (path === '-') return [resolveUserPath('', path)];
     if (!(await stat(path)).isDirectory()) return [path];

@@ -27,6 +27,8 @@ export interface LeftOut {
   /** The chosen file that defines the same app. */
   variantOf?: string;
   error?: DevclusterError;
+  /** Whether the file seems to be a definition with an error, rather than another program's file. */
+  isBroken?: boolean;
 }
 
 const dataFile = /\.(json|ya?ml)([._-][^/]*)?$|\.(te?mpl|tpl|template|mustache|j2|hbs|erb|marathon)$|marathonfile$/i;
@@ -58,10 +60,14 @@ const knownFields = new Set([
   ...legacyAppFields,
 ]);
 
-/** Finds the definitions among the files for which `isSearched` holds. */
+/**
+ * Finds the definitions among the files for which `isSearched` holds.
+ * @param expected the files that `deploy` would read. A broken one is reported, however little of it is left.
+ */
 export async function findCandidates(
   repository: Repository,
   isSearched: (path: string) => boolean,
+  expected: ReadonlySet<string> = new Set(),
 ): Promise<{ candidates: Candidate[]; leftOut: LeftOut[] }> {
   const buffer = Buffer.allocUnsafe(startBytes);
   const results: (Candidate | LeftOut | undefined)[] = repository.fixtures
@@ -69,8 +75,9 @@ export async function findCandidates(
     .map((path) => ({ path, reason: 'in a folder of tests' }));
   for (const path of repository.files) {
     if (!dataFile.test(path) || otherFile.test(path) || !isSearched(path)) continue;
-    if (likelyName.test(path) || contentKey.test(readStart(repository, path, buffer).toString('latin1')))
-      results.push(await inspectFile(path, readText(repository, path)));
+    const isLikely = expected.has(path) || likelyName.test(path);
+    if (isLikely || contentKey.test(readStart(repository, path, buffer).toString('latin1')))
+      results.push(await inspectFile(path, readText(repository, path), expected.has(path)));
   }
   return {
     candidates: results.filter((result) => result !== undefined && 'apps' in result),
@@ -78,22 +85,27 @@ export async function findCandidates(
   };
 }
 
-async function inspectFile(path: string, text: string | undefined): Promise<Candidate | LeftOut | undefined> {
+async function inspectFile(path: string, text: string | undefined, isExpected: boolean) {
   const hasLikelyName = likelyName.test(basename(path));
   if (text === undefined)
     return hasLikelyName ? { path, reason: `larger than ${maxFileBytes >> 20} MB; name it to use it` } : undefined;
   const source = toDefinitionText(path, text);
   const mayDefine = idKey.test(text) && (!source.isYaml || (topLevelYamlKey.test(text) && !isLargeData(text)));
-  const result = mayDefine || hasLikelyName ? await parseCandidate(source, false).catch(toLeftOut(path)) : undefined;
+  const isParsed = mayDefine || hasLikelyName || (isExpected && !(source.isYaml && isLargeData(text)));
+  const result = isParsed ? await parseCandidate(source, false).catch(toLeftOut(path, text)) : undefined;
   if (result && 'apps' in result && result.apps.length > 0 && result.apps.every(isApp)) return result;
   if (resourceKey.test(text) && isJob(text)) return { path, reason: 'a job for Chronos or Metronome' };
-  if (result && 'reason' in result) return hasLikelyName || resourceKey.test(text) ? result : undefined;
+  const isLikely = hasLikelyName || (mayDefine && resourceKey.test(text));
+  if (result && 'reason' in result && (isLikely || (isExpected && result.isBroken))) return result;
   return hasLikelyName ? { path, reason: 'it defines no app' } : undefined;
 }
 
-const toLeftOut = (path: string) => (error: unknown) => {
+const toLeftOut = (path: string, text: string) => (error: unknown) => {
   if (!(error instanceof DevclusterError)) throw error;
-  return { path, reason: error.message.split('\n')[0]!.replace(path, 'it'), error };
+  // A syntax error has details. A well-formed file without an id may belong to another program.
+  const lacksId = error.code === 'NOT_A_DEFINITION' && error.details === undefined;
+  const isBroken = !lacksId || text.trim() === '' || keyPattern('cmd|container').test(text);
+  return { path, reason: error.message.split('\n')[0]!.replace(path, 'it'), error, isBroken };
 };
 
 /** Mesos' tasks and other programs' records have an `id` and a `container` too, but mostly fields of their own. */

@@ -7,7 +7,7 @@ import { isObject } from '../../support/values/is-object.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import { mapStrings } from '../definitions/map-strings.ts';
 import { isBuiltIn, type Placeholder } from '../definitions/placeholders.ts';
-import { nameSecretVariable } from '../preflight/secret-variables.ts';
+import { nameSecretVariables } from '../preflight/secret-variables.ts';
 import type { Candidate } from './candidates.ts';
 import { type Default, isSecret, isSecretName } from './defaults.ts';
 import type { ImageMatch } from './images.ts';
@@ -61,7 +61,7 @@ function proposeVariable(name: string, all: readonly Use[], evidence: Evidence):
   const mayBeSecret = isFreeText(use.pointer) || /\/(credential\/secret|env|environment)$/.test(use.pointer);
   const isHidden = found !== undefined && isSecret(mayBeSecret ? name : '', found.value);
   if (mayBeSecret && (isHidden || [name, ...needed.map(findKey)].some(isSecretName))) {
-    const env = /^\w+$/.test(name) && !taskVariable.test(name) ? name : nameSecretVariable(name);
+    const env = /^\w+$/.test(name) && !taskVariable.test(name) ? name : nameSecretVariables(name).env;
     return { name, value: { env }, origin: 'shell' };
   }
   if (!found || isHidden) return { name, value: guess, origin: 'guess' };

@@ -44,8 +44,9 @@ export function formatInline(value: unknown): string {
 /** Formats one paragraph for each remedy, with a line for each finding that the remedy solves. */
 export function formatFindings(findings: readonly Finding[]): string[] {
   const lines = new Map<string, Set<string>>();
-  for (const { file, app, field, problem, remedy } of findings)
-    lines.set(remedy, (lines.get(remedy) ?? new Set<string>()).add(`${file}: ${app}: ${field}: ${problem}`));
+  const describe = ({ file, app, field, problem }: Finding) => [file, app, field, problem].filter(Boolean).join(': ');
+  for (const each of findings)
+    lines.set(each.remedy, (lines.get(each.remedy) ?? new Set<string>()).add(describe(each)));
   return [...lines].map(([remedy, problems]) => [...problems, remedy].join('\n  '));
 }
 

@@ -6,7 +6,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { imagesOf } from '../definitions/definition.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 import { createFinding, describeFix, itemPath, patch, setting } from './findings.ts';
-import { nameSecretVariable } from './secret-variables.ts';
+import { nameSecretVariables } from './secret-variables.ts';
 import type { Finding, Prerequisites, Workload } from './types.ts';
 import { appOf, defaultNetwork, placeholder, podContainersOf } from './workloads.ts';
 
@@ -30,7 +30,7 @@ export function checkPrerequisites(workload: Workload, missing: Prerequisites): 
     }),
     ...listUris(workload).flatMap((uri) => checkUri(workload, uri, missing)),
     ...secrets.map(({ key, source }) => {
-      const fix = setting(['secrets', source], { env: nameSecretVariable(source) });
+      const fix = setting(['secrets', source], nameSecretVariables(source));
       const remedy = adaptCommands`${describeFix(fix, workload.id)} Or run \`devcluster secret set ${source}\`.`;
       const problem = `there is no secret '${source}'`;
       return createFinding(workload, { kind: 'secret', field: `secrets[${key}]`, problem, fix, remedy });

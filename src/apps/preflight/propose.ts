@@ -8,6 +8,7 @@ import { valueAt } from '../../support/values/value-at.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import type { Json } from '../definitions/map-strings.ts';
 import { patchDocument } from '../definitions/patches.ts';
+import { secretPath } from '../secrets/store.ts';
 import { createFinding, setting } from './findings.ts';
 import { checkUpgrades } from './host-ports.ts';
 import { runPreflight } from './preflight.ts';
@@ -16,7 +17,7 @@ import { proposeAliases } from './propose-aliases.ts';
 import { chooseTaskPorts } from './propose-ports.ts';
 import { chooseNodeSize } from './resources.ts';
 import { dcosPlatform } from './roles.ts';
-import { nameSecretVariable } from './secret-variables.ts';
+import { nameSecretVariables } from './secret-variables.ts';
 import type { Finding, LocalCluster, Prerequisites, Workload } from './types.ts';
 import { readWorkloads } from './workloads.ts';
 
@@ -100,12 +101,12 @@ export function proposeConfig(
 const keyOf = ({ app, fix }: Finding) => JSON.stringify([app, fix]);
 
 function stillMissing(missing: Prerequisites, { network, secrets }: ClusterConfig): Prerequisites {
-  const without = (all: ReadonlySet<string>, provided: readonly string[]) =>
-    new Set([...all].filter((name) => !provided.includes(name)));
+  const without = (all: ReadonlySet<string>, provided: readonly string[], normalize = (name: string) => name) =>
+    new Set([...all].filter((name) => !provided.map(normalize).includes(normalize(name))));
   return {
     files: missing.files,
     dockerNetworks: without(missing.dockerNetworks, network.dockerNetworks ?? []),
-    secrets: without(missing.secrets, Object.keys(secrets)),
+    secrets: without(missing.secrets, Object.keys(secrets), secretPath),
   };
 }
 
@@ -122,17 +123,21 @@ export function isValidFix({ fix }: Finding): boolean {
   return configSchema.safeParse(raw).success && checkRules(raw).length === 0;
 }
 
-/** Gives each secret a variable of its own: `shop/db-key` and `shop-db/key` would otherwise share one. */
+/**
+ * Gives each secret one variable of its own: `shop/db-key` and `shop-db/key` are two secrets, and `db/key` and `/db/key`
+ * are one. Each spelling uses up a number, so that later secrets keep the variables that release 0.4.0 gave them.
+ */
 function separateSecretVariables(findings: readonly Finding[], { secrets }: ClusterConfig): Finding[] {
   const taken = new Set(Object.values(secrets).flatMap((source) => ('env' in source ? source.env : [])));
-  const variables = new Map<string, string>();
+  const variables = new Map<string, ReturnType<typeof nameSecretVariables>>();
   return findings.map((finding) => {
     if (finding.kind !== 'secret' || finding.fix?.type !== 'setting') return finding;
     const secret = finding.fix.path[1]!;
-    const env = variables.get(secret) ?? nameSecretVariable(secret, taken);
-    variables.set(secret, env);
-    taken.add(env);
-    return { ...finding, fix: setting(finding.fix.path, { env }) };
+    const own = variables.get(secret) ?? nameSecretVariables(secret, taken);
+    variables.set(secret, own);
+    taken.add(own.env);
+    const [, first] = [...variables].find(([spelling]) => secretPath(spelling) === secretPath(secret))!;
+    return { ...finding, fix: setting(finding.fix.path, first) };
   });
 }
 

@@ -1,18 +1,26 @@
-/** Shells, terminals and devcluster itself set these variables, so they can't hold a secret. */
-const reservedVariable =
-  /^((OLD)?PWD|HOME|PATH|USER(NAME)?|LOGNAME|SHELL|SHLVL|HOST(NAME)?|E?[UG]ID|PPID|GROUPS|IFS|PS\d|RANDOM|SECONDS|LINES|COLUMNS|LANG(UAGE)?|TERM|TZ|TMP(DIR)?|EDITOR|PAGER|DISPLAY|MAIL|NAME|CI|_|SSH_AUTH_SOCK|(LC|XDG|DEVCLUSTER)_\w+)$/;
+/** Shells set these variables themselves, so a secret is never read from one. */
+const shellVariable =
+  /^((OLD)?PWD|HOME|PATH|USER|LOGNAME|SHELL|SHLVL|HOSTNAME|E?UID|PPID|GROUPS|IFS|PS\d|RANDOM|SECONDS|LINES|COLUMNS|TERM|_?)$/;
+
+/** Some systems set these variables, so a secret is only read from one if its own variable isn't set. */
+const systemVariable =
+  /^((USER)?NAME|HOST|E?GID|LANG(UAGE)?|TZ|TMP(DIR)?|EDITOR|PAGER|DISPLAY|MAIL|CI|SSH_AUTH_SOCK|(LC|XDG|DEVCLUSTER)_\w+)$/;
 
 /**
- * Names the shell variable from which a secret is read: `shop/db-key` becomes `SHOP_DB_KEY`.
+ * Names the shell variable from which a secret is read: `shop/db-key` becomes `SHOP_DB_KEY`. If the variable needs
+ * another name, the plain one is its fallback, since scripts for release 0.3.0 export that.
  * @param taken the variables of other secrets
  */
-export function nameSecretVariable(secret: string, taken: ReadonlySet<string> = new Set()): string {
+export function nameSecretVariables(
+  secret: string,
+  taken: ReadonlySet<string> = new Set(),
+): { env: string; fallbackEnv?: string } {
   const plain = secret
     .replace(/^\W+/, '')
     .replace(/\W|^(?=\d)/g, '_')
     .toUpperCase();
-  const name = plain === '' || reservedVariable.test(plain) ? `SECRET_${plain}` : plain;
-  let candidate = name;
-  for (let number = 2; taken.has(candidate); number++) candidate = `${name}_${number}`;
-  return candidate;
+  const name = shellVariable.test(plain) || systemVariable.test(plain) ? `SECRET_${plain}` : plain;
+  let env = name;
+  for (let number = 2; taken.has(env); number++) env = `${name}_${number}`;
+  return env === plain || shellVariable.test(plain) ? { env } : { env, fallbackEnv: plain };
 }

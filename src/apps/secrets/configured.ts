@@ -45,8 +45,8 @@ export async function storeConfiguredSecrets(
 
 async function readSource(source: SecretSource, { env, folder }: SecretEnvironment): Promise<Buffer> {
   if ('env' in source) {
-    const value = env[source.env];
-    if (value === undefined) throw new Error(`the variable ${source.env} is not set`);
+    const value = env[source.env] ?? env[source.fallbackEnv ?? source.env];
+    if (value === undefined) throw new Error(`the ${describeSource(source)} is not set`);
     return Buffer.from(value);
   }
   try {
@@ -76,5 +76,6 @@ export function extractSecret(bytes: Buffer): Buffer {
 }
 
 export function describeSource(source: SecretSource): string {
-  return 'env' in source ? `variable ${source.env}` : `file ${source.file}`;
+  if (!('env' in source)) return `file ${source.file}`;
+  return `variable ${source.env}${source.fallbackEnv ? ` or ${source.fallbackEnv}` : ''}`;
 }

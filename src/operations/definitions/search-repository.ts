@@ -1,7 +1,7 @@
 // Searches a repository for what `init --from` needs. It only reads files, and runs nothing from the repository.
 import { statSync } from 'node:fs';
 import { basename, relative, resolve } from 'node:path';
-import { readTexts } from '../../apps/definitions/files.ts';
+import { listCandidateFiles, readTexts } from '../../apps/definitions/files.ts';
 import { type Candidate, findCandidates, type LeftOut, parseCandidate } from '../../apps/discovery/candidates.ts';
 import { createDefaultsFinder } from '../../apps/discovery/defaults.ts';
 import { type Dockerfile, listDockerfiles } from '../../apps/discovery/dockerfiles.ts';
@@ -10,6 +10,7 @@ import { toIdPart } from '../../apps/discovery/names.ts';
 import { listRepository } from '../../apps/discovery/repository.ts';
 import { type ProposedVariable, proposeVariables } from '../../apps/discovery/variables.ts';
 import { chooseVariants } from '../../apps/discovery/variants.ts';
+import type { Finding } from '../../apps/preflight/types.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 
 export interface SearchResult {
@@ -17,6 +18,8 @@ export interface SearchResult {
   name: string;
   files: Candidate[];
   leftOut: LeftOut[];
+  /** The definitions that are left out because they can't be read. */
+  broken: Finding[];
   dockerfiles: Dockerfile[];
   built: ImageMatch[];
   pulled: ImageUse[];
@@ -34,7 +37,9 @@ export async function searchRepository(cwd: string, paths: readonly string[], bu
   const readNamed = async (path: string) =>
     parseCandidate({ ...(await readTexts(resolve(cwd, path)))[0]!, path }, true);
   const named = await Promise.all(paths.filter((path) => !folders.includes(path)).map(readNamed));
-  const found = await findCandidates(repository, (path) => isInside(folders, path) && !paths.includes(path));
+  const lists = await Promise.all(folders.map((folder) => listCandidateFiles(resolve(cwd, folder)).catch(() => [])));
+  const expected = new Set(lists.flat().map((file) => relative(cwd, file)));
+  const found = await findCandidates(repository, (path) => isInside(folders, path) && !paths.includes(path), expected);
   const { chosen: files, leftOut } = chooseVariants([...named, ...found.candidates]);
   if (files.every(({ apps }) => apps.length === 0)) throw explainEmptySearch(paths, found.leftOut);
   const dockerfiles = listDockerfiles(repository);
@@ -45,7 +50,14 @@ export async function searchRepository(cwd: string, paths: readonly string[], bu
   const name = toIdPart(basename(cwd));
   const findDefaults = createDefaultsFinder(repository, found.candidates.concat(named));
   const variables = proposeVariables(files, { name, images: built, findDefaults });
-  return { name, files, leftOut: [...leftOut, ...found.leftOut], dockerfiles, built, pulled, variables };
+  const broken = found.leftOut.filter(({ isBroken }) => isBroken).map(toFinding);
+  leftOut.push(...found.leftOut.filter(({ isBroken }) => !isBroken));
+  return { name, files, leftOut, broken, dockerfiles, built, pulled, variables };
+}
+
+function toFinding({ path: file, reason: problem, error }: LeftOut): Finding {
+  const remedy = `The file is left out of \`apps\`. ${error?.hint ?? 'Correct it.'}`;
+  return { kind: 'syntax', file, app: '', field: '', problem, remedy };
 }
 
 function explainEmptySearch(paths: readonly string[], leftOut: readonly LeftOut[]): DevclusterError {

@@ -68,6 +68,22 @@ describe('the store', () => {
     },
   );
 
+  it("reads `fallbackEnv` only if `env` isn't set, and has no other fallback", async () => {
+    const store = createSecretStore(join(folder, 'secrets'));
+    const sources = {
+      a: { env: 'A', fallbackEnv: 'USERNAME' },
+      b: { env: 'B', fallbackEnv: 'USERNAME' },
+      c: { env: 'C', fallbackEnv: 'D' },
+      username: { env: 'SECRET_USERNAME' },
+    };
+    const { problems } = await storeConfiguredSecrets(store, sources, { env: { A: 'own', USERNAME: 'alice' }, folder });
+    expect(problems).toEqual([
+      "the secret 'c' can't be read: the variable C or D is not set",
+      "the secret 'username' can't be read: the variable SECRET_USERNAME is not set",
+    ]);
+    expect([await store.read('a'), await store.read('b')].map(String)).toEqual(['own', 'alice']);
+  });
+
   it('is filled from what the configuration names, and says what is missing', async () => {
     await writeFile(join(folder, 'password'), 'from a file\n');
     execFileSync('mkfifo', [join(folder, 'pipe')]);

@@ -45,6 +45,36 @@ const app = (id: string, image = 'registry.example.com/team/code:1', fields: obj
 
 const dockerfile = (...lines: string[]) => ['FROM base:1', ...lines, ''].join('\n');
 
+describe('a broken file', () => {
+  it.for([
+    ['a comma too many', '{"id": "/api", "cpus": 0.1, "cmd": "serve",}'],
+    ['no resources', '{"id": "/api", "cmd": "serve",}'],
+    ['only its beginning', '{"id": "/ap'],
+    ['no id', '{"cmd": "serve"}'],
+    ['no content', ''],
+  ])('is a finding and a warning if it has %s', async ([, text]) => {
+    const files = { 'm/web.json': app('/web'), 'm/api.json': text!, 'm/package.json': { name: 'shop' } };
+    const { code, stdout, stderr } = await init(files, '--from', 'm', '--json', '-q');
+    expect(code).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({
+      apps: ['m/web.json'],
+      findings: [{ kind: 'syntax', file: 'm/api.json' }],
+    });
+    expect(stderr).toMatch(/^warning: m\/api\.json: /);
+  });
+
+  it('is reported with its line, also below the folder', async () => {
+    const { stderr } = await init({ 'web.json': app('/web'), 'ops/api.json': '{"id": "/api",\n"cpus": 1,}' });
+    expect(stderr).toMatch(/^warning: ops\/api\.json: .*line 2/m);
+  });
+
+  it("isn't confused with another program's file", async () => {
+    const others = { 'compose.yml': 'services: { db: { cpus: 1 } }', 'tsconfig.json': '{ // none\n}', 'a.json': [] };
+    const { stdout } = await init({ 'web.json': app('/web'), ...others }, '--from', '.', '--build', '--json');
+    expect(JSON.parse(stdout).findings).toEqual([]);
+  });
+});
+
 describe('files', () => {
   it('are found by their content, in any folder and language', async () => {
     const { config, stderr } = await init({

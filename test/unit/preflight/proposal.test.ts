@@ -66,13 +66,32 @@ it('proposes the other settings for an app with an error that no patch repairs',
   expect(propose(apps).unsolved).toMatchObject([{ kind: 'syntax', field: '/healthChecks(0)/protocol' }]);
 });
 
-it('reads each secret from a variable of its own, and from none that shells set', () => {
+describe('secrets', () => {
   const using = (source: string, i: number) =>
     app({ id: `/app-${i}`, env: { KEY: { secret: 'a' } }, secrets: { a: { source } } });
-  expect(configFor(['shop/db-key', 'shop-db/key', 'pwd', 'shop/db-key'].map(using)).secrets).toEqual({
-    'shop/db-key': { env: 'SHOP_DB_KEY' },
-    'shop-db/key': { env: 'SHOP_DB_KEY_2' },
-    pwd: { env: 'SECRET_PWD' },
+  const proposeSecrets = (...sources: string[]) => configFor(sources.map(using)).secrets;
+
+  it('each get a variable of their own, with the plain name as a fallback', () => {
+    expect(proposeSecrets('shop/db-key', 'shop-db/key', 'username', 'shop/db-key')).toEqual({
+      'shop/db-key': { env: 'SHOP_DB_KEY' },
+      'shop-db/key': { env: 'SHOP_DB_KEY_2', fallbackEnv: 'SHOP_DB_KEY' },
+      username: { env: 'SECRET_USERNAME', fallbackEnv: 'USERNAME' },
+    });
+  });
+
+  it('are never read from a variable that shells set', () => {
+    expect(proposeSecrets('pwd', 'user')).toEqual({
+      pwd: { env: 'SECRET_PWD' },
+      user: { env: 'SECRET_USER' },
+    });
+  });
+
+  it("have one variable for all spellings of a name, without changing the others' numbers", () => {
+    expect(proposeSecrets('db/password', '/db/password', 'db-password')).toEqual({
+      'db/password': { env: 'DB_PASSWORD' },
+      '/db/password': { env: 'DB_PASSWORD' },
+      'db-password': { env: 'DB_PASSWORD_3', fallbackEnv: 'DB_PASSWORD' },
+    });
   });
 });
 
