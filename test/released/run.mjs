@@ -3,7 +3,7 @@
 // Builds each commit in docs/releases.md from this repository's history, makes clusters with it (as processes, and in
 // Docker where an engine answers; running, stopped, and removed with their data kept) and checks after `up` of this
 // version that everything is there. In Docker, it also runs the programs of behaviours.mjs with this version, and with
-// the release that they were written against.
+// the release that they were written against. The programs of init-programs.mjs run likewise, without Docker.
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { behaviours, createWorkbench } from './behaviours.mjs';
 import { check, fill, tasksOf } from './contents.mjs';
+import { listInitPrograms } from './init-programs.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const page = readFileSync(join(root, 'docs/releases.md'), 'utf8');
@@ -42,7 +43,9 @@ for (const commit of wanted.length > 0 ? wanted : released) {
     for (const [state, meeting] of Object.entries(meetings))
       await report(`${commit} ${runtime}, ${state}`, () => open(clone, runtime, meeting, commit));
   if (behaviours[commit]) await checkBehaviours(clone, commit, behaviours[commit]);
+  for (const [title, run] of listInitPrograms(clone, work, commit)) await report(`${commit}: ${title}`, run);
 }
+for (const [title, run] of listInitPrograms(root, work)) await report(`this version: ${title}`, run);
 await checkBehaviours(root, 'this version', Object.assign({}, ...Object.values(behaviours)));
 
 async function report(title, run) {
