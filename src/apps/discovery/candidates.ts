@@ -90,8 +90,8 @@ async function inspectFile(path: string, text: string | undefined, isExpected: b
   if (text === undefined)
     return hasLikelyName ? { path, reason: `larger than ${maxFileBytes >> 20} MB; name it to use it` } : undefined;
   const source = toDefinitionText(path, text);
-  const mayDefine = idKey.test(text) && (!source.isYaml || (topLevelYamlKey.test(text) && !isLargeData(text)));
-  const isParsed = mayDefine || hasLikelyName || (isExpected && !(source.isYaml && isLargeData(text)));
+  const mayDefine = idKey.test(text) && (!source.isYaml || topLevelYamlKey.test(text));
+  const isParsed = hasLikelyName || ((mayDefine || isExpected) && !isLargeYaml(source));
   const result = isParsed ? await parseCandidate(source, false).catch(toLeftOut(path, text)) : undefined;
   if (result && 'apps' in result && result.apps.length > 0 && result.apps.every(isApp)) return result;
   if (resourceKey.test(text) && isJob(text)) return { path, reason: 'a job for Chronos or Metronome' };
@@ -99,6 +99,8 @@ async function inspectFile(path: string, text: string | undefined, isExpected: b
   if (result && 'reason' in result && (isLikely || (isExpected && result.isBroken))) return result;
   return hasLikelyName ? { path, reason: 'it defines no app' } : undefined;
 }
+
+const isLargeYaml = ({ isYaml, text }: DefinitionText) => isYaml && isLargeData(text);
 
 const toLeftOut = (path: string, text: string) => (error: unknown) => {
   if (!(error instanceof DevclusterError)) throw error;
