@@ -1,6 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { applyStoredOverrides } from '../cluster/up/prepare.ts';
+import { expandNodes } from '../config/defaults.ts';
 import { type ConfigSources, type LoadedConfig, loadConfig } from '../config/load.ts';
 import { listChangedSettings, toRawConfig } from '../config/recorded.ts';
 import { valueOr } from '../support/errors.ts';
@@ -17,7 +18,10 @@ export async function loadConfigOrRecorded(context: CommandContext, sources: Con
   const record = loaded.file ? undefined : await toClusterContext(context).records.read(loaded.config.name);
   const file = record?.configFile;
   if (!record || !file) return loaded;
-  const isInFolder = valueOr(() => isWithin(realpathSync(dirname(file)), realpathSync(context.cwd)), false);
+  // Only a devcluster.yml is found from the folders below its own.
+  const isOwnFolder = (folder: string, cwd: string) =>
+    /^devcluster\.ya?ml$/.test(basename(file)) ? isWithin(folder, cwd) : folder === cwd;
+  const isInFolder = valueOr(() => isOwnFolder(realpathSync(dirname(file)), realpathSync(context.cwd)), false);
   if (isInFolder && !existsSync(file)) {
     const dropped = listChangedSettings(record.config, applyStoredOverrides(loaded, record));
     const warning = `${file} is gone, so these settings return to their defaults: ${dropped.join(', ')}`;
@@ -27,5 +31,11 @@ export async function loadConfigOrRecorded(context: CommandContext, sources: Con
     `Using the settings that '${record.name}' got from ${file}; its apps aren't deployed from here.`,
   );
   const recorded = await loadConfig(sources, toRawConfig(record.config));
-  return { ...recorded, overrides: loaded.overrides, file, isRecorded: true };
+  const { nodes } = record.config;
+  const dropsNodeSettings =
+    loaded.overrides.nodes && JSON.stringify(nodes) !== JSON.stringify(expandNodes(nodes.length));
+  const warning = dropsNodeSettings
+    ? `the number of nodes replaces the list of nodes from ${file}, with its settings`
+    : undefined;
+  return { ...recorded, overrides: loaded.overrides, file, isRecorded: true, warning };
 }

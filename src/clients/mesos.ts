@@ -275,7 +275,7 @@ function createFileReaders(endpoint: ServiceEndpoint): Pick<MesosClient, 'read' 
 
 function mesosError(what: string, { status, body }: HttpReply): DevclusterError {
   const text = body.toString('utf8').slice(0, 300);
-  return new DevclusterError('unexpected', 'MESOS_ERROR', `${what} ${status}: ${text}`);
+  return new DevclusterError('unexpected', 'MESOS_ERROR', `${what} ${status}: ${text}`, { details: { status } });
 }
 
 /** The same threshold as Marathon's. */

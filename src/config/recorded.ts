@@ -1,19 +1,21 @@
 // A cluster's record has its configuration with all defaults. These functions treat that like a configuration file.
+import { components as allComponents, type Component } from '../protocols/components.ts';
 import { valueAt } from '../support/values/value-at.ts';
 import { settingRows, settings } from './settings.ts';
 import type { ClusterConfig, RawConfig } from './types.ts';
 
 /** Converts a configuration back to settings from which `applyDefaults` makes the same one. */
 export function toRawConfig({ nodes, components, ...config }: ClusterConfig): RawConfig {
-  const rawComponents = Object.entries(components).map(([name, { leftOut, ...component }]) => [
-    name,
-    // `loadBalancer` says whether that component runs, and one that is `newer` than the cluster is added by `up`.
-    leftOut === true && (name !== 'load-balancer' || config.loadBalancer) ? false : component,
-  ]);
+  // `loadBalancer` says whether that component runs, and one that is `newer` than the cluster is added by `up`.
+  const isEnabled = (name: Component) =>
+    components[name].leftOut !== true || (name === 'load-balancer' && !config.loadBalancer);
+  const rawComponents = Object.entries(components).map(([name, { leftOut: _, ...component }]) => [name, component]);
   return {
     ...config,
     nodes: nodes.map(({ taskPorts, ...node }) => ({ ...node, ports: taskPorts })),
     components: Object.fromEntries(rawComponents),
+    // Unlike `false` under `components`, this list gives way to --only.
+    only: allComponents.filter(isEnabled),
     // The record may have the short --timeout of one earlier command.
     timeouts: { ...config.timeouts, up: Math.max(config.timeouts.up, settings['timeouts.up'].default) },
   };

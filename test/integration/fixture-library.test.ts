@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -391,4 +391,17 @@ describe('a catalog entry that apps need', async () => {
     });
     expect(await clusters()).toEqual(before);
   });
+});
+
+it('starts and resets a cluster whose master wants credentials for writes', async () => {
+  const credentials = join(stateHome, 'credentials.json');
+  await writeFile(credentials, JSON.stringify({ credentials: [{ principal: 'operator', secret: 'secret' }] }));
+  const flags = { authenticate_http_readwrite: true, credentials };
+  const cluster = await start({ components: { 'mesos-master': { flags } } });
+  try {
+    expect((await fetch(`${cluster.endpoints.mesos[0]}/quota`)).status).toBe(401);
+    await cluster.reset();
+  } finally {
+    await cluster.stop();
+  }
 });

@@ -3,6 +3,7 @@ import { isOutOfFiles } from '../../support/files/open-files.ts';
 import { probeHttp } from '../../support/http/probe.ts';
 import type { Network } from '../../support/net/network.ts';
 import { type Clock, systemClock } from '../../support/time/clock.ts';
+import { overloadMs } from '../../support/time/lag-aware-clock.ts';
 import { afterRunningTime } from '../../support/time/running-time.ts';
 
 /** The result of a health or readiness probe: the task's status and the start of the body, or why it didn't respond. */
@@ -21,8 +22,9 @@ export interface Prober {
 
 /** Probes tasks over the node's own network. On an overloaded machine, a task gets longer than its timeout. */
 export function createProber(network: Network, clock: Clock = systemClock): Prober {
+  const isOverloaded = () => (clock.lostMs?.() ?? 0) >= overloadMs;
   const startTimer = (timeoutMs: number, onTimeout: () => void) =>
-    afterRunningTime(clock, timeoutMs + clock.lagAllowanceMs(), onTimeout);
+    afterRunningTime(clock, timeoutMs + (isOverloaded() ? clock.lagAllowanceMs() : 0), onTimeout);
   const get = async (url: string, timeoutMs: number, bodyBytes: number): Promise<ProbeResult> => {
     let informationalStatus: number | undefined;
     const onInformation = (status: number) => void (informationalStatus = status);

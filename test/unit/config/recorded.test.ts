@@ -34,3 +34,8 @@ it('lists only the settings that differ', () => {
   const before = record({ loadBalancer: true, network: { blocked: ['db.example.com'] } });
   expect(listChangedSettings(before, record({}))).toEqual(['loadBalancer', 'network.blocked']);
 });
+
+it('lets --only add a component that was left out', () => {
+  const only = ['zookeeper', 'mesos-master'] as const;
+  expect(record({ ...toRawConfig(record({ only: ['zookeeper'] })), only })).toEqual(record({ only }));
+});

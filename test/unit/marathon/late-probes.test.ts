@@ -31,10 +31,18 @@ it("doesn't count the time in which Marathon couldn't run", async () => {
 it('gives an app longer while the machine is known to be overloaded', async () => {
   const overloaded = createManualClock();
   overloaded.overload(3000);
-  const { clock, result, response } = await startProbe(overloaded);
+  const { clock, result, response } = await startProbe({ ...overloaded, lostMs: () => 5000 });
   clock.advance(4900);
   response.end();
   expect(await result).toMatchObject({ responded: true });
+});
+
+it("keeps an app's timeout after a single short stall", async () => {
+  const stalled = createManualClock();
+  stalled.overload(1200);
+  const { clock, result } = await startProbe({ ...stalled, lostMs: () => 400 });
+  clock.advance(2000);
+  expect(await result).toMatchObject({ responded: false });
 });
 
 it.each([
