@@ -36,7 +36,7 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
   });
 
   it('has a container for each program, in the network of a holder', async () => {
-    expect(made).toMatchObject({ state: 'running', engine: 'mixed' });
+    expect(made, JSON.stringify(made)).toMatchObject({ state: 'running', engine: 'mixed' });
     const holder = await workspace.inspect('node-1');
     expect(holder.Config.Labels['devcluster.kind']).toBe('holder');
     expect(holder.Config.Hostname).toBe('node-1');
