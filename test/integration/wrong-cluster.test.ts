@@ -112,6 +112,29 @@ describe('`up` without the file that the cluster came from', () => {
       /^warning: \S+ is gone, so .*loadBalancer.*network\.blocked/,
     );
   });
+
+  it("keeps the settings of a deleted --config file in the folders below that file's", async ({ workspace }) => {
+    const file = join(workspace.folder, 'ci.yml');
+    const below = workspace.with({ folder: join(workspace.folder, 'web') });
+    await mkdir(join(workspace.folder, 'web'));
+    await writeFile(file, JSON.stringify({ nodes: 1, only: ['zookeeper'], network: { blocked: ['db.example.com'] } }));
+    await workspace.run('up', '--config', file, '--json').json();
+    await rm(file);
+    expect((await below.run('up')).stderr).toContain(`got from ${file}`);
+    expect((await workspace.run('up', '--quiet')).stderr).toMatch(/^warning: \S+ is gone, so .*network\.blocked/);
+  });
+
+  it("warns if --nodes replaces the file's list of nodes", async ({ workspace }) => {
+    const project = workspace.with({ folder: join(workspace.folder, 'project') });
+    const file = join(workspace.folder, 'project', 'devcluster.yml');
+    await mkdir(join(workspace.folder, 'project'));
+    await writeFile(file, JSON.stringify({ nodes: [{ cpus: 6 }], only: ['zookeeper'] }));
+    await project.run('up', '--json').json();
+    expect(await workspace.run('up', '--nodes', '1', '--quiet')).toMatchObject({
+      code: 0,
+      stderr: `warning: the number of nodes replaces the list of nodes from ${file}, with its settings\n`,
+    });
+  });
 });
 
 describe('an option that npm reads as its own', () => {
