@@ -6,18 +6,36 @@ import { type ConfigSources, type LoadedConfig, loadConfig } from '../config/loa
 import { listChangedSettings, toRawConfig } from '../config/recorded.ts';
 import { valueOr } from '../support/errors.ts';
 import { isWithin } from '../support/files/links.ts';
+import { isOpenPipe } from '../support/files/text-file.ts';
 import { toClusterContext } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
 
 /**
  * Loads the configuration of `up`. If the cluster came from a file and none is found here, the recorded settings take
- * the file's place, since the defaults would silently drop some, such as `network.blocked`.
+ * the file's place, since the defaults would silently drop some, such as `network.blocked`. For that reason, it also
+ * warns of what a file in another folder changes.
  */
 export async function loadConfigOrRecorded(context: CommandContext, sources: ConfigSources): Promise<LoadedConfig> {
   const loaded = await loadConfig(sources);
-  const record = loaded.file ? undefined : await toClusterContext(context).records.read(loaded.config.name);
+  // A damaged record is reported when the cluster is started.
+  const record = await toClusterContext(context)
+    .records.read(loaded.config.name)
+    .catch(() => undefined);
   const file = record?.configFile;
   if (!record || !file) return loaded;
+  if (loaded.file) {
+    const folders = [file, loaded.file].map((each) => valueOr(() => realpathSync(dirname(each)), undefined));
+    if (!folders[0] || folders[0] === folders[1] || [file, loaded.file].some(isOpenPipe)) return loaded;
+    // The paths of `apps` differ in every clone.
+    const changed = listChangedSettings(record.config, applyStoredOverrides(loaded, record)).filter(
+      (setting) => setting !== 'apps',
+    );
+    if (changed.length > 0)
+      context.progress.warn(
+        `'${record.name}' got its settings from ${file}; ${loaded.file} changes ${changed.join(', ')}`,
+      );
+    return loaded;
+  }
   // Only a devcluster.yml is found from the folders below its own.
   const isOwnFolder = (folder: string, cwd: string) =>
     /^devcluster\.ya?ml$/.test(basename(file)) ? isWithin(folder, cwd) : folder === cwd;

@@ -55,6 +55,21 @@ describe("DEVCLUSTER_NAME of another project's cluster", () => {
   );
 });
 
+it("makes `up -c` in another project name the settings that this project's file changes", async ({ workspace }) => {
+  const [first, second] = ['first', 'second'].map((name) => join(workspace.folder, name));
+  for (const folder of [first!, second!]) await mkdir(folder);
+  await writeFile(`${first}/devcluster.yml`, 'network: { blocked: [db.example.com] }');
+  await writeFile(`${second}/devcluster.yml`, 'name: other');
+  await workspace
+    .with({ folder: first! })
+    .run(...up, '--json')
+    .json();
+  expect(await workspace.with({ folder: second! }).run(...up, '--quiet', '-c', workspace.cluster)).toMatchObject({
+    code: 0,
+    stderr: `warning: '${workspace.cluster}' got its settings from ${first}/devcluster.yml; ${second}/devcluster.yml changes network.blocked\n`,
+  });
+});
+
 describe('a second clone', () => {
   it('makes `up` and `down` name the folder that the cluster belongs to', async ({ workspace }) => {
     const [first, second] = await Promise.all(

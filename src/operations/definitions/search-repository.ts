@@ -56,7 +56,7 @@ export async function searchRepository(cwd: string, paths: readonly string[], bu
 }
 
 function toFinding({ path: file, reason: problem, error }: LeftOut): Finding {
-  const remedy = `The file is left out of \`apps\`. ${error?.hint ?? 'Correct it.'}`;
+  const remedy = `The file is left out of \`apps\`, so add it once it is valid. ${error?.hint ?? 'Correct it.'}`;
   return { kind: 'syntax', file, app: '', field: '', problem, remedy };
 }
 
