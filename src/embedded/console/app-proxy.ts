@@ -23,6 +23,8 @@ export interface AppProxy {
 
 /** While an instance hasn't responded, its node is probed at this interval. */
 const probeIntervalMs = 1_000;
+/** A client that closes its side later than this after its request has left. */
+const halfCloseDelayMs = 50;
 
 /**
  * @param domain `<cluster>.localhost`
@@ -56,6 +58,7 @@ export function createAppProxy(
       const connection = await connect(visit);
       if ('status' in connection) return sendReply(exchange, connection);
       const cancel = mayRepeat ? closeIfNodeUnresponsive(dependencies, connection, exchange) : () => {};
+      connection.socket.once('close', closeIfClientLeaves(dependencies, exchange));
       connection.socket.once('close', closeIfAbandoned(dependencies, connection, exchange));
       const failure = await forwardRequest(exchange, createAppPeer(connection.socket), forwarding).finally(cancel);
       if (!failure) return;
@@ -89,6 +92,21 @@ function closeIfNodeUnresponsive(
     if (isWaiting() && (await isUnresponsive(instance.host)) && isWaiting())
       socket.destroy(new Error('its node is silent'));
   });
+}
+
+/**
+ * Ends the exchange when the client gives up, so that the app notices at once. A client that closes its sending side
+ * right behind its request still waits for the response.
+ */
+function closeIfClientLeaves({ clock }: AppProxyDependencies, exchange: Exchange): Cancel {
+  const { socket } = exchange.client;
+  const sentAt = clock.monotonic();
+  const onEnd = () => {
+    const isHalfClose = exchange.status === undefined && clock.monotonic() - sentAt < halfCloseDelayMs;
+    if (!isHalfClose && exchange.status !== 101) socket.end();
+  };
+  socket.once('end', onEnd);
+  return () => void socket.off('end', onEnd);
 }
 
 /** Closes the connection if the client has closed its side, and the response then stays silent for a whole interval. */

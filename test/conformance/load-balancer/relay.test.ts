@@ -146,6 +146,23 @@ describe.each(Object.entries(proxies))('%s', (_, startProxy) => {
 });
 
 it.each([
+  ['a long poll', false],
+  ['a stream', true],
+])('the console ends %s at once when its client leaves', async (_, hasBegun) => {
+  const { clock, skipMinutes } = createSkippingClock();
+  const arrived = withResolvers<ServerResponse>();
+  const app = await serveHttp((_, response) => arrived.resolve(response));
+  const client = openClient(await proxies["an app's address at the console"](app, {}, { clock }));
+  client.write(get());
+  const response = await arrived.promise;
+  if (hasBegun) await Promise.all([once(client, 'data'), response.flushHeaders()]);
+  else skipMinutes(0.01);
+  client.destroy();
+  await once(response, 'close');
+  expect(response.writableEnded).toBe(false);
+});
+
+it.each([
   ['a length together with chunks', 'Content-Length: 9\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n'],
   ['a repeated length', 'Content-Length: 2\r\nContent-Length: 2\r\n\r\nok'],
   ['a length that is too small', 'Content-Length: 2\r\n\r\nokHTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nno'],
