@@ -37,7 +37,10 @@ export async function storeConfiguredSecrets(
     // An unchanged secret isn't rewritten, so that its file's time shows when it last changed.
     const stored = (await store.has(name)) ? await store.read(name) : undefined;
     if (stored?.equals(value)) continue;
-    await store.set(name, value);
+    // The fallback may be another secret's variable, so it doesn't replace a value that the user has chosen.
+    const isFallback = 'env' in source && environment.env[source.env] === undefined;
+    if (isFallback && stored && !(await store.isFallback(name))) continue;
+    await store.set(name, value, { isFallback });
     changed.push(name);
   }
   return { changed, problems };

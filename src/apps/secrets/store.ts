@@ -1,5 +1,5 @@
 import { chmod, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, systemCode } from '../../support/errors.ts';
 import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
@@ -15,7 +15,9 @@ export interface SecretStore {
   list(): Promise<SecretInfo[]>;
   has(name: string): Promise<boolean>;
   /** @throws DevclusterError usage for an invalid name */
-  set(name: string, value: string | Buffer): Promise<void>;
+  set(name: string, value: string | Buffer, options?: { isFallback: boolean }): Promise<void>;
+  /** Whether the stored value has come from a `fallbackEnv`. */
+  isFallback(name: string): Promise<boolean>;
   /** @throws DevclusterError notFound */
   read(name: string): Promise<Buffer>;
   /** @returns whether the secret existed */
@@ -34,6 +36,7 @@ const isSecretPath = (path: string) => path.split('/').every((segment) => segmen
 /** @param folder the store's folder, which is created when the first secret is set */
 export function createSecretStore(folder: string): SecretStore {
   const fileOf = (name: string) => join(folder, checkSecretName(name));
+  const markerOf = (name: string) => join(dirname(fileOf(name)), `.${basename(fileOf(name))}.fallback`);
   const has = async (name: string) => (await readModifiedTime(fileOf(name))) !== undefined;
   const list = async (): Promise<SecretInfo[]> => {
     const names = await readdir(folder, { recursive: true }).catch((error: unknown) => {
@@ -51,7 +54,8 @@ export function createSecretStore(folder: string): SecretStore {
   return {
     has,
     list,
-    async set(name, value) {
+    isFallback: async (name) => (await readModifiedTime(markerOf(name))) !== undefined,
+    async set(name, value, options) {
       const file = fileOf(name);
       if (process.platform === 'darwin') assertNoCaseConflict(secretPath(name), await list());
       await makeFolder(folder, 0o700);
@@ -59,6 +63,7 @@ export function createSecretStore(folder: string): SecretStore {
       try {
         await makeFolder(dirname(file), 0o700);
         await writeFileAtomic(file, value, 0o600);
+        await (options?.isFallback ? writeFileAtomic(markerOf(name), '', 0o600) : rm(markerOf(name), { force: true }));
       } catch (error) {
         if (!['EEXIST', 'ENOTDIR', 'EISDIR'].includes(systemCode(error) ?? '')) throw error;
         throw new DevclusterError('conflict', 'SECRET_IN_THE_WAY', `'${name}' can't be both a secret and a folder`, {
@@ -77,7 +82,7 @@ export function createSecretStore(folder: string): SecretStore {
     },
     async remove(name) {
       const existed = await has(name);
-      if (existed) await rm(fileOf(name), { force: true });
+      if (existed) for (const file of [fileOf(name), markerOf(name)]) await rm(file, { force: true });
       await removeEmptyParents(fileOf(name), folder);
       return existed;
     },

@@ -84,6 +84,18 @@ describe('the store', () => {
     expect([await store.read('a'), await store.read('b')].map(String)).toEqual(['own', 'alice']);
   });
 
+  it('lets `fallbackEnv` replace only its own earlier value', async () => {
+    const store = createSecretStore(join(folder, 'secrets'));
+    const storeFallback = async (KEY: string) => {
+      await storeConfiguredSecrets(store, { 'db/key': { env: 'KEY_2', fallbackEnv: 'KEY' } }, { env: { KEY }, folder });
+      return String(await store.read('db/key'));
+    };
+    expect([await storeFallback('first'), await storeFallback('second')]).toEqual(['first', 'second']);
+    expect(await store.list()).toMatchObject([{ name: 'db/key' }]);
+    await store.set('db/key', 'by hand');
+    expect(await storeFallback('third')).toBe('by hand');
+  });
+
   it('is filled from what the configuration names, and says what is missing', async () => {
     await writeFile(join(folder, 'password'), 'from a file\n');
     execFileSync('mkfifo', [join(folder, 'pipe')]);
