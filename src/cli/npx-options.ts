@@ -57,7 +57,8 @@ function findShortClusterOptions(env: CommandContext['env']): Map<string, string
 /** npm also passes on the settings of its files, such as the `target` for which native modules are built. */
 function isInNpmrc(env: CommandContext['env'], option: string, value: string): boolean {
   const files = [`${env.npm_config_local_prefix}/.npmrc`, env.npm_config_userconfig, env.npm_config_globalconfig];
-  const setting = new RegExp(`^[ \\t]*${option}[ \\t]*=[ \\t]*['"]?([^\\s'";#]+)`, 'm');
+  // npm writes a variable's name in lower case and with underscores, however the file spells the setting.
+  const setting = new RegExp(`^[ \\t]*${option.replaceAll('-', '[-_]')}[ \\t]*=[ \\t]*['"]?([^\\s'";#]+)`, 'im');
   return files.some((file = '') => setting.exec(valueOr(() => readFileSync(file, 'utf8'), ''))?.[1] === value);
 }
 

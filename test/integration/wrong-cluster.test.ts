@@ -185,7 +185,8 @@ describe('an option that npm reads as its own', () => {
 
   it("isn't confused with a setting in .npmrc", async ({ workspace }) => {
     const run = await install(workspace);
-    await writeFile(join(workspace.folder, '.npmrc'), 'target = 30.0.0 ; for native modules\ncheck-peers=true\n');
+    const settings = ['target = 30.0.0 ; for native modules', 'check-peers=true', 'CHROMEDRIVER_SKIP_DOWNLOAD=true'];
+    await writeFile(join(workspace.folder, '.npmrc'), settings.join('\n'));
     expect((await run('npx --no -- devcluster apps --json')).stdout).toContain('NO_SUCH_CLUSTER');
     expect((await run('npx --no devcluster --target=prod apps')).stderr).toContain('npm has read --target');
   });

@@ -1,6 +1,7 @@
 // Masks values from the user's shell in what Marathon reports about tasks, so that no command has to.
 import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
+import { listStrings } from '../../support/values/list-strings.ts';
 import { findMaskedValues, hasMessage, listTextsFromShell, maskMessages } from './masked-values.ts';
 
 /**
@@ -17,17 +18,28 @@ export function withMaskedMessages(marathon: MarathonClient, shellValues: readon
     if (!versions.has(key)) versions.set(key, fetch().catch(forget));
     return versions.get(key);
   };
+  // Everything shows an app's id, so a part of it can't be kept secret.
+  const listShellValuesFor = (record: object) => {
+    const isId = (steps: readonly unknown[], text: string) =>
+      /^(id|app|appId|pod)$/.test(String(steps.at(-1))) && text.startsWith('/');
+    const ids = shellValues.length > 0 ? listStrings(record).filter(({ steps, text }) => isId(steps, text)) : [];
+    return shellValues.filter((value) => !ids.some(({ text }) => text.includes(value)));
+  };
   const mask = async <T extends object>(record: T): Promise<T> => {
     if (!hasMessage(record)) return record;
     const { app, appId = app, version } = record as { app?: string; appId?: string; version?: string };
     const definition = appId && version ? await fetchVersion(appId, version) : undefined;
-    return maskMessages(record, [...shellValues, ...listTextsFromShell(definition), ...findMaskedValues(record)]);
+    return maskMessages(record, [
+      ...listShellValuesFor(record),
+      ...listTextsFromShell(definition),
+      ...findMaskedValues(record),
+    ]);
   };
   return {
     ...marathon,
     async appsWithTasks() {
       return (await marathon.appsWithTasks()).map((app) => {
-        const values = [...shellValues, ...listTextsFromShell(app)];
+        const values = [...listShellValuesFor({ id: app.id }), ...listTextsFromShell(app)];
         return app.lastTaskFailure ? { ...app, lastTaskFailure: maskMessages(app.lastTaskFailure, values) } : app;
       });
     },

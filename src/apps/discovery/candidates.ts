@@ -92,7 +92,7 @@ async function inspectFile(path: string, text: string | undefined, isExpected: b
   const source = toDefinitionText(path, text);
   const mayDefine = idKey.test(text) && (!source.isYaml || topLevelYamlKey.test(text));
   const isParsed = hasLikelyName || ((mayDefine || isExpected) && !isLargeYaml(source));
-  const result = isParsed ? await parseCandidate(source, false).catch(toLeftOut(path, text)) : undefined;
+  const result = isParsed ? await parseCandidate(source, false).catch(toLeftOut(path, source, mayDefine)) : undefined;
   if (result && 'apps' in result && result.apps.length > 0 && result.apps.every(isApp)) return result;
   if (resourceKey.test(text) && isJob(text)) return { path, reason: 'a job for Chronos or Metronome' };
   const isLikely = hasLikelyName || (mayDefine && resourceKey.test(text));
@@ -102,13 +102,17 @@ async function inspectFile(path: string, text: string | undefined, isExpected: b
 
 const isLargeYaml = ({ isYaml, text }: DefinitionText) => isYaml && isLargeData(text);
 
-const toLeftOut = (path: string, text: string) => (error: unknown) => {
-  if (!(error instanceof DevclusterError)) throw error;
-  // A syntax error has details. A well-formed file without an id may belong to another program.
-  const lacksId = error.code === 'NOT_A_DEFINITION' && error.details === undefined;
-  const isBroken = !lacksId || text.trim() === '' || keyPattern('cmd|container').test(text);
-  return { path, reason: error.message.split('\n')[0]!.replace(path, 'it'), error, isBroken };
-};
+const toLeftOut =
+  (path: string, { text, isYaml }: DefinitionText, mayDefine: boolean) =>
+  (error: unknown) => {
+    if (!(error instanceof DevclusterError)) throw error;
+    // A syntax error has details. A well-formed file without an id may belong to another program.
+    const lacksId = error.code === 'NOT_A_DEFINITION' && error.details === undefined;
+    // Other programs' files may have tags or several values, so a syntax error only counts beside a definition's keys.
+    const hasKeys = !isYaml && (text.trim() === '' || keyPattern('cmd|container').test(text));
+    const isBroken = hasKeys || (!lacksId && (mayDefine || likelyName.test(basename(path))));
+    return { path, reason: error.message.split('\n')[0]!.replace(path, 'it'), error, isBroken };
+  };
 
 /** Mesos' tasks and other programs' records have an `id` and a `container` too, but mostly fields of their own. */
 function isApp({ definition }: Candidate['apps'][number]): boolean {

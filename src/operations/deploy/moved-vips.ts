@@ -65,7 +65,7 @@ function describeMovedVips(before: Snapshot, after: Snapshot, config: ClusterCon
 function usesVip(definition: Snapshot['definitions'][0], vip: string, owners: string[], { network }: ClusterConfig) {
   const aliases = Object.entries(network.aliases ?? {}).flatMap(([name, target]) => (target === vip ? name : []));
   const text = JSON.stringify(definition).toLowerCase();
-  const hosts: string[] = text.replace(/\\./g, ' ').match(/[\w.-]*\w/g) ?? [];
+  const hosts: string[] = text.replace(/\\./g, ' ').match(/\w(?:[\w.-]*\w)?/g) ?? [];
   if ([vip, ...aliases].some((name) => hosts.includes(name.toLowerCase()))) return true;
   const dependencies = 'dependencies' in definition ? definition.dependencies : [];
   return dependencies.some((id) => owners.some((owner) => isWithin(owner, id)));

@@ -57,6 +57,11 @@ it("masks the history of a removed app with the shell's values", async () => {
   expect(await client.activity({})).toMatchObject({ entries: [{ line: 'no (secret)' }] });
 });
 
+it("keeps a shell's value that is a part of the app's id", async () => {
+  const event = { appDefinition: { id: '/staging/web', dependencies: ['/staging/db'] } };
+  expect(await readEvents(createClient(undefined, [event], ['staging']))).toEqual([event]);
+});
+
 it("doesn't change an app that an earlier release has deployed without the values' positions", async () => {
   const deployed = unlabelled('open-sesame');
   const marathon = { apps: async () => [deployed], pods: async () => [] } as unknown as MarathonClient;

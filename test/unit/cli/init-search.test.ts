@@ -69,7 +69,15 @@ describe('a broken file', () => {
   });
 
   it("isn't confused with another program's file", async () => {
-    const others = { 'compose.yml': 'services: { db: { cpus: 1 } }', 'tsconfig.json': '{ // none\n}', 'a.json': [] };
+    const others = {
+      'compose.yml': 'services: { db: { cpus: 1 } }',
+      'tsconfig.json': '{ // none\n}',
+      'a.json': [],
+      'template.yaml': 'Resources:\n  A: !Ref B\n',
+      'Taskfile.yml': 'tasks:\n  a:\n    cmd: echo\n',
+      'lines.json': '{"at": 1}\n{"at": 2}\n',
+      'empty.yml': '',
+    };
     const { stdout } = await init({ 'web.json': app('/web'), ...others }, '--from', '.', '--build', '--json');
     expect(JSON.parse(stdout).findings).toEqual([]);
   });

@@ -72,6 +72,7 @@ it('names the callers of a VIP whose task was replaced, and the command that res
 });
 
 it.each([
+  ["a shell's default", caller('/till', { args: [`\${STOCK:-stock.internal}`] })],
   ['an alias', caller('/till', { args: ['stock.internal:7300'] })],
   ['a dependency', caller('/till', { dependencies: ['/stock'] })],
   ["a pod's variable", pod('/till', { environment: { STOCK: vip } }, 2)],
