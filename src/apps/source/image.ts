@@ -113,14 +113,14 @@ export async function buildImage(
   name: string,
   source: ImageSource,
   options: BuildOptions,
-): Promise<{ result: BuildResult; content: string }> {
+): Promise<{ result: BuildResult; content: string; id: string; previousId?: string | undefined }> {
   const inspection = inspectImage(name, options.signal);
   const existing = options.startsAtOnce ? undefined : await inspection;
-  if (existing && !options.rebuild) return { result: 'present', content: existing.content };
+  if (existing && !options.rebuild) return { result: 'present', ...existing };
   const [before] = await Promise.all([inspection, runBuild(name, source, options)]);
-  const { id, content = '' } = (await inspectImage(name, options.signal)) ?? {};
-  if (!before) return { result: 'built', content };
-  return { result: before.id === id ? 'same' : 'rebuilt', content };
+  const { id = '', content = '' } = (await inspectImage(name, options.signal)) ?? {};
+  if (!before) return { result: 'built', content, id };
+  return { result: before.id === id ? 'same' : 'rebuilt', content, id, previousId: before.id };
 }
 
 async function runBuild(name: string, source: ImageSource, options: BuildOptions): Promise<void> {

@@ -26,6 +26,8 @@ export interface ImageOptions {
   saved?: readonly string[];
   /** Is called for each image before it is built. */
   onImage?: (source: ImageSource) => void;
+  /** Is called after each build. `previousId` is the image that had the name before, which may be the same. */
+  onBuilt?: (image: { name: string; id: string; previousId: string | undefined }) => void;
 }
 
 export interface BuiltImage extends ImageSource {
@@ -188,13 +190,14 @@ async function buildOne({ progress, signal }: OperationContext, image: BuiltImag
   const [step] = progress.steps([`image ${progress.isBrief ? image.name.replace(/:[^:/]*$/, '') : image.name}`]);
   try {
     const onLine = (line: string) => step?.update(line);
-    const { result, content } = await buildImage(image.name, image, {
+    const { result, content, id, previousId } = await buildImage(image.name, image, {
       rebuild: policy !== 'missing',
       startsAtOnce: saved.some((file) => isWithin(image.folder, file)),
       pull: policy === 'pull',
       signal,
       onLine,
     });
+    if (result !== 'present') options.onBuilt?.({ name: image.name, id, previousId });
     image.isRebuilt = result === 'rebuilt';
     image.content = content;
     if (progress.isBrief && result === 'present') return step?.dismiss();
