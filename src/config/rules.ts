@@ -135,6 +135,13 @@ const oneListOfPorts: Rule = (raw) => {
   return isReplaced && raw.network?.fixedPorts?.length ? [{ path: ['network', 'fixedPorts'], message }] : [];
 };
 
+const inputsNeedCommand: Rule = ({ build = [] }) =>
+  build.flatMap(({ before, inputs, outputs }, i) =>
+    before === undefined && (inputs || outputs)
+      ? [{ path: ['build', i, inputs ? 'inputs' : 'outputs'], message: 'describes `before`, which this item lacks' }]
+      : [],
+  );
+
 export const maxAliases = 1000;
 
 const validAliases: Rule = (raw) => {
@@ -169,6 +176,7 @@ const rules: readonly Rule[] = [
   processRunsNoImages,
   reservedAttribute,
   oneListOfPorts,
+  inputsNeedCommand,
   validAliases,
   fewBlockedNames,
 ];

@@ -127,6 +127,18 @@ const catalogItem = z.strictObject({
   options: z.optional(withDescription(z.record(key(), scalar()), 'The options that `catalog show` lists')),
 });
 
+const secretSource = z.union([
+  z.strictObject({
+    file: withDescription(z.string(), "The file that holds the secret's value, relative to devcluster.yml"),
+  }),
+  z.strictObject({
+    env: withDescription(z.string(), "The environment variable that holds the secret's value"),
+    fallbackEnv: z.optional(withDescription(z.string(), "The variable that is read if the one in env isn't set")),
+  }),
+]);
+
+const pathPatterns = () => z.array(filledText()).check(z.minLength(1, 'must not be empty'));
+
 const build = z.strictObject({
   app: withDescription(
     z.union([appPattern(), z.array(appPattern())]),
@@ -139,10 +151,39 @@ const build = z.strictObject({
   dockerfile: z.optional(
     withDescription(filledText(), 'The path of the Dockerfile, relative to context', 'Dockerfile'),
   ),
-  args: z.optional(withDescription(z.record(key(), scalar()), "The values for the Dockerfile's ARG instructions")),
+  args: z.optional(
+    withDescription(
+      z.record(
+        key(),
+        z.union([
+          z.string(),
+          z.number(),
+          z.boolean(),
+          z.strictObject({ env: withDescription(filledText(), 'The environment variable that holds the value') }),
+        ]),
+      ),
+      "The values for the Dockerfile's ARG instructions",
+    ),
+  ),
   target: z.optional(withDescription(filledText(), 'The stage of the Dockerfile to build. Default: the last one')),
+  platform: z.optional(withDescription(filledText(), 'The platform to build for, such as linux/amd64')),
+  secrets: z.optional(
+    withDescription(z.record(key(), secretSource), 'The secrets for RUN --mount=type=secret, by their ids'),
+  ),
+  ssh: z.optional(
+    withDescription(z.array(filledText()), 'The agents or keys for RUN --mount=type=ssh: default, or ID=PATH'),
+  ),
   before: z.optional(
     withDescription(filledText(), 'A shell command that runs first, beside devcluster.yml, such as mvn package'),
+  ),
+  inputs: z.optional(
+    withDescription(
+      pathPatterns(),
+      'The files, folders and patterns that before reads. With them, it is skipped while they stay the same',
+    ),
+  ),
+  outputs: z.optional(
+    withDescription(pathPatterns(), 'The files, folders and patterns that before creates. It runs if one is missing'),
   ),
 });
 
@@ -169,16 +210,6 @@ function fixedPort(name: PortName) {
   const byDefault = localhost ? 'a free port from 20000 up' : `${number}, if it is free`;
   return withDescription(port(), `${portDescriptions[name]}. Default: ${byDefault}`);
 }
-
-const secretSource = z.union([
-  z.strictObject({
-    file: withDescription(z.string(), "The file that holds the secret's value, relative to devcluster.yml"),
-  }),
-  z.strictObject({
-    env: withDescription(z.string(), "The environment variable that holds the secret's value"),
-    fallbackEnv: z.optional(withDescription(z.string(), "The variable that is read if the one in env isn't set")),
-  }),
-]);
 
 const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   components: z.strictObject(Object.fromEntries(components.map((name) => [name, z.optional(component())]))),

@@ -148,8 +148,18 @@ export interface Build {
   args?: Readonly<Record<string, string | number | boolean>> | undefined;
   /** The stage of the Dockerfile to build. The default is the last one. */
   target?: string | undefined;
+  /** The platform to build for, such as `linux/amd64`. */
+  platform?: string | undefined;
+  /** The secrets for `RUN --mount=type=secret`, by their ids. */
+  secrets?: Readonly<Record<string, SecretSource>> | undefined;
+  /** The agents or keys for `RUN --mount=type=ssh`: `default`, or `ID=PATH`. */
+  ssh?: readonly string[] | undefined;
   /** A shell command that runs first, such as `mvn package`, in the folder of devcluster.yml. */
   before?: string | undefined;
+  /** The files, folders and patterns that `before` reads. With them, it is skipped while they stay the same. */
+  inputs?: readonly string[] | undefined;
+  /** The files, folders and patterns that `before` creates. It runs if one is missing. */
+  outputs?: readonly string[] | undefined;
 }
 
 /** A text, a number, a boolean, a list or a map. The map `{ env: NAME }` stands for a variable of the shell. */

@@ -159,6 +159,8 @@ export const errorCodes = {
     BAD_APP_ID: "An id isn't the whole path of an app, pod or group.",
     NO_CONTAINERS: "An app has an image, but Docker can't be used, or the cluster runs tasks as local processes.",
     NO_DOCKERFILE: 'There is no Dockerfile for `{{image}}`, or for an item of `build`.',
+    NO_BUILD_CREDENTIAL: 'An item of `build` names a variable or a file in `args`, `secrets` or `ssh` that is missing.',
+    NO_BUILDKIT: "An item of `build` has `secrets` or `ssh`, which Docker's classic builder doesn't support.",
     SAME_IMAGE: 'Two folders would build images with the same name.',
     IMAGE_BUILD_FAILED: '`docker build` failed. The message has its last lines.',
     IMAGE_PUSH_FAILED: '`docker push` failed. The message has its last lines.',

@@ -50,14 +50,15 @@ export function whyNoOwnEngine(): string | undefined {
 
 const diskBytes = 1e9;
 
-export async function startOwnEngine(): Promise<OwnEngine> {
+/** @param programs a folder with a newer dockerd and containerd, which then stores the images */
+export async function startOwnEngine(programs?: string): Promise<OwnEngine> {
   const folder = await mkdtemp(join(tmpdir(), 'devcluster-engine-'));
   const data = join(folder, 'data');
   await mkdir(data);
   execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${diskBytes}`, 'tmpfs', data]);
   const resize = (bytes: number) => void execFileSync('mount', ['-o', `remount,size=${bytes}`, data]);
   const config = join(folder, 'daemon.json');
-  await writeFile(config, '{}');
+  await writeFile(config, programs ? '{"features":{"containerd-snapshotter":true}}' : '{}');
   const closing: (() => unknown)[] = [];
   // It keeps the network while there is no engine.
   const keeper = spawn('unshare', ['--net', 'sh', '-c', 'ip link set lo up && echo up && exec sleep infinity'], {
@@ -136,6 +137,7 @@ export async function startOwnEngine(): Promise<OwnEngine> {
       ];
       const own = spawn('sh', ['-c', `exec "$@" >>"$0" 2>&1`, log, ...prefix, 'dockerd', ...options], {
         stdio: 'ignore',
+        env: { ...process.env, ...(programs && { PATH: `${programs}:${process.env.PATH}` }) },
       });
       daemon = own;
       while (!(await answers())) {

@@ -25,13 +25,11 @@ export function labelSource(definitions: Definitions, folder: string, git: GitIn
 }
 
 /**
- * Labels an app or pod with the content hash of the image that was built for it.
+ * Labels an app or pod with the content hashes of the images that were built for it.
  * @param built the content hashes of the built images, by image name
  */
 export function labelImage(app: AppInput, built: ReadonlyMap<string, string>): AppInput {
-  const content = imagesOf(app)
-    .map((image) => built.get(image))
-    .find(Boolean);
+  const content = [...new Set(imagesOf(app).flatMap((image) => built.get(image) || []))].join(' ');
   if (!content) return app;
   return { ...app, labels: { ...(app.labels as object | undefined), [sourceLabels.image]: content } };
 }

@@ -114,7 +114,7 @@ function renamedImages(
   const isRenamed = (each: Difference): each is RenamedImage =>
     content !== undefined &&
     /^container\.docker\.image$|^containers\.\d+\.image\.id$/.test(each.path) &&
-    built.get(String(each.after)) === content &&
+    content.split(' ').includes(built.get(String(each.after)) ?? '') &&
     repositoryOf(String(each.before)) === repositoryOf(String(each.after));
   return differences.filter(isRenamed);
 }

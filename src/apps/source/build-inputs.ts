@@ -1,37 +1,55 @@
-// Hashes the inputs of an image that git's version of its context doesn't cover.
+// Hashes the inputs of an image: for its tag those that git doesn't cover, and for skipping a build all that Docker reads.
 import { createHash } from 'node:crypto';
-import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { valueOr } from '../../support/errors.ts';
 import type { ImageSource } from './image.ts';
+import { isSelected, listEntries, type PathRule, parseDockerignore } from './path-rules.ts';
 import { gitIn } from './run-git.ts';
 import { listFiles } from './uncommitted.ts';
+
+export const hashJson = (value: unknown) => createHash('sha256').update(JSON.stringify(value)).digest('hex');
 
 /**
  * Hashes the build's settings, and the files of its context that git ignores and Docker doesn't, such as `target/app.jar`.
  * Their sizes and times stand for their content. A file that was only touched thus causes a build, but Docker's cache
- * then yields the same image, and the tasks stay.
+ * then yields the same image, and the tasks stay. Secrets and values from the shell only count by where they are.
  * @param isVersioned false outside of git, where all files count
  * @returns undefined if the image has no such inputs
  */
 export async function hashUnversionedInputs(source: ImageSource, isVersioned: boolean): Promise<string | undefined> {
-  const { folder, dockerfile, args = {}, target } = source;
-  const hasOwnDockerfile = dockerfile !== join(folder, 'Dockerfile');
-  const inputs = await describeFiles(source, isVersioned ? await listIgnored(folder) : ['']);
-  if (inputs.length === 0 && !hasOwnDockerfile && target === undefined && Object.keys(args).length === 0)
-    return undefined;
+  const { folder, dockerfile, args = {}, target, platform, secrets, ssh } = source;
+  const entries = await listContext(source, isVersioned ? await listIgnored(folder) : [''], /(^|\/)\.git$/);
+  const inputs = entries.flatMap(({ path, stats }) =>
+    stats.isDirectory() ? [] : `${path}\0${stats.size}\0${stats.ctimeMs}`,
+  );
+  const extras = platform || secrets || ssh ? [platform, secrets, ssh] : [];
+  const isPlain = dockerfile === join(folder, 'Dockerfile') && target === undefined;
+  if (isPlain && inputs.length + extras.length + Object.keys(args).length === 0) return undefined;
   const settings = [readText(dockerfile), readText(`${dockerfile}.dockerignore`), Object.entries(args).sort(), target];
-  return createHash('sha256')
-    .update(JSON.stringify([settings, inputs]))
-    .digest('hex')
-    .slice(0, 12);
+  return hashJson([[...settings, ...extras], inputs]).slice(0, 12);
 }
 
-const readText = (file: string) => valueOr(() => readFileSync(file, 'utf8'), undefined);
+/**
+ * Hashes the state of the files that Docker reads. A change time also covers modes and owners, and programs can't set it
+ * back, so an edit that was undone still shows. A folder's time shows a file that has come and gone.
+ * @returns undefined if a file system with coarse times could hide a further change
+ */
+export async function hashContext(source: ImageSource): Promise<string | undefined> {
+  const ownFiles = [source.dockerfile, `${source.dockerfile}.dockerignore`, join(source.folder, '.dockerignore')];
+  const entries = [
+    ...ownFiles.map((path) => ({ path, stats: valueOr(() => statSync(path), undefined) })),
+    ...(await listContext(source, [''])),
+  ];
+  const recently = Date.now() - 2000;
+  if (entries.some(({ stats }) => stats && stats.ctimeMs % 1000 === 0 && stats.ctimeMs > recently)) return undefined;
+  return hashJson(entries.map(({ path, stats }) => [path, stats?.ino, stats?.size, stats?.ctimeMs, stats?.mtimeMs]));
+}
+
+export const readText = (file: string) => valueOr(() => readFileSync(file, 'utf8'), undefined);
 
 /** Lists the outermost ignored files and folders. If git can't list them, as in an ignored context, all files count. */
-async function listIgnored(folder: string): Promise<string[]> {
+export async function listIgnored(folder: string): Promise<string[]> {
   const args = ['ls-files', '--others', '--ignored', '--exclude-standard', '--directory', '-z'];
   const git = gitIn(folder);
   const listed = await Promise.all([git(args), listFiles(git, folder, folder)]).catch(() => undefined);
@@ -45,52 +63,18 @@ async function listIgnored(folder: string): Promise<string[]> {
   return paths.map((path) => path.replace(/^\.\/$|\/$/, ''));
 }
 
-async function describeFiles({ folder, dockerfile }: ImageSource, roots: readonly string[]): Promise<string[]> {
-  // Only BuildKit reads a Dockerfile's own ignore file, so with one it is unknown which rules hold.
-  const rules = existsSync(`${dockerfile}.dockerignore`) ? '' : (readText(join(folder, '.dockerignore')) ?? '');
-  const { isExcluded: isListed, hasExceptions } = parseDockerignore(rules);
+/** Lists the files of a context that Docker may read, and the folders that may have such files. */
+async function listContext({ folder, dockerfile }: ImageSource, roots: readonly string[], skipped?: RegExp) {
+  // Only BuildKit reads a Dockerfile's own ignore file, so a path must be listed in both.
+  const ruleSets = [readText(join(folder, '.dockerignore')) ?? '', readText(`${dockerfile}.dockerignore`) ?? []]
+    .flat()
+    .map(parseDockerignore);
   // Docker reads these two files even if the rules list them.
-  const isExcluded = (path: string) => isListed(path) && !['Dockerfile', '.dockerignore'].includes(path);
-  const descriptions: string[] = [];
-  const pending = [...roots];
-  for (let count = 0; pending.length > 0; count++) {
-    if (count % 1000 === 0) await setImmediate();
-    const path = pending.pop()!;
-    const isSkipped = isExcluded(path);
-    const stats = isSkipped && !hasExceptions ? undefined : valueOr(() => lstatSync(join(folder, path)), undefined);
-    if (stats?.isDirectory()) {
-      for (const name of valueOr(() => readdirSync(join(folder, path)), []))
-        if (name !== '.git') pending.push(posix.join(path, name));
-    } else if (stats && !isSkipped) descriptions.push(`${path}\0${stats.size}\0${stats.ctimeMs}`);
-  }
-  return descriptions.sort();
-}
-
-/**
- * Parses a .dockerignore. The last rule that matches a path or one of its folders decides.
- * Source: docs.docker.com/build/concepts/context, "Syntax".
- */
-export function parseDockerignore(text: string): { isExcluded(path: string): boolean; hasExceptions: boolean } {
-  const rules = text
-    .split('\n')
-    .filter((line) => !line.startsWith('#') && line.trim() !== '')
-    .map((line) => line.trim())
-    .map((line) => ({ isException: line.startsWith('!'), pattern: toPattern(line.replace(/^!\s*/, '')) }));
-  return {
-    isExcluded: (path) => path !== '' && rules.findLast(({ pattern }) => pattern?.test(path))?.isException === false,
-    hasExceptions: rules.some(({ isException }) => isException),
-  };
-}
-
-const wildcards: Readonly<Record<string, string>> = { '**/': '(?:.*/)?', '**': '.*', '*': '[^/]*', '?': '[^/]' };
-
-function toPattern(rule: string): RegExp | undefined {
-  const source = posix
-    .normalize(rule)
-    .replace(/^\/|\/$/g, '')
-    .replace(
-      /\*\*\/?|[*?]|\[[^\]]+\]|\\.|[^\w/]/g,
-      (part) => wildcards[part] ?? (part.length > 1 ? part : `\\${part}`),
-    );
-  return valueOr(() => new RegExp(`^${source}(?:/|$)`), undefined);
+  const isExcluded = (path: string) =>
+    ruleSets.every((rules) => isSelected(rules, path)) && !['Dockerfile', '.dockerignore'].includes(path);
+  const exceptions: PathRule[] = ruleSets.flat().filter(({ isException }) => isException);
+  const isSkipped = (path: string) =>
+    skipped?.test(path) || (isExcluded(path) && !exceptions.some((rule) => rule.mayMatchBelow(path)));
+  const entries = await listEntries(folder, roots, isSkipped);
+  return entries.filter(({ path, stats }) => stats.isDirectory() || !isExcluded(path));
 }

@@ -114,7 +114,7 @@ async function deployAgain(
   const planOptions = await readPlanOptions(context, destination, true);
   await watchConfiguredSources(context, destination, watch, planOptions);
   const onImage = (source: ImageSource) => watch.files.add(listImageInputs(source), startedAt);
-  const image = { ...planOptions.image, saved, onImage };
+  const image = { ...planOptions.image, onImage };
   const planned = await planDeployment(context, destination, { ...planOptions, image, saved });
   watchPlannedSources(context, watch, planned, startedAt);
   for (const { id } of planned.definitions.flatMap((each) => [...each.apps, ...each.groups]))

@@ -4,26 +4,26 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { markerOfBuild, withoutForcePull } from '../../apps/definitions/builds.ts';
 import { allApps, type Definitions, imagesOf, replaceImage } from '../../apps/definitions/definition.ts';
 import { mapApps } from '../../apps/definitions/labels.ts';
+import { buildImage } from '../../apps/source/build-image.ts';
 import { hashUnversionedInputs } from '../../apps/source/build-inputs.ts';
 import { findCheckout, isUnversioned, readGitInfo } from '../../apps/source/git.ts';
 import type { GitInfo } from '../../apps/source/git-info.ts';
-import { buildImage, findDockerfile, type ImageSource, imageName, inspectImage } from '../../apps/source/image.ts';
+import { findDockerfile, type ImageSource, imageName } from '../../apps/source/image.ts';
+import { inspectImage } from '../../apps/source/inspect-image.ts';
 import type { Build } from '../../config/types.ts';
 import { createLimiter } from '../../support/async/limiter.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { isWithin } from '../../support/files/links.ts';
 import type { OperationContext } from '../context.ts';
+import { runBeforeCommands } from './before-commands.ts';
 import { folderOf, type LocalSettings } from './local-settings.ts';
-import { runRepositoryCommand } from './repository-command.ts';
 
 /** How images are built and named. */
 export interface ImageOptions {
-  /** `never` only names it; `missing` builds it unless these inputs have one; `pull` also takes the newest base images. */
+  /** `never` only names it; `missing` builds it unless nothing has changed; `pull` also takes the newest base images. */
   build: 'never' | 'missing' | 'always' | 'pull';
   /** The name of `{{image}}` without a tag. By default, it is named after its folder. */
   repository?: string | undefined;
-  /** Images from the folders of these files are always built, since a save during an earlier build falsifies its name. */
-  saved?: readonly string[];
   /** Is called for each image before it is built. */
   onImage?: (source: ImageSource) => void;
   /** Is called after each build. `previousId` is the image that had the name before, which may be the same. */
@@ -75,9 +75,8 @@ export async function prepareBuilds(set: ImageSet, definitions: readonly Definit
   const usedImages = new Set(definitions.flatMap(allApps).flatMap(({ definition }) => imagesOf(definition)));
   const builds = [...(local?.build ?? []).entries()].filter(([i]) => usedImages.has(markerOfBuild(i)));
   const settings = { folder: folderOf(context, local), timeoutSeconds: local?.timeouts?.command };
-  if (options.build !== 'never')
-    for (const command of new Set(builds.flatMap(([, { before }]) => before ?? [])))
-      await runRepositoryCommand(context, { ...settings, command, printsDefinitions: false });
+  const items = builds.map(([, build]) => build);
+  if (options.build !== 'never') await runBeforeCommands(context, items, settings, options.build !== 'missing');
   const named = await Promise.all(builds.map(([i, build]) => nameBuild(set, build, i)));
   for (const { marker, name, source } of named) {
     set.names.set(marker, name);
@@ -99,7 +98,8 @@ function warnOfOtherCheckout({ context, local, images }: ImageSet): void {
 
 async function nameBuild(set: ImageSet, build: Build, index: number) {
   const marker = markerOfBuild(index);
-  const folder = resolve(folderOf(set.context, set.local), build.context ?? '.');
+  const configFolder = folderOf(set.context, set.local);
+  const folder = resolve(configFolder, build.context ?? '.');
   const dockerfile = resolve(folder, build.dockerfile ?? 'Dockerfile');
   const isComplete = existsSync(folder) && valueOr(() => statSync(dockerfile).isFile(), false);
   // The command that creates the context doesn't run for `diff`.
@@ -113,7 +113,8 @@ async function nameBuild(set: ImageSet, build: Build, index: number) {
         hint: 'Correct it in devcluster.yml: `context` is relative to that file, and `dockerfile` to the context. If a command creates them, name it in `before`.',
       },
     );
-  const source: ImageSource = { folder, dockerfile, args: build.args, target: build.target };
+  const { args, target, platform, secrets, ssh } = build;
+  const source: ImageSource = { folder, dockerfile, args, target, platform, secrets, ssh, configFolder };
   const git = await set.git(folder).catch((error: unknown) => {
     if (!isUnversioned(error, folder)) throw error;
   });
@@ -179,8 +180,8 @@ export async function buildImages({ context, options, images }: ImageSet): Promi
   signal.throwIfAborted();
 }
 
-async function buildOne({ progress, signal }: OperationContext, image: BuiltImage, options: ImageOptions) {
-  const { build: policy, saved = [] } = options;
+async function buildOne({ env, progress, signal }: OperationContext, image: BuiltImage, options: ImageOptions) {
+  const { build: policy } = options;
   signal.throwIfAborted();
   if (policy === 'never') {
     // Showing the changes must work without Docker.
@@ -192,7 +193,7 @@ async function buildOne({ progress, signal }: OperationContext, image: BuiltImag
     const onLine = (line: string) => step?.update(line);
     const { result, content, id, previousId } = await buildImage(image.name, image, {
       rebuild: policy !== 'missing',
-      startsAtOnce: saved.some((file) => isWithin(image.folder, file)),
+      env,
       pull: policy === 'pull',
       signal,
       onLine,
@@ -200,7 +201,8 @@ async function buildOne({ progress, signal }: OperationContext, image: BuiltImag
     if (result !== 'present') options.onBuilt?.({ name: image.name, id, previousId });
     image.isRebuilt = result === 'rebuilt';
     image.content = content;
-    if (progress.isBrief && result === 'present') return step?.dismiss();
+    if (progress.isBrief && (result === 'present' || (result === 'same' && policy === 'missing')))
+      return step?.dismiss();
     step?.done(
       { present: 'already exists', built: 'built', rebuilt: 'built again', same: 'built again, the same' }[result],
     );

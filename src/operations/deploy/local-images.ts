@@ -2,6 +2,7 @@
 import type Docker from 'dockerode';
 import { listForcePulledImages } from '../../apps/definitions/builds.ts';
 import { type allApps, imagesOf } from '../../apps/definitions/definition.ts';
+import { hashImageContent } from '../../apps/source/inspect-image.ts';
 import { liveTasks } from '../../apps/tasks/app-tasks.ts';
 import { taskLabels } from '../../protocols/docker-labels.ts';
 import { busyEngineMs, openEngine } from '../../runtime/docker/engine/engine.ts';
@@ -26,12 +27,18 @@ export async function findAppsWithReplacedImages(
     const pulled = apps.flatMap(({ id, definition }) =>
       listForcePulledImages(definition).map((name) => ({ id, name })),
     );
-    for (const { id, name } of pulled)
-      if (await isBuiltHere(docker, name)) context.progress.warn(describeForcePull(id, name));
-    const replaced = new Set<string>();
-    for (const { Id, ImageID, Labels } of await docker.listContainers()) {
+    const containers = (await docker.listContainers()).map(({ Id, ImageID, Labels }) => {
       // Marathon adds the second label, which the containers of upstream agents have too.
-      const app = appsByTask.get(Labels[taskLabels.task] ?? Labels.MESOS_TASK_ID ?? '') ?? '';
+      return { Id, ImageID, app: appsByTask.get(Labels[taskLabels.task] ?? Labels.MESOS_TASK_ID ?? '') ?? '' };
+    });
+    for (const { id, name } of pulled) {
+      const image = await inspectImage(docker, name);
+      const isRunning = containers.some(({ app, ImageID }) => app === id && ImageID === image?.Id);
+      const warning = image && describeForcePull(id, name, image, isRunning);
+      if (warning) context.progress.warn(warning);
+    }
+    const replaced = new Set<string>();
+    for (const { Id, ImageID, app } of containers) {
       const names = imagesByApp.get(app) ?? [];
       if (names.length === 0 || replaced.has(app)) continue;
       const name = await findReplacedImage(docker, Id, ImageID, names);
@@ -47,12 +54,6 @@ export async function findAppsWithReplacedImages(
 /** A name that Docker rejects is left for the agent to report. */
 const inspectImage = (docker: Docker, name: string) => ignoreStatuses(docker.getImage(name).inspect(), 400, 404, 500);
 
-/** An image gets a digest when it is pulled or pushed. With containerd's store, only a parent reveals a local build. */
-async function isBuiltHere(docker: Docker, name: string): Promise<boolean> {
-  const image = await inspectImage(docker, name);
-  return image !== undefined && (!image.RepoDigests?.length || Boolean(image.Parent));
-}
-
 /** Returns the name that a container was started with, if it is one of these and now belongs to another image. */
 async function findReplacedImage(
   docker: Docker,
@@ -63,12 +64,26 @@ async function findReplacedImage(
   const name = (await ignoreStatuses(docker.getContainer(container).inspect(), 404))?.Config.Image;
   if (name === undefined || !names.some((each) => name === each || name === `${each}:latest`)) return undefined;
   const current = await inspectImage(docker, name);
-  return current && current.Id !== imageId ? name : undefined;
+  if (!current || current.Id === imageId) return undefined;
+  // With containerd's store, each build gets a new id.
+  const running = await inspectImage(docker, imageId);
+  return running && hashImageContent(running) === hashImageContent(current) ? undefined : name;
 }
 
-function describeForcePull(app: string, image: string): string {
+/**
+ * An image gets a digest when it is pulled or pushed. In containerd's store, every image has its id as a digest, so one
+ * from BuildKit may have been built here, unless the app's tasks have pulled it.
+ */
+function describeForcePull(app: string, name: string, image: Docker.ImageInspectInfo, isRunning: boolean) {
+  const { Id, Parent, Comment, RepoDigests } = image;
+  const isBuiltHere = !RepoDigests?.length || Boolean(Parent);
+  const isUncertain = !isRunning && /buildkit/.test(Comment) && RepoDigests?.some((digest) => digest.endsWith(Id));
+  if (!isBuiltHere && !isUncertain) return undefined;
+  const outcome = isBuiltHere
+    ? 'the one that was built here. To run yours'
+    : 'the one here. If you have built that one';
   return (
-    `${app} sets forcePullImage, so the registry's ${image} will replace the one that was built here. To run yours, ` +
+    `${app} sets forcePullImage, so the registry's ${name} will replace ${outcome}, ` +
     `add \`build: [{ app: ${app} }]\` to devcluster.yml, or patch forcePullImage to false.`
   );
 }

@@ -2,7 +2,7 @@ import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { type AppChange, maskDifferences } from '../../apps/deployments/differences.ts';
 import { describeUntrackedSources } from '../../apps/deployments/plan-changes.ts';
 import type { Finding } from '../../apps/preflight/types.ts';
-import { pushImage } from '../../apps/source/image.ts';
+import { pushImage } from '../../apps/source/build-image.ts';
 import { type DataLoss, isRestorable } from '../../apps/trash/loss.ts';
 import type { Force } from '../../clients/marathon.ts';
 import type { OperationContext } from '../context.ts';

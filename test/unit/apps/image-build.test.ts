@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { buildImage } from '../../../src/apps/source/image.ts';
+import { buildImage } from '../../../src/apps/source/build-image.ts';
 
 /** Builds an image with a `docker` that prints these lines and fails. */
 async function failBuild(...lines: string[]) {
@@ -15,7 +15,7 @@ async function failBuild(...lines: string[]) {
   await writeFile(join(folder, 'docker'), script, { mode: 0o755 });
   vi.stubEnv('PATH', folder);
   const { signal } = new AbortController();
-  const options = { rebuild: true, pull: false, startsAtOnce: false, onLine() {}, signal };
+  const options = { rebuild: true, pull: false, env: { XDG_CACHE_HOME: folder }, onLine() {}, signal };
   return buildImage('web:1', { folder, dockerfile: join(folder, 'Dockerfile') }, options);
 }
 

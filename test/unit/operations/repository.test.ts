@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { allApps, imagesOf } from '../../../src/apps/definitions/definition.ts';
-import { parseDockerignore } from '../../../src/apps/source/build-inputs.ts';
+import { isSelected, parseDockerignore } from '../../../src/apps/source/path-rules.ts';
 import type { Build } from '../../../src/config/types.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { type LoadOptions, loadDefinitions } from '../../../src/operations/definitions/load.ts';
@@ -127,6 +127,8 @@ describe.skipIf(skippedWithout('git', 'names of built images'))('build', () => {
     await write({ 'elsewhere.txt': '', 'web/target/test.log': '' });
     expect(await nameFor({ context: 'web' })).toBe(names[0]);
     for (const build of [{ args: { A: 1 } }, { args: { A: 2 } }, { target: 'dev' }]) await expectNew(build);
+    for (const platform of ['linux/amd64', 'linux/arm64']) await expectNew({ platform });
+    for (const env of ['A', 'B']) await expectNew({ secrets: { token: { env } } });
     await expectNew({ dockerfile: '../docker/Web.Dockerfile' });
     await write({ 'docker/Web.Dockerfile': 'FROM scratch' });
     await expectNew({ dockerfile: '../docker/Web.Dockerfile' });
@@ -218,7 +220,7 @@ it.each([
   ['# target\n./a?[0-9]', 'ab1', true],
   ['a.b', 'axb', false],
 ])('a .dockerignore with %j excludes %s: %s', (rules, path, isExcluded) => {
-  expect(parseDockerignore(rules).isExcluded(path)).toBe(isExcluded);
+  expect(isSelected(parseDockerignore(rules), path)).toBe(isExcluded);
 });
 
 it('names the patch that has set an undefined placeholder', async () => {

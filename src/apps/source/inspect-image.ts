@@ -1,0 +1,55 @@
+// Asks Docker what an image contains, and where it has come from.
+import { hashJson } from './build-inputs.ts';
+import { imageLabels } from './image.ts';
+import { queryDocker, runDocker } from './run-docker.ts';
+
+/** The part of `docker image inspect` that devcluster reads. */
+interface ImageDetails {
+  Id: string;
+  Parent?: string;
+  Comment?: string;
+  RootFS: object;
+  Config: { Image?: string; Labels?: Record<string, string> | null };
+}
+
+/** @returns undefined if there is no such image */
+export async function inspectImage(name: string, signal: AbortSignal) {
+  // Apps carry the hash in a label, and Docker's plain output has other fields than this format.
+  const format = '{"Id":{{json .Id}},"RootFS":{{json .RootFS}},"Config":{{json .Config}}}';
+  const { code, stdout } = await runDocker(['image', 'inspect', '--format', format, name], { signal });
+  const details = code === 0 && stdout !== '' ? (JSON.parse(stdout) as ImageDetails) : undefined;
+  return details && { id: details.Id, content: hashImageContent(details) };
+}
+
+/** Hashes an image's layers and settings, without its name and devcluster's labels. */
+export function hashImageContent({ RootFS, Config }: Pick<ImageDetails, 'RootFS' | 'Config'>): string {
+  // `Image` is the id of the previous build step, which says nothing about the content.
+  const { Image: _, Labels, ...settings } = Config;
+  const own: readonly string[] = Object.values(imageLabels);
+  const labels = Object.entries(Labels ?? {}).filter(([label]) => !own.includes(label));
+  return hashJson([RootFS, settings, labels]).slice(0, 12);
+}
+
+/** Lists the ids of those images that the engine has. */
+export async function fetchImageIds(names: readonly string[], signal: AbortSignal): Promise<string[]> {
+  if (names.length === 0) return [];
+  const { stdout } = await runDocker(['image', 'inspect', '--format', '{{.Id}}', '--', ...names], { signal });
+  return stdout.split('\n').filter(Boolean);
+}
+
+export async function fetchEngineLabel(): Promise<string> {
+  return hashJson(await queryDocker(['info', '--format', '{{.ID}}'])).slice(0, 12);
+}
+
+/** Whether devcluster may have built an image on this engine. Otherwise it was loaded, pulled or built by hand. */
+export async function isBuiltHere(name: string, signal: AbortSignal): Promise<boolean> {
+  const { code, stdout } = await runDocker(['image', 'inspect', name], { signal });
+  if (code !== 0) return true;
+  const [{ Parent, Comment, Config }] = JSON.parse(stdout) as [ImageDetails];
+  const { [imageLabels.source]: source, [imageLabels.engine]: engine } = Config.Labels ?? {};
+  if (source === undefined) return false;
+  // The classic builder links an image to its previous step, and that link is neither saved nor pushed.
+  if (Parent) return true;
+  // Earlier releases didn't label the engine.
+  return engine === undefined ? /buildkit/.test(Comment ?? '') : engine === (await fetchEngineLabel());
+}

@@ -1,0 +1,61 @@
+// Runs the `docker` program, which follows the user's settings for contexts, .dockerignore and BuildKit.
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { isMissingProgram } from '../../support/processes/program-path.ts';
+
+export interface ProgramOptions {
+  /** Called with each line of the program's output. */
+  onLine?: (line: string) => void;
+  signal?: AbortSignal;
+  /** Further variables for the program. */
+  variables?: Readonly<Record<string, string>>;
+}
+
+/** @returns `lines` has stderr too, where Docker also warns of its own settings, so only `stdout` can be parsed */
+export async function runDocker(
+  args: readonly string[],
+  { onLine, signal, variables = {} }: ProgramOptions = {},
+): Promise<{ code: number; lines: string[]; stdout: string }> {
+  const { execa } = await import('execa');
+  const lines: string[] = [];
+  const settings = { all: true, reject: false, stdin: 'ignore', env: variables } as const;
+  const child = execa('docker', args, { ...settings, ...(signal && { cancelSignal: signal }) });
+  try {
+    for await (const line of child.iterable({ from: 'all' })) {
+      lines.push(line);
+      onLine?.(line);
+    }
+  } catch {
+    // The result contains the error.
+  }
+  const result = await child;
+  signal?.throwIfAborted();
+  if (result.exitCode !== undefined) return { code: result.exitCode, lines, stdout: result.stdout };
+  const missing = isMissingProgram(result.cause, 'docker');
+  throw new DevclusterError(
+    'missing',
+    'NO_DOCKER',
+    missing
+      ? '`docker`, which builds the image, is not on the PATH'
+      : `docker can't be run: ${messageOf(result.cause)}`,
+    {
+      hint: 'Install it, or name an image that is there in the definition, without {{image}} and `build`.',
+      cause: result.cause,
+    },
+  );
+}
+
+/** Lists the variables that choose Docker's engine and builder, or change what it builds. */
+export function listDockerVariables(): [string, string | undefined][] {
+  return Object.entries(process.env).filter(([name]) => /^(DOCKER_|BUILDX_BUILDER$|SOURCE_DATE_EPOCH$)/.test(name));
+}
+
+const results = new Map<string, ReturnType<typeof runDocker>>();
+
+/** Runs a command whose output doesn't change, once for all builds. @returns its stdout, or '' if it fails */
+export async function queryDocker(args: readonly string[]): Promise<string> {
+  const key = JSON.stringify([args, process.env.PATH, listDockerVariables()]);
+  if (!results.has(key)) results.set(key, runDocker(args, { signal: AbortSignal.timeout(30_000) }));
+  const result = await results.get(key)!.catch(() => undefined);
+  if (result?.code !== 0) results.delete(key);
+  return result?.code === 0 ? result.stdout : '';
+}

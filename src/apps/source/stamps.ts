@@ -1,0 +1,30 @@
+// Remembers the state of the inputs with which this machine has last built an image or run a command. A stamp only
+// saves work, so one that is lost or can't be written does no harm.
+import { readdir, rm, stat } from 'node:fs/promises';
+import { isAbsolute, join } from 'node:path';
+import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
+import { homeFolder } from '../../support/processes/user.ts';
+import type { Variables } from '../../support/processes/variables.ts';
+import { hashJson, readText } from './build-inputs.ts';
+
+export interface Stamp {
+  matches(state: unknown): boolean;
+  save(state: unknown): Promise<void>;
+}
+
+const maxAgeMs = 30 * 24 * 3600_000;
+
+/** Stamps are in the user's cache, because images and a command's output outlive every cluster. */
+export function openStamp(env: Variables, key: unknown): Stamp {
+  const cache = isAbsolute(env.XDG_CACHE_HOME ?? '') ? env.XDG_CACHE_HOME! : join(homeFolder(env), '.cache');
+  const folder = join(cache, 'devcluster', 'stamps');
+  const file = join(folder, hashJson(key));
+  const save = async (state: unknown) => {
+    const isNew = readText(file) === undefined;
+    await makeFolder(folder);
+    await writeFileAtomic(file, hashJson(state));
+    for (const other of isNew ? await readdir(folder) : [])
+      if ((await stat(join(folder, other))).mtimeMs < Date.now() - maxAgeMs) await rm(join(folder, other));
+  };
+  return { matches: (state) => readText(file) === hashJson(state), save: (state) => save(state).catch(() => {}) };
+}

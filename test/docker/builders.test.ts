@@ -1,0 +1,190 @@
+// When an image is built, with each of Docker's builders and image stores.
+import { execSync, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type BuildOptions, buildImage } from '../../src/apps/source/build-image.ts';
+import type { ImageSource } from '../../src/apps/source/image.ts';
+import { skipped } from '../support/skipped.ts';
+import { type OwnEngine, startOwnEngine, whyNoOwnEngine } from './own-engine.ts';
+import { engineAnswers, testEngine } from './test-engine.ts';
+import { makeTinyImage, tinyImage } from './tiny-image.ts';
+
+const { DEVCLUSTER_TEST_BUILDX: buildx, DEVCLUSTER_TEST_NEWER_ENGINE: newerEngine } = process.env;
+const noEngine = (await engineAnswers()) ? undefined : 'no Docker engine answers';
+const noBuildx = noEngine ?? (buildx ? undefined : "DEVCLUSTER_TEST_BUILDX doesn't name the plugin");
+const noNewerEngine = newerEngine ? whyNoOwnEngine() : "DEVCLUSTER_TEST_NEWER_ENGINE doesn't name its programs";
+const builders = [
+  { title: 'the classic builder', isBuildKit: false, missing: noEngine },
+  { title: 'buildx', isBuildKit: true, missing: noBuildx },
+  { title: "buildx and containerd's store", isBuildKit: true, missing: noBuildx ?? noNewerEngine, newerEngine },
+];
+
+let root: string;
+let folder: string;
+let repository: string;
+let output: string[];
+
+const shell = (script: string) => `${execSync(`set -e; ${script}`, { cwd: folder, stdio: 'pipe' })}`;
+const writeDockerfile = (...lines: string[]) => writeFileSync(join(folder, 'Dockerfile'), lines.join('\n'));
+const run = (command: string) => shell(`docker run --rm --network none ${repository}:1 ${command}`);
+
+async function build(source: Partial<ImageSource> = {}, options: Partial<BuildOptions> = {}) {
+  const { result } = await buildImage(
+    `${repository}:1`,
+    { folder, dockerfile: join(folder, 'Dockerfile'), configFolder: root, ...source },
+    {
+      rebuild: false,
+      pull: false,
+      signal: new AbortController().signal,
+      onLine: (line) => output.push(line),
+      ...options,
+      env: { XDG_CACHE_HOME: root, ...options.env },
+    },
+  );
+  return result;
+}
+
+/** Points `docker` at a builder for the tests of a suite, and gives each test a context and an image of its own. */
+function useBuilder({ isBuildKit, newerEngine }: (typeof builders)[number]): void {
+  let engine: OwnEngine | undefined;
+  beforeAll(async () => {
+    root = folder = mkdtempSync(join(tmpdir(), 'builders-'));
+    await makeTinyImage(testEngine);
+    mkdirSync(join(root, 'cli-plugins'));
+    if (isBuildKit) symlinkSync(buildx!, join(root, 'cli-plugins/docker-buildx'));
+    // Docker warns of this file on stderr, with every command.
+    writeFileSync(join(root, 'config.json'), isBuildKit ? '{}' : '{"auths": {},}');
+    let host = shell("docker context inspect --format '{{.Endpoints.docker.Host}}'").trim();
+    if (newerEngine) {
+      engine = await startOwnEngine(newerEngine);
+      await engine.start();
+      host = `unix://${engine.socketPath}`;
+      shell(`docker save ${tinyImage} | docker --host ${host} load`);
+    }
+    vi.stubEnv('DOCKER_HOST', host).stubEnv('DOCKER_CONFIG', root).stubEnv('DOCKER_BUILDKIT', `${+isBuildKit}`);
+  });
+  afterAll(async () => {
+    vi.unstubAllEnvs();
+    await engine?.close();
+    rmSync(root, { recursive: true });
+  });
+  beforeEach(() => {
+    folder = mkdtempSync(join(root, 'context-'));
+    repository = `devcluster-test/${randomUUID()}`;
+    output = [];
+    writeDockerfile(`FROM ${tinyImage}`, 'COPY . /app');
+    return () =>
+      shell(`docker images -q --filter label=devcluster.deploy.source=${repository} | xargs -r docker rmi -f`);
+  });
+}
+
+for (const builder of builders)
+  describe.skipIf(skipped(!builder.missing, `builds with ${builder.title}`, builder.missing ?? ''))(
+    builder.title,
+    () => {
+      useBuilder(builder);
+
+      it('builds only after a change, and tells whether the content differs', async () => {
+        expect([await build(), await build()]).toEqual(['built', 'present']);
+        shell('touch Dockerfile');
+        expect([await build(), await build()]).toEqual(['same', 'present']);
+        shell('chmod 600 Dockerfile');
+        expect(await build()).toBe('rebuilt');
+      });
+
+      it('builds again without a deleted file, even if the stamp is lost', async () => {
+        shell('echo TOKEN=1 >.env');
+        await build();
+        shell(`rm -r .env ${root}/devcluster`);
+        expect(await build()).toBe('rebuilt');
+        expect(run("sh -c 'test ! -e /app/.env && echo clean'")).toBe('clean\n');
+      });
+
+      it('builds again after an edit during the build was undone', async () => {
+        shell('echo committed >page; cp -p page ../page');
+        // The client is started after the inputs were read, and reads the context itself.
+        const docker = shell('command -v docker').trim();
+        const script = `#!/bin/sh\n[ "$1 $2" != "build --tag" ] || echo edit >${folder}/page\nexec ${docker} "$@"`;
+        const programs = mkdtempSync(join(root, 'bin-'));
+        writeFileSync(join(programs, 'docker'), script, { mode: 0o755 });
+        const { PATH } = process.env;
+        vi.stubEnv('PATH', `${programs}:${PATH}`);
+        await build().finally(() => vi.stubEnv('PATH', PATH));
+        expect(run('cat /app/page')).toBe('edit\n');
+        shell('cp -p ../page page');
+        await build();
+        expect(run('cat /app/page')).toBe('committed\n');
+      });
+
+      it('follows a base image', async () => {
+        const base = `${repository}:base`;
+        const label = `--label devcluster.deploy.source=${repository}`;
+        writeDockerfile(`ARG BASE=${base}`, 'FROM $BASE');
+        for (const word of ['first', 'second']) {
+          shell(`printf 'FROM ${tinyImage}\\nENV WORD=${word}' | docker build ${label} --tag ${base} -`);
+          await build();
+          expect(run("sh -c 'echo $WORD'")).toBe(`${word}\n`);
+        }
+      });
+
+      it('uses an image that was loaded from another machine', async () => {
+        const labels = `--label devcluster.deploy.source=${repository} --label devcluster.deploy.engine=other`;
+        shell(`docker build ${labels} --tag ${repository}:1 .; docker save ${repository}:1 >../image.tar`);
+        shell(`docker rmi ${repository}:1; docker load <../image.tar`);
+        writeDockerfile('FROM scratch', 'COPY missing /');
+        expect(await build()).toBe('present');
+      });
+
+      it("passes a shell's value as an argument, and masks it", async () => {
+        const source = { args: { TOKEN: { env: 'FEED_TOKEN' } } };
+        await expect(build(source)).rejects.toMatchObject({ code: 'NO_BUILD_CREDENTIAL' });
+        writeDockerfile(`FROM ${tinyImage}`, 'ARG TOKEN', 'RUN echo "got $TOKEN"; echo $TOKEN >/seen');
+        for (const FEED_TOKEN of ['first-token', 'second-token']) {
+          await build(source, { env: { FEED_TOKEN } });
+          expect(run('cat /seen')).toBe(`${FEED_TOKEN}\n`);
+        }
+        expect(output.join('\n')).toContain('got (secret)');
+        expect(output.join('\n')).not.toContain('-token');
+      });
+
+      it(builder.isBuildKit ? 'mounts secrets and an SSH key' : 'says that secrets need BuildKit', async () => {
+        shell(`echo from-a-file >'../a,"b'; openssl genrsa -out ../key 2048`);
+        const mounts = '--mount=type=secret,id=a --mount=type=secret,id=b --mount=type=ssh,id=git,required=true';
+        const script = 'cat /run/secrets/a /run/secrets/b >/seen; cat /seen; test -S $SSH_AUTH_SOCK';
+        writeDockerfile(`FROM ${tinyImage}`, `RUN ${mounts} ${script} # ${repository}`);
+        const source = { secrets: { a: { file: 'a,"b' }, b: { env: 'B' } }, ssh: ['git=key'] };
+        const result = build(source, { env: { B: 'from-the-shell' } });
+        if (!builder.isBuildKit) return expect(result).rejects.toMatchObject({ code: 'NO_BUILDKIT' });
+        await result;
+        expect(run('cat /seen')).toBe('from-a-file\nfrom-the-shell');
+        expect(output.join('\n')).not.toContain('from-');
+      });
+
+      it('leaves no container behind after a failed step', async () => {
+        writeDockerfile(`FROM ${tinyImage}`, `RUN exit 1 # ${repository}`);
+        await expect(build()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
+        expect(shell('docker ps --all --no-trunc')).not.toContain(repository);
+      });
+
+      if (builder.newerEngine)
+        it('loads the image from a builder other than the default one', async () => {
+          // The remote driver keeps its results, as a builder in a container does. This one leads to the engine's BuildKit.
+          const socket = join(root, 'buildkit.sock');
+          const relay = spawn('socat', [
+            `UNIX-LISTEN:${socket},fork`,
+            'EXEC:docker buildx --builder default dial-stdio',
+          ]);
+          onTestFinished(() => void relay.kill());
+          shell(
+            `docker buildx create --name other --driver remote unix://${socket}; docker buildx inspect --bootstrap other`,
+          );
+          writeDockerfile('FROM scratch', 'COPY Dockerfile /');
+          vi.stubEnv('BUILDX_BUILDER', 'other');
+          await build().finally(() => vi.stubEnv('BUILDX_BUILDER', undefined));
+          expect(shell(`docker images --quiet ${repository}:1`)).not.toBe('');
+        });
+    },
+  );

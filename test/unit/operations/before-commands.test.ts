@@ -1,0 +1,92 @@
+import { execSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { checkRules } from '../../../src/config/rules.ts';
+import type { Build } from '../../../src/config/types.ts';
+import { runBeforeCommands } from '../../../src/operations/definitions/before-commands.ts';
+import { noProgress } from '../../../src/support/logging/progress.ts';
+import { skippedWithout } from '../../support/skipped.ts';
+
+/** Like Maven's, this command writes other bytes each time, and more files than its outputs. */
+const compile = 'mkdir -p web/target; echo $$ | tee web/target/web-1.jar >web/target/classes';
+const item: Build = {
+  app: '/web',
+  before: compile,
+  inputs: ['web', '*.xml', '!web/*.md'],
+  outputs: ['web/target/*.jar'],
+};
+
+/** Creates a project in which the command has run once. */
+async function createProject(...builds: Build[]) {
+  const root = mkdtempSync(join(tmpdir(), 'before-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const folder = join(root, 'shop');
+  mkdirSync(folder);
+  const shell = (script: string) => execSync(script, { cwd: folder });
+  shell('git init -q; mkdir web lib; echo target >.gitignore; touch pom.xml web/a.java lib/b.java; ln -s ../lib web');
+  const run = async (force = false) => {
+    const messages: string[] = [];
+    const record = (text: string) => void messages.push(text);
+    const env = { PATH: process.env.PATH, XDG_CACHE_HOME: root };
+    const progress = { ...noProgress, note: record, warn: record };
+    const context = { cwd: folder, env, progress, signal: new AbortController().signal };
+    await runBeforeCommands(context, builds, { folder }, force).catch(() => record('failed'));
+    return messages;
+  };
+  await run();
+  return { shell, run };
+}
+
+describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with inputs and outputs', () => {
+  it.each([':', 'touch web/a.java', 'echo a >README.md', 'echo a >web/README.md', 'echo a >web/target/classes'])(
+    'is skipped after `%s`',
+    async (script) => {
+      const { shell, run } = await createProject(item);
+      shell(script);
+      expect(await run()).toEqual([]);
+    },
+  );
+
+  it.each([
+    'echo edit >web/a.java',
+    'rm web/a.java',
+    'chmod +x web/a.java',
+    'touch settings.xml',
+    'echo edit >lib/b.java',
+    'rm web/target/web-1.jar',
+  ])('runs once after `%s`', async (script) => {
+    const { shell, run } = await createProject(item);
+    shell(script);
+    expect([await run(), await run()]).toEqual([[`$ ${compile}`], []]);
+  });
+
+  it('runs on request, and each time if another item has it without inputs', async () => {
+    expect(await (await createProject(item)).run(true)).toHaveLength(1);
+    expect(await (await createProject(item, { app: '/other', before: compile })).run()).toHaveLength(1);
+  });
+
+  it('runs again after a failure, even if the edit was undone', async () => {
+    const { shell, run } = await createProject({ ...item, before: `${compile}; test ! -s web/a.java` });
+    shell('echo broken >web/a.java');
+    expect(await run()).toContain('failed');
+    shell(': >web/a.java');
+    expect(await run()).toHaveLength(1);
+  });
+
+  it('runs again if an input has changed while it ran, even if that was undone', async () => {
+    const { shell, run } = await createProject({ ...item, before: `echo saved >web/a.java; ${compile}` });
+    shell(': >web/a.java');
+    expect(await run()).toHaveLength(1);
+  });
+
+  it('warns and runs each time if an input matches nothing', async () => {
+    const { run } = await createProject({ ...item, inputs: ['web', 'typo'] });
+    expect(await run()).toEqual([expect.stringContaining('no file matches its inputs typo'), `$ ${compile}`]);
+  });
+});
+
+it('rejects inputs without a command', () => {
+  expect(checkRules({ build: [{ app: '/web', inputs: ['web'] }] })).toMatchObject([{ path: ['build', 0, 'inputs'] }]);
+});
