@@ -1,9 +1,13 @@
 // How things are measured: whole commands from a shell's point of view, medians over several runs.
+
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 export const bin = fileURLToPath(new URL('../../bin/devcluster.js', import.meta.url));
+
+/** Lists this version's program, and that of another built checkout if one is given. */
+export const listPrograms = (checkout) => [bin, ...(checkout ? [`${realpathSync(checkout)}/bin/devcluster.js`] : [])];
 
 /** Runs a program to its end; seconds it took and what it wrote. Throws when it fails. */
 export function run(command, args, options = {}) {

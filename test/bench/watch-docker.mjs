@@ -1,8 +1,9 @@
-// npm run bench watch-docker [-- RUNS]: the time from a save under `deploy --watch` until only the new version of an
-// `{{image}}` app answers at its URL, beside `docker build`, `docker rm -f` and `docker run` of the same app.
+// npm run bench watch-docker [-- RUNS [CHECKOUT]]: the time from a save under `deploy --watch` until only the new version of an
+// `{{image}}` app answers at its URL, beside `docker build`, `docker rm -f` and `docker run` of the same app; and a
+// `deploy` of five images that changes nothing. CHECKOUT is another built version, which is measured in the same way.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -10,7 +11,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import { bin, median, run, sleep, until } from './measure.mjs';
+import { listPrograms, median, run, sleep, until } from './measure.mjs';
 import { withCluster } from './one-cluster.mjs';
 
 const runs = Number(process.argv[2] ?? 7);
@@ -20,6 +21,7 @@ const cases = [
   { title: 'one instance', instances: 1, aim: 'at most 1.3' },
   { title: 'three instances', instances: 3, aim: 'at most 2' },
   { title: 'SIGTERM ignored', instances: 1, ignoresSigterm: true, aim: 'at most 1.3' },
+  { title: 'BusyBox', instances: 1, isBusybox: true, aim: 'at most 1.15' },
 ];
 
 /** As PID 1 of its container, the server ignores SIGTERM unless it has a handler. */
@@ -40,28 +42,65 @@ const definition = ({ instances }) => ({
   healthChecks: [{ protocol: 'HTTP', path: '/' }],
 });
 
-if (await docker('version').catch(() => undefined)) await withCluster('', measure, 'docker').finally(removeImages);
+if (await docker('version').catch(() => undefined))
+  for (const bin of listPrograms(process.argv[3]))
+    await withCluster('', (cluster) => measure({ ...cluster, bin }), 'docker', bin).finally(removeImages);
 else console.log('Skipped the saves in Docker: there is no docker program or engine.');
 
 async function measure(cluster) {
-  const baseImage = await makeBaseImage(cluster.folder);
+  console.log(cluster.bin);
+  const { baseImage, busyboxImage } = await makeBaseImages(cluster.folder);
   for (const [i, each] of cases.entries()) {
+    if (each.isBusybox && !busyboxImage) {
+      console.log('Skipped BusyBox: there is no /bin/busybox.');
+      continue;
+    }
     const folder = join(cluster.folder, `case-${i}`);
     mkdirSync(folder);
     const write = (file, content) => writeFileSync(join(folder, file), content);
     // No version repeats, so that no build finds its layer in the cache.
-    const save = (version) => write('server.pl', serverSource(version, each));
-    write('Dockerfile', `FROM ${baseImage}\nCOPY server.pl /\nCMD ["perl", "/server.pl"]\n`);
+    const save = (version) =>
+      each.isBusybox ? write('index.html', version) : write('server.pl', serverSource(version, each));
+    const dockerfile = each.isBusybox
+      ? `FROM ${busyboxImage}\nCOPY index.html /\n`
+      : `FROM ${baseImage}\nCOPY server.pl /\nCMD ["perl", "/server.pl"]\n`;
+    write('Dockerfile', dockerfile);
     write('.dockerignore', '.git\n');
     write('marathon.json', JSON.stringify(definition(each)));
-    const git = (...args) => run('git', ['-C', folder, '-c', 'user.name=a', '-c', 'user.email=a@example.com', ...args]);
-    for (const args of [['init'], ['add', '.'], ['commit', '--no-gpg-sign', '-m', 'first']]) await git(...args);
+    await commitAll(folder);
     const byHand = median(await measureByHand(folder, save));
     const watched = median(await measureWatch(cluster, folder, save));
     cluster.report(`${each.title}: docker build, rm -f and run of one`, byHand, 's');
     cluster.report(`${each.title}: save under deploy -w`, watched, 's');
     cluster.report(`${each.title}: deploy -w / by hand`, watched / byHand, '', each.aim);
   }
+  cluster.report('deploy of five images without a change', median(await measureNoChange(cluster, baseImage)), 's');
+}
+
+async function commitAll(folder) {
+  const git = (...args) => run('git', ['-C', folder, '-c', 'user.name=a', '-c', 'user.email=a@example.com', ...args]);
+  for (const args of [['init'], ['add', '.'], ['commit', '--no-gpg-sign', '-m', 'first']]) await git(...args);
+}
+
+/** The images share one context, whose `node_modules` of 60,000 files is listed in .dockerignore. */
+async function measureNoChange({ bin, env, folder }, baseImage) {
+  const cwd = join(folder, name);
+  for (let i = 0; i < 60_000; i++) {
+    if (i % 20 === 0) mkdirSync(join(cwd, `node_modules/p${i / 20}`), { recursive: true });
+    writeFileSync(join(cwd, `node_modules/p${Math.floor(i / 20)}/${i}.js`), '');
+  }
+  const write = (file, content) => writeFileSync(join(cwd, file), content);
+  const ids = ['a', 'b', 'c', 'd', 'e'];
+  for (const id of ids) write(`${id}.Dockerfile`, `FROM ${baseImage}\nCOPY ${id}.Dockerfile /\n`);
+  write('apps.json', JSON.stringify(ids.map((id) => ({ ...definition({ instances: 0 }), id }))));
+  const build = ids.map((id) => ({ app: `/${id}`, dockerfile: `${id}.Dockerfile` }));
+  write('devcluster.yml', JSON.stringify({ apps: ['apps.json'], build }));
+  write('.dockerignore', 'node_modules\n.git\n');
+  write('.gitignore', 'node_modules\n');
+  await commitAll(cwd);
+  const seconds = [];
+  for (let i = 0; i <= runs; i++) seconds.push((await run(process.execPath, [bin, 'deploy'], { env, cwd })).seconds);
+  return seconds.slice(1);
 }
 
 async function measureByHand(folder, save) {
@@ -87,7 +126,7 @@ async function measureByHand(folder, save) {
   }
 }
 
-async function measureWatch({ env }, cwd, save) {
+async function measureWatch({ bin, env }, cwd, save) {
   const devcluster = (...args) => run(process.execPath, [bin, ...args], { env, cwd });
   const watch = spawn(process.execPath, [bin, 'deploy', '--watch', '--json', '--image', name], { env, cwd });
   watch.stderr.resume();
@@ -126,19 +165,25 @@ async function fetchText({ host, port }) {
   return text(response);
 }
 
-/** Makes the tests' image with Perl from this machine's files, so that nothing is pulled. */
-async function makeBaseImage(folder) {
-  const contents = "export * from '../docker/tiny-image.ts'; export * from '../docker/test-engine.ts';";
+/** Makes the tests' image with Perl, and one with only BusyBox, from this machine's files, so that nothing is pulled. */
+async function makeBaseImages(folder) {
+  const modules = ['tiny-image', 'test-engine', 'images/archive', 'images/laptop-files'];
+  const contents = modules.map((module) => `export * from '../docker/${module}.ts';`).join('');
   const outfile = join(folder, 'tiny-image.mjs');
   const banner = { js: `import { createRequire as c } from 'node:module'; const require = c(import.meta.url);` };
   const stdin = { contents, resolveDir: import.meta.dirname };
   await build({ stdin, outfile, banner, bundle: true, platform: 'node', format: 'esm' });
-  const { makeTinyImage, testEngine, tinyImage } = await import(pathToFileURL(outfile));
+  const { makeTinyImage, testEngine, tinyImage, tool, topLinks, withArchive } = await import(pathToFileURL(outfile));
   await makeTinyImage(testEngine);
-  return tinyImage;
+  if (!existsSync('/bin/busybox')) return { baseImage: tinyImage };
+  const config = { Env: ['PATH=/usr/bin:/bin'], Cmd: ['busybox', 'httpd', '-f', '-p', '8080', '-h', '/'] };
+  const image = { tag: `${name}:busybox`, layers: ['busybox'], config };
+  await withArchive([image], { busybox: [...topLinks(), ...tool('busybox')] }, (archive) => testEngine.load(archive));
+  return { baseImage: tinyImage, busyboxImage: image.tag };
 }
 
 async function removeImages() {
-  const images = (await docker('images', '--format', '{{.Repository}}:{{.Tag}}', name)).stdout.match(/\S+/g);
+  const filters = [name, `devcluster/${name}/*`].map((pattern) => `--filter=reference=${pattern}`);
+  const images = (await docker('images', '--format', '{{.Repository}}:{{.Tag}}', ...filters)).stdout.match(/\S+/g);
   if (images) await docker('rmi', '--force', ...images);
 }

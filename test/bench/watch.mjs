@@ -1,12 +1,13 @@
-// npm run bench watch [-- RUNS]: the time from a save under `deploy --watch` to the new version's first answer, beside
+// npm run bench watch [-- RUNS [CHECKOUT]]: the time from a save under `deploy --watch` to the new version's first answer, beside
 // starting the same app by hand; and how long deployments take with a health check by Marathon and one by Mesos.
+// CHECKOUT is another built version, which is measured in the same way.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { bin, median, run, sleep } from './measure.mjs';
+import { listPrograms, median, run, sleep } from './measure.mjs';
 import { withCluster } from './one-cluster.mjs';
 
 const runs = Number(process.argv[2] ?? 7);
@@ -32,7 +33,12 @@ const definition = (id, protocol) => ({
   healthChecks: [{ protocol, path: '/' }],
 });
 
-await withCluster('', async (cluster) => {
+for (const bin of listPrograms(process.argv[3]))
+  await withCluster('', (cluster) => measure({ ...cluster, bin }), 'process', bin);
+registry.close();
+
+async function measure(cluster) {
+  console.log(cluster.bin);
   const project = join(cluster.folder, 'project');
   mkdirSync(project);
   writeFileSync(join(project, 'server.mjs'), source);
@@ -43,7 +49,7 @@ await withCluster('', async (cluster) => {
   for (const args of [['init'], ['add', '.'], ['commit', '--no-gpg-sign', '-m', 'first']]) await git(...args);
   await saves(cluster, project);
   await healthChecks(cluster, project);
-}).finally(() => registry.close());
+}
 
 /** The seconds from the start of `cause` until this version has answered. */
 async function firstAnswer(version, cause) {
@@ -56,7 +62,7 @@ async function firstAnswer(version, cause) {
   return (performance.now() - started) / 1000;
 }
 
-async function saves({ env, report }, project) {
+async function saves({ bin, env, report }, project) {
   const file = join(project, 'server.mjs');
   const watch = spawn(process.execPath, [bin, 'deploy', '--watch', '--json'], {
     env,
@@ -86,7 +92,7 @@ async function saves({ env, report }, project) {
   report('save under deploy -w - start by hand', median(saved) - median(byHand), 's', 'at most 0.3');
 }
 
-async function healthChecks({ env, report }, project) {
+async function healthChecks({ bin, env, report }, project) {
   const seconds = {};
   for (const protocol of ['HTTP', 'MESOS_HTTP']) {
     const id = protocol.toLowerCase().replace('_', '-');

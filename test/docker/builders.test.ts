@@ -7,6 +7,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type BuildOptions, buildImage } from '../../src/apps/source/build-image.ts';
 import type { ImageSource } from '../../src/apps/source/image.ts';
+import { findAppsWithReplacedImages } from '../../src/operations/deploy/local-images.ts';
+import type { Destination } from '../../src/operations/destination.ts';
+import { noProgress } from '../../src/support/logging/progress.ts';
 import { skipped } from '../support/skipped.ts';
 import { type OwnEngine, startOwnEngine, whyNoOwnEngine } from './own-engine.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
@@ -167,6 +170,17 @@ for (const builder of builders)
         writeDockerfile(`FROM ${tinyImage}`, `RUN exit 1 # ${repository}`);
         await expect(build()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
         expect(shell('docker ps --all --no-trunc')).not.toContain(repository);
+      });
+
+      it('warns that forcePullImage will replace an image that was built here', async () => {
+        await build();
+        const warnings: string[] = [];
+        const progress = { ...noProgress, warn: (text: string) => void warnings.push(text) };
+        const context = { cwd: folder, env: process.env, progress, signal: new AbortController().signal };
+        const destination = { marathon: { tasks: async () => [], pods: async () => [] } } as unknown as Destination;
+        const definition = { id: '/web', container: { docker: { image: `${repository}:1`, forcePullImage: true } } };
+        await findAppsWithReplacedImages(context, destination, [{ id: '/web', definition }]);
+        expect(warnings).toEqual([expect.stringContaining('will replace')]);
       });
 
       if (builder.newerEngine)

@@ -64,6 +64,7 @@ export async function createWorkspace(
     ...process.env,
     XDG_STATE_HOME: stateHome,
     XDG_CONFIG_HOME: join(folder, 'config'),
+    XDG_CACHE_HOME: join(folder, 'cache'),
     DEVCLUSTER_NAME: cluster,
     DEVCLUSTER_RUNTIME: 'process',
     NO_COLOR: '1',

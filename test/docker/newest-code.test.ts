@@ -1,0 +1,120 @@
+// Whatever happens to a repository, its task has the files that a build without a cache gives.
+import { execFile, execFileSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { createRandomRepository } from '../support/repository-steps.ts';
+import { skipped } from '../support/skipped.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
+import { engineAnswers, testEngine } from './test-engine.ts';
+import { makeTinyImage, tinyImage } from './tiny-image.ts';
+
+const none = skipped(await engineAnswers(), 'random changes of an image', 'no Docker engine answers');
+const firstSeed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
+const stepCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 10);
+
+/**
+ * Prints each path below /app with its mode, and its content or the target of its link. The classic builder's own cache
+ * misses a new target of a link that leads nowhere, so such targets are left out.
+ */
+const listFiles = [
+  'perl',
+  '-e',
+  `sub list { for my $path (@_) {
+    printf "%s %o %s\\n", $path, (lstat $path)[2], -l $path && -e $path ? readlink $path : do { open my $file, "<", $path; unpack "H*", join "", <$file> };
+    list(map { "$path/$_" } sort grep { !/^\\.\\.?$/ } do { opendir my $folder, $path; readdir $folder }) if !-l $path && -d $path;
+  } } list("/app")`,
+];
+
+const docker = async (...args: string[]) => (await promisify(execFile)('docker', args)).stdout.trim();
+
+describe.skipIf(none)('random changes of a repository', () => {
+  let workspace: DockerWorkspace;
+  const referenceBase = () => `devcluster/${workspace.cluster}/reference:base`;
+
+  beforeAll(async () => {
+    vi.stubEnv('DOCKER_BUILDKIT', '0');
+    workspace = await createDockerWorkspace();
+    await makeTinyImage(testEngine);
+    execFileSync('docker', ['build', '--tag', referenceBase(), '-'], {
+      input: `FROM ${tinyImage}\nENV A=1`,
+      stdio: 'pipe',
+    });
+    await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+  });
+  afterAll(async () => {
+    await workspace?.close();
+    vi.unstubAllEnvs();
+    const names = await docker('images', '--format', '{{.Repository}}:{{.Tag}}', `devcluster/${workspace.cluster}*/*`);
+    if (names) await docker('rmi', ...names.split('\n'));
+  });
+
+  function createProject(seed: number, naming: '{{image}}' | 'build') {
+    const folder = join(workspace.folder, `${workspace.cluster}-${seed}`);
+    const context = join(folder, 'web');
+    const id = `/web${seed}`;
+    const image = naming === 'build' ? 'registry.invalid/web:1' : naming;
+    const cmd = 'trap "exit 0" TERM; sleep 1000 & wait';
+    const app = JSON.stringify({ id, cmd, cpus: 0.1, mem: 32, container: { type: 'DOCKER', docker: { image } } });
+    mkdirSync(context, { recursive: true });
+    writeFileSync(join(context, 'Dockerfile'), `ARG BASE=${tinyImage}\nFROM $BASE\nCOPY . /app\n`);
+    writeFileSync(join(context, 'marathon.json'), app);
+    const build = naming === 'build' ? [{ app: id, context: 'web' }] : [];
+    writeFileSync(join(folder, 'devcluster.yml'), JSON.stringify({ apps: ['web/marathon.json'], build }));
+    const reference = `devcluster/${workspace.cluster}/reference:${seed}`;
+    return {
+      ...createRandomRepository(folder, seed, 'web'),
+      shell: workspace.with({ folder }),
+      saveDefinition: () => writeFileSync(join(context, 'marathon.json'), app),
+      async readExpectedFiles() {
+        await docker('rmi', reference).catch(() => {});
+        // The other base keeps this build's layer, with its own times, out of the cache that `deploy` uses.
+        await docker('build', '--no-cache', `--build-arg=BASE=${referenceBase()}`, '--tag', reference, context);
+        return docker('run', '--rm', '--network', 'none', reference, ...listFiles);
+      },
+      /** Docker lists the newest container first. */
+      async readTask() {
+        const labels = [`devcluster.cluster=${workspace.cluster}`, 'devcluster.task'];
+        const task = await docker('ps', '--latest', '--quiet', ...labels.map((label) => `--filter=label=${label}`));
+        return { task, files: await docker('exec', task, ...listFiles) };
+      },
+    };
+  }
+
+  it.for([
+    { seed: firstSeed, naming: '{{image}}' },
+    { seed: firstSeed + 1, naming: 'build' },
+  ] as const)('replace the task of $naming exactly if its files differ', { timeout: 600_000 }, async (each) => {
+    const project = createProject(each.seed, each.naming);
+    const steps = [`seed ${each.seed}`];
+    let previous: { task: string; files: string } | undefined;
+    for (; steps.length <= stepCount + 1; steps.push(project.applyStep())) {
+      await project.shell.run('deploy', '--json').json();
+      const [current, expected] = await Promise.all([project.readTask(), project.readExpectedFiles()]);
+      expect(current.files, steps.join('\n')).toBe(expected);
+      expect(current.task === previous?.task, steps.join('\n')).toBe(current.files === previous?.files);
+      previous = current;
+    }
+  });
+
+  it('reach the task with the next save under --watch', { timeout: 600_000 }, async () => {
+    const project = createProject(firstSeed + 2, '{{image}}');
+    const startWatch = () => project.shell.spawn('deploy', '--watch');
+    let watch = startWatch();
+    const stopWatch = () => {
+      watch.child.kill('SIGINT');
+      return watch.ended;
+    };
+    onTestFinished(async () => void (await stopWatch()));
+    for (const steps = [`seed ${firstSeed + 2}`]; steps.length <= stepCount; steps.push(project.applyStep())) {
+      if (steps.at(-1)!.includes('fresh clone')) watch = await stopWatch().then(() => ({ ...startWatch() }));
+      // Names with a dot and ignored files aren't watched, so their changes wait for a save.
+      project.saveDefinition();
+      const readFiles = async () => (await project.readTask()).files;
+      await expect
+        .poll(readFiles, { timeout: 60_000, message: steps.join('\n') })
+        .toBe(await project.readExpectedFiles());
+    }
+  });
+});
