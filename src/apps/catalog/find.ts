@@ -76,7 +76,8 @@ async function withClone<T>(
     const result = await execa(
       'git',
       ['clone', '--quiet', '--depth', '1', ...(branch ? ['--branch', branch] : []), '--', url, target],
-      { reject: false, cancelSignal: signal },
+      // In a git hook, these variables would make git write the clone to the user's index and working tree.
+      { reject: false, cancelSignal: signal, env: { GIT_INDEX_FILE: undefined, GIT_WORK_TREE: undefined } },
     );
     signal.throwIfAborted();
     if (result.failed)

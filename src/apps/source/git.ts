@@ -26,7 +26,7 @@ export async function readGitInfo(folder: string, warn = (_text: string) => {}):
       () => 'HEAD',
     ),
     hashOfChanges(git, files, warn),
-    git(['log', '-1', '--format=%H', '--', ...files.pathspecs]),
+    git(['rev-list', '-1', 'HEAD', '--', ...files.pathspecs]),
   ]);
   const dirty = changesHash !== undefined;
   const lastCommit = logOutput.toString('utf8').trim() || commit;

@@ -3,8 +3,13 @@ import { execFile } from 'node:child_process';
 /** Runs git and returns its output. Its errors have git's message in `stderr`. */
 export type Git = (args: readonly string[], input?: string) => Promise<Buffer>;
 
-export function gitIn(folder: string, env = process.env): Git {
-  const options = { encoding: 'buffer', maxBuffer: 512 * 1024 * 1024, env: { ...env, LC_ALL: 'C' } } as const;
+/**
+ * Callers use plumbing commands, which ignore most settings for git's output and don't lock the index, as `git diff`
+ * does. The exception is `git status --porcelain`, which obeys GIT_OPTIONAL_LOCKS.
+ */
+export function gitIn(folder: string, inherited = process.env): Git {
+  const env = { ...inherited, LC_ALL: 'C', GIT_OPTIONAL_LOCKS: '0', GIT_DIFF_OPTS: undefined };
+  const options = { encoding: 'buffer', maxBuffer: 512 * 1024 * 1024, env } as const;
   return (args, input = '') =>
     new Promise((resolve, reject) => {
       const child = execFile('git', ['-C', folder, ...args], options, (error, stdout, stderr) => {

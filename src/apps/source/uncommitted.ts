@@ -26,6 +26,12 @@ type Warn = (text: string) => void;
 /** Entries of `ls-files --stage -v` other than ordinary files: status tag, mode, object name and path. */
 const unusualEntries = /(?<=^|\0)(?!H 100)(\S) (\d+) (\w+) \d\t([^\0]+)/g;
 
+/** Prints what `git diff HEAD --binary` does with default settings. Even `diff-index` reads the ones that are set here. */
+const diffArgs = [
+  ...['core.abbrev=auto', 'core.quotePath=true', 'diff.suppressBlankEmpty=false'].flatMap((each) => ['-c', each]),
+  ...['diff-index', '--patch', '--binary', '--find-renames', '-l1000', '--indent-heuristic', 'HEAD'],
+];
+
 /** Lists a folder's files. Neither `folder` nor `root`, the top of its working tree, may contain symbolic links. */
 export async function listFiles(git: Git, folder: string, root: string, paths = ['.']): Promise<SourceFiles> {
   const pathspecs = paths.map((path) => (path === '.' ? path : `:(literal)${path}`));
@@ -77,8 +83,7 @@ export async function hashOfChanges(git: Git, files: SourceFiles, warn: Warn): P
   }
   if (status.length + editedFiles.length + nestedStates.length + untracked.length === 0) return undefined;
   const hash = createHash('sha256');
-  if (status.length > 0)
-    hash.update(await git(['diff', 'HEAD', '--binary', '--no-color', '--no-ext-diff', '--no-textconv', ...scopeArgs]));
+  if (status.length > 0) hash.update(await git([...diffArgs, ...scopeArgs]));
   await addFiles(hash, folder, [...untracked, ...editedFiles], warn);
   return hash.update(nestedStates.join('')).digest('hex').slice(0, 12);
 }

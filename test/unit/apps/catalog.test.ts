@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { EntryDestination } from '../../../src/apps/catalog/destination.ts';
 import { readEntry } from '../../../src/apps/catalog/entry.ts';
 import { entryNames, withEntry } from '../../../src/apps/catalog/find.ts';
@@ -153,6 +154,17 @@ describe('an entry of your own', () => {
     expect(await deployed(`${url}#next:deep/search`, place())).toMatchObject({ id: '/catalog/search' });
     await expect(prepare(`${url}#next:shallow`, place())).rejects.toMatchObject({ code: 'NO_CATALOG_ENTRY' });
     await expect(prepare(`${url}#gone`, place())).rejects.toMatchObject({ code: 'GIT_FAILED' });
+  });
+
+  it("is cloned without touching the index of a git hook's repository", async () => {
+    await write({ 'team/marathon.json': '{"id":"x","cmd":"sleep 1"}' });
+    const git = (...args: string[]) => promisify(execFile)('git', ['-C', join(folder, 'team'), ...args]);
+    await git('init', '--quiet');
+    await git('add', '.');
+    await git('-c', 'user.name=a', '-c', 'user.email=a@example.com', 'commit', '--quiet', '--message', 'a');
+    vi.stubEnv('GIT_INDEX_FILE', join(folder, 'index'));
+    await prepare(`file://${join(folder, 'team')}`, place()).finally(vi.unstubAllEnvs);
+    expect(existsSync(join(folder, 'index'))).toBe(false);
   });
 
   it('needs no README, and may be in a folder of any name', async () => {

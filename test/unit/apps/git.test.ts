@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { statSync, utimesSync, writeFileSync } from 'node:fs';
 import { mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -186,6 +186,71 @@ describe.skipIf(skippedWithout('git', 'changes that git status hides'))('the ver
     const diff = git('-C', 'app', 'diff', 'HEAD', '--binary');
     const hash = createHash('sha256').update(`${diff}\n\0new\0x`).digest('hex');
     expect(await version()).toBe(`${head}-dirty.${hash.slice(0, 12)}`);
+  });
+
+  it("is read without writing git's index, also in a submodule", async () => {
+    await withSubmodule();
+    const indexes = ['app/.git/index', 'app/.git/modules/lib/index'];
+    const readStates = () =>
+      indexes.map((path) => statSync(join(folder, path))).map(({ ino, ctimeMs }) => [ino, ctimeMs]);
+    const before = readStates();
+    // git would store the new times of these unchanged files.
+    for (const path of ['app/.gitmodules', 'app/lib/word']) utimesSync(join(folder, path), 1000, 1000);
+    await version();
+    await write('app/word', 'two');
+    await version();
+    expect(readStates()).toEqual(before);
+  });
+
+  describe('with changes of many kinds', () => {
+    const lines = (...numbers: number[]) => numbers.map((n) => `item ${n} {\n\n  value\n}\n`).join('\n');
+    beforeEach(async () => {
+      const files = { naïve: lines(1, 2, 3, 4), binary: '\0a', same: 'x', one: lines(5, 6, 7), two: lines(8, 9, 10) };
+      for (const [name, text] of Object.entries(files)) await write(`app/web/${name}`, text);
+      commit('app');
+      for (const name of ['one', 'two'] as const) {
+        git('-C', 'app/web', 'mv', name, `${name}-moved`);
+        await write(`app/web/${name}-moved`, `${files[name]}more\n`);
+      }
+      await write('app/web/naïve', lines(1, 2, 2, 3, 5));
+      await write('app/web/binary', '\0b');
+      await write('app/web/planned', 'x');
+      git('-C', 'app/web', 'add', '--intent-to-add', 'planned');
+      utimesSync(join(folder, 'app/web/same'), 1000, 1000);
+    });
+
+    it('is the hash of what `git diff` prints by default', async () => {
+      const actual = await version('app/web');
+      const diff = execFileSync('git', ['diff', 'HEAD', '--binary', '.'], { cwd: join(folder, 'app/web') });
+      expect(actual.split('-dirty.')[1]).toBe(createHash('sha256').update(diff).digest('hex').slice(0, 12));
+    });
+
+    it("doesn't depend on settings for git's output", async () => {
+      const expected = await version('app/web');
+      await write('order', 'web/two*\n');
+      const formats = [
+        ...['color.ui=always', 'core.abbrev=20', 'core.quotePath=false', 'i18n.logOutputEncoding=UTF-16'],
+        ...['diff.noprefix=true', 'diff.mnemonicPrefix=true', 'diff.context=1', 'diff.interHunkContext=20'],
+        ...['diff.renames=false', 'diff.renameLimit=1', 'diff.relative=true', `diff.orderFile=${folder}/order`],
+        ...['diff.suppressBlankEmpty=true', 'diff.indentHeuristic=false', 'diff.algorithm=patience'],
+        ...['diff.external=false', 'status.branch=true', 'status.renames=copies', 'log.follow=true'],
+      ];
+      for (const format of formats) {
+        vi.stubEnv('GIT_CONFIG_PARAMETERS', `'${format}'`);
+        expect.soft(await version('app/web'), format).toBe(expected);
+      }
+      vi.stubEnv('GIT_DIFF_OPTS', '-u1');
+      expect(await version('app/web')).toBe(expected);
+    });
+  });
+
+  it('is only the commit if `git log` shows signatures', async () => {
+    const signature = 'gpgsig -----BEGIN SSH SIGNATURE-----\n x\n -----END SSH SIGNATURE-----';
+    await write('signed', git('-C', 'app', 'cat-file', 'commit', 'HEAD').replace('\n\n', `\n${signature}\n\n`));
+    const signed = git('-C', 'app', 'hash-object', '-w', '-t', 'commit', '../signed');
+    git('-C', 'app', 'update-ref', 'HEAD', signed);
+    git('-C', 'app', 'config', 'log.showSignature', 'true');
+    expect(await version()).toBe(signed);
   });
 
   it('changes with one of very many untracked files, whose folder is named once', async () => {
