@@ -1,16 +1,18 @@
 // Adds the labels that record which source an app was deployed from.
+import { relative } from 'node:path';
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
 import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import { isObject } from '../../support/values/is-object.ts';
+import { toFileLabels } from '../source/files-label.ts';
 import type { GitInfo } from '../source/git-info.ts';
 import { mentionsFolder } from '../source/named-paths.ts';
-import { type Definitions, imagesOf } from './definition.ts';
+import { allApps, type Definitions, imagesOf } from './definition.ts';
 
-/**
- * Labels every app and pod with its commit, branch and deployment time. The definition's own labels take precedence.
- */
-export function labelSource(definitions: Definitions, folder: string, git: GitInfo, now: Date): Definitions {
+/** Labels every app and pod with its source and deployment time. The definition's own labels take precedence. */
+export async function labelSource(definitions: Definitions, folder: string, git: GitInfo, now: Date, isLocal = false) {
+  const isUsed = allApps(definitions).some(({ definition }) => mentionsFolder(folder, definition));
+  const files = isUsed ? await git.readFiles?.() : undefined;
   const labels = {
     [sourceLabels.commit]: git.version,
     [sourceLabels.branch]: git.branch,
@@ -19,7 +21,10 @@ export function labelSource(definitions: Definitions, folder: string, git: GitIn
   return mapApps(definitions, (app) => {
     // If `labels` isn't a map, leave it for Marathon to reject. Merging would hide the error.
     if (!isObject(app.labels ?? {})) return app;
-    const folderLabel = mentionsFolder(folder, app) && { [sourceLabels.folder]: folder };
+    const folderLabel = mentionsFolder(folder, app) && {
+      [sourceLabels.folder]: folder,
+      ...(files && toFileLabels(files, folder, relative(folder, definitions.source), isLocal ? app : undefined)),
+    };
     return { ...app, labels: { ...labels, ...folderLabel, ...(app.labels as object | undefined) } };
   });
 }

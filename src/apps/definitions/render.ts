@@ -27,6 +27,8 @@ export interface RenderSources {
   /** If set, a secret's value is inserted instead of a reference, so everyone who can see the app can read it. */
   plainSecret?: ((name: string) => Promise<string>) | undefined;
   now: Date;
+  /** Whether the definitions are for the user's own cluster, whose tasks run on this machine. */
+  isLocal?: boolean;
 }
 
 export interface RenderedDefinitions extends Definitions {
@@ -72,7 +74,7 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
   );
   const rendered = toDefinitions(path, content);
   const { folder: sourceFolder, git } = await findSourceFolder(rendered, folder, sources);
-  const labelled = git ? labelSource(rendered, sourceFolder, git, sources.now) : rendered;
+  const labelled = git ? await labelSource(rendered, sourceFolder, git, sources.now, sources.isLocal) : rendered;
   // Everything shows an app's id, so a part of it can't be kept secret.
   const ids = allApps(rendered).map(({ id }) => id);
   const shellValues = (file.shellValues ?? []).filter((value) => !ids.some((id) => id.includes(value)));

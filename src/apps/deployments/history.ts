@@ -9,7 +9,7 @@ import { imagesOf } from '../definitions/definition.ts';
 import { describeEnd } from '../diagnosis/cause.ts';
 import { findPod, readApp } from '../find-pod.ts';
 import { compareApp, type Difference } from './differences.ts';
-import { commitOf, shortCommit } from './restore-plan.ts';
+import { hasSameSource, shortCommit } from './restore-plan.ts';
 
 /** A version of an app in Marathon's history. */
 export interface AppVersion {
@@ -151,7 +151,7 @@ export async function mayRunUndoneCommit(marathon: MarathonClient, current: AppJ
   for (const version of versions.filter((each) => each < changedAt)) {
     const earlier = await (isPod ? marathon.podVersion(id, version) : marathon.version(id, version));
     if (timeOf(earlier) !== timeOf(current))
-      return timeOf(earlier) > timeOf(current) && commitOf(earlier) !== commitOf(current);
+      return timeOf(earlier) > timeOf(current) && !hasSameSource(earlier, current);
   }
   return false;
 }

@@ -10,7 +10,7 @@ import { labelImage, mapApps, withSourceOf } from '../definitions/labels.ts';
 import { mentionsFolder } from '../source/named-paths.ts';
 import { type AppChange, compareApp, type Difference } from './differences.ts';
 import { mayRunUndoneCommit } from './history.ts';
-import { commitOf } from './restore-plan.ts';
+import { commitOf, hasSameSource } from './restore-plan.ts';
 
 /** Definitions, and what deploying them changes. */
 export interface PlannedChanges<D extends Definitions> {
@@ -39,41 +39,40 @@ export async function planChanges<D extends Definitions>(
     ...(await Promise.all(definitions.groups.map((group) => groupChanges(marathon, group, current)))).flat(),
   ];
   const changes = new Map(appChanges.map((each) => [each.id, each]));
-  const rolledBack = await findRolledBack(marathon, definitions, current);
+  const outdated = await findOutdated(marathon, definitions, current);
   const plannedDefinitions = mapApps(definitions, (app, id) => {
     const [change, deployed] = [changes.get(id), current.get(id)];
     const renamed = change && deployed ? renamedImages(change, deployed, built) : [];
     const withOldImageName = renamed.reduce((each, { before, after }) => replaceImage(each, after, before), app);
-    if (deployed && (isStale(withOldImageName, id) || rolledBack.has(id))) {
+    if (deployed && (isStale(withOldImageName, id) || outdated.has(id))) {
       // A new value of the time label makes Marathon replace the tasks.
       const after = new Date().toISOString();
       const timeDifference: Difference = { path: `labels.${sourceLabels.time}`, kind: 'added', after };
       changes.set(id, { id, change: 'update', differences: [...(change?.differences ?? []), timeDifference] });
       return { ...app, labels: { ...(app.labels as object | undefined), [sourceLabels.time]: after } };
     }
-    if (!change || !deployed || !isUnchanged(change, renamed, app, definitions.sources)) return app;
+    if (!change || !deployed || !isUnchanged(change, renamed, app, deployed, definitions.sources)) return app;
     changes.set(id, { id, change: 'none', differences: [] });
     return withSourceOf(withOldImageName, deployed);
   });
   return { definitions: plannedDefinitions, changes: [...changes.values()] };
 }
 
-/**
- * Finds apps whose labels match their folder's current commit, although their tasks may run other files since a
- * rollback.
- */
-async function findRolledBack(marathon: MarathonClient, definitions: Definitions, current: DeployedApps) {
+/** Finds apps whose files have changed without git noticing, or whose tasks may run other files since a rollback. */
+async function findOutdated(marathon: MarathonClient, definitions: Definitions, current: DeployedApps) {
   const { sources } = definitions;
-  const rolledBackIds = new Set<string>();
+  const outdatedIds = new Set<string>();
   const check = async ({ id, definition }: ReturnType<typeof allApps>[number]) => {
     const deployed = current.get(id);
     if (!deployed || !sources || !mentionsFolder(sources, definition)) return;
-    const commit = commitOf(deployed);
-    const isSameCommit = commit !== undefined && commit === commitOf(definition as unknown as AppInfo);
-    if (isSameCommit && (await ifFound(mayRunUndoneCommit(marathon, deployed)))) rolledBackIds.add(id);
+    const desired = definition as unknown as AppInfo;
+    const isOutdated = hasSameSource(deployed, desired)
+      ? commitOf(deployed) !== undefined && (await ifFound(mayRunUndoneCommit(marathon, deployed)))
+      : commitOf(deployed) === commitOf(desired);
+    if (isOutdated) outdatedIds.add(id);
   };
   await Promise.all(allApps(definitions).map(check));
-  return rolledBackIds;
+  return outdatedIds;
 }
 
 /**
@@ -119,16 +118,18 @@ function renamedImages(
   return differences.filter(isRenamed);
 }
 
-/** Whether the app's tasks can stay. Another commit only matters to an app that runs files from the source folder. */
+/** Whether the app's tasks can stay. Another source only matters to an app that runs files from the source folder. */
 function isUnchanged(
   { differences }: AppChange,
   renamed: readonly Difference[],
   app: AppInput,
+  deployed: AppInfo | PodJson,
   sources: string | undefined,
 ): boolean {
   const others = differences.filter((each) => !renamed.includes(each));
   const isSource = ({ path }: Difference) => path === `labels.${sourceLabels.commit}`;
-  return others.length === 0 || (others.every(isSource) && !(sources && mentionsFolder(sources, app)));
+  const hasOtherFiles = sources && mentionsFolder(sources, app) && !hasSameSource(deployed, app as unknown as AppInfo);
+  return others.length === 0 || (others.every(isSource) && !hasOtherFiles);
 }
 
 async function groupChanges(marathon: MarathonClient, group: GroupInput, current: DeployedApps): Promise<AppChange[]> {

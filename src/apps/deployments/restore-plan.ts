@@ -22,8 +22,8 @@ export interface SourceFolder {
   path: string;
   /** The folder's git state. It is undefined if it can't be read, as in the console. */
   git?: Pick<GitInfo, 'version' | 'commit' | 'branch' | 'dirty'> | undefined;
-  /** The present value of the version's label `devcluster.files`, if it is known. */
-  files?: string | undefined;
+  /** The present values of the version's labels `devcluster.files` and `devcluster.checkout`, if they are known. */
+  labels?: Record<string, string> | undefined;
 }
 
 /** Says that a folder's files aren't those of a version, and how to get them. */
@@ -54,7 +54,7 @@ export function planRestore(
   const isSourceOnly = current !== undefined && differInSourceOnly(current, desired);
   const canDescribeMismatch = isSourceOnly || commitOf(desired) !== undefined;
   // The commit label also changes with the definition's own file, which tasks don't run.
-  const hasSameCode = folder.files !== undefined && folder.files === desired.labels?.[sourceLabels.files];
+  const hasSameCode = folder.labels && folder.labels[sourceLabels.files] === desired.labels?.[sourceLabels.files];
   return {
     kind: 'relabelled',
     definition: { ...definitionOf(desired), labels: labelsFor(desired, folder, now) },
@@ -73,9 +73,16 @@ export function commitOf({ labels }: Pick<StoredVersion, 'labels'>): string | un
   return labels?.[sourceLabels.commit];
 }
 
+/** Whether two versions were deployed from the same files. If one lacks the checkout's label, their commits decide. */
+export function hasSameSource(a: Pick<StoredVersion, 'labels'>, b: Pick<StoredVersion, 'labels'>): boolean {
+  const [first, second] = [a, b].map(({ labels }) => labels?.[sourceLabels.checkout]);
+  return first && second ? first === second : commitOf(a) === commitOf(b);
+}
+
 /** Whether the folder now has the files that this version of the app was deployed from. */
-export function hasFilesOf({ git }: SourceFolder, app: Pick<StoredVersion, 'labels'>): boolean {
+export function hasFilesOf({ git, labels }: SourceFolder, app: Pick<StoredVersion, 'labels'>): boolean {
   const commit = commitOf(app);
+  if (!hasSameSource(app, { labels: { ...app.labels, ...labels } })) return false;
   return git !== undefined && (git.version === commit || (git.commit === commit && !git.dirty));
 }
 
@@ -83,10 +90,10 @@ export function hasFilesOf({ git }: SourceFolder, app: Pick<StoredVersion, 'labe
  * Returns the labels for tasks that start from the folder now. If the folder's git state is unknown, they name no
  * commit.
  */
-export function labelsFor(app: Pick<StoredVersion, 'labels'>, { path, git, files }: SourceFolder, now: Date) {
+export function labelsFor(app: Pick<StoredVersion, 'labels'>, { path, git, labels }: SourceFolder, now: Date) {
   return {
     ...omitSourceLabels(app),
-    ...(files && { [sourceLabels.files]: files }),
+    ...labels,
     ...(git && { [sourceLabels.commit]: git.version, [sourceLabels.branch]: git.branch }),
     [sourceLabels.time]: now.toISOString(),
     [sourceLabels.folder]: path,

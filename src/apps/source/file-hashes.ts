@@ -41,8 +41,7 @@ export async function addFiles(
   }
   for (const [i, name] of names.entries()) {
     if (i % batchSize === 0) await setImmediate();
-    const path = `${folder}/${name}`;
-    await addContent(hash.update(`\0${name}\0`), path, statsOf(path), buffer);
+    await addContent(hash.update(`\0${name}\0`), `${folder}/${name}`, statsOf(folder, name), buffer);
   }
 }
 
@@ -56,7 +55,7 @@ async function addDigests(hash: Hash, folder: string, names: readonly string[], 
     let batch = '';
     for (const name of names.slice(start, start + batchSize)) {
       const path = `${folder}/${name}`;
-      const stats = statsOf(path);
+      const stats = statsOf(folder, name);
       if (!stats) continue;
       const { ctimeMs, ino } = stats;
       let digest = folderDigests.get(name);
@@ -71,7 +70,8 @@ async function addDigests(hash: Hash, folder: string, names: readonly string[], 
   }
 }
 
-const statsOf = (path: string) => valueOr(() => lstatSync(path), undefined);
+export const statsOf = (folder: string, name: string) =>
+  valueOr(() => lstatSync(`${folder}/${name}`, { throwIfNoEntry: false }), undefined);
 
 async function addContent(hash: Hash, path: string, stats: Stats | undefined, buffer: Buffer): Promise<Hash> {
   let file: number | undefined;

@@ -1,37 +1,44 @@
+// Identifies the files that an app runs. Unlike a folder's version, this survives a commit, and notices what git
+// overlooks: modes, line endings, and a submodule that was filled.
 import { createHash } from 'node:crypto';
-import { existsSync, statSync } from 'node:fs';
+import { readlinkSync, type Stats } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
-import { allApps, type Definitions } from '../definitions/definition.ts';
-import { mapApps } from '../definitions/labels.ts';
-import { manyFiles } from './file-hashes.ts';
-import { gitIn } from './run-git.ts';
+import { manyFiles, statsOf } from './file-hashes.ts';
+import { listAbsolutePaths } from './named-paths.ts';
+import type { Listing } from './uncommitted.ts';
 
-/** Labels the apps that run from a folder with its content, so that `rollback` can tell whether their code differs. */
-export async function labelFiles<D extends Definitions>(file: D, path: string): Promise<D> {
-  const folderOf = (app: Record<string, unknown>) => (app.labels as Record<string, string>)?.[sourceLabels.folder];
-  const [folder] = allApps(file).flatMap(({ definition }) => folderOf(definition) ?? []);
-  const label = folder && (await hashFiles(folder, relative(folder, path)).catch(() => undefined));
-  const addLabel = (labels: unknown) => ({ ...(labels as object), [sourceLabels.files]: label });
-  return mapApps(file, (app) => (label && folderOf(app) === folder ? { ...app, labels: addLabel(app.labels) } : app));
+/** Maps each file to its mode, size and object name. `version` stands for files that are too many, or not named in UTF-8. */
+export async function describeFiles({ git, folder, index, changed }: Listing, base: string, version: string) {
+  const prefix = folder === base ? '' : `${relative(base, folder)}/`;
+  const objects = new Map([...index.matchAll(/(\w+) \d\t([^\0]+)/g)].map(([, object, name]) => [name!, object]));
+  const names = changed.length > manyFiles ? [] : changed.filter((name) => statsOf(folder, name)?.isFile());
+  const paths = names.map((name) => `"${join(folder, name).replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"\n`);
+  const hashes = names.length > 0 ? `${await git(['hash-object', '--stdin-paths'], paths.join(''))}`.split('\n') : [];
+  for (const name of changed) objects.set(name, version);
+  for (const [i, name] of names.entries()) objects.set(name, hashes[i]);
+  return [...objects].flatMap(([name, object]): [string, string][] => {
+    const [path, stats] = [prefix + name, statsOf(folder, name)];
+    if (stats?.isFile()) return [[path, `${stats.mode} ${stats.size} ${object}`]];
+    if (stats?.isSymbolicLink()) return [[path, readlinkSync(join(folder, name))]];
+    return name.includes('\uFFFD') ? [[path, version]] : [];
+  });
 }
 
 /**
- * Computes that label, which is the same whether or not the files are committed. There is none if git's index doesn't
- * tell their content, as with symbolic links, submodules and files that `git status` skips.
+ * Computes the labels of an app's files. The checkout's label includes which folders the app's paths lead to, since a task
+ * stays in a deleted folder when a new one takes its path.
+ * @param app undefined for a target, whose tasks don't run on this machine
  */
-export async function hashFiles(folder: string, excluded: string): Promise<string | undefined> {
-  const git = gitIn(folder);
-  const list = async (...args: string[]) => `${await git(['ls-files', '-z', ...args])}`.split('\0').filter(Boolean);
-  const [index, changed] = await Promise.all([list('--stage', '-v'), list('-m', '--others', '--exclude-standard')]);
-  if (changed.length > manyFiles || index.some((entry) => !entry.startsWith('H 100'))) return undefined;
-  const objects = new Map(index.map((entry) => [entry.slice(entry.indexOf('\t') + 1), entry.split(' ', 3).join(' ')]));
-  const existing = changed.filter((name) => existsSync(join(folder, name)));
-  const hashes = await git(['hash-object', '--stdin-paths'], existing.map((name) => join(folder, name)).join('\n'));
-  for (const name of changed) objects.delete(name);
-  for (const [i, hash] of `${hashes}`.split('\n', existing.length).entries())
-    objects.set(existing[i]!, `H ${statSync(join(folder, existing[i]!)).mode & 0o100 ? 100755 : 100644} ${hash}`);
-  objects.delete(excluded);
-  const hash = createHash('sha256').update([...objects].sort().join('\0'));
-  return `${hash.digest('hex').slice(0, 12)} ${excluded}`;
+export function toFileLabels(files: readonly [string, string][], folder: string, definition: string, app?: object) {
+  const hash = (items: unknown[]) => createHash('sha256').update(items.sort().join('\0')).digest('hex').slice(0, 12);
+  const labels = { [sourceLabels.files]: `${hash(files.filter(([name]) => name !== definition))} ${definition}` };
+  const named = listAbsolutePaths({ ...app, id: '', labels: {} }).map((path) => `${relative(folder, path)}/`);
+  const folders = new Set(['./', ...named.filter((path) => files.some(([name]) => name.startsWith(path)))]);
+  // Inode numbers are reused. Where Node.js can't read birth times, it reports the change time instead.
+  const sample = statsOf(tmpdir(), './');
+  const identify = (stats?: Stats) => [stats?.ino, sample?.birthtimeMs !== sample?.ctimeMs && stats?.birthtimeMs];
+  const ids = [...folders].map((path) => identify(statsOf(folder, path)));
+  return app ? { ...labels, [sourceLabels.checkout]: hash([...files, ...ids]) } : labels;
 }

@@ -10,8 +10,9 @@ import {
   type SourceFolder,
   type StoredVersion,
 } from '../deployments/restore-plan.ts';
-import { hashFiles } from './files-label.ts';
+import { toFileLabels } from './files-label.ts';
 import { hasCommit, readGitInfo } from './git.ts';
+import { listAbsolutePaths } from './named-paths.ts';
 
 /**
  * Finds the folder whose files a version of an app runs, with its current git state. Returns undefined if the app runs
@@ -22,8 +23,10 @@ export async function findSourceFolder(app: StoredVersion, other?: StoredVersion
   const path = labelledFolder(app, other) ?? (await unlabelledFolder(app, commitOf(app) ?? (other && commitOf(other))));
   if (path === undefined) return undefined;
   const definition = app.labels?.[sourceLabels.files]?.replace(/^\S+ /, '');
-  const files = definition && (await hashFiles(path, definition).catch(() => undefined));
-  return { path, git: await readGitInfo(path).catch(() => undefined), files };
+  const git = await readGitInfo(path).catch(() => undefined);
+  const files = definition ? await git?.readFiles?.() : undefined;
+  const localApp = app.labels?.[sourceLabels.checkout] ? app : undefined;
+  return { path, git, labels: files && toFileLabels(files, path, definition!, localApp) };
 }
 
 /**
@@ -41,16 +44,9 @@ export async function renewedLabels(app: StoredVersion): Promise<Record<string, 
 async function unlabelledFolder(app: StoredVersion, label: string | undefined): Promise<string | undefined> {
   const [commit] = /^[0-9a-f]{40,}/.exec(label ?? '') ?? [];
   if (commit === undefined) return undefined;
-  for (const folder of new Set(pathsIn({ ...app, id: '' }).map(nearestFolder)))
+  for (const folder of new Set(listAbsolutePaths({ ...app, id: '' }).map(nearestFolder)))
     if (folder !== '/' && (await hasCommit(folder, commit))) return folder;
   return undefined;
-}
-
-/** Absolute paths in the strings of a value: whole strings, quoted parts, and words. */
-function pathsIn(value: unknown): string[] {
-  if (typeof value !== 'string') return value && typeof value === 'object' ? Object.values(value).flatMap(pathsIn) : [];
-  const parts = [...value.matchAll(/'(\/[^']+)'|"(\/[^"]+)"|(?<![\w/.:])(\/[^\s'";:&|]+)/g)];
-  return [...(value.startsWith('/') ? [value] : []), ...parts.map(([, a, b, c]) => a ?? b ?? c ?? '/')];
 }
 
 function nearestFolder(path: string): string {

@@ -2,9 +2,10 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { DevclusterError } from '../../support/errors.ts';
 import { isMissingProgram } from '../../support/processes/program-path.ts';
+import { describeFiles } from './files-label.ts';
 import type { GitInfo } from './git-info.ts';
 import { gitIn } from './run-git.ts';
-import { hashOfChanges, listFiles } from './uncommitted.ts';
+import { hashOfChanges, type Listing, listFiles } from './uncommitted.ts';
 
 /**
  * Reads the git state of a folder.
@@ -20,17 +21,21 @@ export async function readGitInfo(folder: string, warn = (_text: string) => {}):
   );
   const [root = folder, prefix = '', commit = ''] = head.toString('utf8').trim().split('\n');
   const files = await listFiles(git, join(root, prefix), root);
+  const listings: Listing[] = [];
   const [branch, changesHash, logOutput] = await Promise.all([
     git(['symbolic-ref', '--short', '-q', 'HEAD']).then(
       (name) => name.toString('utf8').trim(),
       () => 'HEAD',
     ),
-    hashOfChanges(git, files, warn),
+    hashOfChanges(git, files, warn, listings),
     git(['rev-list', '-1', 'HEAD', '--', ...files.pathspecs]),
   ]);
   const dirty = changesHash !== undefined;
   const lastCommit = logOutput.toString('utf8').trim() || commit;
   const version = dirty ? `${lastCommit}-dirty.${changesHash}` : lastCommit;
+  const describeAll = async () =>
+    (await Promise.all(listings.map((each) => describeFiles(each, files.folder, version)))).flat();
+  let states: ReturnType<Required<GitInfo>['readFiles']> | undefined;
   return {
     commit,
     short: commit.slice(0, 12),
@@ -40,6 +45,7 @@ export async function readGitInfo(folder: string, warn = (_text: string) => {}):
     root,
     name: basename(root),
     path: prefix.replace(/\/$/, ''),
+    readFiles: () => (states ??= describeAll().catch(() => undefined)),
   };
 }
 

@@ -21,3 +21,10 @@ function pathsIn(folder: string): RegExp {
     .replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
   return new RegExp(folder.endsWith('/') ? name : `${name}(?![\\p{L}\\p{N}_.-])`, 'gu');
 }
+
+/** Absolute paths in the strings of a value: whole strings, quoted parts, and words. */
+export function listAbsolutePaths(value: unknown): string[] {
+  if (typeof value !== 'string') return Object.values(value ?? {}).flatMap(listAbsolutePaths);
+  const parts = [...value.matchAll(/'(\/[^']+)'|"(\/[^"]+)"|(?<![\w/.:])(\/[^\s'";:&|]+)/g)];
+  return [...(value.startsWith('/') ? [value] : []), ...parts.map(([, a, b, c]) => a ?? b ?? c ?? '/')];
+}

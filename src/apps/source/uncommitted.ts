@@ -1,10 +1,10 @@
 // Hashes a folder's uncommitted changes, including untracked files, submodules and the targets of symbolic links.
 import { createHash } from 'node:crypto';
-import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
 import { isWithin } from '../../support/files/links.ts';
-import { addFiles, manyFiles } from './file-hashes.ts';
+import { addFiles, manyFiles, statsOf } from './file-hashes.ts';
 import { type Git, gitIn } from './run-git.ts';
 
 /**
@@ -13,13 +13,19 @@ import { type Git, gitIn } from './run-git.ts';
  */
 export interface SourceFiles {
   folder: string;
+  root: string;
   pathspecs: string[];
+  /** The output of `ls-files --stage -z`. */
+  index: string;
   /** The untracked files that git doesn't ignore. A nested repository is one name that ends with a slash. */
   untracked: string[];
   submodules: string[];
   /** Files that `git status` skips (assume-unchanged, skip-worktree), with their object names in the index. */
   skipped: Map<string, string>;
 }
+
+/** The files of one repository. `changed` are those whose content may not be that of the index. */
+export type Listing = Pick<SourceFiles, 'folder' | 'index'> & { git: Git; changed: string[] };
 
 type Warn = (text: string) => void;
 
@@ -36,15 +42,15 @@ const diffArgs = [
 export async function listFiles(git: Git, folder: string, root: string, paths = ['.']): Promise<SourceFiles> {
   const pathspecs = paths.map((path) => (path === '.' ? path : `:(literal)${path}`));
   const [index, others] = await Promise.all([
-    git(['ls-files', '--stage', '-v', '-z', '--', ...pathspecs]),
+    git(['ls-files', '--stage', '-v', '-z', '--', ...pathspecs]).then(String),
     git(['ls-files', '--others', '--exclude-standard', '-z', '--', ...pathspecs]),
   ]);
   const untracked = others.toString().split('\0').filter(Boolean).sort();
-  const files: SourceFiles = { folder, pathspecs, untracked, submodules: [], skipped: new Map() };
+  const files: SourceFiles = { folder, root, pathspecs, index, untracked, submodules: [], skipped: new Map() };
   const links = (untracked.length > manyFiles ? [] : untracked).filter((name) =>
     statsOf(folder, name)?.isSymbolicLink(),
   );
-  for (const [, tag = '', mode, object = '', name = ''] of index.toString().matchAll(unusualEntries)) {
+  for (const [, tag = '', mode, object = '', name = ''] of index.matchAll(unusualEntries)) {
     // In git's index, mode 160000 is a submodule and 120000 a symbolic link. A lowercase tag means assume-unchanged,
     // and `S` skip-worktree.
     if (mode === '160000') files.submodules.push(name);
@@ -67,18 +73,21 @@ function outermostRepository(root: string, path: string): string | undefined {
 /**
  * Hashes what differs from HEAD, or returns undefined if nothing does. Apps carry the hash in a label, so a change of
  * this algorithm would replace their tasks.
+ * @param listings receives the files of this repository and the nested ones
  */
-export async function hashOfChanges(git: Git, files: SourceFiles, warn: Warn): Promise<string | undefined> {
-  const { folder, pathspecs, untracked } = files;
+export async function hashOfChanges(git: Git, files: SourceFiles, warn: Warn, listings: Listing[]) {
+  const { folder, root, pathspecs, index, untracked } = files;
   // git only tells that a submodule has changes, not which.
   const scopeArgs = ['--ignore-submodules=dirty', '--', ...pathspecs];
   const [status, editedFiles] = await Promise.all([
-    git(['status', '--porcelain', '-z', '--untracked-files=no', ...scopeArgs]),
+    git(['status', '--porcelain', '-z', '--no-renames', '--untracked-files=no', ...scopeArgs]),
     editedAmongSkipped(git, files),
   ]);
+  const modified = [...`${status}`.matchAll(/.. ([^\0]+)\0/g)].map(([, path]) => relative(folder, join(root, path!)));
+  listings.push({ git, folder, index, changed: [...modified, ...untracked, ...editedFiles] });
   const nestedStates: string[] = [];
   for (const name of [...files.submodules, ...untracked.filter((each) => each.endsWith('/'))]) {
-    const state = await stateOfRepository(resolve(folder, name), name.endsWith('/'), warn);
+    const state = await stateOfRepository(resolve(folder, name), name.endsWith('/'), warn, listings);
     if (state !== undefined) nestedStates.push(`\0${name}\0${state}`);
   }
   if (status.length + editedFiles.length + nestedStates.length + untracked.length === 0) return undefined;
@@ -101,7 +110,7 @@ async function editedAmongSkipped(git: Git, { folder, skipped }: SourceFiles): P
  * Identifies the state of a nested repository that the outer one doesn't track. Returns undefined if there is none.
  * @param isUntracked whether the outer repository doesn't track the nested one's commit either
  */
-async function stateOfRepository(folder: string, isUntracked: boolean, warn: Warn): Promise<string | undefined> {
+async function stateOfRepository(folder: string, isUntracked: boolean, warn: Warn, listings: Listing[]) {
   if (!existsSync(join(folder, '.git'))) return undefined;
   // In a git hook, these variables point to the outer repository.
   const { GIT_DIR, GIT_WORK_TREE, GIT_INDEX_FILE, ...env } = process.env;
@@ -109,12 +118,14 @@ async function stateOfRepository(folder: string, isUntracked: boolean, warn: War
   const head = await git(['rev-parse', '--show-toplevel', '--verify', 'HEAD^{tree}']).catch(() => '');
   const [root, tree] = head.toString().split('\n');
   if (root === folder) {
-    const changes = await hashOfChanges(git, await listFiles(git, folder, folder), warn);
+    const changes: string | undefined = await hashOfChanges(git, await listFiles(git, folder, folder), warn, listings);
     return isUntracked ? `${tree} ${changes ?? ''}` : changes;
   }
   // The repository has no commit yet, or git rejects it because another user owns it. Hash all its files instead.
   const hash = createHash('sha256');
-  await addFiles(hash, folder, filesBelow(folder, '.').sort(), warn);
+  const names = filesBelow(folder, '.').sort();
+  listings.push({ git, folder, index: '', changed: names });
+  await addFiles(hash, folder, names, warn);
   return hash.digest('hex');
 }
 
@@ -123,6 +134,3 @@ function filesBelow(folder: string, path: string): string[] {
     .filter(({ name }) => name !== '.git')
     .flatMap((entry) => (entry.isDirectory() ? filesBelow(folder, join(path, entry.name)) : join(path, entry.name)));
 }
-
-const statsOf = (folder: string, name: string) =>
-  valueOr(() => lstatSync(join(folder, name), { throwIfNoEntry: false }), undefined);

@@ -102,7 +102,7 @@ async function adaptFiles(
 function createRenderer(
   imageSet: ImageSet,
   files: readonly DefinitionFile[],
-  { image, plainSecret }: LoadOptions,
+  { image, plainSecret, local }: LoadOptions,
 ): Pick<LoadedDefinitions, 'fillIn' | 'unreadFolders'> {
   const { context, git } = imageSet;
   const unreadFolders = new Set<string>();
@@ -116,7 +116,7 @@ function createRenderer(
       return undefined;
     });
   const lazy = {
-    git: (file: string) => git(dirname(file)),
+    git: (file: string) => git(dirname(file)).then(({ readFiles, ...values }) => values),
     image: async (file: string) =>
       typeof image === 'function' ? image(file) : nameImageOfFile(imageSet, resolve(context.cwd, file)),
   };
@@ -126,12 +126,8 @@ function createRenderer(
     for (const [i, file] of files.entries()) {
       const source = shouldLabel(i, file.path) ? readSource : async () => undefined;
       const values = { cluster, env: context.env };
-      rendered.push(
-        useBuiltImages(
-          imageSet,
-          await renderDefinitions(file, { lazy, now, plainSecret, readGitInfo: source, values }),
-        ),
-      );
+      const sources = { lazy, now, plainSecret, readGitInfo: source, values, isLocal: local !== undefined };
+      rendered.push(useBuiltImages(imageSet, await renderDefinitions(file, sources)));
     }
     return rendered;
   };

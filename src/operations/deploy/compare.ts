@@ -4,7 +4,6 @@ import { mapApps } from '../../apps/definitions/labels.ts';
 import { labelShellValues } from '../../apps/definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { type PlannedChanges, planChanges } from '../../apps/deployments/plan-changes.ts';
-import { labelFiles } from '../../apps/source/files-label.ts';
 import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import type { OperationContext } from '../context.ts';
 import type { LoadedDefinitions } from '../definitions/load.ts';
@@ -42,7 +41,7 @@ export async function compareWithRunning(
       unreadFolders.has(sourceFolder) || sourceFiles.some((each) => each.startsWith(`${sourceFolder}${sep}`));
     return planChanges(
       destination.marathon,
-      await labelFiles(labelled, resolve(context.cwd, file.source)),
+      labelled,
       (app, id) =>
         outdatedApps.has(id) ||
         imagesOf(app).some((image) => rebuiltImages.includes(image)) ||

@@ -9,6 +9,8 @@ export const sourceLabels = {
   folder: 'devcluster.folder',
   /** Identifies the content of that folder without the app's definition: `<content hash> <definition's path>`. */
   files: 'devcluster.files',
+  /** Identifies that folder on this machine with all its files, committed or not. Apps on a target don't have it. */
+  checkout: 'devcluster.checkout',
   /** Identifies the content of the image that was built for it. */
   image: 'devcluster.image',
   /** Where the values from the user's shell are inside of longer texts: a list of `[path, start, end]` in JSON. */
