@@ -5,6 +5,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatCodeFrame, offsetToPosition, type TextPosition } from '../../support/text/code-frame.ts';
 import { findJsonSyntaxError } from '../../support/text/json-syntax.ts';
+import { listStrings } from '../../support/values/list-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import { nameSettings } from '../../support/wording.ts';
 import { type Definitions, isGroup } from './definition.ts';
@@ -12,7 +13,7 @@ import type { Json } from './map-strings.ts';
 import { replaceMistypedValues } from './mistyped-values.ts';
 import { findPlaceholders, isBuiltIn } from './placeholders.ts';
 import { extractDefinitions } from './responses.ts';
-import { markVariables, type TemplateVariables } from './variables.ts';
+import { hasEscapedMarker, markVariables, type TemplateVariables } from './variables.ts';
 
 /** A parsed definition file, before its Handlebars expressions are rendered. */
 export interface DefinitionFile {
@@ -24,6 +25,8 @@ export interface DefinitionFile {
   shellValues?: readonly string[];
   /** The placeholders, as written, for which no variable is declared. */
   unfilled?: ReadonlySet<string>;
+  /** The fields, such as `env.PRICE`, in which a placeholder was filled in although it looks escaped. */
+  escapedFields?: readonly string[];
   /** Names the patch that has set the value at a path of the document, if one has. */
   findPatch?: (steps: readonly (string | number)[]) => string | undefined;
   /** The paths that patches have set or removed, for each app and pod in the order of the document. */
@@ -51,8 +54,10 @@ export async function parseDefinitionText(source: DefinitionText, variables = no
   const parsed = source.isYaml ? await parseYaml(text) : parseJson(text);
   if ('fault' in parsed) throw createSyntaxError(source, parsed.fault, variables);
   const unfilled = new Set(findPlaceholders(text).map((placeholder) => placeholder.text));
+  const escaped = listStrings(text !== source.text && parsed.document).filter((each) => hasEscapedMarker(each.text));
   return {
     path: source.path,
+    ...(escaped.length > 0 && { escapedFields: escaped.map(({ steps }) => steps.join('.')) }),
     ...(unfilled.size > 0 && { unfilled }),
     document: fill(parsed.document),
     ...(shellValues.length > 0 && { shellValues }),

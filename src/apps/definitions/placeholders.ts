@@ -58,6 +58,6 @@ export function findPlaceholders(text: string): Placeholder[] {
 }
 
 /** Whether devcluster itself fills in a placeholder, as it does with `{{folder}}` and `{{env.HOME}}`. */
-export function isBuiltIn({ name, text }: Placeholder): boolean {
+export function isBuiltIn({ name, text }: Pick<Placeholder, 'name' | 'text'>): boolean {
   return /^\{\{\{? *\w/.test(text) && /^(?:folder|image)$|^(?:git|env|cluster|secret|options)\./.test(name);
 }

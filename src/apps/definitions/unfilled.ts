@@ -5,6 +5,7 @@ import { toDefinitions } from './definition.ts';
 import { mapStrings } from './map-strings.ts';
 import { type DefinitionFile, hintOnUnfilled } from './parse.ts';
 import { findPlaceholders, isBuiltIn, type Placeholder } from './placeholders.ts';
+import { findDeclaredPlaceholders } from './variables.ts';
 
 /** In commands, placeholders are meant for the shell and other programs. */
 const commandFields = new Set(['cmd', 'args', 'command']);
@@ -48,6 +49,31 @@ export function checkUnfilled(
     ({ sentence }) => `${sentence}, so it stays as it is; \`variables\` can give it a value`,
   );
   return { file: { ...file, document }, warnings: [...new Set(warnings)] };
+}
+
+/** A shell's forms that aren't filled in, such as `${TAG:+on}`, `${TAG#v}` and `${#TAG}`. */
+const shellForm = /\$\{(?:[#!](\w+)|(\w+)(?:[-+#%/^,@[]|:[^-=?]))[^}\n]*\}/g;
+
+/** Describes the declared variables that stay as text: in a patched file's unsupported forms, and anywhere in `settings`. */
+export function describeLiteralVariables(files: DefinitionFile[], settings: DefinitionFile, declared = {}) {
+  const strings = [...files, settings].flatMap((file) => listStrings(file.document).map((each) => ({ file, ...each })));
+  const sentences = strings.flatMap(({ file, steps, text }) => {
+    const forms = [...text.matchAll(shellForm)].map(([form, a, b]) => ({ text: form, name: (a ?? b)! }));
+    const placeholders = file === settings ? findDeclaredPlaceholders(text, declared) : [];
+    const cause = file === settings ? 'variables are only filled into definitions' : "this form isn't supported";
+    const isCommand = steps[0] !== 'build' && classifyField(steps.join('.').split(/[.[]/)) === 'command';
+    // A task's shell has the variables of the task, and those that the command sets.
+    const isSet = (name: string) =>
+      taskVariable.test(name) ||
+      strings.some((other) => /(?:^|\.)env(?:ironment)?\.(\w+)/.exec(other.steps.join('.'))?.[1] === name) ||
+      text.match(/(?<![^\s;&|(])\w+(?==)|(?<=\b(?:for|read|-r) )\w+/g)?.includes(name);
+    return [...forms.filter(({ name }) => Object.hasOwn(declared, name) && !file.findPatch?.(steps)), ...placeholders]
+      .filter((each) => !isBuiltIn(each) && !(isCommand && each.text.startsWith('$') && isSet(each.name)))
+      .map((each) => `${file.path}: ${each.text} in ${steps.join('.')} stays as it is, since ${cause}`);
+  });
+  for (const { path, escapedFields = [] } of files)
+    sentences.push(...escapedFields.map((field) => `${path}: $$ and \\$ don't escape the variable in ${field}`));
+  return new Set(sentences);
 }
 
 const isHandlebars = ({ text }: Placeholder) => /^\{\{+[ &]*\w/.test(text);

@@ -130,6 +130,9 @@ function readValue(
   });
 }
 
+/** Whether a marked text has `$${NAME}` or `\${NAME}`, which other programs don't fill in. `$$${NAME}` isn't one. */
+export const hasEscapedMarker = (text: string) => /(?:(?<!\$)\$|(?<!\\)\\)[\uFDD0\uFDD1]/.test(text);
+
 /** Turns markers outside of JSON's strings into strings. The quotes take the place of padding where there is some. */
 function quoteBareMarkers(text: string): string {
   return text.replace(jsonToken, (token) =>

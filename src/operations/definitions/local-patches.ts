@@ -11,6 +11,7 @@ import {
   patchDocument,
 } from '../../apps/definitions/patches.ts';
 import { escapeGoTemplates, type Json, renderStrings } from '../../apps/definitions/template.ts';
+import { describeLiteralVariables } from '../../apps/definitions/unfilled.ts';
 import { valueOr } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterValues } from './cluster-values.ts';
@@ -43,6 +44,12 @@ export async function patchFiles(
   const patched = files.map(patch);
   const count = patches.filter((each) => usage.has(each)).length;
   if (count > 0) context.progress.note(`Applying ${count} ${count === 1 ? 'patch' : 'patches'} from ${source}`);
+  const document = {
+    patches: patches.map((each) => usage.has(each) && { set: each.set }),
+    build: build.map((each) => usage.has(each) && { args: each.args }),
+  } as Json;
+  const literals = local.variables && describeLiteralVariables(patched, { path: source, document }, local.variables);
+  for (const sentence of literals ?? []) context.progress.warn(sentence);
   if (!hasAllCommands) return patched;
   // An unused item may be meant for another file of the project, so those are tried too. Their errors are ignored.
   const findUnused = () => [...describeUnusedBuilds(build, usage), ...describeUnusedPatches(patches, usage)];

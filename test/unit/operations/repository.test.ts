@@ -229,6 +229,62 @@ it('names the patch that has set an undefined placeholder', async () => {
   await expect(load({ patches })).rejects.toThrow('at /0/env/A (set by patches[1] in devcluster.yml)');
 });
 
+describe('a declared variable that is not filled in', () => {
+  const variables = { TAG: 'v1', NOTE: 'see ${TAG}' };
+  async function loadApp(fields: object, local: Partial<LocalSettings> = {}) {
+    await write({ 'marathon.json': { id: '/web', cmd: 'serve', ...fields }, Dockerfile: 'FROM x' });
+    const { definitions } = await load({ variables, ...local });
+    const warnings = messages.filter((text) => !text.startsWith('Applying')).map((text) => text.replace(/^\S+: /, ''));
+    return { app: definitions[0]!.apps[0]!, warnings };
+  }
+
+  it.each(['${TAG:+on}', '${TAG#v}', '${TAG%%.*}', '${TAG/v/w}', '${TAG:0:1}', '${TAG^^}', '${#TAG}'])(
+    'is warned of in the form %s',
+    async (form) => {
+      const { app, warnings } = await loadApp({ cmd: `echo ${form}`, env: { A: form } });
+      expect(app).toMatchObject({ cmd: `echo ${form}`, env: { A: form } });
+      expect(warnings).toEqual(
+        ['cmd', 'env.A'].map((field) => `${form} in ${field} stays as it is, since this form isn't supported`),
+      );
+    },
+  );
+
+  it.each(['$', '\\'])('is warned of if %s was meant to escape it', async (sign) => {
+    const { app, warnings } = await loadApp({ env: { A: `${sign}\${TAG}` } });
+    expect(app.env).toEqual({ A: `${sign}v1` });
+    expect(warnings).toEqual(["$$ and \\$ don't escape the variable in env.A"]);
+  });
+
+  it.each(['${TAG}', '$TAG', '@TAG@', '${TAG#v}'])('is warned of as %s in a patch', async (form) => {
+    const { app, warnings } = await loadApp({}, { patches: [{ app: '/web', set: { 'env.A': form } }] });
+    expect(app.env).toEqual({ A: form });
+    expect(warnings).toEqual([
+      `${form} in patches.0.set.env.A stays as it is, since variables are only filled into definitions`,
+    ]);
+  });
+
+  it("is warned of in a build's args", async () => {
+    const build = [{ app: '/web', args: { A: '${TAG}', B: '${TAG#v}', C: '${OTHER}', D: 1 } }];
+    expect((await loadApp(withImage('/web', 'web:${TAG#v}'), { build })).warnings).toEqual([
+      '${TAG} in build.0.args.A stays as it is, since variables are only filled into definitions',
+      '${TAG#v} in build.0.args.B stays as it is, since variables are only filled into definitions',
+    ]);
+  });
+
+  it.each<[string, object, Record<string, string>]>([
+    ["a command that reads the app's env", { cmd: 'echo ${TAG#v}', env: { TAG: '${TAG}' } }, {}],
+    ['a command that sets it', { cmd: 'TAG=v2; echo ${TAG#v}' }, {}],
+    ["a patch's command that reads the env", {}, { cmd: 'echo $TAG', 'env.TAG': 'v2' }],
+    ["a patch's loop", {}, { cmd: 'for TAG in a b; do echo $TAG; done' }],
+    ["a shell's pid before it", { cmd: 'touch $$${TAG}' }, {}],
+    ['the value of another variable', { env: { A: '${NOTE}' } }, {}],
+    ['a field that a patch replaces', { env: { A: '${TAG#v}' } }, { 'env.A': '1' }],
+    ['the forms of other names', { cmd: 'echo ${TAGS#v} $${OTHER}' }, {}],
+  ])("isn't warned of for %s", async (_, fields, set) => {
+    expect((await loadApp(fields, { patches: [{ app: '/web', set }] })).warnings).toEqual([]);
+  });
+});
+
 describe('a command of the repository', () => {
   const run = (command: string, timeoutSeconds?: number) =>
     runRepositoryCommand(context, { command, folder: context.cwd, timeoutSeconds, printsDefinitions: true });
