@@ -60,11 +60,10 @@ export async function planChanges<D extends Definitions>(
 
 /** Finds apps whose files have changed without git noticing, or whose tasks may run other files since a rollback. */
 async function findOutdated(marathon: MarathonClient, definitions: Definitions, current: DeployedApps) {
-  const { sources } = definitions;
   const outdatedIds = new Set<string>();
   const check = async ({ id, definition }: ReturnType<typeof allApps>[number]) => {
     const deployed = current.get(id);
-    if (!deployed || !sources || !mentionsFolder(sources, definition)) return;
+    if (!deployed || !definitions.sources || !mentionsFolder(definitions.sources, definition)) return;
     const desired = definition as unknown as AppInfo;
     const isOutdated = hasSameSource(deployed, desired)
       ? commitOf(deployed) !== undefined && (await ifFound(mayRunUndoneCommit(marathon, deployed)))

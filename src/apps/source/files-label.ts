@@ -32,13 +32,14 @@ export async function describeFiles({ git, folder, index, changed }: Listing, ba
  * @param app undefined for a target, whose tasks don't run on this machine
  */
 export function toFileLabels(files: readonly [string, string][], folder: string, definition: string, app?: object) {
-  const hash = (items: unknown[]) => createHash('sha256').update(items.sort().join('\0')).digest('hex').slice(0, 12);
-  const labels = { [sourceLabels.files]: `${hash(files.filter(([name]) => name !== definition))} ${definition}` };
+  const hash = (items: unknown[]) => createHash('sha256').update(items.join('\0')).digest('hex').slice(0, 12);
+  const code = hash(files.flatMap(([name, state]) => (name === definition ? [] : `${name}\0${state}`)).sort());
   const named = listAbsolutePaths({ ...app, id: '', labels: {} }).map((path) => `${relative(folder, path)}/`);
-  const folders = new Set(['./', ...named.filter((path) => files.some(([name]) => name.startsWith(path)))]);
+  const folders = new Set(['./', ...named.filter((path) => files.some(([name]) => name.startsWith(path))).sort()]);
   // Inode numbers are reused. Where Node.js can't read birth times, it reports the change time instead.
   const sample = statsOf(tmpdir(), './');
   const identify = (stats?: Stats) => [stats?.ino, sample?.birthtimeMs !== sample?.ctimeMs && stats?.birthtimeMs];
   const ids = [...folders].map((path) => identify(statsOf(folder, path)));
-  return app ? { ...labels, [sourceLabels.checkout]: hash([...files, ...ids]) } : labels;
+  const checkout = hash([code, files.find(([name]) => name === definition), ...ids]);
+  return { [sourceLabels.files]: `${code} ${definition}`, ...(app && { [sourceLabels.checkout]: checkout }) };
 }
