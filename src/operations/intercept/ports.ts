@@ -60,7 +60,10 @@ function reservePort(locksDir: string, port: number, scope: Scope): Promise<bool
   });
 }
 
-/** A program may listen at the loopback address or at all addresses, and on macOS one can be free without the other. */
+/** A program may listen at a loopback address or at all addresses, and on macOS one can be free without the other. */
 async function isFree(port: number): Promise<boolean> {
-  return !(await findBindError('127.0.0.1', port, 'tcp')) && !(await findBindError('0.0.0.0', port, 'tcp'));
+  for (const address of ['127.0.0.1', '0.0.0.0']) if (await findBindError(address, port, 'tcp')) return false;
+  // Other errors mean that the machine has no IPv6.
+  for (const address of ['::1', '::']) if ((await findBindError(address, port, 'tcp')) === 'EADDRINUSE') return false;
+  return true;
 }
