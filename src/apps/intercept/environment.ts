@@ -61,13 +61,25 @@ export function formatEnvFile(variables: Readonly<Record<string, string>>): stri
     if (/^[\w@%+=:,./-]*$/.test(value)) return value;
     return value.includes("'") ? `"${value.replace(/["\\$`]/g, '\\$&')}"` : `'${value}'`;
   };
+  // For python-dotenv, a backslash escapes the closing quote, and the following lines become part of the value.
   return Object.entries(variables)
+    .sort(([, a], [, b]) => Number(a.endsWith('\\')) - Number(b.endsWith('\\')))
     .map(([name, value]) => `${name}=${quote(value)}\n`)
     .join('');
 }
 
-/** Lists the variables that a .env file can't hold for all readers: only shells undo escapes, and others drop `\r`. */
+/**
+ * Lists the variables that a .env file can't hold for all readers: only shells undo escapes in double quotes, and others
+ * drop `\r`. python-dotenv expands `${NAME}` and undoes escapes even in single quotes.
+ */
 export function listMisreadVariables(variables: Readonly<Record<string, string>>): string[] {
-  const isMisread = (value: string) => value.includes('\r') || (value.includes("'") && /["\\$`]/.test(value));
-  return Object.entries(variables).flatMap(([name, value]) => (isMisread(value) ? name : []));
+  const isMisread = (value: string) => /\r|\$\{|\\(\\|$)/.test(value) || (value.includes("'") && /["\\$`]/.test(value));
+  return Object.entries(variables).flatMap(([name, value]) => (isMisread(value) || /[^\w.-]/.test(name) ? name : []));
+}
+
+/** Finds a variable's absolute file paths. The name or the first folder must tell them from a URL's path, such as /api. */
+export function findFilePaths(name: string, value: string): string[] {
+  const namesFiles = /(HOME|DIR|FILE|OPTS|OPTIONS|(CLASS|PYTHON|GO|NODE_|GEM_)PATH)$|^LD_/.test(name);
+  const paths = value.match(/(?<=^|[\s=:,;"']|file:\/\/)\/[\w.][^\s=:,;"'*]*/g) ?? [];
+  return paths.filter((path) => namesFiles || /^\/(app|data|etc|home|lib|mnt|opt|root|run|srv|usr|var)\//.test(path));
 }

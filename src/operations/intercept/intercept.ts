@@ -1,7 +1,13 @@
 /** Runs an app on the host machine in place of its tasks. protocols/marathon/interception.ts says how. */
+import { existsSync } from 'node:fs';
 import { explainAppState } from '../../apps/diagnosis/fetch.ts';
 import { findPod, readApp } from '../../apps/find-pod.ts';
-import { buildCommandVariables, listMissingFeatures, toAppDefinition } from '../../apps/intercept/environment.ts';
+import {
+  buildCommandVariables,
+  findFilePaths,
+  listMissingFeatures,
+  toAppDefinition,
+} from '../../apps/intercept/environment.ts';
 import { createSecretStore } from '../../apps/secrets/store.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import { servicesOf } from '../../plan/services.ts';
@@ -60,13 +66,15 @@ export async function withInterception<T>(
     const ports = await chooseCommandPorts(context, app, scope);
     session.ports = ports;
     progress.note(`Not provided on this machine: ${listMissingFeatures(app).join('; ')}`);
+    const variables = buildCommandVariables(app, localVariables, ports);
+    warnOfMissingPaths(context, variables);
     if (cluster.record.config.network.blocked?.length)
       progress.warn('`network.blocked` applies only to tasks, so the app can reach those hosts from this machine');
     if (app.instances === 0) progress.warn(`${id} has no instances, so its addresses lead nowhere until you scale it`);
     failIfClusterRemoved(context, cluster, () => holdInterception(session)).catch((error) => failure.abort(error));
     const signal = AbortSignal.any([context.signal, failure.signal]);
     await runAsStep(progress, `Intercepting ${id}`, () => waitForRelays(destination, session, app, signal));
-    return await work({ variables: buildCommandVariables(app, localVariables, ports), ports, failed: failure.signal });
+    return await work({ variables, ports, failed: failure.signal });
   } finally {
     const isHeld = session.leader?.control.destroyed === false && !failure.signal.aborted;
     await scope.close();
@@ -100,6 +108,14 @@ async function resolveSecrets({ env }: OperationContext, { name }: ClusterDestin
     return [variable, secret?.reference ? String(await store.read(secret.reference.name)) : value] as const;
   });
   return Object.fromEntries(await Promise.all(entries));
+}
+
+/** The warning has no values, since they may be secrets. */
+function warnOfMissingPaths({ progress }: OperationContext, variables: Record<string, string>): void {
+  const names = Object.keys(variables).filter((name) => !findFilePaths(name, variables[name]!).every(existsSync));
+  if (names.length === 0) return;
+  const advice = `To use your own value, start the command with \`env ${names[0]}=…\``;
+  progress.warn(`This machine lacks paths in the app's ${names.join(', ')}. ${advice}`);
 }
 
 async function waitForRelays(

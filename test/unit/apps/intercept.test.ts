@@ -2,7 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { findPortsOfHost, replaceAddresses } from '../../../src/apps/intercept/addresses.ts';
 import {
   buildCommandVariables,
+  findFilePaths,
   formatEnvFile,
+  listMisreadVariables,
   listMissingFeatures,
   toAppDefinition,
 } from '../../../src/apps/intercept/environment.ts';
@@ -79,6 +81,39 @@ describe("an intercepted app's environment", () => {
     expect(listMissingFeatures(app).join('; ')).toMatch(
       /volume \/data; UDP on PORT1; the image's files and variables; .*configuration files/,
     );
+  });
+
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: python-dotenv expands this form
+  it.each(['${level}', '\\\\files\\docs', 'C:\\', 'a\rb', "it's $5"])(
+    'is reported as misread with the value %j',
+    (value) => {
+      expect(listMisreadVariables({ A: value })).toEqual(['A']);
+    },
+  );
+
+  it('is reported as misread with a name that readers split', () => {
+    expect(listMisreadVariables({ 'a b': '1', 'a#b': '1', 'spring.profiles-x': '1' })).toEqual(['a b', 'a#b']);
+  });
+
+  it.each(['$5', 'one\\ntwo', 'one\ntwo', "it's", 'a b #c'])("isn't reported as misread with the value %j", (value) => {
+    expect(listMisreadVariables({ A: value })).toEqual([]);
+  });
+
+  it('has a value that ends with a backslash last in its file, where it hides no other variable', () => {
+    expect(formatEnvFile({ DRIVE: 'C:\\', NAME: 'a b' })).toBe("NAME='a b'\nDRIVE='C:\\'\n");
+  });
+
+  it.each([
+    ['JAVA_HOME', '/jdk', ['/jdk']],
+    ['NODE_OPTIONS', '--require /tracer/start.js', ['/tracer/start.js']],
+    ['JAVA_TOOL_OPTIONS', '-javaagent:/opt/agent.jar=debug -Dlog=/var/log/a', ['/opt/agent.jar', '/var/log/a']],
+    ['CLASSPATH', '/app/lib/*:/classes', ['/app/lib/', '/classes']],
+    ['CONFIG', 'file:///etc/shop.yml', ['/etc/shop.yml']],
+    ['BASE_PATH', '/api/v1', []],
+    ['START_PAGE', '/home', []],
+    ['STORE_OPTIONS', 'http://store/var/x zk:2181/etc/kafka', []],
+  ])('has the file paths of %s=%s', (name, value, paths) => {
+    expect(findFilePaths(name, value)).toEqual(paths);
   });
 
   it('is read back unchanged from its file', () => {
