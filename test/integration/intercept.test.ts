@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -12,12 +13,20 @@ import { httpCall } from '../../src/support/http/client.ts';
 import { listProcesses } from '../../src/support/processes/process-tree.ts';
 import { interceptForIde, signalAndWait, waitForOutput } from '../support/interception.ts';
 import { skipped } from '../support/skipped.ts';
+import { noTerminal, withoutEscapes } from '../support/terminal.ts';
+import { createTypist } from './typist.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 const notRoot = skipped(
   process.getuid?.() === 0 && process.platform === 'linux',
   'another user',
   'it needs root on Linux',
+);
+
+const noIpv6 = skipped(
+  Object.values(networkInterfaces()).some((addresses) => addresses?.some(({ address }) => address === '::1')),
+  'a port at an IPv6 address',
+  'it needs the address ::1',
 );
 
 interface ListedApp {
@@ -208,6 +217,76 @@ describe('intercept', () => {
     await signalAndWait(first.command, 'SIGKILL');
     expect((await intercept('/twins/a')).variables.PORT0).toBe(`${containerPort}`);
   });
+
+  it.skipIf(noIpv6).for(['::1', '::'])('avoids a container port that another program has at %s', async (host) => {
+    const other = createTcpServer().listen({ host, port: 0, ipv6Only: true });
+    onTestFinished(() => void other.close());
+    await once(other, 'listening');
+    const containerPort = (other.address() as AddressInfo).port;
+    const container = { type: 'MESOS', portMappings: [{ containerPort, hostPort: 0 }] };
+    const id = `/studio-${containerPort}`;
+    await deploy({
+      ...small,
+      id,
+      cmd: 'sleep 1000',
+      instances: 0,
+      networks: [{ mode: 'container/bridge' }],
+      container,
+    });
+    const { stdout, stderr } = await workspace.spawn('intercept', id, '--', 'sh', '-c', 'echo $PORT0');
+    expect(stderr).toContain(`Port ${containerPort} isn't free on this machine`);
+    expect(Number(stdout)).not.toBe(containerPort);
+  });
+
+  it("warns of variables with paths that this machine lacks, and passes the app's values", async () => {
+    const env = { JAVA_HOME: '/opt/jdk-of-the-image', CONFIG_DIR: workspace.folder, BASE_PATH: '/api' };
+    await deploy({ ...small, id: '/depot', cmd: 'sleep 1000', instances: 0, env });
+    const { stdout, stderr } = await workspace.spawn('intercept', '/depot', '--', 'sh', '-c', 'echo $JAVA_HOME');
+    expect(stderr).toContain("This machine lacks paths in the app's JAVA_HOME.");
+    expect(stdout.trim()).toBe(env.JAVA_HOME);
+  });
+
+  describe.skipIf(skipped(noTerminal() === undefined, 'Ctrl-C', 'it needs python3 with its pty module'))(
+    'in a terminal',
+    () => {
+      const ctrlC = '\x03';
+      const startDebugger = async () => {
+        const script = `
+        process.on('SIGINT', () => console.log('paused'));
+        process.stdin.on('data', () => process.exit(7));
+        http.createServer((q, s) => s.end('debugger')).listen(process.env.PORT0, () => console.log('parent', process.ppid, 'ready'));`;
+        await writeFile(join(workspace.folder, 'debugger.cjs'), `const http = require('node:http');${script}`);
+        const typist = createTypist(workspace);
+        const terminal = typist.start('exec devcluster intercept /shop/api -- node debugger.cjs');
+        await terminal.sees(/parent.*ready/);
+        return { terminal, typist, pid: Number(/parent (\d+)/.exec(withoutEscapes(terminal.shown))![1]) };
+      };
+
+      it('goes on intercepting for a command that handles Ctrl-C', async () => {
+        const { terminal, typist } = await startDebugger();
+        terminal.type(ctrlC);
+        await terminal.sees('paused');
+        expect(await getFromTasks('/shop/api')).toEqual(['debugger', 'debugger']);
+        terminal.type('quit\r');
+        expect(await typist.finish(terminal, 7)).not.toContain('interrupted');
+      });
+
+      it('ends that command at a second Ctrl-C, and restores the app', async () => {
+        const { terminal, typist } = await startDebugger();
+        terminal.type(ctrlC);
+        await terminal.sees('paused');
+        await getFromTasks('/shop/api');
+        terminal.type(ctrlC);
+        expect(await typist.finish(terminal, 143)).toMatch(/is no longer intercepted$/);
+      });
+
+      it.for(['SIGINT', 'SIGTERM'])('ends that command when a program sends one %s', async (signal) => {
+        const { terminal, typist, pid } = await startDebugger();
+        process.kill(pid, signal);
+        expect(await typist.finish(terminal, 143)).toMatch(/is no longer intercepted$/);
+      });
+    },
+  );
 
   it.skipIf(notRoot)("keeps other users from the command's way into the cluster", async () => {
     const { variables } = await intercept('/shop/api');

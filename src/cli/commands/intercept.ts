@@ -16,6 +16,7 @@ import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { findSelectedTarget } from '../deploying/destination.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
 import { fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
+import { leaveCtrlCToChild } from '../terminal/ctrl-c.ts';
 
 /** How long the command gets to exit after a signal, before it and its descendants are ended. */
 const exitTimeoutMs = 5000;
@@ -42,16 +43,22 @@ export async function run(context: Context<'intercept'>): Promise<number> {
 }
 
 async function runCommand(context: Context<'intercept'>, { plan }: CliCluster, { variables, failed }: Interception) {
-  const signal = AbortSignal.any([context.signal, failed]);
   const env = { ...context.env, ...variables, [commandVariable]: JSON.stringify({ owner: currentOwner() }) };
   const noProxy = buildNoProxyVariables(env, { ...plan, addresses: ['127.0.0.1'] });
-  const command = await startChildCommand(context.arguments.command, signal, { ...env, ...noProxy });
-  await command.wait(signal);
-  if (signal.aborted) await command.wait(AbortSignal.timeout(exitTimeoutMs));
-  // A server that outlived its launcher would keep the port, and go on with addresses that lead nowhere.
-  await command.endProcesses();
-  failed.throwIfAborted();
-  return command.exitCode;
+  const ctrlC = process.stdin.isTTY ? leaveCtrlCToChild() : undefined;
+  const signal = AbortSignal.any([context.signal, failed, ...(ctrlC ? [ctrlC.signal] : [])]);
+  try {
+    if (ctrlC) context.progress.note('Ctrl-C goes to the command. If that keeps running, press it twice.');
+    const command = await startChildCommand(context.arguments.command, signal, { ...env, ...noProxy });
+    await command.wait(signal);
+    if (signal.aborted) await command.wait(AbortSignal.timeout(exitTimeoutMs));
+    // A server that outlived its launcher would keep the port, and go on with addresses that lead nowhere.
+    await command.endProcesses();
+    failed.throwIfAborted();
+    return await command.exitCode;
+  } finally {
+    ctrlC?.close();
+  }
 }
 
 async function writeFileAndWait(
@@ -67,7 +74,9 @@ async function writeFileAndWait(
   await writeFileAtomic(envFile, formatEnvFile(variables), 0o600);
   try {
     for (const name of listMisreadVariables(variables))
-      context.progress.warn(`Node.js and IDEs may misread ${name} in the file. A command after -- gets it unchanged.`);
+      context.progress.warn(
+        `Libraries and IDEs may misread ${name} in the file. A command after -- gets it unchanged.`,
+      );
     context.progress.note('Start the app with the variables in this file. Ctrl-C ends the interception.');
     context.output.event({ app: id, envFile, ports, url }, envFile, { isVerbatim: true });
     await untilAborted(new Promise(() => {}), AbortSignal.any([context.signal, failed])).catch(() => {});

@@ -15,6 +15,16 @@ export interface InterruptHandlers {
   onExit: () => void;
 }
 
+let divertedSigint: (() => void) | undefined;
+
+/** Passes SIGINT to `handler` instead of interrupting the command. @returns a function that ends the diversion */
+export function divertSigint(handler: () => void): () => void {
+  divertedSigint = handler;
+  return () => {
+    divertedSigint = undefined;
+  };
+}
+
 /**
  * Installs the program's only signal handlers. A second signal always ends the process at once.
  * @returns an `AbortSignal` that the first signal aborts
@@ -24,6 +34,7 @@ export function installSignalHandlers({ cleansUp, onCleanUp, onExit }: Interrupt
   let terminatedAt = Number.NEGATIVE_INFINITY;
   for (const name of signals)
     process.on(name, () => {
+      if (name === 'SIGINT' && divertedSigint && !controller.signal.aborted) return divertedSigint();
       if (name === 'SIGTERM') {
         if (performance.now() - terminatedAt < duplicateWindowMs) return;
         terminatedAt = performance.now();
