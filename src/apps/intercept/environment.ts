@@ -61,9 +61,10 @@ export function formatEnvFile(variables: Readonly<Record<string, string>>): stri
     if (/^[\w@%+=:,./-]*$/.test(value)) return value;
     return value.includes("'") ? `"${value.replace(/["\\$`]/g, '\\$&')}"` : `'${value}'`;
   };
-  // For python-dotenv, a backslash escapes the closing quote, and the following lines become part of the value.
+  // A reader that misses a closing quote loses the following lines too, so values that may be misread come last.
+  const misread = listMisreadVariables(variables);
   return Object.entries(variables)
-    .sort(([, a], [, b]) => Number(a.endsWith('\\')) - Number(b.endsWith('\\')))
+    .sort(([a], [b]) => Number(misread.includes(a)) - Number(misread.includes(b)))
     .map(([name, value]) => `${name}=${quote(value)}\n`)
     .join('');
 }
