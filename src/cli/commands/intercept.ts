@@ -16,7 +16,7 @@ import { toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { findSelectedTarget } from '../deploying/destination.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
 import { fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
-import { leaveCtrlCToChild } from '../terminal/ctrl-c.ts';
+import { leaveCtrlCToChild } from '../terminal/signals.ts';
 
 /** How long the command gets to exit after a signal, before it and its descendants are ended. */
 const exitTimeoutMs = 5000;
@@ -74,9 +74,7 @@ async function writeFileAndWait(
   await writeFileAtomic(envFile, formatEnvFile(variables), 0o600);
   try {
     for (const name of listMisreadVariables(variables))
-      context.progress.warn(
-        `Libraries and IDEs may misread ${name} in the file. A command after -- gets it unchanged.`,
-      );
+      context.progress.warn(`Some programs may misread ${name} in the file. A command after -- gets it unchanged.`);
     context.progress.note('Start the app with the variables in this file. Ctrl-C ends the interception.');
     context.output.event({ app: id, envFile, ports, url }, envFile, { isVerbatim: true });
     await untilAborted(new Promise(() => {}), AbortSignal.any([context.signal, failed])).catch(() => {});

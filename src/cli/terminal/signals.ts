@@ -1,9 +1,15 @@
+import { spawn } from 'node:child_process';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** One SIGTERM can arrive twice: `timeout` sends it to its command and to the process group, and npm forwards it. */
 const duplicateWindowMs = 1_000;
+const doublePressMs = 2000;
+/** A SIGINT and the witness's report of it are at most this far apart. */
+const witnessDelayMs = 1000;
+/** Prints a line for each SIGINT, until its input is closed. */
+const witnessScript = `trap 'echo; again=1' INT; again=1; while [ "$again" ]; do again=; read line; done`;
 
 /** How a command reacts to the first signal. */
 export interface InterruptHandlers {
@@ -15,18 +21,11 @@ export interface InterruptHandlers {
   onExit: () => void;
 }
 
+/** Is set while Ctrl-C is left to a child process. */
 let divertedSigint: (() => void) | undefined;
 
-/** Passes SIGINT to `handler` instead of interrupting the command. @returns a function that ends the diversion */
-export function divertSigint(handler: () => void): () => void {
-  divertedSigint = handler;
-  return () => {
-    divertedSigint = undefined;
-  };
-}
-
 /**
- * Installs the program's only signal handlers. A second signal always ends the process at once.
+ * Installs the program's only signal handlers. A second signal ends the process at once.
  * @returns an `AbortSignal` that the first signal aborts
  */
 export function installSignalHandlers({ cleansUp, onCleanUp, onExit }: InterruptHandlers): AbortSignal {
@@ -50,4 +49,37 @@ export function installSignalHandlers({ cleansUp, onCleanUp, onExit }: Interrupt
       }
     });
   return controller.signal;
+}
+
+/**
+ * Leaves Ctrl-C to a child process that shares the terminal, since a debugger only pauses. Node.js can't tell who has
+ * sent a signal, so a shell serves as a witness: the terminal signals the whole process group, and `kill` only this process.
+ * @returns a signal that aborts at two presses in quick succession, or at a SIGINT from another program
+ */
+export function leaveCtrlCToChild(): { signal: AbortSignal; close(): void } {
+  const controller = new AbortController();
+  let pressedAt = Number.NEGATIVE_INFINITY;
+  let timer: NodeJS.Timeout | undefined;
+  const witness = spawn('/bin/sh', ['-c', witnessScript], { stdio: ['pipe', 'pipe', 'ignore'], env: {} });
+  // If the witness can't start, every SIGINT aborts.
+  witness.on('error', () => {});
+  witness.stdout?.on('data', (lines: Buffer) => {
+    if (lines.length > 1 || performance.now() - pressedAt < doublePressMs) controller.abort();
+    pressedAt = performance.now();
+    clearTimeout(timer);
+  });
+  divertedSigint = () => {
+    clearTimeout(timer);
+    if (performance.now() - pressedAt > witnessDelayMs) timer = setTimeout(() => controller.abort(), witnessDelayMs);
+  };
+  return {
+    signal: controller.signal,
+    close() {
+      divertedSigint = undefined;
+      clearTimeout(timer);
+      witness.kill('SIGKILL');
+      // The terminal has echoed ^C, without ending the line.
+      if (pressedAt > 0 && process.stderr.isTTY) process.stderr.write('\n');
+    },
+  };
 }
