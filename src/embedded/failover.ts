@@ -1,12 +1,15 @@
 /** Opens a service's ports for names below `.localhost`: the node's own, and the first node's while that node is lost. */
 import type { Server, Socket } from 'node:net';
+import { finished } from 'node:stream/promises';
 import type { FailoverSettings } from '../protocols/failover.ts';
-import { type FailoverState, failoverCheckMs, probePeer } from '../protocols/failover-probe.ts';
+import { type FailoverState, failoverCheckMs, probePeer, probeTimeoutMs } from '../protocols/failover-probe.ts';
 import { sleep } from '../support/async/retry.ts';
 import type { Scope } from '../support/async/scope.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { systemCode } from '../support/errors.ts';
-import type { Route } from '../support/http/server.ts';
+import { httpStream } from '../support/http/client.ts';
+import { handled, type Route } from '../support/http/server.ts';
+import { createWatchdog } from '../support/time/watchdog.ts';
 import type { ServiceContext } from './service.ts';
 
 interface FailoverOptions {
@@ -49,9 +52,15 @@ export function createFailover(options: FailoverOptions): Failover {
   const { settings, scope, isReady = () => true } = options;
   const run: FailoverRun | undefined = settings && { ...options, settings, clients: new Set() };
   const hasPort = () => run?.server !== undefined;
-  const report = (): FailoverState => ({ isReady: isReady(), hasPort: hasPort() });
+  const handler: Route['handler'] = ({ query }, response) => {
+    const body: FailoverState = { isReady: isReady(), hasPort: hasPort() };
+    if (!query.has('heartbeats') || response.destroyed) return { status: 200, body };
+    const stopHeartbeats = options.context.clock.every(failoverCheckMs, () => response.write('\n'));
+    response.once('close', stopHeartbeats);
+    return handled;
+  };
   return {
-    route: { method: 'GET', path: /^\/failover$/, handler: () => ({ status: 200, body: report() }) },
+    route: { method: 'GET', path: /^\/failover$/, handler },
     async start() {
       const isFirst = settings?.index === 0;
       if (run && isFirst && !run.settings.isPublished) await claimPort(run);
@@ -85,7 +94,8 @@ async function claimPort(run: FailoverRun): Promise<void> {
 async function keepPort(run: FailoverRun): Promise<never> {
   const { signal } = run.scope;
   for (let wasCutOff = false; ; ) {
-    await sleep(run.server ? failoverCheckMs : reclaimMs, signal);
+    // The checks are aligned to multiples of their interval, when idle nodes wake up anyway.
+    await sleep(run.server ? failoverCheckMs - (run.context.clock.monotonic() % failoverCheckMs) : reclaimMs, signal);
     const isNewlyCutOff = isCutOff(run) && !wasCutOff;
     wasCutOff = isCutOff(run);
     if (isNewlyCutOff) {
@@ -98,17 +108,36 @@ async function keepPort(run: FailoverRun): Promise<never> {
 /** The other control nodes compete for the port while the first node isn't ready, and the system lets one of them win. */
 async function standBy(run: FailoverRun): Promise<never> {
   const { settings, scope, isReady = () => true } = run;
+  let isFirstReady = false;
+  const checkFirstNode = () => (isFirstReady ? followFirstNode(run) : probeFirstNodeAfter(run, failoverCheckMs));
   for (;;) {
-    await sleep(failoverCheckMs, scope.signal);
-    const first = await probe(run, settings.peers[0]!);
+    const first = await checkFirstNode();
     scope.signal.throwIfAborted();
-    const isNeeded = (typeof first === 'string' || !first.isReady) && isReady() && !isCutOff(run);
+    isFirstReady = typeof first !== 'string' && first.isReady;
+    const isNeeded = !isFirstReady && isReady() && !isCutOff(run);
     if (!isNeeded) releasePort(run);
     else if (!settings.isPublished) await openPort(run).catch(() => {});
     const hasFailed = isNeeded && typeof first === 'string' && !run.server;
     run.problem = hasFailed ? await explainFailure(run, first) : undefined;
   }
 }
+
+/** Reads a ready node's heartbeats until they end, which costs less CPU than probes. Earlier releases end them at once. */
+async function followFirstNode(run: FailoverRun): ReturnType<typeof probePeer> {
+  const { address, port } = run.settings.peers[0]!;
+  const silence = new AbortController();
+  const watchdog = createWatchdog(run.context.clock, failoverCheckMs + probeTimeoutMs, () => silence.abort());
+  const call = { agent: run.context.network.httpAgent, signal: AbortSignal.any([run.scope.signal, silence.signal]) };
+  await httpStream(`http://${address}:${port}/failover?heartbeats`, call)
+    .then((response) => finished(response.on('data', watchdog.recordMessage)))
+    .catch(() => {});
+  watchdog.close();
+  // A node that stops may close its connections before its ports.
+  return silence.signal.aborted ? 'unresponsive' : probeFirstNodeAfter(run, failoverCheckMs / 2);
+}
+
+const probeFirstNodeAfter = (run: FailoverRun, ms: number) =>
+  sleep(ms, run.scope.signal).then(() => probe(run, run.settings.peers[0]!));
 
 async function explainFailure(run: FailoverRun, first: 'down' | 'unresponsive'): Promise<string | undefined> {
   const { port, peers, isPublished } = run.settings;

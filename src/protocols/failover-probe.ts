@@ -13,7 +13,7 @@ export interface FailoverState {
 }
 
 export const failoverCheckMs = 1_000;
-const probeTimeoutMs = 2_000;
+export const probeTimeoutMs = 2_000;
 
 /** @returns `down` if nothing listens, and `unresponsive` if the node may be paused or cut off */
 export async function probePeer(

@@ -1,7 +1,8 @@
 import { once } from 'node:events';
+import type { ServerResponse } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { httpJson } from '../../../src/support/http/client.ts';
+import { httpJson, httpStream } from '../../../src/support/http/client.ts';
 import { freePorts } from '../../support/real-zookeeper.ts';
 import { cleanUp, cleanUps } from '../console/harness.ts';
 import { appWith, call, serveHttp, startBalancer, taskAt } from './harness.ts';
@@ -91,5 +92,49 @@ describe("the first node's ports", { tags: ['slow'] }, () => {
       .poll(listProblems)
       .toContainEqual(expect.stringContaining('Docker publishes that port only for node-1'));
     expect((await call(urlPort)).status).toBe('refused');
+  });
+});
+
+describe('a node that stands by', { tags: ['slow'] }, () => {
+  /** Starts a standby for a first node that is ready, and that passes requests for heartbeats to `onHeartbeats`. */
+  async function startStandby(onHeartbeats: (response: ServerResponse) => void) {
+    const first = { probes: 0, hangs: false };
+    const firstPort = await serveHttp(({ url }, response) => {
+      if (first.hangs) return;
+      if (url !== '/failover') return onHeartbeats(response);
+      first.probes++;
+      response.end(JSON.stringify({ isReady: true, hasPort: true }));
+    });
+    const [port, statusPort] = (await freePorts(2)) as [number, number];
+    const peers = [firstPort, statusPort].map((each, i) => ({ node: `node-${i + 1}`, address, port: each }));
+    const standby = await startBalancer({ statusPort, failover: { port, peers, index: 1 } });
+    await standby.setApps();
+    return { first, isServing: async () => (await call(port)).status !== 'refused' };
+  }
+
+  it('sends no probes while heartbeats arrive, and takes the port when they stop', async () => {
+    let heartbeats = 0;
+    const { first, isServing } = await startStandby((response) => {
+      const timer = setInterval(() => first.hangs || (response.write('\n') && heartbeats++), 100);
+      response.once('close', () => clearInterval(timer));
+    });
+    await expect.poll(() => heartbeats > 35 || first.probes > 3).toBe(true);
+    expect(first.probes).toBe(1);
+    expect(await isServing()).toBe(false);
+    first.hangs = true;
+    await expect.poll(isServing).toBe(true);
+  });
+
+  it('keeps probing a first node of an earlier release, which sends no heartbeats', async () => {
+    const { first, isServing } = await startStandby((response) => response.end('{}'));
+    await expect.poll(() => first.probes).toBeGreaterThan(1);
+    expect(await isServing()).toBe(false);
+  });
+
+  it('gets heartbeats from the first node', async () => {
+    const { ports } = await startBalancer();
+    const response = await httpStream(`http://${address}:${ports.statusPort}/failover?heartbeats`);
+    cleanUps.push(() => void response.destroy());
+    expect(String((await once(response, 'data'))[0])).toMatch(/^\n+$/);
   });
 });
