@@ -108,7 +108,10 @@ describe.skipIf(none)('random changes of a repository', () => {
     };
     onTestFinished(async () => void (await stopWatch()));
     for (const steps = [`seed ${firstSeed + 2}`]; steps.length <= stepCount; steps.push(project.applyStep())) {
-      if (steps.at(-1)!.includes('fresh clone')) watch = await stopWatch().then(() => ({ ...startWatch() }));
+      if (steps.at(-1)!.includes('fresh clone')) {
+        await stopWatch();
+        watch = startWatch();
+      }
       // Names with a dot and ignored files aren't watched, so their changes wait for a save.
       project.saveDefinition();
       const readFiles = async () => (await project.readTask()).files;
