@@ -64,7 +64,7 @@ export async function createWorkspace(
     ...process.env,
     XDG_STATE_HOME: stateHome,
     XDG_CONFIG_HOME: join(folder, 'config'),
-    XDG_CACHE_HOME: join(folder, 'cache'),
+    XDG_CACHE_HOME: `${folder}.cache`,
     DEVCLUSTER_NAME: cluster,
     DEVCLUSTER_RUNTIME: 'process',
     NO_COLOR: '1',
@@ -94,6 +94,7 @@ export async function createWorkspace(
       await readLogs();
       uncaught.look();
       await shell.run('down');
+      await rm(`${folder}.cache`, { recursive: true, force: true });
       await rm(folder, { recursive: true, force: true });
       uncaught.close();
     },

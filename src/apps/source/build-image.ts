@@ -52,7 +52,8 @@ export async function buildImage(
     fetchImageIds(bases ?? [], signal),
     bases && hashContext(source),
   ]);
-  const stamp = openStamp(options.env, [repositoryOf(name), folder, dockerfile, args, target, platform, secrets, ssh]);
+  const key = [repositoryOf(name), folder, dockerfile, args, target, platform, secrets, ssh];
+  const stamp = openStamp(options.env, folder, key);
   const describe = (id: string, ids: string[]) => [id, ids, bases, files, listDockerVariables()];
   if (existing && !options.rebuild) {
     const isCurrent = files !== undefined && stamp.matches(describe(existing.id, baseIds));

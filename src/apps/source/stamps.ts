@@ -3,9 +3,11 @@
 import { readdir, rm, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
+import { isWithin } from '../../support/files/links.ts';
 import { homeFolder } from '../../support/processes/user.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import { hashJson, readText } from './build-inputs.ts';
+import { findCheckout } from './git.ts';
 
 export interface Stamp {
   matches(state: unknown): boolean;
@@ -14,12 +16,16 @@ export interface Stamp {
 
 const maxAgeMs = 30 * 24 * 3600_000;
 
-/** Stamps are in the user's cache, because images and a command's output outlive every cluster. */
-export function openStamp(env: Variables, key: unknown): Stamp {
+/**
+ * Stamps are in the user's cache, because images and a command's output outlive every cluster. None is saved if that
+ * cache is in the checkout of `project`, where it would change the version and the context.
+ */
+export function openStamp(env: Variables, project: string, key: unknown): Stamp {
   const cache = isAbsolute(env.XDG_CACHE_HOME ?? '') ? env.XDG_CACHE_HOME! : join(homeFolder(env), '.cache');
   const folder = join(cache, 'devcluster', 'stamps');
   const file = join(folder, hashJson(key));
   const save = async (state: unknown) => {
+    if (isWithin(findCheckout(project) ?? project, folder)) return;
     const isNew = readText(file) === undefined;
     await makeFolder(folder);
     await writeFileAtomic(file, hashJson(state));

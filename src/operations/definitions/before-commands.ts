@@ -29,7 +29,7 @@ export async function runBeforeCommands(
     const outputs = items.flatMap((item) => item.outputs ?? []).map(toRule);
     const hashAll = () => Promise.all(items.map(({ inputs = [] }) => hashInputs(folder, inputs, outputs)));
     const [hashes, found] = await Promise.all([hashAll(), Promise.all(outputs.map((rule) => hasMatch(folder, rule)))]);
-    const stamps = items.map(({ inputs }) => openStamp(context.env, [folder, command, inputs]));
+    const stamps = items.map(({ inputs }) => openStamp(context.env, folder, [folder, command, inputs]));
     const unmatched = hashes.flatMap((each) => each.unmatched);
     if (unmatched.length > 0)
       context.progress.warn(`\`${command}\` runs each time, since no file matches its inputs ${unmatched.join(', ')}`);

@@ -26,17 +26,17 @@ async function createProject(...builds: Build[]) {
   mkdirSync(folder);
   const shell = (script: string) => execSync(script, { cwd: folder });
   shell('git init -q; mkdir web lib; echo target >.gitignore; touch pom.xml web/a.java lib/b.java; ln -s ../lib web');
-  const run = async (force = false) => {
+  const run = async (force = false, cache = root) => {
     const messages: string[] = [];
     const record = (text: string) => void messages.push(text);
-    const env = { PATH: process.env.PATH, XDG_CACHE_HOME: root };
+    const env = { PATH: process.env.PATH, XDG_CACHE_HOME: cache };
     const progress = { ...noProgress, note: record, warn: record };
     const context = { cwd: folder, env, progress, signal: new AbortController().signal };
     await runBeforeCommands(context, builds, { folder }, force).catch(() => record('failed'));
     return messages;
   };
   await run();
-  return { shell, run };
+  return { folder, shell, run };
 }
 
 describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with inputs and outputs', () => {
@@ -79,6 +79,12 @@ describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with
     const { shell, run } = await createProject({ ...item, before: `echo saved >web/a.java; ${compile}` });
     shell(': >web/a.java');
     expect(await run()).toHaveLength(1);
+  });
+
+  it("writes nothing into the checkout if the user's cache is there", async () => {
+    const { folder, shell, run } = await createProject(item);
+    await run(false, join(folder, '.cache'));
+    expect(`${shell('git status --porcelain --ignored')}`).not.toContain('.cache');
   });
 
   it('warns and runs each time if an input matches nothing', async () => {
