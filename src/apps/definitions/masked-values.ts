@@ -56,9 +56,11 @@ export function listMaskedValues(app: unknown): string[] {
 export function listTextsFromShell(app: unknown): string[] {
   const positions = readListLabel(app, sourceLabels.shell);
   const values = positions.map(([steps, start, end]) => String(valueAt(app, [steps].flat()) ?? '').slice(start, end));
-  const listLongLines = (text: string) => text.split(/\r?\n/).filter((line) => line.length >= 8);
-  return [...listMaskedValues(app), ...values].flatMap((text) => [text, ...listLongLines(text)]);
+  return [...listMaskedValues(app), ...values].flatMap(withLongLines);
 }
+
+/** Lists a value and its longer lines, because a program may print it line by line. */
+export const withLongLines = (value: string) => [value, ...value.split(/\r?\n/).filter((line) => line.length >= 8)];
 
 /**
  * Lists the masked values of all apps, pods and Mesos tasks in a JSON value. A task that has ended still has the labels

@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { DevclusterError } from '../../support/errors.ts';
 import { homeFolder } from '../../support/processes/user.ts';
 import type { Variables } from '../../support/processes/variables.ts';
+import { withLongLines } from '../definitions/masked-values.ts';
 import { readText } from './build-inputs.ts';
 import type { ImageSource } from './image.ts';
 
@@ -49,7 +50,6 @@ export function readCredentials(source: ImageSource, env: Variables): BuildCrede
     credentials.flags.push(`--secret=id=${id},"${field.replaceAll('"', '""')}"`);
   }
   for (const item of ssh) credentials.flags.push(`--ssh=${item.replace(/(?<==).+/, findFile)}`);
-  const listLongLines = (value: string) => value.split(/\r?\n/).filter((line) => line.length >= 8);
-  const values = credentials.values.flatMap((value) => [value.trim(), ...listLongLines(value)]);
+  const values = credentials.values.flatMap((value) => withLongLines(value.trim()));
   return { ...credentials, values: values.filter(Boolean) };
 }
