@@ -6,6 +6,7 @@ import type { Answer, RecordType } from 'dns-packet';
 import { withResolvers } from '../support/async/promises.ts';
 import { DevclusterError, valueOr } from '../support/errors.ts';
 import { connectToServer } from '../support/net/known-servers.ts';
+import type { ServerAddress } from '../support/net/server-address.ts';
 import { nameStatusCommand } from '../support/wording.ts';
 
 export interface DnsReply {
@@ -14,11 +15,6 @@ export interface DnsReply {
   answers: Answer[];
   additionals: Answer[];
   authorities: Answer[];
-}
-
-interface DnsServer {
-  host: string;
-  port: number;
 }
 
 interface QueryOptions {
@@ -34,18 +30,12 @@ interface Listeners {
   onError(cause?: unknown): void;
 }
 
-/** @param address `host:port` */
-export function parseDnsServer(address: string): DnsServer {
-  const colon = address.lastIndexOf(':');
-  return { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) };
-}
-
 /**
  * Sends one question to one server, by default over TCP.
  * @throws DevclusterError `timeout` / DNS_NO_ANSWER
  */
 export async function queryDns(
-  server: DnsServer,
+  server: ServerAddress,
   { name, type }: { name: string; type: RecordType },
   { transport = 'tcp', timeoutMs = 2000, signal, optionCode }: QueryOptions = {},
 ): Promise<DnsReply> {
@@ -81,7 +71,7 @@ export async function queryDns(
 }
 
 /** Over TCP, two bytes with its length precede each message. Source: RFC 1035, section 4.2.2. */
-function sendOverTcp(server: DnsServer, query: Buffer, { onMessage, onError }: Listeners): () => void {
+function sendOverTcp(server: ServerAddress, query: Buffer, { onMessage, onError }: Listeners): () => void {
   const socket = connectToServer(server);
   let received = Buffer.alloc(0);
   socket.on('data', (chunk: Buffer) => {
@@ -93,7 +83,7 @@ function sendOverTcp(server: DnsServer, query: Buffer, { onMessage, onError }: L
   return () => socket.destroy();
 }
 
-function sendOverUdp({ host, port }: DnsServer, query: Buffer, { onMessage, onError }: Listeners): () => void {
+function sendOverUdp({ host, port }: ServerAddress, query: Buffer, { onMessage, onError }: Listeners): () => void {
   const socket = createSocket(isIP(host) === 6 ? 'udp6' : 'udp4');
   let isOpen = true;
   socket.on('message', onMessage).on('error', onError);

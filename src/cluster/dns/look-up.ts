@@ -5,11 +5,12 @@ import { createNotInClusterError } from '../../clients/http.ts';
 import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { findBlockingPattern } from '../../protocols/blocked-names.ts';
-import { type DnsReply, parseDnsServer, queryDns } from '../../protocols/dns-query.ts';
+import { type DnsReply, queryDns } from '../../protocols/dns-query.ts';
 import { isDcosName, isExtraName } from '../../protocols/extra-names.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { splitAddress } from '../../support/net/server-address.ts';
 import { nameSettings, nameStatusCommand } from '../../support/wording.ts';
 import type { PlannedRecord } from '../state/record.ts';
 import { mayLackUdp } from './udp-check.ts';
@@ -30,7 +31,7 @@ export async function lookUpName(cluster: Cluster, name: string, type: RecordTyp
   const forwardedQueryOptions = { transport: mayLackUdp(plan) ? 'tcp' : 'udp', timeoutMs: forwardedTimeoutMs } as const;
   let failure: unknown = createNotInClusterError('Mesos-DNS');
   for (const address of plan.endpoints.dns) {
-    const server = parseDnsServer(address);
+    const server = splitAddress(address);
     const queryOwnName = () => queryDns(server, { name: `leader.${readForwardingSettings(plan).domain}`, type: 'A' });
     try {
       if (!isForwarded(plan, name)) return await queryDns(server, { name, type });

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { readTextIfExists } from '../../support/files/file-io.ts';
+import { splitAddress } from '../../support/net/server-address.ts';
 import type { ClusterContext } from '../context.ts';
 import type { RecordStore } from '../state/record.ts';
 
@@ -56,10 +57,7 @@ const linkNameOf = (cluster: string) => `dc-${createHash('sha256').update(cluste
 export function installScript(setup: ResolverSetup): string {
   const { kind, cluster, domain, servers } = setup;
   const file = fileOf(setup);
-  const endpoints = servers.map((server) => {
-    const colon = server.lastIndexOf(':');
-    return { host: server.slice(0, colon), port: server.slice(colon + 1) };
-  });
+  const endpoints = servers.map(splitAddress);
   // systemd-resolved has no file: it is configured on a dummy network interface (a link).
   if (file === undefined) {
     const link = linkNameOf(cluster);

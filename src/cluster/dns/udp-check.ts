@@ -1,6 +1,7 @@
 import type { ClusterPlan } from '../../plan/types.ts';
-import { parseDnsServer, queryDns } from '../../protocols/dns-query.ts';
+import { queryDns } from '../../protocols/dns-query.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { splitAddress } from '../../support/net/server-address.ts';
 
 /** Whether Docker publishes the cluster's ports. If it runs in a virtual machine, they may then carry only TCP. */
 export function mayLackUdp({ runtime, portForwarder }: ClusterPlan): boolean {
@@ -12,7 +13,7 @@ export async function describeMissingUdp(plan: ClusterPlan): Promise<{ title: st
   if (!mayLackUdp(plan)) return undefined;
   const question = { name: `leader.${plan.domain}`, type: 'A' } as const;
   const responds = (transport: 'tcp' | 'udp') =>
-    Promise.any(plan.endpoints.dns.map((address) => queryDns(parseDnsServer(address), question, { transport }))).then(
+    Promise.any(plan.endpoints.dns.map((address) => queryDns(splitAddress(address), question, { transport }))).then(
       () => true,
       () => false,
     );

@@ -1,8 +1,9 @@
 import { componentTable } from '../../protocols/components.ts';
 import type { ConsoleCluster, ConsoleNode, ConsoleSettings } from '../../protocols/console.ts';
 import { HttpError } from '../../support/http/server.ts';
+import { splitAddress } from '../../support/net/server-address.ts';
 import type { ProbeNodes } from './node-probe.ts';
-import { getAgentAddress, type RegisteredAgent, type ServiceClient, splitAddress } from './service-client.ts';
+import { getAgentAddress, type RegisteredAgent, type ServiceClient } from './service-client.ts';
 
 /** The wait for the leading master is short, since the cluster can be shown without its response. */
 const masterTimeoutMs = 300;
@@ -45,9 +46,9 @@ function getNodeName({ attributes, hostname }: RegisteredAgent): string {
  * a control node.
  */
 function describeAddedNode(agent: RegisteredAgent, controlNode: ConsoleNode | undefined): ConsoleNode {
-  const [host, port] = splitAddress(getAgentAddress(agent));
+  const { host, port } = splitAddress(getAgentAddress(agent));
   const services = controlNode?.services ?? [];
-  const [, controlAgentPort] = splitAddress(
+  const { port: controlAgentPort } = splitAddress(
     services.find(({ component }) => component === 'mesos-agent')?.address ?? '',
   );
   return {
@@ -58,7 +59,7 @@ function describeAddedNode(agent: RegisteredAgent, controlNode: ConsoleNode | un
       .filter(({ component }) => componentTable[component].placement === 'every node')
       .map(({ url: _, ...service }) => ({
         ...service,
-        address: `${host}:${port + splitAddress(service.address)[1] - controlAgentPort}`,
+        address: `${host}:${port + splitAddress(service.address).port - controlAgentPort}`,
       })),
   };
 }

@@ -6,9 +6,10 @@ import { parseServerMode, sendFourLetterWord } from '../../protocols/zookeeper/f
 import { valueOr } from '../../support/errors.ts';
 import { httpCall } from '../../support/http/client.ts';
 import type { Network } from '../../support/net/network.ts';
+import { splitAddress } from '../../support/net/server-address.ts';
 import { type ProcessIdentity, readProcessState } from '../../support/processes/process.ts';
 import type { Clock } from '../../support/time/clock.ts';
-import { type ServiceClient, splitAddress } from './service-client.ts';
+import type { ServiceClient } from './service-client.ts';
 
 /** Adds the state of nodes and their services, and which services lead. */
 export type ProbeNodes = (nodes: readonly ConsoleNode[]) => Promise<ConsoleNode[]>;
@@ -43,7 +44,7 @@ export function createNodeProbe(
         });
         return status < 500 ? 'running' : 'down';
       }
-      const [host, port] = splitAddress(address);
+      const { host, port } = splitAddress(address);
       const mode = parseServerMode(await sendFourLetterWord('srvr', network.connect(port, host), getTimeoutMs()));
       if (mode === undefined) return 'down';
       return mode === 'leader' || mode === 'standalone' ? 'leader' : 'running';

@@ -169,11 +169,6 @@ export function getAgentAddress({ pid }: Pick<RegisteredAgent, 'pid'>): string {
   return pid.slice(pid.indexOf('@') + 1);
 }
 
-export function splitAddress(address: string): [host: string, port: number] {
-  const colon = address.lastIndexOf(':');
-  return [address.slice(0, colon), Number(address.slice(colon + 1))];
-}
-
 /** @throws HttpError 502 for invalid JSON */
 export async function readJsonResponse<T>(response: IncomingMessage): Promise<T> {
   const text = await readResponseText(response);

@@ -5,13 +5,8 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import { createRecordDecoder, encodeRecord } from '../../protocols/recordio.ts';
 import { HttpError } from '../../support/http/server.ts';
 import type { Network } from '../../support/net/network.ts';
-import {
-  getAgentAddress,
-  readJsonResponse,
-  readResponseText,
-  type ServiceClient,
-  splitAddress,
-} from './service-client.ts';
+import { splitAddress } from '../../support/net/server-address.ts';
+import { getAgentAddress, readJsonResponse, readResponseText, type ServiceClient } from './service-client.ts';
 
 /** A container's id, with those of the containers around it. */
 interface ContainerId {
@@ -144,7 +139,7 @@ function attachInput(
   id: ContainerId,
   authorization: string | undefined,
 ): ClientRequest {
-  const [host, port] = splitAddress(agent);
+  const { host, port } = splitAddress(agent);
   const input = startRequest({
     createConnection: () => network.connect(port, host),
     method: 'POST',

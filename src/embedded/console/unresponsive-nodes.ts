@@ -2,8 +2,8 @@ import type { ConsoleSettings } from '../../protocols/console.ts';
 import { systemCode } from '../../support/errors.ts';
 import { httpCall } from '../../support/http/client.ts';
 import type { Network } from '../../support/net/network.ts';
+import { splitAddress } from '../../support/net/server-address.ts';
 import type { Clock } from '../../support/time/clock.ts';
-import { splitAddress } from './service-client.ts';
 
 /**
  * Checks whether a node is unresponsive: it accepts connections without serving them, as while it is paused.
@@ -41,7 +41,7 @@ export function createUnresponsiveCheck(
     nodes.set(host, node);
     if (!node.pendingProbe && now() - node.at >= cacheMs) {
       node.at = now();
-      node.pendingProbe = probe(`http://${host}:${splitAddress(agent.address)[1]}/health`).then((unresponsive) => {
+      node.pendingProbe = probe(`http://${host}:${splitAddress(agent.address).port}/health`).then((unresponsive) => {
         Object.assign(node, { unresponsive, at: now(), pendingProbe: undefined });
         return unresponsive;
       });

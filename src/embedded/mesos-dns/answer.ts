@@ -1,4 +1,5 @@
 import { type ExtraNames, isExtraName } from '../../protocols/extra-names.ts';
+import { splitAddress } from '../../support/net/server-address.ts';
 import { shuffle } from '../../support/values/shuffle.ts';
 import type { Blocklist } from './blocklist.ts';
 import type { MesosDnsConfig } from './config.ts';
@@ -67,7 +68,7 @@ export function answerQuestion({ name: queriedName, type }: Question, zone: Zone
   const addServiceRecords = () => {
     const targets = new Set<string>();
     for (const value of records.SRV.get(name) ?? []) {
-      const { target, port } = splitTarget(value);
+      const { host: target, port } = splitAddress(value);
       targets.add(target);
       response.answers.push({
         type: 'SRV',
@@ -116,12 +117,6 @@ export function answerQuestion({ name: queriedName, type }: Question, zone: Zone
   // For ANY, the SOA record is already included, but upstream repeats it too.
   response.authorities.push(soa());
   return response;
-}
-
-/** Splits `leader.mesos.:5050` into target and port. */
-export function splitTarget(value: string): { target: string; port: number } {
-  const colon = value.lastIndexOf(':');
-  return { target: value.slice(0, colon), port: Number(value.slice(colon + 1)) };
 }
 
 function pickRandom(values: ReadonlySet<string> | undefined, random: () => number): string | undefined {

@@ -6,9 +6,10 @@ import { createScope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Network } from '../../support/net/network.ts';
+import type { ServerAddress } from '../../support/net/server-address.ts';
 import { answerQuestion, isInZone, type Zone } from './answer.ts';
 import { parseResolver } from './config.ts';
-import type { DnsForwarder, DnsTransport, Resolver } from './forward.ts';
+import type { DnsForwarder, DnsTransport } from './forward.ts';
 import { type DnsQuery, encodeDnsResponse, encodeFailure, maxUdpBytes, rcodes, readQuery } from './packet.ts';
 import { createStreamSplitter, frameMessage } from './stream.ts';
 import { getActiveResolvers } from './system-resolvers.ts';
@@ -29,7 +30,7 @@ export interface DnsServer {
 }
 
 /** Selects the resolvers for a name outside the cluster's domain. Without any, the query gets REFUSED. */
-export function selectResolvers(name: string, zone: Zone): Resolver[] {
+export function selectResolvers(name: string, zone: Zone): ServerAddress[] {
   const { config } = zone;
   if (!config.ExternalOn) return [];
   // Of the zones that contain the name, the most specific one counts.

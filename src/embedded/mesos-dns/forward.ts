@@ -5,15 +5,11 @@ import { isIP } from 'node:net';
 import { messageOf } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Network } from '../../support/net/network.ts';
+import type { ServerAddress } from '../../support/net/server-address.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import { createStreamSplitter, frameMessage } from './stream.ts';
 
 export type DnsTransport = 'udp' | 'tcp';
-
-export interface Resolver {
-  host: string;
-  port: number;
-}
 
 export interface DnsForwarderOptions {
   network: Network;
@@ -30,7 +26,7 @@ export interface DnsForwarderOptions {
  */
 export type DnsForwarder = (
   message: Buffer,
-  resolvers: readonly Resolver[],
+  resolvers: readonly ServerAddress[],
   transport: DnsTransport,
 ) => Promise<Buffer | undefined>;
 
@@ -71,7 +67,7 @@ export function createDnsForwarder(options: DnsForwarderOptions): DnsForwarder {
 function queryInOrder(
   options: DnsForwarderOptions,
   message: Buffer,
-  resolvers: readonly Resolver[],
+  resolvers: readonly ServerAddress[],
   transport: DnsTransport,
 ): Promise<Buffer | undefined> {
   const { clock, log, signal, timeoutMs } = options;
@@ -88,7 +84,7 @@ function queryInOrder(
       abortExchanges.abort();
       resolve(reply);
     };
-    const queryResolver = async (resolver: Resolver) => {
+    const queryResolver = async (resolver: ServerAddress) => {
       pendingExchanges++;
       const reply = await exchange({ ...options, signal: abortExchanges.signal }, message, resolver, transport).catch(
         (error) => {
@@ -119,7 +115,7 @@ function queryInOrder(
 function exchange(
   options: DnsForwarderOptions,
   message: Buffer,
-  resolver: Resolver,
+  resolver: ServerAddress,
   transport: DnsTransport,
 ): Promise<Buffer> {
   const { network, clock, timeoutMs, signal } = options;

@@ -3,7 +3,8 @@ import { blockedLookupsPath } from '../../protocols/blocked-names.ts';
 import { componentTable } from '../../protocols/components.ts';
 import { createHttpServer, HttpError, type HttpServer } from '../../support/http/server.ts';
 import type { Logger } from '../../support/logging/logger.ts';
-import { splitTarget, toRecordName, type Zone } from './answer.ts';
+import { splitAddress } from '../../support/net/server-address.ts';
+import { toRecordName, type Zone } from './answer.ts';
 import type { RecordMap } from './generator.ts';
 import { getActiveResolvers } from './system-resolvers.ts';
 
@@ -105,7 +106,7 @@ function lookUpService(
   queriedName: string,
 ): { service: string; host: string; ip: string; port: string }[] {
   const targets = [...(records.SRV.get(toRecordName(queriedName)) ?? [])].map((value) => {
-    const { target, port } = splitTarget(value);
+    const { host: target, port } = splitAddress(value);
     const [ip = ''] = [...(records.A.get(target) ?? []), ...(records.AAAA.get(target) ?? [])];
     return { service: queriedName, host: target, ip, port: String(port) };
   });

@@ -1,7 +1,4 @@
-export interface ServerAddress {
-  host: string;
-  port: number;
-}
+import type { ServerAddress } from '../../support/net/server-address.ts';
 
 export interface ConnectString {
   /** At least one. */

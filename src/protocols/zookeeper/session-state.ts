@@ -1,7 +1,7 @@
+import type { ServerAddress } from '../../support/net/server-address.ts';
 import type { Cancel } from '../../support/time/clock.ts';
 import type { Watchdog } from '../../support/time/watchdog.ts';
 import type { ClientState, ZooKeeperClientOptions, ZooKeeperCredentials } from './client-types.ts';
-import type { ServerAddress } from './connect-string.ts';
 import type { ServerLink } from './link.ts';
 import type { OperationName, SetWatches, WatchEvent } from './records.ts';
 

@@ -2,9 +2,10 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import dnsPacket from 'dns-packet';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { createDnsForwarder, type DnsForwarder, type Resolver } from '../../../src/embedded/mesos-dns/forward.ts';
+import { createDnsForwarder, type DnsForwarder } from '../../../src/embedded/mesos-dns/forward.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
+import type { ServerAddress } from '../../../src/support/net/server-address.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createManualClock, type ManualClock } from '../../support/manual-clock.ts';
 
@@ -23,7 +24,7 @@ afterEach(() => stopping.abort());
 const question = (id: number) => dnsPacket.encode({ type: 'query', id, questions: [{ type: 'A', name: 'a.test' }] });
 
 /** A resolver that replies to the last query when it is told to. */
-async function resolver(): Promise<Resolver & { queries: Buffer[]; reply(rcode: number): Promise<void> }> {
+async function resolver(): Promise<ServerAddress & { queries: Buffer[]; reply(rcode: number): Promise<void> }> {
   const socket = createSocket({ type: 'udp4', signal: stopping.signal }).bind(0, '127.0.0.1');
   await once(socket, 'listening');
   const queries: Buffer[] = [];
@@ -44,7 +45,7 @@ async function resolver(): Promise<Resolver & { queries: Buffer[]; reply(rcode: 
   return { ...server, queries, reply };
 }
 
-const ask = async (message: Buffer, ...resolvers: Resolver[]) => {
+const ask = async (message: Buffer, ...resolvers: ServerAddress[]) => {
   const reply = await forward(
     message,
     resolvers.map(({ host, port }) => ({ host, port })),

@@ -2,12 +2,8 @@
 
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from '../../../protocols/marathon/types.ts';
 import { selectClosestAddress } from '../../../support/net/closest-address.ts';
+import type { ServerAddress } from '../../../support/net/server-address.ts';
 import type { Instance } from './instance.ts';
-
-export interface ProbeTarget {
-  host: string;
-  port: number;
-}
 
 /** An app's ports for probes, in the order of its definitions or mappings. */
 interface ProbePort {
@@ -25,7 +21,7 @@ export function isMarathonCheck(check: AppHealthCheck): boolean {
  * Returns where to send a health check, or undefined if the instance has no such port.
  * @returns undefined when the instance has no such port
  */
-export function healthTarget(app: AppDefinition, instance: Instance, check: AppHealthCheck): ProbeTarget | undefined {
+export function healthTarget(app: AppDefinition, instance: Instance, check: AppHealthCheck): ServerAddress | undefined {
   if (check.port !== undefined) {
     const host = hostOf(app, instance);
     return host === undefined ? undefined : { host, port: check.port };
@@ -37,7 +33,7 @@ export function readinessTarget(
   app: AppDefinition,
   instance: Instance,
   check: ReadinessCheck,
-): ProbeTarget | undefined {
+): ServerAddress | undefined {
   return portTarget(
     instance,
     probePorts(app, instance).find((port) => port.name === check.portName),
@@ -45,13 +41,13 @@ export function readinessTarget(
 }
 
 /** Formats a probe's URL: `http://host:port/path`, or `tcp://host:port` for a mere connection. */
-export function probeUrl(scheme: 'http' | 'https' | 'tcp', target: ProbeTarget, path = ''): string {
+export function probeUrl(scheme: 'http' | 'https' | 'tcp', target: ServerAddress, path = ''): string {
   const host = target.host.includes(':') ? `[${target.host}]` : target.host;
   const suffix = scheme === 'tcp' || path.startsWith('/') ? path : `/${path}`;
   return `${scheme}://${host}:${target.port}${suffix}`;
 }
 
-function portTarget(instance: Instance, port: ProbePort | undefined): ProbeTarget | undefined {
+function portTarget(instance: Instance, port: ProbePort | undefined): ServerAddress | undefined {
   if (!port) return undefined;
   // A container with its own address and without a host port is probed at that address.
   if (port.hostPort === undefined) {
