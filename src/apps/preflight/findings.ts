@@ -27,7 +27,8 @@ export function describeFix(fix: Fix | undefined, app: string): string {
   if (fix?.type !== 'setting') return 'Correct the definition, or change the field with `patches` in devcluster.yml.';
   const [key, ...inner] = fix.path;
   const value = inner.reduceRight((nested, name) => ({ [name]: nested }), fix.value);
-  return adaptCommands`Add \`${key}: ${formatInline(value)}\` to devcluster.yml, and run \`devcluster up\`.`;
+  const ifPresent = isObject(value) ? ` (merge it if \`${key}\` exists)` : '';
+  return adaptCommands`Add \`${key}: ${formatInline(value)}\` to devcluster.yml${ifPresent}, and run \`devcluster up\`.`;
 }
 
 /** Formats a value as YAML on one line. The YAML library would take most of the check's time for this. */

@@ -121,7 +121,7 @@ export function checkPortIsFree(
   if (name === 'dns') return [createFinding(workload, { ...details, fix: release && patch(release) })];
   const move = setting(['ports', name], standardPorts[name] + 10_000);
   const keepFree = setting(['network', 'fixedPorts'], [port]);
-  const remedy = adaptCommands`Add \`ports: {${name}: ${standardPorts[name] + 10_000}}\` to devcluster.yml, and ${port} to \`network.fixedPorts\`. Then run \`devcluster down --keep-data\` and \`devcluster up\`.`;
+  const remedy = adaptCommands`Add \`ports: {${name}: ${standardPorts[name] + 10_000}}\` to devcluster.yml (merge it if \`ports\` exists), and ${port} to \`network.fixedPorts\`. Then run \`devcluster down --keep-data\` and \`devcluster up\`.`;
   return [move, keepFree].map((fix) => createFinding(workload, { ...details, fix, remedy }));
 }
 

@@ -123,7 +123,7 @@ export function checkForeignDns(workload: Workload): Finding[] {
   if (!hasVips && servicesOf(workload).length === 0) return [];
   const problem = "only devcluster's own Mesos-DNS has the names of VIPs and of the load balancer";
   const fix = setting(['components', 'mesos-dns'], { engine: 'embedded' });
-  const remedy = `Add \`components: {mesos-dns: {engine: embedded}}\` to devcluster.yml. ${describeRecreation()}`;
+  const remedy = `Add \`components: {mesos-dns: {engine: embedded}}\` to devcluster.yml (merge it if \`components\` exists). ${describeRecreation()}`;
   return [createFinding(workload, { kind: 'address', field: 'labels', problem, fix, remedy })];
 }
 

@@ -137,7 +137,7 @@ it('names the setting once, with the ports of all apps and those that it has', (
     [
       'apps.json: /p7001: ports: no node offers the host port 7001',
       '  apps.json: /p7000: ports: no node offers the host port 7000',
-      '  Add `network: {fixedPorts: [6000, 7000, 7001]}` to devcluster.yml, and run `devcluster up`.',
+      '  Add `network: {fixedPorts: [6000, 7000, 7001]}` to devcluster.yml (merge it if `network` exists), and run `devcluster up`.',
     ].join('\n'),
   ]);
 });
