@@ -26,7 +26,10 @@ import { planSampleRepair, renderSampleGroup } from './samples.ts';
 
 export type BringUpOptions = UpOptions &
   Pick<DeployOptions, 'logsInstanceChanges'> &
-  Pick<ProjectOptions, 'labelledFile'>;
+  Pick<ProjectOptions, 'labelledFile'> & {
+    /** Whether the same command has already started the cluster, stored its secrets and warned of missing ones. */
+    isRetry?: boolean | undefined;
+  };
 
 export type BringUpResult = UpResult & { deployed: Deployed[] };
 
@@ -45,7 +48,7 @@ interface DeployPhase {
  */
 export async function bringUp(
   context: OperationContext,
-  { logsInstanceChanges = false, labelledFile, ...options }: BringUpOptions,
+  { logsInstanceChanges = false, labelledFile, isRetry, ...options }: BringUpOptions,
 ): Promise<BringUpResult> {
   const { loaded } = options;
   const clusterContext = createClusterContext(context);
@@ -56,7 +59,7 @@ export async function bringUp(
   const cluster = await up(clusterContext, { ...options, findUpstreamObstacle: project?.findUpstreamObstacle });
   const phase: DeployPhase = { context, cluster, loaded, logsInstanceChanges };
   try {
-    if (!loaded.isRecorded) await storeSecretsOrWarn(phase);
+    if (!loaded.isRecorded && !isRetry) await storeSecretsOrWarn(phase);
     const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, project);
     const waitedSeconds = await waitForExistingApps(phase);
     context.signal.throwIfAborted();

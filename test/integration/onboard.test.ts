@@ -41,6 +41,9 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
     await terminal.sees('logs /job -f');
     expect(await terminal.ended).toBe(0);
     expect(terminal.shown.match(/Try next:/g)).toHaveLength(1);
+    const afterPrompts = terminal.shown.slice(terminal.shown.lastIndexOf('Value of'));
+    expect.soft(afterPrompts).not.toContain('warning:');
+    expect.soft(afterPrompts).toContain('is ready in');
     expect((await workspace.spawn('logs', '/job')).stdout).toContain('the-CONFIGURED the-UNCONFIGURED');
   });
 });

@@ -82,7 +82,8 @@ export async function run(context: Context<'onboard'>): Promise<number> {
   const up = await import('./up.ts');
   const definition = from ? undefined : findProjectDefinition(context);
   const upOptions = { labelledFile: definition, suggestsCommands: false, startedAt: performance.now() };
-  const down = await step('up', { run: (stepContext) => up.run(stepContext, upOptions) }, {});
+  let attempts = 0;
+  const down = await step('up', { run: (each) => up.run(each, { ...upOptions, isRetry: attempts++ > 0 }) }, {});
   if (down !== 0) return printConclusion(context, reports, down);
   if (canPrompt(context)) await promptForSecrets(context);
 

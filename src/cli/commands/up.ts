@@ -19,7 +19,7 @@ import { fetchAppUrls, withAppUrls } from '../status/app-urls.ts';
 import { formatUpSummary } from '../status/up-summary.ts';
 
 /** What differs when `up` runs as a step of `onboard`. */
-interface StepOptions {
+interface StepOptions extends Pick<BringUpOptions, 'isRetry'> {
   /** A definition whose apps get the labels with their commit, so that the following `deploy` doesn't restart them. */
   labelledFile?: string | undefined;
   /** `onboard` suggests commands itself, after its last step. */
@@ -29,11 +29,12 @@ interface StepOptions {
 }
 
 /** `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it. */
-export async function run(context: Context<'up'>, { labelledFile, ...stepOptions }: StepOptions = {}): Promise<number> {
+export async function run(context: Context<'up'>, stepOptions: StepOptions = {}): Promise<number> {
+  const { labelledFile, isRetry } = stepOptions;
   trace('up begins');
   const loaded = await loadConfiguration(context);
   await warnOfOtherProject(context, loaded);
-  const result = await bringUp(context, { ...toBringUpOptions(context, loaded), labelledFile });
+  const result = await bringUp(context, { ...toBringUpOptions(context, loaded), labelledFile, isRetry });
   await warnOfLostResolver(toClusterContext(context), result.record.name);
   await printResult(context, result, stepOptions);
   trace('done');
@@ -66,7 +67,7 @@ function toBringUpOptions({ options }: Context<'up'>, loaded: LoadedConfig): Bri
 async function printResult(
   { output }: Context<'up'>,
   result: BringUpResult,
-  { suggestsCommands = true, startedAt = 0 }: StepOptions,
+  { suggestsCommands = true, startedAt = 0, isRetry }: StepOptions,
 ): Promise<void> {
   if (output.json) {
     // `troubles` is the JSON field with the apps' diagnoses. `ready` allows slow responses, since all services just
@@ -76,7 +77,8 @@ async function printResult(
   } else {
     const [diagnoses, urls] = await Promise.all([diagnoseExistingApps(result), fetchAppUrls(result.record.plan)]);
     const seconds = (performance.now() - startedAt) / 1000;
-    output.result(undefined, formatUpSummary({ ...result, seconds }, { diagnoses, urls, suggestsCommands }, output));
+    const summary = { ...result, seconds, outcome: isRetry ? 'created' : result.outcome };
+    output.result(undefined, formatUpSummary(summary, { diagnoses, urls, suggestsCommands }, output));
   }
 }
 
