@@ -45,6 +45,14 @@ it('deploys a save when Marathon is back', async () => {
   expect(output().match(/^(saved|error): /gm)).toEqual(['saved: ', 'error: ']);
 });
 
+it("doesn't repeat a crashed app's streamed trace in the error", async () => {
+  const { output } = watchProject('crash', { 'marathon.json': defineApp('crash', 'seq -f frame-%g 3 >&2; exit 1') });
+  onTestFinished(async () => void (await workspace.run('remove', '/crash', '--force', '--yes', '--json').json()));
+  await expect.poll(output).toMatch(/error: The deployment of \/crash fails:\n\/crash: exited with 1.*\nhint: /s);
+  expect(output()).toMatch(/^crash\.\w+! frame-2$/m);
+  expect(output()).not.toMatch(/^ +frame-2$/m);
+});
+
 it('ends with an error when its folder is moved', async () => {
   const { folder, ended, output } = watchProject('moved', { 'marathon.json': defineApp('moved', 'true') });
   await expect.poll(output).toContain('deploy /moved in');

@@ -1,4 +1,5 @@
 import { stat } from 'node:fs/promises';
+import { isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
 import { withoutIgnored } from '../../apps/source/ignored.ts';
 import type { ImageSource } from '../../apps/source/image.ts';
 import { createTaskFinder, isTaskOf } from '../../apps/tasks/app-tasks.ts';
@@ -55,6 +56,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     definitionFiles,
     writableFolders: new Set(),
     followedApps: new Set(),
+    shownTasks: new Set(),
     report: createSaveReporter(context, destination),
     images: createImageCleaner(context.env),
   };
@@ -64,7 +66,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     await confirmChange(context, destination, `Deploy ${paths.join(', ')} whenever something is saved`);
     context.progress.note('Each save is deployed from now on; Ctrl-C ends that, and leaves the apps running.');
     // This runs until Ctrl-C, and picks up the apps that each deployment adds to the set.
-    void followOutput({ ...context, signal }, destination, watch.followedApps);
+    void followOutput({ ...context, signal }, destination, watch);
     return await deployOnSave({
       ...context,
       signal,
@@ -88,6 +90,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
 interface DeploymentWatch extends WatchedSources {
   /** The apps and groups whose output is shown. */
   followedApps: Set<string>;
+  shownTasks: Set<string>;
   /** The latest change that was sent to Marathon. */
   submission?: Promise<unknown>;
   report: SaveReporter;
@@ -125,7 +128,11 @@ async function deployAndReport(
     // If the cluster was removed, the caller ends the command and reports that.
     if (signal.aborted || code === 'CLUSTER_REMOVED') return false;
     const isTemporary = temporaryErrors.includes(code);
-    if (!isTemporary || !hasFailed) progress.note(formatError(error, renderer.style, false).trimEnd());
+    const text = formatError(error, renderer.style, false).trimEnd();
+    // The indented lines of a failed deployment's error quote the output of crashed tasks.
+    const isShown = ({ app }: { app: string }) => [...watch.shownTasks].some((id) => isTaskOf(id, app));
+    const repeatsOutput = isFailedDeployment(error) && error.details.troubles?.every(isShown);
+    if (!isTemporary || !hasFailed) progress.note(repeatsOutput ? text.replace(/\n {2}.*/g, '') : text);
     if (isTemporary && !hasFailed) progress.note('--watch keeps trying, so there is no need to save again.');
     hasFailed = true;
     return isTemporary;
@@ -186,7 +193,7 @@ async function deployAgain(
 async function followOutput(
   context: Context<'deploy'>,
   destination: Destination,
-  apps: ReadonlySet<string>,
+  { followedApps: apps, shownTasks }: DeploymentWatch,
 ): Promise<void> {
   const mesos = await destination.mesos().catch(() => undefined);
   if (!mesos) return context.progress.warn(`${destination.name} doesn't say where its Mesos is, so no output is shown`);
@@ -195,7 +202,8 @@ async function followOutput(
   const tasks = async () => (await findAllTasks()).filter(({ id }) => [...apps].some((app) => isTaskOf(id, app)));
   const tail = (id: string) => (preexistingTasks.has(id) ? earlierLines : undefined);
   const options = { follow: true, streams: ['stdout', 'stderr'] as const, signal: context.signal, tasks, tail };
-  const print = createTaskLinePrinter(context, context.renderer.stdout);
+  const printLines = createTaskLinePrinter(context, context.renderer.stdout);
+  const print: typeof printLines = (lines) => printLines(lines).then(() => void shownTasks.add(lines.taskId));
   // Only the first round of reading can fail.
   await retry(() => readTaskLogs(mesos, options, print), { signal: context.signal }).catch(() => {});
 }
