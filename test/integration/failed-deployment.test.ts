@@ -53,6 +53,13 @@ async function healthyTasksOf(id: string): Promise<string[]> {
 }
 
 describe.concurrent('the hint of a failed deployment', () => {
+  it("gives the remedy for an app that is too large, and doesn't repeat the error", async () => {
+    const { code, stderr } = await deploy('large', { ...healthy, cpus: 99 });
+    await workspace.run('remove', '/large', '--force', '--yes', '--json').json();
+    expect([code, stderr.slice(stderr.indexOf('error:')).match(/needs 99 cpus/g)?.length], stderr).toEqual([7, 1]);
+    expect(stderr).toContain('hint: /large: Raise `cpus`');
+  });
+
   it('stops a new app that crashes', async () => {
     await followHint(await deploy('new', crashing));
     expect(await healthyTasksOf('new')).toEqual([]);

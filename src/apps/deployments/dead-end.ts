@@ -34,7 +34,9 @@ export function findFatalErrorCode(
   return explanations.some(({ blocks }) => blocks === 'placement') ? 'DEPLOYMENT_TIMEOUT' : undefined;
 }
 
-export function hintOnFindings(findings: readonly Finding[]): string {
-  const lines = findings.map(({ app, problem, remedy }) => `${app}: ${problem}. ${remedy}`);
+export function hintOnFindings(findings: readonly Finding[], diagnoses: readonly Diagnosis[]): string {
+  const isInMessage = ({ app, problem }: Finding) =>
+    diagnoses.some((each) => each.app === app && problem === `it ${each.sentence}`);
+  const lines = findings.map((each) => `${each.app}: ${isInMessage(each) ? '' : `${each.problem}. `}${each.remedy}`);
   return [...new Set(lines), 'The deployment stays queued in Marathon; the next one takes its place.'].join('\n');
 }

@@ -59,7 +59,7 @@ export function createDeploymentError(
   const usualHint =
     code === 'DEPLOYMENT_TIMEOUT' ? hintOnTimeout(hasResponded, options) : hintOnFailure(diagnoses, earlierTasks);
   return new DevclusterError('deployment', code, message, {
-    hint: explanations.length > 0 ? hintOnFindings(explanations) : usualHint,
+    hint: explanations.length > 0 ? hintOnFindings(explanations, diagnoses) : usualHint,
     details: { ...details, ...logOf(diagnoses) },
   });
 }
