@@ -309,6 +309,12 @@ describe('a running cluster', () => {
     expect((await workspace.run('dns', 'leader.mesos', 'NONSENSE')).code).toBe(2);
   });
 
+  it("says that an app's name needs a running task", async () => {
+    const stderr = expect.stringContaining('An app has no name while it has no running task');
+    expect(await workspace.run('dns', 'idle.marathon.mesos')).toMatchObject({ code: 5, stderr });
+    expect(await workspace.run('dns', 'nobody.mesos')).toMatchObject({ code: 5, stderr: '' });
+  });
+
   it('shows the logs of a service, a node and a component', async () => {
     const lines = async (...args: string[]) =>
       (await workspace.run('logs', ...args, '--json')).stdout
