@@ -85,7 +85,7 @@ export function parseArguments(argv: readonly string[], commands: readonly Comma
   return request ?? { kind: 'text', text: helpText || program.helpInformation() };
 }
 
-/** The help is adapted to the program's name as a whole, when it is printed. */
+/** This is adapted to the program's name later, before the help is wrapped. */
 const whereToStart = verbatim(
   'New here? `devcluster up` starts a cluster with sample apps. To join a project, run `devcluster onboard` in its repository: it checks this machine, starts a cluster and deploys the apps.',
 );
@@ -106,7 +106,7 @@ function createProgram(writeOut: (chunk: string) => void): Command {
       subcommandTerm: (command) => command.name(),
       formatHelp: formatHelpWithOptionsLast,
       minWidthToWrap: 20,
-      boxWrap: (text, width) => wrapText(text, width, 0),
+      boxWrap: (text, width) => wrapText(adaptCommands(text), width, 0),
     });
   return program.addOption(new Option('-V, --version', 'print the version'));
 }
