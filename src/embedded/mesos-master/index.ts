@@ -3,7 +3,6 @@
  * upstream master. Every master of a cluster serves HTTP (`http/`) and joins an election in ZooKeeper. The elected one
  * reads the registry of agents (`registry/`) and manages the cluster (leader.ts); the others redirect clients to it.
  */
-import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { componentTable } from '../../protocols/components.ts';
 import { createConsoleRedirect } from '../../protocols/console-page.ts';
@@ -15,6 +14,7 @@ import { readServerSettings } from '../../protocols/server-settings.ts';
 import { createScope, type Scope } from '../../support/async/scope.ts';
 import { messageOf } from '../../support/errors.ts';
 import { createHttpServer, type HttpServer } from '../../support/http/server.ts';
+import { chooseAdvertisedIp } from '../../support/net/server-address.ts';
 import { forkRandom, uuidFrom } from '../../support/values/random.ts';
 import { createLifecycle, type Lifecycle, type ServiceContext, type StartService } from '../service.ts';
 import { joinMasterElection, type MasterElection } from './election.ts';
@@ -141,13 +141,6 @@ function buildMasterInfo(flags: MasterFlags, id: string, boundPort: number): Mas
     version: componentTable['mesos-master'].version,
   });
   return flags.domain ? { ...identity, domain: flags.domain } : identity;
-}
-
-/** Returns `ip`, or the address of a network interface if the server listens on all addresses. */
-function chooseAdvertisedIp(ip: string): string {
-  if (ip !== '0.0.0.0') return ip;
-  const addresses = Object.values(networkInterfaces()).flat();
-  return addresses.find((address) => address?.family === 'IPv4' && !address.internal)?.address ?? '127.0.0.1';
 }
 
 /** Joins the election in ZooKeeper. A master without ZooKeeper leads at once. */

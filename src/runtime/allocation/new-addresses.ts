@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { networkInterfaces } from 'node:os';
 import type { PortName, PortRange } from '../../plan/types.ts';
 import { portNames } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { chooseAdvertisedIp } from '../../support/net/server-address.ts';
 import type { AllocationRequest } from '../types.ts';
 import {
   blockSize,
@@ -50,7 +50,7 @@ export async function findNewAddresses(
   taken: TakenResources,
   standard: Readonly<Ports>,
 ): Promise<NodeAddresses> {
-  if (request.publish !== undefined) return allocatePortBlocks(request, ownAddress(request.publish), taken, []);
+  if (request.publish !== undefined) return allocatePortBlocks(request, chooseAdvertisedIp(request.publish), taken, []);
   if (request.addresses === 'port-blocks') return allocatePortBlocks(request, '127.0.0.1', taken, []);
   const subnet = await findFreeSubnet(request, taken);
   if (subnet !== undefined) return allocateLoopbackAddresses(request, subnet, taken, standard);
@@ -176,11 +176,4 @@ export async function takeFreeBlock(
       "'devcluster list' shows the other clusters; 'devcluster down -c NAME' removes one, and deletes its data.",
     ),
   });
-}
-
-/** Peers need a specific address, so 0.0.0.0 is replaced by this machine's first external address. */
-function ownAddress(publish: string): string {
-  if (publish !== '0.0.0.0') return publish;
-  const all = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
-  return all.find((entry) => entry.family === 'IPv4' && !entry.internal)?.address ?? '127.0.0.1';
 }
