@@ -1,3 +1,5 @@
+import { matchesWildcard } from '../support/text/wildcard.ts';
+
 /** `network.blocked`: which names it matches, and how the embedded Mesos-DNS reports their look-ups. */
 
 /** The route of the embedded Mesos-DNS that lists its {@link BlockedLookup}s. */
@@ -21,20 +23,5 @@ export const unblockOptionCode = 65_053;
 /** Returns the first pattern that matches a name, ignoring case and a final dot. */
 export function findBlockingPattern(name: string, patterns: readonly string[]): string | undefined {
   const plainName = name.toLowerCase().replace(/\.$/, '');
-  return patterns.find((pattern) => matchesPattern(plainName, pattern.toLowerCase()));
-}
-
-/** A regular expression would backtrack for long if the pattern has many stars. */
-function matchesPattern(name: string, pattern: string): boolean {
-  const [prefix = '', ...parts] = pattern.split('*');
-  const suffix = parts.pop();
-  if (suffix === undefined) return name === prefix;
-  if (!name.startsWith(prefix)) return false;
-  let offset = prefix.length;
-  for (const part of parts) {
-    const index = name.indexOf(part, offset);
-    if (index < 0) return false;
-    offset = index + part.length;
-  }
-  return name.slice(offset).endsWith(suffix);
+  return patterns.find((pattern) => matchesWildcard(plainName, pattern.toLowerCase()));
 }

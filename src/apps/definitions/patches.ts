@@ -3,6 +3,7 @@
 import type { Build, Patch } from '../../config/types.ts';
 import { rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { type PathStep, parseFieldPath } from '../../protocols/marathon/field-path.ts';
+import { matchesWildcard } from '../../support/text/wildcard.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { sameJson } from '../../support/values/same-json.ts';
 import { valueAt } from '../../support/values/value-at.ts';
@@ -104,16 +105,7 @@ export function selectsApp({ app }: Pick<Patch, 'app'>, id: string, aliasOf: Pat
 
 /** `*` stands for any characters, so `/shop/*` includes subgroups, as in Marathon's `GET /v2/apps/shop/*`. */
 function matchesId(pattern: string, id: string): boolean {
-  const [first = '', ...others] = (pattern.startsWith('*') ? pattern : toAbsoluteId(pattern)).split('*');
-  const last = others.pop();
-  if (last === undefined) return id === first;
-  let end = first.length;
-  for (const part of others) {
-    const start = id.indexOf(part, end);
-    if (start < 0) return false;
-    end = start + part.length;
-  }
-  return id.startsWith(first) && id.slice(end).endsWith(last);
+  return matchesWildcard(id, pattern.startsWith('*') ? pattern : toAbsoluteId(pattern));
 }
 
 /** Removes first, so that `set` can fill a field anew. As in JSON Merge Patch, setting null removes, too. */
