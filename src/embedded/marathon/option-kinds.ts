@@ -1,4 +1,5 @@
 import { FlagError, type FlagValues } from '../../support/processes/server-flags.ts';
+import { splitList } from '../../support/text/split-list.ts';
 
 /** An option of Marathon: its names on the command line, and how its value is read. */
 export interface MarathonOption<T> {
@@ -58,12 +59,7 @@ export function enabled(name: string): MarathonOption<boolean> {
 
 /** Defines an option whose value is a comma-separated list. */
 export function list(name: string): MarathonOption<string[]> {
-  return converted(text(name), (value = '') =>
-    value
-      .split(',')
-      .map((item) => item.trim())
-      .filter((item) => item !== ''),
-  );
+  return converted(text(name), (value = '') => splitList(value));
 }
 
 /** Defines an option whose value is one of `words`. The first word is the default. */

@@ -4,6 +4,7 @@ import type { DomainInfo } from '../../protocols/mesos/types.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
 import { messageOf } from '../../support/errors.ts';
 import { FlagError, parseDuration } from '../../support/processes/server-flags.ts';
+import { splitList } from '../../support/text/split-list.ts';
 import type { MasterSettings } from './core/model.ts';
 
 /**
@@ -40,7 +41,7 @@ const clusterFlags = {
   agentPingTimeoutMs: flag('agent_ping_timeout', '15secs', parseDuration),
   maxAgentPingTimeouts: flag('max_agent_ping_timeouts', '5', integer(1)),
   agentReregisterTimeoutMs: flag('agent_reregister_timeout', '10mins', parseDuration),
-  roles: optionalFlag('roles', (text) => new Set(['*', ...list(text)])),
+  roles: optionalFlag('roles', (text) => new Set(['*', ...splitList(text)])),
   weights: optionalFlag('weights', readWeights),
   rootSubmissions: flag('root_submissions', 'true', isOn),
   filterGpuResources: flag('filter_gpu_resources', 'true', isOn),
@@ -124,16 +125,9 @@ function integer(min: number, max = 2 ** 31) {
   };
 }
 
-function list(text: string): string[] {
-  return text
-    .split(',')
-    .map((entry) => entry.trim())
-    .filter((entry) => entry !== '');
-}
-
 function readWeights(text: string): Map<string, number> {
   const weights = new Map<string, number>();
-  for (const entry of list(text)) {
+  for (const entry of splitList(text)) {
     const equals = entry.indexOf('=');
     const weight = Number(entry.slice(equals + 1));
     if (equals <= 0 || !(weight > 0) || !Number.isFinite(weight))

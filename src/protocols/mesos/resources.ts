@@ -5,6 +5,7 @@
  * three decimals, as in Mesos. Source: src/common/resources.cpp, resources_utils.cpp and values.cpp of Apache Mesos.
  */
 
+import { splitList } from '../../support/text/split-list.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { attributeValue } from './attributes.ts';
 import { formatRanges, mergeRanges, parseRanges, subtractRanges } from './ranges.ts';
@@ -377,13 +378,7 @@ function parseValue(name: string, text: string): Resource {
   const ranges = parseRanges(text);
   if (ranges) return { name, type: 'RANGES', ranges: { range: ranges } };
   const set = /^\{(.*)\}$/s.exec(text)?.[1];
-  if (set !== undefined) {
-    const item = set
-      .split(',')
-      .map((entry) => entry.trim())
-      .filter((entry) => entry !== '');
-    return { name, type: 'SET', set: { item } };
-  }
+  if (set !== undefined) return { name, type: 'SET', set: { item: splitList(set) } };
   if (text === '' || !Number.isFinite(Number(text)))
     throw new ResourceError(`Bad value for resource '${name}': '${text}' is not a number, [ranges] or {set}`);
   return { name, type: 'SCALAR', scalar: { value: Number(text) } };
