@@ -3,6 +3,7 @@ import type Docker from 'dockerode';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { sleep } from '../../support/async/retry.ts';
+import { compareText } from '../../support/values/compare.ts';
 import type { LogLine, LogQuery } from '../types.ts';
 import { containerName, isHost } from './container-specs.ts';
 import { ignoreStatuses } from './engine/errors.ts';
@@ -39,7 +40,7 @@ export async function* readLogs(
     lastStamps.set(name, lines.at(-1)?.stamp ?? '');
     pastLines.push(...lines);
   }
-  pastLines.sort((a, b) => compareStamps(a.stamp, b.stamp));
+  pastLines.sort((a, b) => compareText(a.stamp, b.stamp));
   const selectedLines =
     query.tail === undefined ? pastLines : pastLines.slice(Math.max(0, pastLines.length - query.tail));
   for (const { line } of selectedLines) yield line;
@@ -55,11 +56,6 @@ async function measureClockOffsetMs(docker: Docker): Promise<number> {
   const ms = Date.parse(SystemTime ?? '') - Date.now();
   // A smaller difference is only the duration of the request.
   return Math.abs(ms) > 1000 ? ms : 0;
-}
-
-function compareStamps(one: string, other: string): number {
-  if (one === other) return 0;
-  return one < other ? -1 : 1;
 }
 
 type ToLine = (line: ContainerLine) => LogLine | undefined;

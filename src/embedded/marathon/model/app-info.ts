@@ -22,6 +22,7 @@ import {
   type Timestamp,
   type UnusedOffer,
 } from '../../../protocols/marathon/types.ts';
+import { byId } from '../../../support/values/compare.ts';
 import { omitUndefined } from '../../../support/values/omit-undefined.ts';
 import type { Group } from './group.ts';
 import { type Condition, type Instance, isScheduledOrTerminal } from './instance.ts';
@@ -244,8 +245,6 @@ export function appInfo(app: AppDefinition, embeds: ReadonlySet<AppEmbed>, state
     ...(embeds.has('taskStats') && { tasksStats: statsByVersion(app, state) }),
   };
 }
-
-const byId = (a: { readonly id: string }, b: { readonly id: string }) => (a.id < b.id ? -1 : 1);
 
 export function groupInfo(
   group: Group,

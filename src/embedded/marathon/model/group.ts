@@ -6,6 +6,7 @@ import { isRoot, parentOf, parentsOf, rootPath, topLevelOf } from '../../../prot
 import { checkRoles } from '../../../protocols/marathon/definition/validate.ts';
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import type { AppDefinition, FieldErrors, PathId, Timestamp } from '../../../protocols/marathon/types.ts';
+import { byId } from '../../../support/values/compare.ts';
 import { groupBy } from '../../../support/values/group-by.ts';
 import { dependencyLevels } from './dependencies.ts';
 import { isApp, isPod, type RunSpec } from './run-spec.ts';
@@ -53,11 +54,6 @@ export function getSpec(root: Group, id: PathId): RunSpec | undefined {
 function* walkGroups(group: Group): Generator<Group> {
   yield group;
   for (const child of Object.values(group.groups)) yield* walkGroups(child);
-}
-
-function byId(a: { id: string }, b: { id: string }): number {
-  if (a.id === b.id) return 0;
-  return a.id < b.id ? -1 : 1;
 }
 
 /** Groups are immutable, so the lists of their apps and pods are cached. */

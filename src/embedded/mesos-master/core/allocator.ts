@@ -8,6 +8,7 @@ import {
   subtractResources,
 } from '../../../protocols/mesos/resources.ts';
 import type { Resource } from '../../../protocols/mesos/types.ts';
+import { compareText } from '../../../support/values/compare.ts';
 import { groupBy, groupByEach } from '../../../support/values/group-by.ts';
 import { shuffle } from '../../../support/values/shuffle.ts';
 import { meetsOfferConstraints } from './constraints.ts';
@@ -196,11 +197,6 @@ function createShares(cluster: MesosCluster) {
           compareText(a.id, b.id),
       ),
   };
-}
-
-function compareText(a: string, b: string): number {
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
 }
 
 /** Sums the outstanding offers of an agent or a framework. The resources have `allocation_info`. */
