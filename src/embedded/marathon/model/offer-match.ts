@@ -4,6 +4,7 @@ import { type OfferDeclineReason, offerDeclineReasons } from '../../../protocols
 import { subtractRanges } from '../../../protocols/mesos/ranges.ts';
 import { anyRole, roundScalar } from '../../../protocols/mesos/resources.ts';
 import type { Offer, Resource } from '../../../protocols/mesos/types.ts';
+import { groupBy } from '../../../support/values/group-by.ts';
 import { meetsConstraint, placementOf } from './constraints.ts';
 import { type Instance, isScheduledOrTerminal, type Placement } from './instance.ts';
 import { portResources, takePorts } from './port-match.ts';
@@ -243,11 +244,8 @@ function keyOf({ scalar: _s, ranges: _r, set: _i, ...rest }: Resource): string {
 
 /** The offer without the resources of a match, for further instances. */
 export function remainingOffer(offer: Offer, match: OfferMatch): Offer {
-  const taken = new Map<string, Resource[]>();
-  for (const resource of match.resources) {
-    const key = keyOf(resource);
-    taken.set(key, [...(taken.get(key) ?? []), { ...resource }]);
-  }
+  const copies = match.resources.map((resource) => ({ ...resource }));
+  const taken = groupBy(copies, keyOf);
   const takenPorts = match.resources.filter(({ name }) => name === 'ports');
   const resources = offer.resources.flatMap((resource): Resource[] => {
     // An offer may list a port for several roles, but only one task can listen on it.

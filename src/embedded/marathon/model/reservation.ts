@@ -8,6 +8,7 @@ import { matchesPattern } from '../../../protocols/marathon/patterns/match.ts';
 import type { Constraint, LocalVolumeId } from '../../../protocols/marathon/types.ts';
 import type { DiskInfo, Labels, Offer, OfferOperation, Resource } from '../../../protocols/mesos/types.ts';
 import type { RemovalNote } from '../../../protocols/trash.ts';
+import { groupByEach } from '../../../support/values/group-by.ts';
 import { timeUuid } from './ids.ts';
 import type { Instance } from './instance.ts';
 import type { NamedPersistentVolume, RunSpec } from './run-spec.ts';
@@ -158,13 +159,10 @@ export function findReleasableResources(
   offer: Offer,
   isObsolete: (instanceId: string) => boolean,
 ): Map<string, Resource[]> {
-  const resourcesByInstance = new Map<string, Resource[]>();
-  for (const resource of offer.resources) {
+  return groupByEach(offer.resources, (resource) => {
     const owner = ownerOf(resource, offer.framework_id.value);
-    if (owner === undefined || !isObsolete(owner)) continue;
-    resourcesByInstance.set(owner, [...(resourcesByInstance.get(owner) ?? []), resource]);
-  }
-  return resourcesByInstance;
+    return owner !== undefined && isObsolete(owner) ? [owner] : [];
+  });
 }
 
 /** The operations that destroy the volumes among the resources, and unreserve all of them. */

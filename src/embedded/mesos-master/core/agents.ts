@@ -1,6 +1,7 @@
 import type { AgentMessage, ExecutorReport, TaskReport } from '../../../protocols/mesos/agent-link.ts';
 import { allocateRest, refineResources, subtractResources, unallocate } from '../../../protocols/mesos/resources.ts';
 import { type FrameworkInfo, isTerminal, type Resource } from '../../../protocols/mesos/types.ts';
+import { groupBy } from '../../../support/values/group-by.ts';
 import { removeAgent } from './agent-removal.ts';
 import { nextPing } from './deadlines.ts';
 import { recoverFramework, rolesOf } from './frameworks.ts';
@@ -202,15 +203,11 @@ function killIfReportedLost(cluster: MesosCluster, agent: Agent, { framework_id,
 
 /** Queries the agent for each task that its report lacks, because the launch may have arrived after the report. */
 function reconcileMissingTasks(cluster: MesosCluster, agent: Agent, reportedTaskKeys: ReadonlySet<string>): void {
-  const missingByFramework = new Map<string, { value: string }[]>();
-  for (const [key, task] of agent.tasks) {
-    if (reportedTaskKeys.has(key)) continue;
-    const list = missingByFramework.get(task.frameworkId);
-    if (list) list.push({ value: task.id });
-    else missingByFramework.set(task.frameworkId, [{ value: task.id }]);
-  }
-  for (const [frameworkId, task_ids] of missingByFramework)
+  const missingTasks = [...agent.tasks].flatMap(([key, task]) => (reportedTaskKeys.has(key) ? [] : [task]));
+  for (const [frameworkId, tasks] of groupBy(missingTasks, (task) => task.frameworkId)) {
+    const task_ids = tasks.map(({ id }) => ({ value: id }));
     cluster.effects.toAgent(agent.id, { type: 'RECONCILE_TASKS', framework_id: { value: frameworkId }, task_ids });
+  }
 }
 
 /** Kills the tasks whose kill was requested while the agent was disconnected. */
