@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
+import { valueOr } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Admission } from '../../support/net/network.ts';
 import type { SocketLookup } from '../../support/net/socket-lookup.ts';
@@ -76,11 +77,6 @@ export function createOwnerAccess(options: OwnerAccessOptions): (log: Logger) =>
  * Windows have no socket here. Only one user is logged in on such a machine.
  */
 function isMirroredWsl(): boolean {
-  try {
-    return (
-      /microsoft/i.test(readFileSync('/proc/sys/kernel/osrelease', 'utf8')) && existsSync('/sys/class/net/loopback0')
-    );
-  } catch {
-    return false;
-  }
+  const release = valueOr(() => readFileSync('/proc/sys/kernel/osrelease', 'utf8'), '');
+  return /microsoft/i.test(release) && existsSync('/sys/class/net/loopback0');
 }

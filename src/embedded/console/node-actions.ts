@@ -53,10 +53,7 @@ export async function runNodeAction(
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     output += text;
   });
-  const code = await new Promise<number | null>((resolve, reject) => {
-    child.once('error', reject);
-    child.once('close', resolve);
-  });
+  const [code] = (await once(child, 'close')) as [number | null];
   if (code === 0) return accepted;
   throw new HttpError(statusByExitCode[code ?? 1] ?? 500, parseCommandError(output));
 }

@@ -1,4 +1,5 @@
 import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { createServer, isIP, type Socket } from 'node:net';
 import { unblockOptionCode } from '../../protocols/blocked-names.ts';
 import { isExtraName } from '../../protocols/extra-names.ts';
@@ -94,13 +95,8 @@ export async function startDnsServer(options: DnsServerOptions): Promise<DnsServ
   try {
     const udp = createSocket(isIP(host) === 6 ? 'udp6' : 'udp4');
     scope.defer(() => new Promise<void>((resolve) => udp.close(() => resolve())));
-    await new Promise<void>((resolve, reject) => {
-      udp.once('error', reject);
-      udp.bind(port, host, () => {
-        udp.off('error', reject);
-        resolve();
-      });
-    });
+    udp.bind(port, host);
+    await once(udp, 'listening');
     udp.on('error', (error) => log.warn('DNS over UDP', { error }));
     udp.on('message', (message, { address, port: clientPort }) => {
       // A datagram from port 0 can't be answered.

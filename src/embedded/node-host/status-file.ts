@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { ControlEvent, NumberedEvent, NumberedStatus, ServiceStatus } from '../../protocols/control.ts';
+import { valueOr } from '../../support/errors.ts';
 import { writeFileAtomicSync } from '../../support/files/file-io.ts';
 import { overloadMs } from '../../support/time/lag-aware-clock.ts';
 import type { LogStream } from './stream-log.ts';
@@ -63,10 +64,6 @@ export function createStatusReporter(
 
 /** The last number of the previous host; 0 if it can't be read. */
 function readLastEventNumber(path: string): number {
-  try {
-    const { number } = JSON.parse(readFileSync(path, 'utf8')) as NumberedStatus;
-    return Number.isSafeInteger(number) ? number : 0;
-  } catch {
-    return 0;
-  }
+  const number = valueOr(() => (JSON.parse(readFileSync(path, 'utf8')) as NumberedStatus).number, 0);
+  return Number.isSafeInteger(number) ? number : 0;
 }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { dockerHubKey, findRegistryCredentials, type StoredCredentials } from '../../../protocols/docker-auth.ts';
+import { valueOr } from '../../../support/errors.ts';
 import { readRegularFile } from '../../../support/files/file-io.ts';
 import type { RegistryAuth } from './engine.ts';
 
@@ -42,12 +43,8 @@ async function readConfig(path: string): Promise<DockerConfig | undefined> {
 }
 
 function parseConfig(text: string): DockerConfig | undefined {
-  try {
-    const parsed = JSON.parse(text) as DockerConfig | null;
-    return typeof parsed === 'object' && parsed !== null ? parsed : undefined;
-  } catch {
-    return undefined;
-  }
+  const parsed = valueOr(() => JSON.parse(text) as DockerConfig | null, null);
+  return typeof parsed === 'object' && parsed !== null ? parsed : undefined;
 }
 
 /** The entry for an image's registry, in whichever form its address is written. */

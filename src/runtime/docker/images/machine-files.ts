@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { DevclusterError } from '../../../support/errors.ts';
+import { DevclusterError, valueOr } from '../../../support/errors.ts';
 import { formatRuntimeOption } from '../../../support/wording.ts';
 import type { TarEntry } from '../engine/archive.ts';
 import { findSharedLibraries } from './libraries.ts';
@@ -143,10 +143,5 @@ function findProgram(name: string, folders: readonly string[]): string[] {
 }
 
 function isProgram(path: string): boolean {
-  try {
-    const { mode } = statSync(path);
-    return (mode & 0o111) !== 0;
-  } catch {
-    return false;
-  }
+  return valueOr(() => (statSync(path).mode & 0o111) !== 0, false);
 }

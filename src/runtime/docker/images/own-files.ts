@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { DevclusterError } from '../../../support/errors.ts';
+import { DevclusterError, valueOr } from '../../../support/errors.ts';
 import { packageRoot } from '../../../support/package/package-root.ts';
 import type { TarEntry } from '../engine/archive.ts';
 
@@ -11,12 +11,7 @@ import type { TarEntry } from '../engine/archive.ts';
 export function readOwnFiles(): TarEntry[] {
   const root = packageRoot();
   const readFilesIn = (folder: string, isIncluded: (name: string) => boolean): TarEntry[] => {
-    let names: string[];
-    try {
-      names = readdirSync(join(root, folder)).filter(isIncluded).sort();
-    } catch {
-      names = [];
-    }
+    const names = valueOr(() => readdirSync(join(root, folder)).filter(isIncluded).sort(), []);
     return names.map((name) => ({
       path: posix.join('/opt/devcluster', folder, name),
       content: readFileSync(join(root, folder, name)),
