@@ -1,8 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { access, constants, stat, statfs } from 'node:fs/promises';
 import { availableParallelism, freemem, loadavg, totalmem } from 'node:os';
-import { dirname } from 'node:path';
 import { applyDefaults } from '../../config/defaults.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
@@ -11,6 +9,7 @@ import { canIdentifyPeers } from '../../runtime/process/access.ts';
 import { findPrograms } from '../../runtime/process/programs.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { messageOf } from '../../support/errors.ts';
+import { findNearestExisting } from '../../support/files/file-io.ts';
 import { openFileView } from '../../support/files/file-view.ts';
 import { describeContention } from '../../support/time/cpu-contention.ts';
 import { describeMissingUdp } from '../dns/udp-check.ts';
@@ -65,7 +64,7 @@ async function runDockerChecks({ env, network = false, config }: DoctorInput): P
 }
 
 async function checkStateFolder(root: string): Promise<DoctorFinding> {
-  const folder = nearestFolder(root);
+  const folder = findNearestExisting(root);
   try {
     if (!(await stat(folder)).isDirectory()) throw new Error(`${folder} is not a folder`);
     await access(folder, constants.W_OK | constants.X_OK);
@@ -79,11 +78,6 @@ async function checkStateFolder(root: string): Promise<DoctorFinding> {
   }
 }
 
-/** The path itself, or its nearest parent that exists. */
-function nearestFolder(path: string): string {
-  return existsSync(path) || dirname(path) === path ? path : nearestFolder(dirname(path));
-}
-
 async function checkDisk({ root, trashBytes = async () => 0 }: DoctorInput): Promise<DoctorFinding> {
   const full = await findFullDisk(root);
   if (full)
@@ -92,7 +86,7 @@ async function checkDisk({ root, trashBytes = async () => 0 }: DoctorInput): Pro
       title: describeFullDisk(full),
       hint: fullDiskHint({ ...full, trashBytes: await trashBytes() }),
     };
-  const { bavail, bsize } = await statfs(nearestFolder(root));
+  const { bavail, bsize } = await statfs(findNearestExisting(root));
   const free = Math.round((bavail * bsize) / megabyte);
   if (free >= 500) return { state: 'ok', title: `${free} MB free on the disk` };
   return {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { constants, existsSync } from 'node:fs';
+import { constants } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { clusterEnvironment } from '../../cluster/access/environment.ts';
 import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
 import { down } from '../../cluster/down.ts';
@@ -12,7 +12,7 @@ import type { LoadedConfig } from '../../config/load.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { messageOf } from '../../support/errors.ts';
-import { hasAccess } from '../../support/files/file-io.ts';
+import { findNearestExisting, hasAccess } from '../../support/files/file-io.ts';
 import { noProgress } from '../../support/logging/progress.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import type { OperationContext } from '../context.ts';
@@ -119,13 +119,8 @@ export function resolveTestEnvironment(
   env: Variables = process.env,
 ): Variables {
   if (stateHome !== undefined) return { ...env, XDG_STATE_HOME: stateHome };
-  if (env.XDG_STATE_HOME || canCreate(statePaths(env).root)) return env;
+  if (env.XDG_STATE_HOME || hasAccess(findNearestExisting(statePaths(env).root), constants.W_OK)) return env;
   return { ...env, XDG_STATE_HOME: join(tmpdir(), `devcluster-${process.getuid?.()}`) };
-}
-
-function canCreate(folder: string): boolean {
-  if (!existsSync(folder)) return canCreate(dirname(folder));
-  return hasAccess(folder, constants.W_OK);
 }
 
 /** Generates a unique name for a temporary cluster. */

@@ -2,10 +2,10 @@
  * Finds the tasks of an embedded agent by the records in the sandboxes of its work folder, so that they can be listed,
  * paused or ended when the agent is gone.
  */
-import { type FileHandle, readdir, rm, writeFile } from 'node:fs/promises';
+import { type FileHandle, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemCode } from '../../support/errors.ts';
-import { openRegularFile } from '../../support/files/file-io.ts';
+import { listSubfolderNames, openRegularFile } from '../../support/files/file-io.ts';
 import { identifyProcess, type ProcessIdentity, startTimeByPs } from '../../support/processes/process.ts';
 import { parseTaskRecord, type TaskRecord, taskRecordFile } from './task-record.ts';
 
@@ -84,13 +84,4 @@ export async function findTaskRecords(workDir: string): Promise<{ sandbox: strin
     }
   }
   return records;
-}
-
-/** The folders in `path`, without links (`latest` is one). */
-async function listSubfolderNames(path: string): Promise<string[]> {
-  try {
-    return (await readdir(path, { withFileTypes: true })).filter((e) => e.isDirectory()).map((e) => e.name);
-  } catch {
-    return [];
-  }
 }

@@ -2,7 +2,6 @@
 // found even after their parent has ended.
 
 import { realpathSync, statSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { clusterNamePattern } from '../../config/names.ts';
 import { findTaskRecords } from '../../protocols/mesos/task-processes.ts';
@@ -10,6 +9,7 @@ import { sandboxVariable, taskRecordFile } from '../../protocols/mesos/task-reco
 import { createBackoff } from '../../support/async/backoff.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { systemCode, valueOr } from '../../support/errors.ts';
+import { listSubfolderNames } from '../../support/files/file-io.ts';
 import { isAlive, type ProcessIdentity, signalPid } from '../../support/processes/process.ts';
 import {
   findTreeMembers,
@@ -93,7 +93,7 @@ function prefixesOf(folder: string): string[] {
 export async function recordedTasks(dataDirs: readonly string[]): Promise<Leader[]> {
   const found = await Promise.all(
     dataDirs.map(async (dataDir) => {
-      const workDirs = [dataDir, ...(await folderNames(dataDir)).map((name) => join(dataDir, name))];
+      const workDirs = [dataDir, ...(await listSubfolderNames(dataDir)).map((name) => join(dataDir, name))];
       return (await Promise.all(workDirs.map((workDir) => findTaskRecords(workDir)))).flat();
     }),
   );
@@ -103,11 +103,6 @@ export async function recordedTasks(dataDirs: readonly string[]): Promise<Leader
     const endedAt = statSync(join(sandbox, taskRecordFile), { throwIfNoEntry: false })?.mtimeMs;
     return endedAt === undefined ? [] : [{ ...leader, endedAt }];
   });
-}
-
-async function folderNames(path: string): Promise<string[]> {
-  const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
-  return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
 }
 
 /** devcluster itself may run in a task. */
