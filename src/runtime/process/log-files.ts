@@ -65,15 +65,26 @@ export async function readTail(
   }
 }
 
+/** Reads the last `tail` lines of a log with its rotated files, or else all, and returns a cursor for later lines. */
+export async function readPast(
+  set: LogFileSet,
+  tail: number | undefined,
+): Promise<{ lines: string[]; cursor: LogCursor }> {
+  let lines: string[] = [];
+  let cursor: LogCursor | undefined;
+  for (const path of [...set.paths].reverse()) {
+    if (tail !== undefined && cursor && lines.length >= tail) break;
+    const read = await readTail(path, tail === undefined ? undefined : tail - lines.length);
+    lines = [...read.lines, ...lines];
+    cursor ??= createLogCursor(path.replace(/\.log\.\d+$/, '.log'), read);
+  }
+  return { lines, cursor: cursor ?? createLogCursor(set.paths.at(-1) ?? '') };
+}
+
 /** The last lines of a log, including its rotated files. */
 export async function lastLines(folder: string, name: string, count: number): Promise<string[]> {
   const set = listLogs(folder).find((entry) => entry.name === name);
-  let lines: string[] = [];
-  for (const path of [...(set?.paths ?? [])].reverse()) {
-    if (lines.length >= count) break;
-    lines = [...(await readTail(path, count - lines.length)).lines, ...lines];
-  }
-  return lines;
+  return set ? (await readPast(set, count)).lines : [];
 }
 
 /** Reads what was appended to a log since the last call, even if it was rotated. */

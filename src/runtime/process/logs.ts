@@ -2,7 +2,7 @@ import { type FSWatcher, watch } from 'node:fs';
 import type { Component } from '../../protocols/components.ts';
 import { createAutoResetEvent } from '../../support/async/promises.ts';
 import type { LogLine, LogQuery } from '../types.ts';
-import { createLogCursor, type LogCursor, type LogFileSet, listLogs, readTail } from './log-files.ts';
+import { createLogCursor, type LogCursor, listLogs, readPast } from './log-files.ts';
 
 interface NodeLogQuery extends LogQuery {
   node: string;
@@ -46,18 +46,6 @@ export async function* readLogs(query: NodeLogQuery): AsyncGenerator<LogLine> {
   } finally {
     changes?.close();
   }
-}
-
-async function readPast(set: LogFileSet, tail: number | undefined): Promise<{ lines: string[]; cursor: LogCursor }> {
-  let lines: string[] = [];
-  let cursor: LogCursor | undefined;
-  for (const path of [...set.paths].reverse()) {
-    if (tail !== undefined && cursor && lines.length >= tail) break;
-    const read = await readTail(path, tail === undefined ? undefined : tail - lines.length);
-    lines = [...read.lines, ...lines];
-    cursor ??= createLogCursor(path.replace(/\.log\.\d+$/, '.log'), read);
-  }
-  return { lines, cursor: cursor ?? createLogCursor(set.paths.at(-1) ?? '') };
 }
 
 /** A line without a time (of a stack trace, or of Node.js' output on a crash) gets that of the line before it. */
