@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
+import { Agent as TlsAgent } from 'node:https';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -44,7 +45,7 @@ describe('a cluster that gets a load balancer', () => {
       headers,
       body,
       timeoutMs: 60_000,
-      verifyTls: false,
+      agent: new TlsAgent({ rejectUnauthorized: false }),
     });
     return `${reply.status} ${reply.body}`;
   };

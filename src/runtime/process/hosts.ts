@@ -23,8 +23,6 @@ export type HostState =
 
 export interface HostProgram {
   nodeBinary: string;
-  /** Options of Node.js itself. */
-  nodeOptions: readonly string[];
   /** The bundled host. */
   script: string;
 }
@@ -52,6 +50,9 @@ const inheritedVariables = [
   'MESOS_NATIVE_JAVA_LIBRARY',
   'DEVCLUSTER_WRITE_CACHES',
 ];
+
+/** Options of Node.js for node hosts. V8's own options would invalidate its built-in code cache. */
+const nodeOptions = ['--v8-pool-size=1'];
 
 export function readHostState(paths: NodePaths): HostState {
   const readPidFile = () => valueOr(() => readFileSync(paths.pidFile, 'utf8'), undefined);
@@ -141,7 +142,7 @@ async function launch(
   try {
     // `spawn` leaves out the variables that are undefined.
     const variables = inheritedVariables.map((name) => [name, process.env[name]]);
-    const child = spawn(program.nodeBinary, [...program.nodeOptions, program.script, paths.unitFile], {
+    const child = spawn(program.nodeBinary, [...nodeOptions, program.script, paths.unitFile], {
       cwd: paths.folder,
       detached: true,
       stdio: ['ignore', log, log],

@@ -35,7 +35,6 @@ export interface ProcessRuntimeOptions {
   /** PATH, JAVA_HOME and ZOOKEEPER_HOME determine where upstream programs are found. Default: this process's own. */
   env?: Readonly<Record<string, string | undefined>>;
   nodeBinary?: string;
-  samplesDir?: string;
   claimsFolder?: string;
   /** The preferred ports instead of the standard ones. */
   standardPorts?: Readonly<Record<PortName, number>>;
@@ -49,7 +48,6 @@ export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runti
   const paths = options.paths ?? statePaths();
   const program = {
     nodeBinary: options.nodeBinary ?? process.execPath,
-    nodeOptions: hostNodeOptions,
     script: options.hostScript ?? join(packageRoot(), 'dist', 'node-host.cjs'),
   };
   const exits = createExits();
@@ -102,13 +100,10 @@ async function reserve(
   const allocation = await reserveAllocation(request, stored, {
     paths: cluster,
     nodeBinary,
-    samplesDir: options.samplesDir ?? join(packageRoot(), 'templates', 'samples'),
+    samplesDir: join(packageRoot(), 'templates', 'samples'),
     isRunning: async (node) => ['running', 'paused'].includes((await findHost(cluster.node(node))).state),
     claimsFolder: options.claimsFolder,
     standard: options.standardPorts,
   });
   return programs === undefined ? allocation : { ...allocation, programs };
 }
-
-/** Options of Node.js for node hosts. V8's own options would invalidate its built-in code cache. */
-const hostNodeOptions: readonly string[] = ['--v8-pool-size=1'];

@@ -43,8 +43,6 @@ export interface HttpCall {
   socketPath?: string | undefined;
   /** Resolves host names instead of the system. */
   lookup?: LookupFunction | undefined;
-  /** false: accept any certificate. */
-  verifyTls?: boolean | undefined;
   /** Certificates to trust instead of the system's, as PEM. */
   ca?: string | undefined;
   /** The URL of a forward proxy. Variables such as `http_proxy` are never read. */
@@ -186,7 +184,6 @@ function sendRequest(url: string, call: HttpCall, route: RequestOptions): Promis
       socketPath: call.socketPath,
       lookup: call.lookup,
       signal: call.signal,
-      ...(call.verifyTls === false ? { rejectUnauthorized: false } : {}),
       ca: call.ca,
     };
     closeIdleConnections();

@@ -1,5 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { Agent as TlsAgent } from 'node:https';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -179,7 +180,7 @@ describe.skipIf(skipped(openssl, 'TLS of Marathon', 'no openssl to make a certif
       https_port: httpsPort,
     });
     const info = await httpJson<{ http_config: object }>(`https://127.0.0.1:${httpsPort}/v2/info`, {
-      verifyTls: false,
+      agent: new TlsAgent({ rejectUnauthorized: false }),
     });
     expect(info.status).toBe(200);
     expect(info.json?.http_config).toMatchObject({ https_port: httpsPort });

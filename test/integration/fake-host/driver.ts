@@ -16,7 +16,6 @@ const { stateHome, script, addresses, ports, claimsFolder, standardPorts } = JSO
 const runtime = createProcessRuntime({
   paths: statePaths({ XDG_STATE_HOME: stateHome }),
   hostScript: script,
-  samplesDir: '/',
   claimsFolder,
   ...(standardPorts ? { standardPorts } : {}),
 });

@@ -48,7 +48,6 @@ export async function createBench(): Promise<Bench> {
       createProcessRuntime({
         paths: statePaths({ XDG_STATE_HOME: join(folder, 'state') }),
         hostScript: script,
-        samplesDir: folder,
         claimsFolder: join(folder, 'claims'),
         standardPorts,
         ...options,

@@ -29,10 +29,10 @@ export interface ProxyOptions {
   addressForClient: AddressTranslator;
   readTimeoutMs: number;
   clock: Pick<Clock, 'monotonic' | 'lagAllowanceMs'>;
-  /** How long a request waits for a leader. Upstream Marathon retries 11 times, 250 ms apart. */
-  waitMs?: number;
 }
 
+/** How long a request waits for a leader. Upstream Marathon retries 11 times, 250 ms apart. */
+const leaderWaitMs = 2750;
 const viaHeader = 'X-Marathon-Via';
 /** Forwarding failed, and may be retried: the leader didn't get the request, or the request is safe to repeat. */
 const leaderUnreachable = Symbol('nobody there');
@@ -48,7 +48,7 @@ type ProxyResponse = HttpResult | typeof handled;
 export function createLeaderProxy(options: ProxyOptions): (...args: Arguments) => Promise<ProxyResponse | undefined> {
   const { leadership, clock } = options;
   return async (request, response) => {
-    const deadline = clock.monotonic() + (options.waitMs ?? 2750) + clock.lagAllowanceMs();
+    const deadline = clock.monotonic() + leaderWaitMs + clock.lagAllowanceMs();
     let problem = 'Could not determine the current leader';
     for (;;) {
       const view = leadership.view();
