@@ -6,7 +6,7 @@ import type { Acl, MultiOp, MultiResult, Stat } from './records.ts';
 export interface ZooKeeperClientOptions {
   /** `host:port,host:port/chroot`; the port defaults to 2181. Every path is relative to the chroot. */
   servers: string;
-  /** The requested session timeout in milliseconds; the server may grant another (`negotiatedTimeoutMs`). */
+  /** The requested session timeout in milliseconds; the server may grant another. */
   sessionTimeoutMs: number;
   network: Network;
   clock: Clock;
@@ -56,11 +56,6 @@ interface WatchOptions {
   watch?: Watcher;
 }
 
-/** For operations that take a version; without one, any version matches. */
-interface VersionOptions {
-  version?: number;
-}
-
 export interface Reads {
   /** undefined if the node doesn't exist; the watch is set all the same. */
   exists(path: string, options?: WatchOptions): Promise<Stat | undefined>;
@@ -77,8 +72,8 @@ export interface Writes {
   create(path: string, data?: string | Buffer | null, options?: CreateOptions): Promise<string>;
   /** Creates the node and its missing parents, one by one, persistent and empty. */
   ensurePath(path: string, acl?: readonly Acl[]): Promise<void>;
-  delete(path: string, options?: VersionOptions): Promise<void>;
-  setData(path: string, data: string | Buffer | null, options?: VersionOptions): Promise<Stat>;
+  delete(path: string): Promise<void>;
+  setData(path: string, data: string | Buffer | null): Promise<Stat>;
   /** Applies all operations or none. @throws ZooKeeperError of the operation at fault */
   multi(ops: readonly MultiOp[]): Promise<MultiResult[]>;
 }
@@ -96,8 +91,6 @@ export interface ZooKeeperClient extends Reads, Writes {
   readonly state: ClientState;
   /** 0 before the first connection. */
   readonly sessionId: bigint;
-  /** The timeout that the server granted; before that, the requested one. */
-  readonly negotiatedTimeoutMs: number;
   /** The `host:port` it is connected to, undefined if it isn't. */
   readonly server: string | undefined;
 

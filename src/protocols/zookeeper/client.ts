@@ -55,9 +55,6 @@ export function createZooKeeperClient(options: ZooKeeperClientOptions): ZooKeepe
     get sessionId() {
       return session.sessionId;
     },
-    get negotiatedTimeoutMs() {
-      return session.timeoutMs;
-    },
     get server() {
       return session.server;
     },
@@ -213,11 +210,11 @@ function createWriteOperations(context: ClientContext): Writes {
         await createIfMissing(prefix, acl);
       }
     },
-    async delete(path, { version = anyVersion } = {}) {
-      await submitRequest(session, 'delete', { path: toServerPath(chroot, path), version }, { path });
+    async delete(path) {
+      await submitRequest(session, 'delete', { path: toServerPath(chroot, path), version: anyVersion }, { path });
     },
-    async setData(path, data, { version = anyVersion } = {}) {
-      const request = { path: toServerPath(chroot, path), data: toBuffer(data), version };
+    async setData(path, data) {
+      const request = { path: toServerPath(chroot, path), data: toBuffer(data), version: anyVersion };
       return (await submitRequest(session, 'setData', request, { path })).stat;
     },
     async multi(ops) {

@@ -35,16 +35,8 @@ export const opCodes = {
   closeSession: -11,
 } as const;
 
-export type OpName = keyof typeof opCodes;
-
 /** Marks an operation that failed, in the reply to a multi. */
 export const errorOpCode = -1;
-
-const opNames = new Map<number, OpName>(Object.entries(opCodes).map(([name, code]) => [code, name as OpName]));
-
-export function opName(code: number): OpName | undefined {
-  return opNames.get(code);
-}
 
 /** Reserved xids in headers. */
 export const specialXids = { notification: -1, ping: -2, auth: -4, setWatches: -8 } as const;

@@ -16,7 +16,7 @@ import {
   string,
   vector,
 } from './codec.ts';
-import { errorCodes, errorOpCode, opCodes, opName, specialXids } from './constants.ts';
+import { errorCodes, errorOpCode, opCodes, specialXids } from './constants.ts';
 import { encodeFrame } from './framing.ts';
 import { JuteError, type JuteReader } from './jute.ts';
 
@@ -324,19 +324,17 @@ export type ReplyOf<N extends OperationName> = Decoded<(typeof operations)[N]['r
 /** Any request, told apart by `op`. */
 export type Request = { [N in OperationName]: { op: N } & RequestOf<N> }[OperationName];
 
+const operationsByCode = new Map<number, OperationName>(
+  (Object.keys(operations) as OperationName[]).map((name) => [opCodes[name], name]),
+);
+
 /**
  * The body of a request as `{ op, …fields }`, or undefined for an op code that clients don't send. @throws JuteError
  */
 export function readRequest(type: number, reader: JuteReader): Request | undefined {
-  const op = operationOf(type);
+  const op = operationsByCode.get(type);
   if (!op) return undefined;
   return { op, ...(operations[op].request as AnyCodec).read(reader) } as Request;
-}
-
-/** The operation of an op code, undefined for one that clients don't send. */
-function operationOf(type: number): OperationName | undefined {
-  const name = opName(type);
-  return name !== undefined && name in operations ? (name as OperationName) : undefined;
 }
 
 /** A frame with header and body of a request. */

@@ -122,9 +122,15 @@ describe('connecting', () => {
   });
 
   it('uses the timeout that the server grants', async () => {
-    const { zk } = client(address(await fake({ onConnect: () => ({ timeoutMs: 4000 }) })));
+    const clock = createManualClock();
+    const server = await fake({ onConnect: () => ({ timeoutMs: 4000 }), answersPings: () => false });
+    const { zk, states } = client(address(server), { clock });
     await zk.connected();
-    expect(zk.negotiatedTimeoutMs).toBe(4000);
+    // The connection counts as lost after two thirds of the timeout.
+    clock.advance(2660);
+    expect(states).toEqual(['connected']);
+    clock.advance(10);
+    expect(states).toEqual(['connected', 'connecting']);
   });
 
   it('fails waiting requests when no server responds within the session timeout', async () => {
