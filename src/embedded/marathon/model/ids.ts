@@ -44,31 +44,21 @@ const maxLength = 4096;
  * The formats of task ids. Some end in the task's incarnation, which counts the launches of its instance. The legacy
  * ids of older Marathons name no instance.
  */
-const idWithIncarnation = /^(.+)\.(instance-|marathon-)([^_.]+)[._]([^.]+)\.(\d+)$/;
-const idWithoutIncarnation = /^(.+)\.(instance-|marathon-)([^_.]+)[._]([^.]+)$/;
-const legacyIdWithIncarnation = /^(.+)[._]([^_.]+)\.(\d+)$/;
-const legacyId = /^(.+)[._]([^_.]+)$/;
+const idWithIncarnation = /^(?<path>.+)\.(?<prefix>instance-|marathon-)(?<uuid>[^_.]+)[._][^.]+\.(?<incarnation>\d+)$/;
+const idWithoutIncarnation = /^(?<path>.+)\.(?<prefix>instance-|marathon-)(?<uuid>[^_.]+)[._][^.]+$/;
+const legacyIdWithIncarnation = /^(?<path>.+)[._](?<uuid>[^_.]+)\.(?<incarnation>\d+)$/;
+const legacyId = /^(?<path>.+)[._](?<uuid>[^_.]+)$/;
 
 /** Parses a task id of any release; undefined if it is invalid. */
 export function parseTaskId(text: string): ParsedTaskId | undefined {
   if (text.length > maxLength) return undefined;
   const current = idWithIncarnation.exec(text) ?? idWithoutIncarnation.exec(text);
-  if (current) {
-    const [, path = '', prefix = '', uuid = '', , incarnation] = current;
-    if (!uuidPattern.test(uuid)) return undefined;
-    return {
-      appId: fromSafePath(path),
-      instanceId: `${path}.${prefix}${uuid}`,
-      ...(incarnation !== undefined && { incarnation: Number(incarnation) }),
-    };
-  }
-  const old = legacyIdWithIncarnation.exec(text) ?? legacyId.exec(text);
-  if (!old) return undefined;
-  const [, path = '', uuid = '', incarnation] = old;
+  const match = current ?? legacyIdWithIncarnation.exec(text) ?? legacyId.exec(text);
+  const { path = '', prefix = 'marathon-', uuid = '', incarnation } = match?.groups ?? {};
   if (!uuidPattern.test(uuid)) return undefined;
   return {
     appId: fromSafePath(path),
-    instanceId: `${path}.marathon-${uuid}`,
+    instanceId: `${path}.${prefix}${uuid}`,
     ...(incarnation !== undefined && { incarnation: Number(incarnation) }),
   };
 }
