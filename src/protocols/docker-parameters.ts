@@ -3,14 +3,10 @@
  * of the Docker Engine API's request. The embedded agent applies them, and the preflight check lists their problems.
  */
 import { type ContainerRequest, ContainerRequestError, type HostConfig } from './docker-request.ts';
-
-interface Parameter {
-  key: string;
-  value: string;
-}
+import type { DockerParameter } from './marathon/types.ts';
 
 /** A parameter that the embedded agent can't honour. */
-interface ParameterProblem extends Parameter {
+interface ParameterProblem extends DockerParameter {
   /** A task with a rejected parameter never starts. A task with an ignored one runs without it. */
   effect: 'rejected' | 'ignored';
   /** A clause in lower case, without a full stop. */
@@ -23,7 +19,10 @@ const reservedLabelPrefix = 'devcluster.';
  * Lists the parameters that the embedded agent of a cluster in Docker rejects or ignores.
  * @param hasHostNetwork whether the definition asks for the host network; a `net` parameter overrides that
  */
-export function findParameterProblems(parameters: readonly Parameter[], hasHostNetwork: boolean): ParameterProblem[] {
+export function findParameterProblems(
+  parameters: readonly DockerParameter[],
+  hasHostNetwork: boolean,
+): ParameterProblem[] {
   const network = findNetworkParameter(parameters);
   // The parameters are applied to an empty request, which is then discarded.
   const HostConfig = { NetworkMode: '', Binds: [], Mounts: [], Privileged: false };
@@ -31,7 +30,7 @@ export function findParameterProblems(parameters: readonly Parameter[], hasHostN
   return applyDockerParameters({ Image: '', Env: [], Labels: {}, HostConfig }, parameters, isOnNodeNetwork);
 }
 
-export function findNetworkParameter(parameters: readonly Parameter[]): string | undefined {
+export function findNetworkParameter(parameters: readonly DockerParameter[]): string | undefined {
   return parameters.find(({ key }) => key === 'net' || key === 'network')?.value;
 }
 
@@ -43,7 +42,7 @@ export function findNetworkParameter(parameters: readonly Parameter[]): string |
  */
 export function applyDockerParameters(
   request: ContainerRequest,
-  parameters: readonly Parameter[],
+  parameters: readonly DockerParameter[],
   isOnNodeNetwork: boolean,
 ): ParameterProblem[] {
   return parameters.flatMap(({ key: rawKey, value }): ParameterProblem[] => {

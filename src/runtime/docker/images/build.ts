@@ -4,6 +4,7 @@ import type Docker from 'dockerode';
 import { packageRoot } from '../../../support/package/package-root.ts';
 import { packArchive, type TarEntry } from '../engine/archive.ts';
 import { filesLabel, type ImageSource, imageLabel, imagePaths, type NodeImage } from './embedded-image.ts';
+import type { PullMessage } from './layers.ts';
 import { collectMachineFiles } from './machine-files.ts';
 
 /**
@@ -36,7 +37,8 @@ function dockerfileOf({ kind, base }: ImageSource & { base: string }): string {
 
 function waitForBuild(docker: Docker, stream: NodeJS.ReadableStream): Promise<void> {
   return new Promise((resolve, reject) => {
-    docker.modem.followProgress(stream, (error: Error | null, output: ProgressLine[]) => {
+    docker.modem.followProgress(stream, (error: Error | null, output: PullMessage[]) => {
+      // Newer engines only have the error in the detail.
       const failed = output?.find((line) => line?.errorDetail || line?.error);
       if (error) reject(error);
       else if (failed)
@@ -44,10 +46,4 @@ function waitForBuild(docker: Docker, stream: NodeJS.ReadableStream): Promise<vo
       else resolve();
     });
   });
-}
-
-/** Newer engines only have the error in the detail. */
-interface ProgressLine {
-  error?: string;
-  errorDetail?: { message?: string };
 }

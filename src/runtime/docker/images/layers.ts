@@ -1,4 +1,4 @@
-/** A message in the engine's stream during a pull. */
+/** A message in the engine's stream during a pull or a build. */
 export interface PullMessage {
   status?: string;
   /** The id of a layer, or the tag. */
