@@ -4,6 +4,7 @@
  */
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { Clock } from '../../support/time/clock.ts';
+import { waitAtMost } from '../../support/time/clock.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 
@@ -78,11 +79,7 @@ export function createAppInstances(
     const { at, app } = pending && pending.at >= (since ?? 0) ? pending : startLookup(name);
     // Without a usable cached result, the caller has to wait for Marathon.
     if (since !== undefined || !cached?.app || now - cached.at > maxStaleMs) return app;
-    return new Promise((resolve) => {
-      const useCached = () => resolve(cached.app);
-      const cancel = clock.after(Math.max(0, at + waitMs - now), useCached);
-      app.then(resolve, useCached).finally(cancel);
-    });
+    return waitAtMost(clock, Math.max(0, at + waitMs - now), app, cached.app).catch(() => cached.app);
   };
 
   const hasFailed = ({ host, port }: AppInstance) =>

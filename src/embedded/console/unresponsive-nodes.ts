@@ -4,6 +4,7 @@ import { httpCall } from '../../support/http/client.ts';
 import type { Network } from '../../support/net/network.ts';
 import { splitAddress } from '../../support/net/server-address.ts';
 import type { Clock } from '../../support/time/clock.ts';
+import { waitAtMost } from '../../support/time/clock.ts';
 
 /**
  * Checks whether a node is unresponsive: it accepts connections without serving them, as while it is paused.
@@ -50,9 +51,6 @@ export function createUnresponsiveCheck(
     if (node.unresponsive || !node.pendingProbe) return node.unresponsive;
     const { pendingProbe, at } = node;
     if (withinMs === undefined) return pendingProbe;
-    return new Promise((resolve) => {
-      const cancel = clock.after(Math.max(0, at + withinMs - now()), () => resolve(true));
-      void pendingProbe.then(resolve).finally(cancel);
-    });
+    return waitAtMost(clock, Math.max(0, at + withinMs - now()), pendingProbe, true);
   };
 }

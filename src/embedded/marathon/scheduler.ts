@@ -14,6 +14,7 @@ import { runInTimeSlices } from '../../support/async/time-slices.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Network } from '../../support/net/network.ts';
 import type { Clock } from '../../support/time/clock.ts';
+import { waitAtMost } from '../../support/time/clock.ts';
 import { forkRandom } from '../../support/values/random.ts';
 import { type ActivityRecorder, createActivityRecorder } from './activity/recorder.ts';
 import { type GroupChange, submitChange } from './core/changes.ts';
@@ -127,13 +128,13 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
     store,
     driver,
     activity,
-    waitForWrites: () => waitAtMost(writeWaitMs, store.flushed(), connectionClock),
+    waitForWrites: () => waitAtMost(connectionClock, writeWaitMs, store.flushed(), undefined),
     applyInput: loop.applyInput,
     change: createChangeQueue(marathon, loop, store, activity),
     async close(lastWritesMs) {
       driver.close();
       activity.close();
-      await waitAtMost(lastWritesMs, store.flushed(), clock);
+      if (lastWritesMs > 0) await waitAtMost(clock, lastWritesMs, store.flushed(), undefined);
       await scope.close();
     },
   };
@@ -238,14 +239,4 @@ function createChangeQueue(
     if (result.ok) await store.flushed();
     return result;
   };
-}
-
-async function waitAtMost(ms: number, promise: Promise<void>, clock: Clock): Promise<void> {
-  if (ms <= 0) return;
-  let cancel = () => {};
-  const timeout = new Promise<void>((resolve) => {
-    cancel = clock.after(ms, resolve);
-  });
-  await Promise.race([promise, timeout]);
-  cancel();
 }

@@ -3,6 +3,7 @@ import { messageOf } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Network } from '../../support/net/network.ts';
 import type { Cancel, Clock } from '../../support/time/clock.ts';
+import { waitAtMost } from '../../support/time/clock.ts';
 import { type PortHooks, type RunningService, type ServiceExit, StartError, type StartService } from '../service.ts';
 import { computeServiceRestartDelay } from './backoff.ts';
 
@@ -185,14 +186,10 @@ function onEnded(supervised: SupervisorState, run: ServiceRun, { code, reason }:
 }
 
 async function stopRun({ clock, log, stopTimeoutMs = 5_000 }: SupervisorOptions, run: ServiceRun): Promise<void> {
-  let cancelTimeout: Cancel | undefined;
-  const timeout = new Promise<'too long'>((resolve) => {
-    cancelTimeout = clock.after(stopTimeoutMs, () => resolve('too long'));
-  });
   const gracefulStop = run.running
     .then((running) => running?.stop())
     .catch((error: unknown) => log.error('stopping failed', { error: messageOf(error) }));
-  if ((await Promise.race([gracefulStop, timeout])) === 'too long') log.error('the service did not stop in time');
-  cancelTimeout?.();
+  const outcome = await waitAtMost(clock, stopTimeoutMs, gracefulStop, 'too long');
+  if (outcome === 'too long') log.error('the service did not stop in time');
   run.network.close();
 }

@@ -50,6 +50,14 @@ export const systemClock: Clock = {
   lagAllowanceMs: () => 0,
 };
 
+/** Waits for a promise, but resolves with `otherwise` after `ms`. The work behind the promise isn't stopped. */
+export function waitAtMost<T, U>(clock: Clock, ms: number, promise: Promise<T>, otherwise: U): Promise<T | U> {
+  return new Promise((resolve, reject) => {
+    const cancel = clock.after(ms, () => resolve(otherwise));
+    promise.then(resolve, reject).finally(cancel);
+  });
+}
+
 /** A clock that can be advanced; its timers then fire as if the time had passed. */
 export interface MovableClock extends Clock {
   /**
