@@ -1,7 +1,6 @@
 /** An entry of an agent's `/monitor/statistics`. */
 export interface ContainerStatistics {
   readonly executor_id: string;
-  readonly source: string;
   readonly statistics: {
     /** Seconds since 1970. On cgroup v2, clusterd leaves it out for Docker's containers. */
     readonly timestamp?: number;

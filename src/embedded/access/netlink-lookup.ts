@@ -1,7 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import type { Endpoint } from '../../support/net/network.ts';
-import type { SocketLookup } from '../../support/net/socket-lookup.ts';
-import type { SocketOwner } from '../../support/net/socket-table.ts';
+import type { PendingLookup, SocketLookup } from '../../support/net/socket-lookup.ts';
 
 /**
  * This Perl script queries the kernel for one socket per input line, and prints its uid and inode, or an empty line.
@@ -20,12 +18,6 @@ const script = `
     my ($type, $state, $uid, $inode) = unpack 'x4S x11C x62L2', $answer . "\\0" x 100;
     print $type == 20 && $state != 10 ? "$uid $inode\\n" : "\\n";
   }`;
-
-interface PendingLookup {
-  local: Endpoint;
-  remote: Endpoint;
-  resolve(owner: SocketOwner | undefined | Promise<SocketOwner | undefined>): void;
-}
 
 export interface NetlinkLookup {
   lookup: SocketLookup;

@@ -2,17 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { type ClientRequest, type IncomingMessage, request as startRequest } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
+import type { ContainerID } from '../../protocols/mesos/types.ts';
 import { createRecordDecoder, encodeRecord } from '../../protocols/recordio.ts';
 import { HttpError } from '../../support/http/server.ts';
 import type { Network } from '../../support/net/network.ts';
 import { splitAddress } from '../../support/net/server-address.ts';
 import { getAgentAddress, readJsonResponse, readResponseText, type ServiceClient } from './service-client.ts';
-
-/** A container's id, with those of the containers around it. */
-interface ContainerId {
-  value: string;
-  parent?: ContainerId;
-}
 
 const server = new WebSocketServer({ noServer: true, maxPayload: 1 << 20 });
 /** Starts bash if it is installed, and otherwise sh. No user settings are read, since a task has no home folder. */
@@ -42,7 +37,7 @@ export function openShell(
     page.on('message', (data: Buffer, isBinary) => handleMessage(data, isBinary));
     try {
       const { agent, parent } = await findTask(services, taskId, disconnected.signal);
-      const id: ContainerId = { value: randomUUID(), parent };
+      const id: ContainerID = { value: randomUUID(), parent };
       const output = await launchShellSession(services, agent, id, disconnected.signal);
       const input = attachInput(network, agent, id, authorization);
       disconnected.signal.addEventListener('abort', () => input.destroy());
@@ -77,7 +72,7 @@ async function findTask(
   services: ServiceClient,
   taskId: string,
   signal: AbortSignal,
-): Promise<{ agent: string; parent: ContainerId }> {
+): Promise<{ agent: string; parent: ContainerID }> {
   const [{ tasks }, agents] = await Promise.all([
     services
       .mesos(`/tasks?task_id=${encodeURIComponent(taskId)}`, { signal })
@@ -97,13 +92,13 @@ interface Task {
   id: string;
   slave_id: string;
   state: string;
-  statuses: { container_status?: { container_id?: ContainerId } }[];
+  statuses: { container_status?: { container_id?: ContainerID } }[];
 }
 
 async function launchShellSession(
   services: ServiceClient,
   agent: string,
-  id: ContainerId,
+  id: ContainerID,
   signal: AbortSignal,
 ): Promise<IncomingMessage> {
   const call = {
@@ -136,7 +131,7 @@ async function launchShellSession(
 function attachInput(
   network: Network,
   agent: string,
-  id: ContainerId,
+  id: ContainerID,
   authorization: string | undefined,
 ): ClientRequest {
   const { host, port } = splitAddress(agent);

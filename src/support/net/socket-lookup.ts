@@ -6,10 +6,10 @@ import { findSockets, formatRowKey, type SocketOwner, type SocketTable, socketTa
 /** Finds the socket at the other end of a local connection; undefined if there is none (any more). */
 export type SocketLookup = (local: Endpoint, remote: Endpoint) => Promise<SocketOwner | undefined>;
 
-interface PendingLookup {
+export interface PendingLookup {
   local: Endpoint;
   remote: Endpoint;
-  resolve(owner: SocketOwner | undefined): void;
+  resolve(owner: SocketOwner | undefined | Promise<SocketOwner | undefined>): void;
 }
 
 /**
