@@ -205,12 +205,6 @@ export function retryWhileEngineDown<T>(
 }
 
 function toEngineError(status: number, text: string): EngineError {
-  return new EngineError(
-    status,
-    tryParseJson<{ message?: string }>(text)?.message ?? (text.trim() || `status ${status}`),
-  );
-}
-
-function tryParseJson<T>(text: string): T | undefined {
-  return valueOr(() => JSON.parse(text) as T, undefined);
+  const message = valueOr(() => (JSON.parse(text) as { message?: string }).message, undefined);
+  return new EngineError(status, message ?? (text.trim() || `status ${status}`));
 }

@@ -1,5 +1,6 @@
 // Filters the apps, and arranges them in the tree of groups that the Apps page shows.
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { byId } from '../../support/values/compare.ts';
 import { type Condition, needsAttention, type Workload } from './workloads.ts';
 
 export const healths = ['any', 'healthy', 'unhealthy', 'unchecked'] as const;
@@ -99,8 +100,4 @@ function buildGroupTree(workloads: readonly Workload[], base: string): Group {
     group.apps.push(workload);
   }
   return root;
-}
-
-function byId(a: { id: string }, b: { id: string }): number {
-  return a.id < b.id ? -1 : 1;
 }

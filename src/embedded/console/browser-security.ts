@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { hasHost } from '../../support/http/cross-site.ts';
 import { requestsWebSocket } from '../../support/http/websocket-only.ts';
 
 /**
@@ -42,10 +43,6 @@ export function findOriginViolation({
   if (fetchSite !== undefined && fetchSite !== 'same-origin' && fetchSite !== 'none')
     return "Other web pages can't use the console of a cluster";
   const isReadOnly = ['GET', 'HEAD'].includes(method) && !requestsWebSocket(headers);
-  if (isReadOnly || isSameOrigin(headers.origin, headers.host)) return undefined;
+  if (isReadOnly || hasHost(headers.origin ?? '', headers.host)) return undefined;
   return "Only the console's own page may make changes; programs can use the services directly";
-}
-
-function isSameOrigin(origin: string | undefined, host: string | undefined): boolean {
-  return origin !== undefined && URL.canParse(origin) && new URL(origin).host === host;
 }

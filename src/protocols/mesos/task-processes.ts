@@ -2,7 +2,7 @@
  * Finds the tasks of an embedded agent by the records in the sandboxes of its work folder, so that they can be listed,
  * paused or ended when the agent is gone.
  */
-import { type FileHandle, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemCode } from '../../support/errors.ts';
 import { listSubfolderNames, openRegularFile } from '../../support/files/file-io.ts';
@@ -45,12 +45,8 @@ function upgradeIdentity(leader: ProcessIdentity): ProcessIdentity {
 
 /** The record in a sandbox; undefined if there is none (yet). */
 export async function readTaskRecord(sandbox: string): Promise<TaskRecord | undefined> {
-  let handle: FileHandle;
-  try {
-    handle = await openRegularFile(join(sandbox, taskRecordFile));
-  } catch {
-    return undefined;
-  }
+  const handle = await openRegularFile(join(sandbox, taskRecordFile)).catch(() => undefined);
+  if (!handle) return undefined;
   try {
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(4096), 0, 4096, 0);
     const record = parseTaskRecord(buffer.toString('utf8', 0, bytesRead));

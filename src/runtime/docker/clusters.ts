@@ -27,11 +27,7 @@ export async function findClustersInDocker(docker: Docker, root: string): Promis
   for (const { Labels } of volumes.Volumes ?? []) count('volume', Labels);
   return [...countsByCluster].map(([name, counts]) => ({
     name,
-    parts: [...counts].map(([what, n]) => `${n} ${plural(what, n)}`).join(', '),
+    parts: [...counts].map(([what, n]) => `${n} ${what}${n === 1 ? '' : 's'}`).join(', '),
     hasVolumes: counts.has('volume'),
   }));
-}
-
-function plural(what: string, n: number): string {
-  return n === 1 ? what : `${what}s`;
 }

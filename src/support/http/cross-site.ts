@@ -61,7 +61,7 @@ function isAllowedHost(host: string, allowed: PageRules['allowedHosts']): boolea
   return allowed.names.includes(host);
 }
 
-function hasHost(url: string, host: string | undefined): boolean {
+export function hasHost(url: string, host: string | undefined): boolean {
   return URL.canParse(url) && new URL(url).host === host;
 }
 

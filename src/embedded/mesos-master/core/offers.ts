@@ -1,5 +1,6 @@
 import { addResources, toPreRefinementForm, unallocate } from '../../../protocols/mesos/resources.ts';
 import type { Filters, Offer as OfferMessage, Resource } from '../../../protocols/mesos/types.ts';
+import { splitAddress } from '../../../support/net/server-address.ts';
 import type { Agent, Framework, MesosCluster, Offer } from './model.ts';
 
 const defaultRefuseSeconds = 5;
@@ -75,6 +76,8 @@ export function toOfferMessage(cluster: MesosCluster, framework: Framework, offe
   const agent = cluster.agents.get(offer.agentId)!;
   const executors = [...agent.executors.values()].filter((executor) => executor.frameworkId === framework.id);
   const { attributes, domain } = agent.info;
+  // The pid has the form `slave(1)@ip:port`.
+  const { host: ip, port } = splitAddress(agent.pid.slice(agent.pid.indexOf('@') + 1));
   const multiRole = framework.capabilities.has('MULTI_ROLE');
   return {
     id: { value: offer.id },
@@ -83,7 +86,7 @@ export function toOfferMessage(cluster: MesosCluster, framework: Framework, offe
     hostname: agent.info.hostname,
     url: {
       scheme: 'http',
-      address: { hostname: agent.info.hostname, ip: pidAddress(agent.pid).ip, port: pidAddress(agent.pid).port },
+      address: { hostname: agent.info.hostname, ip, port },
       path: '/slave(1)',
     },
     ...(domain ? { domain } : {}),
@@ -101,11 +104,4 @@ function resourceFor(framework: Framework, resource: Resource): Resource {
   if (framework.capabilities.has('MULTI_ROLE')) return converted;
   const { allocation_info: _, ...stripped } = converted;
   return stripped;
-}
-
-/** The IP and port in `slave(1)@ip:port`. */
-function pidAddress(pid: string): { ip: string; port: number } {
-  const at = pid.indexOf('@') + 1;
-  const colon = pid.lastIndexOf(':');
-  return { ip: pid.slice(at, colon), port: Number(pid.slice(colon + 1)) };
 }
