@@ -3,6 +3,7 @@ import { createLeaderLatch } from '../../protocols/zookeeper/latch.ts';
 import type { Acl } from '../../protocols/zookeeper/records.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Clock } from '../../support/time/clock.ts';
+import { waitForNotification } from '../../support/time/clock.ts';
 import type { Leadership, LeaderView } from './http/proxy.ts';
 
 export interface MarathonElectionOptions {
@@ -62,16 +63,7 @@ export function joinMarathonElection(options: MarathonElectionOptions): Marathon
       // and will expire soon.
       return hostPort === undefined || hostPort === id ? { kind: 'pending' } : { kind: 'other', hostPort };
     },
-    changed: (timeoutMs) =>
-      new Promise((resolve) => {
-        const done = () => {
-          cancel();
-          listeners.delete(done);
-          resolve();
-        };
-        const cancel = clock.after(timeoutMs, done);
-        listeners.add(done);
-      }),
+    changed: (timeoutMs) => waitForNotification(clock, timeoutMs, listeners),
     setServing(isServing) {
       isServingAsLeader = isServing;
       notifyListeners();

@@ -1,5 +1,6 @@
 import { longestWaitMs } from '../../protocols/mesos/state-tag.ts';
 import type { Clock } from '../../support/time/clock.ts';
+import { waitForNotification } from '../../support/time/clock.ts';
 import type { ClusterEvent } from './core/model.ts';
 
 /**
@@ -42,16 +43,7 @@ export function createStateWaits(masterId: string, clock: Clock): StateWaits {
     },
     tag,
     waitForChange: (knownTag) =>
-      new Promise((resolve) => {
-        if (knownTag !== tag()) return resolve();
-        const stopWaiting = () => {
-          cancel();
-          waiters.delete(stopWaiting);
-          resolve();
-        };
-        const cancel = clock.after(longestWaitMs, stopWaiting);
-        waiters.add(stopWaiting);
-      }),
+      knownTag === tag() ? waitForNotification(clock, longestWaitMs, waiters) : Promise.resolve(),
     close: releaseAll,
   };
 }

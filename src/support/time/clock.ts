@@ -58,6 +58,19 @@ export function waitAtMost<T, U>(clock: Clock, ms: number, promise: Promise<T>, 
   });
 }
 
+/** Joins the listeners until their next call, or for at most `ms`. */
+export function waitForNotification(clock: Clock, ms: number, listeners: Set<() => void>): Promise<void> {
+  return new Promise((resolve) => {
+    const done = () => {
+      cancel();
+      listeners.delete(done);
+      resolve();
+    };
+    const cancel = clock.after(ms, done);
+    listeners.add(done);
+  });
+}
+
 /** A clock that can be advanced; its timers then fire as if the time had passed. */
 export interface MovableClock extends Clock {
   /**
