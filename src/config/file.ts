@@ -155,14 +155,12 @@ function describeIssue(
       return errorHere(`must be ${issue.values.map((allowed) => JSON.stringify(allowed)).join(' or ')}${advice}`);
     }
     case 'invalid_union': {
-      // The alternative that matched furthest is probably the one that was meant.
-      const alternatives = issue.errors.map((issues) => issues.flatMap((inner) => describeIssue(inner, checked, path)));
-      const deepest = (errors: SchemaValidationError[]) => Math.max(0, ...errors.map((each) => each.path.length));
-      const matchingTypeIndex = issue.errors.findIndex((issues) =>
+      // The alternative whose type fits is probably the one that was meant.
+      const meant = issue.errors.find((issues) =>
         issues.every((inner) => inner.code !== 'invalid_type' || inner.path.length > 0),
       );
-      const best = alternatives[matchingTypeIndex] ?? alternatives.toSorted?.((a, b) => deepest(b) - deepest(a))[0];
-      if (matchingTypeIndex >= 0 && best?.length) return best;
+      const errors = (meant ?? []).flatMap((inner) => describeIssue(inner, checked, path));
+      if (errors.length > 0) return errors;
       const expected = issue.errors.flatMap((issues) =>
         issues.flatMap((inner) => (inner.code === 'invalid_type' && inner.path.length === 0 ? [inner.expected] : [])),
       );
