@@ -224,6 +224,13 @@ export function chooseComponentEngine(
   return name && imageSets[imageSetOf(config, name)].images[component] === undefined ? 'embedded' : engine;
 }
 
+/** Lists the components that run as upstream programs instead of embedded servers. */
+export function listUpstreamComponents(config: ImageSettings, engine: Engine, imageSet?: ImageSetName): Component[] {
+  return listEnabledComponents(config).filter(
+    (component) => chooseComponentEngine(config, engine, component, imageSet) === 'mesos',
+  );
+}
+
 /** An image, as a component of a cluster uses it. */
 export interface ChosenImage extends ComponentImage {
   component: Component;
@@ -320,9 +327,7 @@ export function listNeededImages(
   suitable: ImageSetName,
   clusterdTag?: string,
 ): NeededImage[] {
-  const upstreamComponents = listEnabledComponents(config).filter(
-    (component) => chooseComponentEngine(config, engine, component, suitable) === 'mesos',
-  );
+  const upstreamComponents = listUpstreamComponents(config, engine, suitable);
   const cli = upstreamComponents.includes('mesos-agent') ? chooseDockerCliImage(config, suitable) : undefined;
   return [
     ...upstreamComponents.map((component) => chooseImage(config, component, suitable, clusterdTag)),

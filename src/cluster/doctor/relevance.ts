@@ -1,8 +1,9 @@
 // Selects the checks that concern the user's cluster, so that `doctor` doesn't describe every kind of cluster.
+
+import { listUpstreamComponents } from '../../components/image-sets.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
-import { listUpstreamComponents } from '../up/choose-runtime.ts';
 import type { DoctorCheck } from './check.ts';
 
 /** The user's cluster if it exists, and the configuration if it is valid. */

@@ -1,5 +1,7 @@
 // The two controls that make tests repeatable, a random seed and an adjustable clock. Only embedded servers support
 // them.
+
+import { listUpstreamComponents } from '../../components/image-sets.ts';
 import type { ClusterConfig, Engine } from '../../config/types.ts';
 import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
@@ -7,7 +9,6 @@ import { appComponents } from '../../protocols/components.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { settleAll } from '../../support/async/promises.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { listUpstreamComponents } from '../up/choose-runtime.ts';
 
 /**
  * Rejects a seed for a cluster with upstream programs, which draw their own random numbers.

@@ -1,4 +1,6 @@
 // The step of `up` in which the runtime reserves the cluster's allocation: the addresses, ports and folders of its nodes.
+
+import { listUpstreamComponents } from '../../components/image-sets.ts';
 import { listEnabledComponents } from '../../config/enabled-components.ts';
 import type { ClusterConfig, Engine } from '../../config/types.ts';
 import type { Allocation, NodeAllocation } from '../../plan/types.ts';
@@ -10,7 +12,6 @@ import { withCredentials } from '../access/credentials.ts';
 import type { ClusterContext } from '../context.ts';
 import { reportMissingParts, reportSubnetChange } from '../nodes/missing-parts.ts';
 import { type ClusterRecord, isPlanned } from '../state/record.ts';
-import { listUpstreamComponents } from './choose-runtime.ts';
 import { canFallBack, fallBackToProcesses } from './docker-fallback.ts';
 import type { UpRun } from './run.ts';
 

@@ -3,8 +3,8 @@ import {
   chooseSuitableImageSet,
   clusterdTags,
   listNeededImages,
+  listUpstreamComponents,
 } from '../../components/image-sets.ts';
-import { listEnabledComponents } from '../../config/enabled-components.ts';
 import { findForbiddenEngineMixes } from '../../config/rules.ts';
 import type { ClusterConfig, Engine, ImageSetName, RuntimeKind } from '../../config/types.ts';
 import type { Component } from '../../protocols/components.ts';
@@ -160,17 +160,6 @@ function explainChoice(autoChoices: readonly string[]): string | undefined {
 
 function lowerFirst(text: string): string {
   return text.charAt(0).toLowerCase() + text.slice(1);
-}
-
-/** Lists the components that run as upstream programs instead of embedded servers. */
-export function listUpstreamComponents(
-  config: Pick<ClusterConfig, 'components' | 'images'>,
-  engine: Engine,
-  imageSet?: ImageSetName,
-): Component[] {
-  return listEnabledComponents(config).filter(
-    (component) => chooseComponentEngine(config, engine, component, imageSet) === 'mesos',
-  );
 }
 
 function needsDockerError(what: string, docker: DockerDetection | undefined): DevclusterError {

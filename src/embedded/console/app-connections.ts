@@ -2,8 +2,9 @@ import type { Socket } from 'node:net';
 import { systemCode } from '../../support/errors.ts';
 import { HttpError } from '../../support/http/server.ts';
 import type { Network } from '../../support/net/network.ts';
+import type { ServerAddress } from '../../support/net/server-address.ts';
 import type { Clock } from '../../support/time/clock.ts';
-import type { AppInstance, AppInstances } from './app-instances.ts';
+import type { AppInstances } from './app-instances.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 
 /** One request to an app, for which several instances may be tried. */
@@ -17,7 +18,7 @@ export interface Visit {
 }
 
 export interface AppConnection {
-  instance: AppInstance;
+  instance: ServerAddress;
   socket: Socket;
 }
 
@@ -62,7 +63,7 @@ export async function connectToApp(
 export function recordInstanceFailure(
   { instances, clock }: AppProxyDependencies,
   visit: Visit,
-  instance: AppInstance,
+  instance: ServerAddress,
   error: Error,
 ): void {
   instances.failed(instance);
@@ -74,11 +75,11 @@ export function recordInstanceFailure(
 function connectToAny(
   dependencies: AppProxyDependencies,
   visit: Visit,
-  instances: readonly AppInstance[],
+  instances: readonly ServerAddress[],
 ): Promise<AppConnection | undefined> {
   const { network, clock } = dependencies;
   const untried = [...instances];
-  const connectingSockets = new Map<Socket, AppInstance>();
+  const connectingSockets = new Map<Socket, ServerAddress>();
   return new Promise((resolve) => {
     let cancelTimer = () => {};
     const finish = (connection?: AppConnection) => {
@@ -109,9 +110,9 @@ function connectToAny(
   });
 }
 
-const addressOf = ({ host, port }: AppInstance) => `${host}:${port}`;
+const addressOf = ({ host, port }: ServerAddress) => `${host}:${port}`;
 
-function describeConnectFailure(instance: AppInstance, error: Error): string {
+function describeConnectFailure(instance: ServerAddress, error: Error): string {
   const address = addressOf(instance);
   return systemCode(error) === 'ECONNREFUSED'
     ? `Nothing listens at ${address}. Unless the app is just starting, it must listen there: at $HOST or all addresses, on the port in $PORT0`

@@ -3,15 +3,11 @@
  * be killed at any moment; simultaneous requests share a lookup.
  */
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
+import type { ServerAddress } from '../../support/net/server-address.ts';
 import type { Clock } from '../../support/time/clock.ts';
 import { waitAtMost } from '../../support/time/clock.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
-
-export interface AppInstance {
-  host: string;
-  port: number;
-}
 
 export interface AppInstances {
   /**
@@ -24,11 +20,11 @@ export interface AppInstances {
    */
   findUsable(name: string, since?: number): Promise<UsableInstances | undefined>;
   /** Reports that an instance doesn't respond, so that others are tried before it for a while. */
-  failed(instance: AppInstance): void;
+  failed(instance: ServerAddress): void;
 }
 
 interface UsableInstances {
-  instances: readonly AppInstance[];
+  instances: readonly ServerAddress[];
   /** The explanation for the user in case `instances` is empty. */
   emptyReason: string;
 }
@@ -82,7 +78,7 @@ export function createAppInstances(
     return waitAtMost(clock, Math.max(0, at + waitMs - now), app, cached.app).catch(() => cached.app);
   };
 
-  const hasFailed = ({ host, port }: AppInstance) =>
+  const hasFailed = ({ host, port }: ServerAddress) =>
     clock.monotonic() - (failures.get(`${host}:${port}`) ?? Number.NEGATIVE_INFINITY) < avoidMs;
   return {
     async findUsable(name, since) {
@@ -90,7 +86,7 @@ export function createAppInstances(
       if (!usable) return undefined;
       const hosts = [...new Set(usable.instances.map(({ host }) => host))];
       const unresponsive = await Promise.all(hosts.map((host) => isUnresponsive(host, waitMs)));
-      const isLast = (instance: AppInstance) =>
+      const isLast = (instance: ServerAddress) =>
         hasFailed(instance) || unresponsive[hosts.indexOf(instance.host)] === true;
       return { ...usable, instances: moveToEnd(usable.instances, isLast) };
     },
@@ -114,7 +110,7 @@ interface App {
   versionInfo?: { lastConfigChangeAt: string };
 }
 
-interface Task extends Pick<AppInstance, 'host'> {
+interface Task extends Pick<ServerAddress, 'host'> {
   id: string;
   state: string;
   version?: string;

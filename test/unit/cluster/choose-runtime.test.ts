@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { withCredentials } from '../../../src/cluster/access/credentials.ts';
-import { chooseRuntimeAndEngine, listUpstreamComponents } from '../../../src/cluster/up/choose-runtime.ts';
+import { chooseRuntimeAndEngine } from '../../../src/cluster/up/choose-runtime.ts';
+import { listUpstreamComponents } from '../../../src/components/image-sets.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../src/config/types.ts';
 import type { DockerDetection } from '../../../src/runtime/docker/engine/detect.ts';
