@@ -1,3 +1,4 @@
+import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { resolveClusterName } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -43,7 +44,5 @@ async function createTarArchive(folder: string, files: readonly BundleFile[]): P
   const archive = createPack();
   for (const { name, content } of files) archive.entry({ name: `${folder}/${name}`, mode: 0o600 }, content);
   archive.finalize();
-  const chunks: Buffer[] = [];
-  for await (const chunk of archive as AsyncIterable<Buffer>) chunks.push(chunk);
-  return Buffer.concat(chunks);
+  return buffer(archive);
 }

@@ -9,7 +9,7 @@ import { readTextIfExists } from '../../support/files/file-io.ts';
 import type { ClusterPaths } from '../paths.ts';
 import { containerName, isHost } from './container-specs.ts';
 import { packToBuffer, type TarEntry } from './engine/archive.ts';
-import { statusOf } from './engine/errors.ts';
+import { ignoreStatuses } from './engine/errors.ts';
 import { secretsDir } from './reserve.ts';
 
 /** The files that nodes get at each start and by `putSecrets`. They may change without a container being replaced. */
@@ -58,19 +58,14 @@ export async function putSecrets(
 ): Promise<void> {
   const archive = await packToBuffer(secrets);
   const hosts = plan.nodes.flatMap(({ units }) => units.filter(isHost));
-  await settleAll(
-    hosts.map(async (unit) => {
-      const container = docker.getContainer(containerName(plan, unit));
-      try {
-        await container.putArchive(archive, { path: '/' });
-        if (removed.length === 0) return;
-        const files = removed.map((name) => `${secretsDir}/${name}`);
-        const removal = await container.exec({ Cmd: ['rm', '-f', '--', ...files] });
-        await removal.start({ Detach: true });
-      } catch (error) {
-        // 409: it isn't running, and gets the secrets when it starts.
-        if (statusOf(error) !== 404 && statusOf(error) !== 409) throw error;
-      }
-    }),
-  );
+  const containers = hosts.map((unit) => docker.getContainer(containerName(plan, unit)));
+  const replaceIn = async (container: Docker.Container) => {
+    await container.putArchive(archive, { path: '/' });
+    if (removed.length === 0) return;
+    const files = removed.map((name) => `${secretsDir}/${name}`);
+    const removal = await container.exec({ Cmd: ['rm', '-f', '--', ...files] });
+    await removal.start({ Detach: true });
+  };
+  // 409: it isn't running, and gets the secrets when it starts.
+  await settleAll(containers.map((container) => ignoreStatuses(replaceIn(container), 404, 409)));
 }

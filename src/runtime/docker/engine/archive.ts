@@ -1,4 +1,5 @@
 import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Pack, pack } from 'tar-stream';
 
@@ -51,10 +52,8 @@ async function write(archive: Pack, entries: readonly TarEntry[]): Promise<void>
 }
 
 /** Creates a small archive in memory. */
-export async function packToBuffer(entries: readonly TarEntry[]): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of packArchive(entries)) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
+export function packToBuffer(entries: readonly TarEntry[]): Promise<Buffer> {
+  return buffer(packArchive(entries));
 }
 
 /** The content of the first file in an archive; undefined if there is none. @throws Error for an incomplete archive */
