@@ -1,6 +1,5 @@
-import { matchesWildcard } from '../support/text/wildcard.ts';
-
 /** `network.blocked`: which names it matches, and how the embedded Mesos-DNS reports their look-ups. */
+import { matchesWildcard } from '../support/text/wildcard.ts';
 
 /** The route of the embedded Mesos-DNS that lists its {@link BlockedLookup}s. */
 export const blockedLookupsPath = '/devcluster/blocked';

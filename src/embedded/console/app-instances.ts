@@ -4,8 +4,7 @@
  */
 import { showKillingParameter } from '../../protocols/marathon/killing.ts';
 import type { ServerAddress } from '../../support/net/server-address.ts';
-import type { Clock } from '../../support/time/clock.ts';
-import { waitAtMost } from '../../support/time/clock.ts';
+import { type Clock, waitAtMost } from '../../support/time/clock.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 

@@ -3,8 +3,7 @@ import { systemCode } from '../../support/errors.ts';
 import { httpCall } from '../../support/http/client.ts';
 import type { Network } from '../../support/net/network.ts';
 import { splitAddress } from '../../support/net/server-address.ts';
-import type { Clock } from '../../support/time/clock.ts';
-import { waitAtMost } from '../../support/time/clock.ts';
+import { type Clock, waitAtMost } from '../../support/time/clock.ts';
 
 /**
  * Checks whether a node is unresponsive: it accepts connections without serving them, as while it is paused.

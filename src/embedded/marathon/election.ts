@@ -2,8 +2,7 @@ import type { ZooKeeperClient } from '../../protocols/zookeeper/client.ts';
 import { createLeaderLatch } from '../../protocols/zookeeper/latch.ts';
 import type { Acl } from '../../protocols/zookeeper/records.ts';
 import type { Logger } from '../../support/logging/logger.ts';
-import type { Clock } from '../../support/time/clock.ts';
-import { waitForNotification } from '../../support/time/clock.ts';
+import { type Clock, waitForNotification } from '../../support/time/clock.ts';
 import type { Leadership, LeaderView } from './http/proxy.ts';
 
 export interface MarathonElectionOptions {

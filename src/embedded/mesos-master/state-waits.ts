@@ -1,6 +1,5 @@
 import { longestWaitMs } from '../../protocols/mesos/state-tag.ts';
-import type { Clock } from '../../support/time/clock.ts';
-import { waitForNotification } from '../../support/time/clock.ts';
+import { type Clock, waitForNotification } from '../../support/time/clock.ts';
 import type { ClusterEvent } from './core/model.ts';
 
 /**

@@ -2,8 +2,7 @@ import type { ControlEvent, HostedService, ServiceState, ServiceStatus } from '.
 import { messageOf } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import type { Network } from '../../support/net/network.ts';
-import type { Cancel, Clock } from '../../support/time/clock.ts';
-import { waitAtMost } from '../../support/time/clock.ts';
+import { type Cancel, type Clock, waitAtMost } from '../../support/time/clock.ts';
 import { type PortHooks, type RunningService, type ServiceExit, StartError, type StartService } from '../service.ts';
 import { computeServiceRestartDelay } from './backoff.ts';
 
