@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Component } from '../../protocols/components.ts';
 import type { Access, ControlEvent, HostSpec } from '../../protocols/control.ts';
+import { valueOr } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import { type Admission, createNetwork } from '../../support/net/network.ts';
 import { createPeerKeys } from '../../support/net/peer-keys.ts';
@@ -97,12 +98,8 @@ function logEvent(log: Logger, event: ControlEvent): void {
 /** Counts the node's starts in a file. The count is part of the seed, so that a restarted node generates new ids. */
 function incrementStartCount(spec: HostSpec): number {
   const file = `${spec.pidFile}.starts`;
-  let count = 1;
-  try {
-    count += Number(readFileSync(file, 'utf8'));
-  } catch {
-    // This is the first start.
-  }
+  // At the first start, there is no file.
+  const count = 1 + valueOr(() => Number(readFileSync(file, 'utf8')), 0);
   try {
     // Overwriting the file needs no free disk space, and leaves no old digits, since the number only grows.
     writeFileSync(file, String(count), { mode: 0o600, flag: count === 1 ? 'w' : 'r+' });

@@ -4,7 +4,7 @@ import { nodeDefaults } from '../../config/settings.ts';
 import type { Allocation, NodeAllocation, PortRange } from '../../plan/types.ts';
 import { mergeRanges } from '../../protocols/mesos/ranges.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
 import type { AllocationRequest } from '../types.ts';
 import { findPortRange, rotateByKey, taskPortSpaces } from './candidates.ts';
 import { claimedPorts, resourcesOverlap } from './claims.ts';
@@ -137,11 +137,7 @@ export function assertLocalPortsUnclaimed(node: string, kept: LocalPorts, taken:
 
 /** The ports that the system uses for outgoing connections; if unknown, IANA's range. */
 export function ephemeralPorts(): PortRange {
-  try {
-    const [begin, end] = readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8').trim().split(/\s+/).map(Number);
-    if (begin && end) return { begin, end };
-  } catch {
-    // Not Linux.
-  }
-  return { begin: 49_152, end: 65_535 };
+  const range = valueOr(() => readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8'), '');
+  const [begin, end] = range.trim().split(/\s+/).map(Number);
+  return begin && end ? { begin, end } : { begin: 49_152, end: 65_535 };
 }
