@@ -57,12 +57,14 @@ async function startAndCommands() {
 }
 
 async function samples() {
-  const plain = [];
+  const up = [];
   const healthy = [];
   const down = [];
   const running = [];
   for (let i = 0; i < Math.max(2, runs >> 1); i++) {
-    plain.push((await devcluster(env, 'up', '--no-samples')).seconds);
+    up.push((await devcluster(env, 'up')).seconds);
+    await devcluster(env, 'down');
+    await devcluster(env, 'up', '--no-samples');
     const status = await json('status');
     const started = performance.now();
     const deploying = devcluster(env, 'samples', 'deploy');
@@ -75,6 +77,7 @@ async function samples() {
     healthy.push((performance.now() - started) / 1000);
     down.push((await devcluster(env, 'down')).seconds);
   }
+  report('up with samples', median(up), 's');
   report('samples: first level running after', median(running), 's', 'at most 1.5');
   report('samples: all healthy after', median(healthy), 's', 'at most 5');
   report('down with samples', median(down), 's', 'at most 0.7');
