@@ -65,7 +65,8 @@ it('reads a service that extends itself', async () => {
 
 it('reports an invalid file once', async () => {
   const reported: string[] = [];
-  const repository = await openRepository({ 'compose.yml': 'a: [', 'a/compose.yml': { services: base } });
-  expect(listComposeServices(repository, (file) => reported.push(file))).toHaveLength(2);
+  const web = { extends: { file: '../compose.yml', service: 'web' } };
+  const repository = await openRepository({ 'compose.yml': 'a: [', 'a/compose.yml': { services: { web } } });
+  expect(listComposeServices(repository, (file) => reported.push(file))).toHaveLength(1);
   expect(reported).toEqual(['compose.yml']);
 });

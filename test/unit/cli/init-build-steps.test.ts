@@ -249,6 +249,13 @@ describe('npm', () => {
     expect(text).toMatch(/^# +before: .*npm run build/m);
   });
 
+  it('leaves a known goal as a comment too if it shares its step with a script', async () => {
+    const files = withScripts({ build: './upload' }, 'target/web.jar dist');
+    const { item, text } = await init({ ...files, 'pom.xml': pom('web') });
+    expect(item.before).toBeUndefined();
+    expect(text).toMatch(/^# +before: "mvn .* && npm run build/m);
+  });
+
   it("knows TypeScript's folder, and no other", async () => {
     const files = { 'tsconfig.json': '{"compilerOptions": {\n// "outDir": "certs",\n"outDir": "./lib"}}' };
     expect((await init({ ...withScripts({ build: 'tsc' }, 'lib'), ...files })).item.outputs).toEqual(['lib']);

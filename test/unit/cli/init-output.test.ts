@@ -175,7 +175,7 @@ describe('without --build', () => {
   });
 });
 
-it.for(['-', '/dev/fd/63'])('rejects the pipe %s beside a file', async (pipe) => {
+it.for(['/dev/fd/63', '-'])('rejects the pipe %s beside a file', async (pipe) => {
   expect(await init({ 'web.json': app('/web') }, '--from', 'web.json', pipe)).toMatchObject({
     code: 2,
     stderr: expect.stringContaining("--from can't read a pipe"),
@@ -191,6 +191,19 @@ describe('the file', () => {
       ),
       unsolved: [],
     });
+
+  it('has the number of nodes that was asked for', async () => {
+    expect((await init({ 'web.json': app('/web') }, '--from', 'web.json', '--nodes', '1')).config.nodes).toBe(1);
+  });
+
+  it("isn't written if the fixes together exceed one of its limits", async () => {
+    const hosts = Array.from({ length: 1001 }, (_, i) => `h${i}.example.com:1`);
+    expect(await init({ 'web.json': { id: '/web', cmd: hosts.join(' ') } })).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("can't load: network.blocked: has 1001 names; at most 1000 are allowed"),
+      text: '',
+    });
+  });
 
   it('has a line for each path if they exceed 100 columns', () => {
     const [a, b] = ['a'.repeat(45), 'b'.repeat(45)];

@@ -9,6 +9,7 @@ import { loadConfig } from '../../../src/config/load.ts';
 import { readDefinitions } from '../../../src/operations/definitions/read.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { app, createRepository, dockerfile, type Files, init, initIn } from './init-repository.ts';
+import { createProject, recordCluster, startCommand } from './recorded-cluster.ts';
 
 const search = ['--from', '.', '--build'];
 const accept = (files: Files) => init(files, ...search, '--accept-proposals');
@@ -299,6 +300,10 @@ describe("the shell's variable", () => {
     expect(await read(database, { id: undefined })).toHaveLength(1);
   });
 
+  it('is asked for while the patch that replaces it is a comment', async () => {
+    expect((await init(web(database))).stdout).toContain('Set DB_SECRET for the secrets');
+  });
+
   it.for(['DB_SECRET', 'API_TOKEN'])('must be set if %s stands in another field', async (name) => {
     await expect(read({ ...database, OTHER_TOKEN: `\${${name}}` })).rejects.toThrow(`${name}, which isn't set`);
   });
@@ -310,6 +315,14 @@ describe('the runtime', () => {
   it('is Docker for a file with `build`, unless --runtime was given', async () => {
     const results = [await init(files), await init(files, ...search, '--runtime', 'auto'), await init(web({}))];
     expect(results.map(({ config }) => config.runtime)).toEqual(['docker', undefined, undefined]);
+  });
+
+  it("isn't Docker if the cluster already runs as local processes", async () => {
+    const project = await createProject({ ...files, 'devcluster.yml': { name: 'shop', nodes: 1 } });
+    await recordCluster(project, 'http://cluster.invalid');
+    expect(await startCommand(project, 'init', ...search, '--yes').exitCode).toBe(0);
+    const config = parse(await readFile(join(project.cwd, 'devcluster.yml'), 'utf8'));
+    expect([config.build, config.runtime]).toEqual([[{ app: '/web', context: '.' }], undefined]);
   });
 
   it('can be appended to that file once', async () => {

@@ -1,11 +1,16 @@
 // Which files `init --from` takes as definitions, and why it leaves out others.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: The files are templates for a shell.
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readlinkSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { findCandidates } from '../../../../src/apps/discovery/candidates.ts';
-import { repairId } from '../../../../src/apps/discovery/names.ts';
-import type { Repository } from '../../../../src/apps/discovery/repository.ts';
+import { repairId, toIdFromPath } from '../../../../src/apps/discovery/names.ts';
+import { listRepository, type Repository, readText } from '../../../../src/apps/discovery/repository.ts';
 import { chooseVariants } from '../../../../src/apps/discovery/variants.ts';
-import { app, type Files } from '../../cli/init-repository.ts';
+import { valueOr } from '../../../../src/support/errors.ts';
+import { skipped, skippedWithout } from '../../../support/skipped.ts';
+import { app, createRepository, type Files } from '../../cli/init-repository.ts';
 import { openRepository, toCandidates } from './repository.ts';
 
 async function search(files: Files, expected: string[] = []) {
@@ -201,3 +206,29 @@ it.for([
 ] as const)('repairs the id %s as %s', ([id, repaired]) => {
   expect(repairId(id, 'shop')).toBe(repaired);
 });
+
+it("derives an id from a file's path, or else from the folder's name", () => {
+  expect(['deploy/orders.json', 'marathon.json'].map((path) => toIdFromPath(path, 'shop'))).toEqual([
+    '/orders',
+    '/shop',
+  ]);
+});
+
+it.skipIf(skippedWithout('git', 'ignored files'))(
+  'skips what git ignores in a subfolder of a working tree',
+  async () => {
+    const root = await createRepository({ 'a.json': '', 'b.json': '', '../.gitignore': 'b.json' });
+    execFileSync('git', ['init', '--quiet'], { cwd: dirname(root) });
+    expect((await listRepository(root, ['.'])).files).toEqual(['a.json']);
+  },
+);
+
+it.skipIf(skipped(existsSync('/proc/self/fd'), 'open files', 'needs /proc'))(
+  'closes a file after reading it',
+  async () => {
+    const root = await createRepository({ 'a.json': '{}' });
+    expect(readText({ root }, 'a.json')).toBe('{}');
+    const open = readdirSync('/proc/self/fd').map((name) => valueOr(() => readlinkSync(`/proc/self/fd/${name}`), ''));
+    expect(open.filter((path) => path.startsWith(root))).toEqual([]);
+  },
+);

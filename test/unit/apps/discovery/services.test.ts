@@ -44,7 +44,10 @@ const fixesOf = (proposals: ServiceProposal[]) =>
     {},
     ...proposals
       .flatMap(({ findings }) => findings)
-      .map(({ fix }) => (fix?.type === 'setting' ? { [fix.path.join(' ')]: fix.value } : fix?.edits?.set)),
+      .map(({ fix }) => {
+        if (fix?.type === 'setting') return { [fix.path.join(' ')]: fix.value };
+        return fix?.type === 'patch' ? fix.edits.set : {};
+      }),
   );
 
 const hostOf = (entry: string) => `${entry}.catalog.marathon.mesos`;
