@@ -1,14 +1,17 @@
 import { execFile } from 'node:child_process';
-import { once } from 'node:events';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { getEventListeners, once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { createServer as createTlsServer } from 'node:tls';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createProber } from '../../../../src/embedded/marathon/probe.ts';
 import { createTaskProber } from '../../../../src/embedded/mesos-agent/tasks/probe.ts';
+import { probeHttp } from '../../../../src/support/http/probe.ts';
 import { createNetwork } from '../../../../src/support/net/network.ts';
 import { createSelfSigned } from '../../../../src/support/secrets/x509.ts';
 import { systemClock } from '../../../../src/support/time/clock.ts';
+import { MemorySocket } from '../../../support/memory-socket.ts';
 import { skippedWithout } from '../../../support/skipped.ts';
 
 const ok = (headers: string, body = 'ok') => `HTTP/1.1 200 OK\r\n${headers}\r\n\r\n${body}`;
@@ -35,6 +38,9 @@ const refused = Object.entries({
   'a length that is no number': ok('Content-Length: x'),
   'endless redirects': 'HTTP/1.1 302 Found\nLocation: /\n\n',
 });
+
+let selfSigned: Promise<string> | undefined;
+const loadPem = () => (selfSigned ??= createSelfSigned('other.test'));
 
 async function startApp(respond: string | ((request: string, socket: Socket) => void)): Promise<number> {
   const server = createServer((socket) => {
@@ -68,7 +74,7 @@ describe("an agent's HTTP check", () => {
   });
 
   it('accepts any certificate, and keeps the reason why a connection for HTTPS fails', async () => {
-    const pem = await createSelfSigned('other.test');
+    const pem = await loadPem();
     const server = createTlsServer({ key: pem, cert: pem }, (socket) =>
       socket.on('error', () => {}).once('data', () => socket.end('HTTP/1.1 200 OK\n\nok')),
     );
@@ -107,4 +113,56 @@ describe("an agent's HTTP check", () => {
 it.each(accepted)("Marathon's HTTP check accepts a response with %s", async (_, response) => {
   const url = `http://127.0.0.1:${await startApp(response)}/`;
   expect(await createProber(createNetwork()).probe(url, 30_000, 100)).toMatchObject({ status: 200, body: 'ok' });
+});
+
+describe('a probe', () => {
+  function startProbe(url: string) {
+    const [app, abort] = [new MemorySocket(), new AbortController()];
+    const probe = { network: { connect: () => app.socket }, userAgent: 'test', signal: abort.signal };
+    const result = probeHttp(new URL(url), probe, ({ body }) => text(body)).catch((error: Error) => error.message);
+    return { app, abort, result };
+  }
+
+  it("sends the URL's credentials, reads a body that comes late, and leaves nothing open", async () => {
+    const { app, abort, result } = startProbe('http://me:p%40ss@web.test/health?a');
+    await app.receive(ok('Content-Length: 2', ''), 'o', 'k');
+    expect(await result).toBe('ok');
+    expect(app.sent).toBe(
+      'GET /health?a HTTP/1.1\r\nHost: web.test\r\nUser-Agent: test\r\nAccept: */*\r\nConnection: close\r\n' +
+        `Authorization: Basic ${btoa('me:p@ss')}\r\n\r\n`,
+    );
+    expect([app.destroyed, getEventListeners(abort.signal, 'abort')]).toEqual([true, []]);
+  });
+
+  it.each([
+    ['ftp: is not a protocol of health checks', 'ftp://web.test/', []],
+    ['the app switched protocols', 'http://web.test/', ['HTTP/1.1 101 \r\n\r\n', null]],
+    ['the app closed the connection without a response', 'http://web.test/', [null]],
+    ['aborted', 'http://web.test/', []],
+  ])('fails with "%s"', async (message, url, packets) => {
+    const { app, abort, result } = startProbe(url);
+    await app.receive(...packets);
+    abort.abort(new Error('aborted'));
+    expect(await result).toBe(message);
+  });
+
+  it.each([
+    ['web.test', 'web.test'],
+    ['127.0.0.1', 'false'],
+  ])('of https://%s uses port 443 and the server name %s', async (host, serverName) => {
+    const pem = await loadPem();
+    const server = createTlsServer({ key: pem, cert: pem }, (socket) =>
+      socket.on('error', () => {}).once('data', () => socket.end(`HTTP/1.1 200 OK\n\n${socket.servername}`)),
+    );
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const ports: number[] = [];
+    const connectToServer = (port: number) => {
+      ports.push(port);
+      return connect((server.address() as AddressInfo).port, '127.0.0.1');
+    };
+    const probe = { network: { connect: connectToServer }, userAgent: 'test', signal: new AbortController().signal };
+    const received = await probeHttp(new URL(`https://${host}/`), probe, ({ body }) => text(body));
+    expect([ports, received]).toEqual([[443], serverName]);
+  });
 });

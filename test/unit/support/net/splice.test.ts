@@ -1,7 +1,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
+import { withResolvers } from '../../../../src/support/async/promises.ts';
 import { spliceSockets } from '../../../../src/support/net/splice.ts';
+import { MemorySocket } from '../../../support/memory-socket.ts';
 
 /** Returns both ends of a new connection. */
 async function connectPair(): Promise<[Socket, Socket]> {
@@ -62,4 +64,24 @@ it('resets the server if the client has gone while the connection was opened', a
   const error = waitForError(server);
   await spliceSockets(accepted, upstream);
   expect(await error).toBe('ECONNRESET');
+});
+
+it('survives an error of the client while the other connection is opened', async () => {
+  const [client, upstream, opening] = [new MemorySocket(), new MemorySocket(), withResolvers<Socket>()];
+  const spliced = spliceSockets(client.socket, opening.promise);
+  await client.fail('ECONNRESET');
+  opening.resolve(upstream.socket);
+  await spliced;
+  expect(upstream.wasReset).toBe(true);
+});
+
+it.each([
+  ['passes on a reset that follows the end of one direction', false],
+  ['resets nothing after both directions have ended', true],
+])('%s', async (_, isOrderly) => {
+  const [client, upstream] = [new MemorySocket(), new MemorySocket()];
+  await spliceSockets(client.socket, upstream.socket);
+  await client.receive(null);
+  await (isOrderly ? upstream.receive(null) : client.fail('ECONNRESET'));
+  expect([upstream.destroyed, upstream.wasReset]).toEqual([true, !isOrderly]);
 });
