@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { connect, createServer } from 'node:tls';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { ensureAuthority } from '../../../src/cluster/up/authority.ts';
+import { loadTlsOptions } from '../../../src/embedded/load-balancer/certificate.ts';
+import type { BalancerSettings } from '../../../src/protocols/marathon-lb/settings.ts';
 import { type Authority, issueCertificate } from '../../../src/support/secrets/x509.ts';
 import { cleanUp } from '../console/harness.ts';
 import { serve, startBalancer } from './harness.ts';
@@ -71,4 +73,21 @@ it.each(['2027-01-01', '2049-06-01'])('issues on %s for over a year, and at most
 
 it("keeps the authority's key from other users", async () => {
   expect((await stat(join(folder, 'authority.json'))).mode & 0o777).toBe(0o600);
+});
+
+function loadOptions(authorityFile?: string) {
+  const settings = { certificateFile: join(folder, 'node.pem'), authorityFile, browsers: { domain: 'dev.localhost' } };
+  return loadTlsOptions(settings as BalancerSettings);
+}
+
+it("issues a name's certificate once, and none for a wildcard or a foreign name", async () => {
+  const { SNICallback } = await loadOptions(join(folder, 'authority.json'));
+  const contexts: unknown[] = [];
+  for (const name of ['a.dev.localhost', 'b.dev.localhost', 'A.dev.localhost', '*.dev.localhost', 'a.test'])
+    SNICallback!(name, (_, context) => contexts.push(context));
+  expect(contexts.map((context) => context && contexts.indexOf(context))).toEqual([0, 1, 0, undefined, undefined]);
+});
+
+it('has only its self-signed certificate without an authority', async () => {
+  expect(Object.keys(await loadOptions())).toEqual(['key', 'cert']);
 });

@@ -138,3 +138,23 @@ describe('a node that stands by', { tags: ['slow'] }, () => {
     expect(String((await once(response, 'data'))[0])).toMatch(/^\n+$/);
   });
 });
+
+it.each([
+  ['the first node opens', 0, 200],
+  ['a node that stands by leaves closed', 1, 'refused'],
+])("at a shared address, %s marathon-lb's ports", async (_, index, status) => {
+  const [port, ownPort, statusPort] = (await freePorts(3)) as [number, number, number];
+  const first = await serveHttp((_, response) => response.end(JSON.stringify({ isReady: true, hasPort: true })));
+  const peers = [first, statusPort].map((each, i) => ({ node: `node-${i + 1}`, address, port: each }));
+  const browsers = { host: address, port: index === 0 ? port : ownPort, domain: 'dev.localhost' };
+  const { ports, setApps } = await startBalancer({
+    statusPort,
+    browsers,
+    sharesAddress: true,
+    failover: { port, peers, index },
+  });
+  await setApps();
+  expect((await call(ports.admin, { path: '/_haproxy_health_check' })).status).toBe(status);
+  const { json } = await httpJson(`http://${address}:${ports.statusPort}/failover`);
+  expect(json).toEqual({ isReady: true, hasPort: index === 0 });
+});

@@ -1,6 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
 import type { RouteTable } from '../../../src/protocols/marathon-lb/route-table.ts';
+import { createLogger } from '../../../src/support/logging/logger.ts';
+import { createManualClock } from '../../support/manual-clock.ts';
 import { cleanUp } from '../console/harness.ts';
 import { appWith, call, echo, serveHttp, startBalancer, taskAt } from './harness.ts';
 
@@ -60,7 +62,7 @@ describe('the routes', () => {
     expect(await listProblems()).toEqual([]);
   });
 
-  it('are reported as stale while Marathon is unreachable', { tags: ['slow'] }, async () => {
+  it('are current again when an unreachable Marathon returns', { tags: ['slow'] }, async () => {
     const { state, marathon, shop, setApps, listProblems } = await prepareShop();
     await setApps(shop);
     state.isAway = true;
@@ -71,6 +73,33 @@ describe('the routes', () => {
     state.isAway = false;
     await setApps(shop);
     expect(await listProblems()).toEqual([]);
+  });
+
+  it('are reported as stale once Marathon has been unreachable for 5 s, which is logged once', async () => {
+    const [clock, lines] = [createManualClock(), [] as string[]];
+    clock.overload(60_000);
+    const log = createLogger((line) => line.includes('waiting for Marathon') && lines.push(line), '');
+    const { state, marathon, setApps, listProblems } = await startBalancer({}, { clock, log });
+    await setApps();
+    state.isAway = true;
+    marathon.updatePorts({});
+    await expect.poll(() => lines.length, { interval: 5 }).toBe(1);
+    expect(await listProblems()).toEqual([]);
+    clock.sleep(5_001);
+    await expect
+      .poll(listProblems, { interval: 20 })
+      .toEqual([expect.stringMatching(/routes are stale: Marathon can't be read \(.* answered 503\)/)]);
+    expect(lines).toHaveLength(1);
+  });
+
+  it('are no longer read from the events of a Marathon that has lost the lead', async () => {
+    const [clock, lines] = [createManualClock(), [] as string[]];
+    clock.overload(60_000);
+    const { marathon, setApps } = await startBalancer({}, { clock, log: createLogger((line) => lines.push(line), '') });
+    await setApps();
+    marathon.leader = 'other.test:8080';
+    clock.advance(1_000);
+    await expect.poll(() => lines.join(), { interval: 5 }).toContain('another instance leads');
   });
 
   it("are reported as stale, without blaming Marathon, if they can't be built", async () => {
