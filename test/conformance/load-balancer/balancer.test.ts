@@ -297,6 +297,15 @@ describe('a browser', () => {
   });
 });
 
+it("closes its clients' connections when it stops", async () => {
+  const { ports, stop } = await startBalancer();
+  const client = connect(ports.browsers, '127.0.0.1');
+  client.write('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  await once(client, 'data');
+  await Promise.all([once(client, 'close'), stop()]);
+  expect(client.readableEnded).toBe(true);
+});
+
 it('lets tasks in Docker call a service port by any name', async () => {
   const { free, setApps } = await startBalancer({ gateway: '127.0.0.9' });
   await setApps(appWith('/shop', free[0]!, shop, [await startTask('shop')]));

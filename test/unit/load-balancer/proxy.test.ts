@@ -24,9 +24,17 @@ const production = { silenceMs: 30_000 };
 /** A balancer for the virtual host `web` and for a port in TCP mode. Each has one instance, which the test plays. */
 function createProxy(changes: Partial<BalancerSettings> = {}, labels: object = {}) {
   const settings: BalancerSettings = {
-    address: '127.0.0.1', statusPort: 1, browsers: { host: '127.0.0.1', port: browserPort, domain: 'dev.test' },
-    ports: { http: 80, https: 443, admin: 9090, appId: 9091 }, reservedPorts: [], marathon: [], clusterNames: [],
-    reachesContainers: false, servesVips: false, certificateFile: '', ...changes,
+    address: '127.0.0.1',
+    statusPort: 1,
+    browsers: { host: '127.0.0.1', port: browserPort, domain: 'dev.test' },
+    ports: { http: 80, https: 443, admin: 9090, appId: 9091 },
+    reservedPorts: [],
+    marathon: [],
+    clusterNames: [],
+    reachesContainers: false,
+    servesVips: false,
+    certificateFile: '',
+    ...changes,
   };
   const clock = createManualClock();
   /** `apps` has the instances' ends of all connections. The next `refusals` connections are refused. */
@@ -54,7 +62,7 @@ function createProxy(changes: Partial<BalancerSettings> = {}, labels: object = {
   return Object.assign(state, {
     balancer,
     setTasks,
-    close: connections.close,
+    ...connections,
     async open(packets: string[], localPort = 80) {
       const client = Object.assign(new MemorySocket(), { localPort });
       connections.accept(client.socket);
@@ -75,7 +83,7 @@ describe("an instance's connection", () => {
   it.each([
     ['is reused for the next GET', ok(), get, 1],
     ['is not reused for a POST', ok(), post(''), 2],
-    ['is not reused after surplus bytes', `${ok()}x`, get, 2],
+    ['is not reused after surplus bytes', `${ok()}HTTP/1.1 404 \r\n\r\n`, get, 2],
   ])('%s', async (_, response, next, count) => {
     const proxy = createProxy();
     const client = await proxy.open([get]);
@@ -238,6 +246,13 @@ describe("a client's connection", () => {
     expect(statusesOf(client)).toBe(status);
   });
 
+  it('is closed if its client has left before it was accepted', async () => {
+    const client = Object.assign(new MemorySocket(), { localPort: browserPort });
+    await client.resume().receive(null);
+    createProxy().accept(client.socket);
+    expect(client.destroyed).toBe(true);
+  });
+
   it('is closed if it sends plain HTTP to port 443', async () => {
     const client = await createProxy().open([get], 443);
     expect([client.sent, client.destroyed]).toEqual(['', true]);
@@ -268,6 +283,14 @@ describe('the headers', () => {
     const proxy = createProxy();
     await proxy.open([head(start, ...given)]);
     expect(proxy.apps[0]!.sent).toBe(head(start, ...expected));
+  });
+
+  it('tell the app if the client has used TLS', async () => {
+    const proxy = createProxy();
+    const client = Object.assign(new MemorySocket(), { encrypted: true });
+    proxy.accept(client.socket);
+    await client.receive(get);
+    expect(proxy.apps[0]!.sent).toContain('\r\nX-Forwarded-Proto: https\r\n');
   });
 
   it('of a sticky app have its cookie only until the client sends it', async () => {

@@ -64,6 +64,13 @@ it.each([
   ]);
 });
 
+it.each([
+  [[], false],
+  [[taskAt(1, { healthCheckResults: [{ alive: false }] })], true],
+])('an app without healthy instances is known to have tasks or none', (tasks, hasTasks) => {
+  expect(buildFrom(appWith('/web', 10_000, {}, tasks)).byPort.get(10_000)).toMatchObject({ instances: [], hasTasks });
+});
+
 it("an app that can't be read is named, and the others are served", () => {
   const { byPort, problems } = buildFrom({ ...appWith('/odd', 1, {}, []), tasks: 7 }, appWith('/web', 2, {}, []));
   expect([[...byPort.keys()], problems]).toEqual([[2], [expect.stringContaining("can't read /odd")]]);

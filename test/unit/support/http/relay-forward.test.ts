@@ -1,5 +1,5 @@
 /** The relay between two sockets in memory, where the test decides what arrives when, and who stops reading. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { serveRequests } from '../../../../src/support/http/relay/exchange.ts';
 import { forwardRequest } from '../../../../src/support/http/relay/forward.ts';
 import { createAppPeer } from '../../../../src/support/http/relay/peer.ts';
@@ -113,11 +113,9 @@ describe("a request's body", () => {
 
   it('goes out in one write with the head if it has arrived', async () => {
     const { client, app } = await startRelay([]);
-    app.stall();
+    const write = vi.spyOn(app, 'write');
     await client.receive(`${post(2)}hi`);
-    expect(app.writableBuffer).toEqual([]);
-    await app.unstall();
-    expect(app.sent).toBe(`${post(2)}hi`);
+    expect(write.mock.calls.map(([bytes]) => String(bytes))).toEqual([`${post(2)}hi`]);
   });
 
   it('is read no faster than the app reads it', async () => {

@@ -7,7 +7,7 @@ const toHead = (lines: string) => `${lines.replaceAll('|', '\r\n')}\r\n\r\n`;
 
 describe("a request's head", () => {
   it.each<[string, Partial<RequestHead>]>([
-    ['GET /a?b HTTP/1.1|Host: web|X-A: 1', { path: '/a?b', version: '1.1', host: 'web', headers: ['X-A', '1'] }],
+    ['GET /a?b HTTP/1.1|Host: web|From: a', { path: '/a?b', version: '1.1', host: 'web', headers: ['From', 'a'] }],
     ['GET / HTTP/1.1', { framing: 0, keepsAlive: true, offersUpgrade: false, expectsContinue: false }],
     ['GET / HTTP/1.0|Expect: 100-continue', { version: '1.0', keepsAlive: false, expectsContinue: false }],
     ['GET / HTTP/1.0|Connection: Keep-Alive', { keepsAlive: true, headers: [] }],
