@@ -5,6 +5,7 @@ import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { withResolvers } from '../../../src/support/async/promises.ts';
+import { createMovableClock, systemClock } from '../../../src/support/time/clock.ts';
 import { cleanUp } from '../console/harness.ts';
 import { appWith, call, echo, serve, serveHttp, startBalancer, taskAt } from './harness.ts';
 
@@ -16,12 +17,13 @@ const appOf = ({ text }: { text: string }): string => (text.startsWith('{') ? JS
 
 /** A balancer with the app /shop. */
 async function startShop(tasks: object[], labels: object = shop) {
-  const balancer = await startBalancer();
+  const clock = createMovableClock(systemClock);
+  const balancer = await startBalancer({}, { clock });
   const port = balancer.free[0]!;
   const setTasks = (...now: object[]) =>
     balancer.setApps({ ...appWith('/shop', port, labels, now), healthChecks: [{ protocol: 'MESOS_HTTP' }] });
   await setTasks(...tasks);
-  return { ...balancer, port, setTasks };
+  return { ...balancer, clock, port, setTasks };
 }
 
 /** Sends bytes, closes its own side, and reads to the end. */
@@ -79,7 +81,7 @@ describe('the instances', () => {
 });
 
 it('says in the body why it answers 503', async () => {
-  const { ports, free, setTasks } = await startShop([], { ...shop, HAPROXY_0_PATH: '/a' });
+  const { ports, free, clock, setTasks } = await startShop([], { ...shop, HAPROXY_0_PATH: '/a' });
   const reason = async (host = 'shop.example.com', path = '/a') => {
     const { status, text } = await call(ports.http, { host, path });
     return `${status} ${text}`;
@@ -90,7 +92,10 @@ it('says in the body why it answers 503', async () => {
   await setTasks(taskAt(free[1]!, { healthCheckResults: [{ alive: false }] }));
   expect(await reason()).toContain('503 /shop has no healthy instance');
   await setTasks(taskAt(free[1]!));
-  expect(await reason()).toContain(`503 The instance of /shop at 127.0.0.1:${free[1]} can't be reached`);
+  // The balancer waits two seconds for a successor.
+  const stopSkipping = systemClock.every(10, () => void clock.advance(500));
+  const lastReason = await reason().finally(stopSkipping);
+  expect(lastReason).toContain(`503 The instance of /shop at 127.0.0.1:${free[1]} can't be reached`);
 });
 
 describe('a request', () => {
@@ -141,10 +146,11 @@ describe('a request', () => {
 
   it('goes to another instance when Marathon has lost the one for which it waits', async () => {
     const arrived = withResolvers();
-    const { port, setTasks } = await startShop([taskAt(await serveHttp(() => arrived.resolve()))]);
+    const { port, clock, setTasks } = await startShop([taskAt(await serveHttp(() => arrived.resolve()))]);
     const reply = call(port);
     await arrived.promise;
     await setTasks(await startTask('replacement'));
+    await clock.advance(2_000);
     expect(appOf(await reply)).toBe('replacement');
   });
 
@@ -336,7 +342,8 @@ describe('a port', () => {
   });
 
   it('is reported if the cluster, another program or another app has it, and opened once it is free', async () => {
-    const { ports, setApps, listProblems } = await startBalancer();
+    const clock = createMovableClock(systemClock);
+    const { ports, setApps, listProblems } = await startBalancer({}, { clock });
     const program = createServer();
     const taken = await serve(program);
     const tasks = async (name: string) => [await startTask(name)];
@@ -351,6 +358,7 @@ describe('a port', () => {
       expect.stringContaining(`/c on port ${taken}, which /b has too`),
     ]);
     program.close();
+    await clock.advance(1_000);
     await expect.poll(async () => appOf(await call(taken))).toBe('b');
   });
 });
