@@ -38,6 +38,16 @@ describe('an app that writes a file after each deployment', () => {
     expect(await listActions({ delayMs: () => 300 })).toEqual([...deployments(3), ...end]);
   });
 
+  it('is noticed as soon if it writes the file twice each time', async () => {
+    const detector = createAppWriteDetector(async () => false);
+    const actions: string[] = [];
+    for (const number of [1, 1, 2, 2, 3, 3, 4, 4]) {
+      const deployment = { number, startedAt: 0, hasEnded: false };
+      actions.push((await detector.judge({ file: '/app/file', at: 300, deployment })).action);
+    }
+    expect(actions).toEqual([...deployments(6), 'postpone', 'postpone']);
+  });
+
   it('is also noticed if each file has a new name', async () => {
     const fileName = (number: number) => `/app/log/2026-01-0${number}-${1000 + number}.log`;
     expect(await listActions({ delayMs: (): number => 300, fileName })).toEqual([...deployments(3), ...end]);

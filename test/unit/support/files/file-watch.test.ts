@@ -117,6 +117,13 @@ it('warns about a link that it does not follow', () => {
   expect(warnings).toEqual([expect.stringContaining(`The link ${at('app/up')} is not followed`)]);
 });
 
+it('gives the same warning only once', () => {
+  symlinkSync('../..', at('app/src/up'));
+  watch('app');
+  files.add([at('app/src')]);
+  expect(warnings).toHaveLength(1);
+});
+
 it('a file that was saved before its folder was added is reported', async () => {
   watch('marathon.yml');
   write('app/a');
