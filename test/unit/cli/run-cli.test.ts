@@ -1,0 +1,98 @@
+import { describe, expect, it } from 'vitest';
+import { commands } from '../../../src/cli/commands.ts';
+import { assertWorksWithoutFolder } from '../../../src/cli/failures/deleted-folder.ts';
+import { type CommandRequest, parseArguments } from '../../../src/cli/parsing/parse.ts';
+import { type CliIo, runCli } from '../../../src/cli/run-cli.ts';
+import type { InterruptHandlers } from '../../../src/cli/terminal/signals.ts';
+import { exitCodes } from '../../../src/support/errors.ts';
+import type { Files } from './init-repository.ts';
+import { createProject } from './recorded-cluster.ts';
+
+async function run(line: string, { files = {} as Files, isTTY = false, io = {} as Partial<CliIo> } = {}) {
+  const output = { stdout: '', stderr: '' };
+  let handlers!: InterruptHandlers;
+  const exitCode = await runCli(line.split(' '), {
+    ...(await createProject(files)),
+    programName: 'devcluster',
+    stdout: { write: (text) => (output.stdout += text) },
+    stderr: { isTTY, write: (text) => (output.stderr += text) },
+    setCommandAdapter() {},
+    handleInterrupts(given) {
+      handlers = given;
+      return new AbortController().signal;
+    },
+    ...io,
+  });
+  return { exitCode, output, handlers };
+}
+
+it('prints the help on stdout', async () => {
+  const { exitCode, output } = await run('down --help');
+  expect([exitCode, output.stderr]).toEqual([exitCodes.ok, '']);
+  expect(output.stdout).toContain('--keep-data');
+});
+
+it.each([
+  ['status', true],
+  ['version', false],
+])('`%s` warns of an unknown key: %s', async (line, isWarned) => {
+  const { output } = await run(line, { files: { 'devcluster.yml': 'patchs: []' } });
+  expect(output.stderr.includes("the unknown key 'patchs' has no effect")).toBe(isWarned);
+});
+
+it('prints the stack of an unexpected error without --verbose', async () => {
+  const setFollowing = () => {
+    throw new TypeError('broken');
+  };
+  const { exitCode, output } = await run('version', { io: { setFollowing } });
+  expect(exitCode).toBe(exitCodes.unexpected);
+  expect(output.stderr).toMatch(/\n +at .*setFollowing/);
+});
+
+describe('an interrupt', () => {
+  const warning = 'warning: interrupted, cleaning up; press Ctrl-C again to quit at once\n';
+
+  it.each([
+    ["ends the line of a terminal's ^C before it cleans up", true, 'onCleanUp', `\n${warning}`],
+    ['only warns in a pipe before it cleans up', false, 'onCleanUp', warning],
+    ["ends the line of a terminal's ^C before it exits", true, 'onExit', '\n'],
+    ['prints nothing into a pipe before it exits', false, 'onExit', ''],
+  ] as const)('%s', async (_, isTTY, handler, text) => {
+    const { output, handlers } = await run('version', { isTTY });
+    handlers[handler]();
+    expect(output.stderr).toBe(text);
+  });
+});
+
+describe('in a deleted folder', () => {
+  const check = (line: string, env = {}) =>
+    assertWorksWithoutFolder(parseArguments(line.split(' '), commands) as CommandRequest, env);
+
+  it.each([
+    ['down -c shop', {}],
+    ['down --config /shop/devcluster.yml', {}],
+    ['down', { DEVCLUSTER_NAME: 'shop' }],
+    ['apps --target staging', {}],
+    ['list', {}],
+  ])('`%s` works with the variables %j', (line, env) => {
+    expect(() => check(line, env)).not.toThrow();
+  });
+
+  it.each([
+    ['down', ', or name the cluster with -c'],
+    ['down --config devcluster.yml', ', or name the cluster with -c'],
+    ['up -c shop', ''],
+  ])('`%s` is rejected', (line, alternative) => {
+    expect(() => check(line)).toThrow(
+      expect.objectContaining({
+        hint: `Change to a folder that exists${alternative}. If this one was created again, run \`cd "$PWD"\`.`,
+      }),
+    );
+  });
+
+  it("a command doesn't fall back to the default cluster", async () => {
+    const { exitCode, output } = await run('status', { io: { isFolderDeleted: true } });
+    expect([exitCode, output.stdout]).toEqual([exitCodes.missing, '']);
+    expect(output.stderr).toContain('The current folder no longer exists');
+  });
+});
