@@ -1,4 +1,8 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { Context } from '../../../src/cli/commands.ts';
+import { printBlockedLookups } from '../../../src/cli/events/blocked-events.ts';
+import { createStyle } from '../../../src/cli/terminal/style.ts';
+import type { ClusterPlan } from '../../../src/plan/types.ts';
 import { blockedLookupsPath } from '../../../src/protocols/blocked-names.ts';
 import { exitCodes } from '../../../src/support/errors.ts';
 import { startStubServer } from '../../support/stub-server.ts';
@@ -46,4 +50,45 @@ it('rejects --type together with --since', async () => {
   const { exitCode, output } = await startEvents('--since', '1h', '--type', 'status_update');
   expect(await exitCode).toBe(exitCodes.usage);
   expect(output.stdout + output.stderr).toContain("doesn't work with --since");
+});
+
+/** Follows two names since 11:00, and stops during the second round of requests. */
+async function followForTwoRounds() {
+  const { setTimeout } = globalThis;
+  const rounds: string[] = [];
+  const timer = vi.spyOn(globalThis, 'setTimeout').mockImplementation((run, ms, ...args) => {
+    if (ms !== 1000) return setTimeout(run, ms, ...args);
+    rounds.push('pause');
+    return setTimeout(run, 0, ...args);
+  });
+  onTestFinished(() => timer.mockRestore());
+  const stop = new AbortController();
+  const [before, first, last] = ['10', '12', '13'].map((hour) => `2026-01-01T${hour}:00:00.000Z`);
+  const url = await startStubServer(() => {
+    if (rounds.push('request') > 1) stop.abort();
+    return {
+      json: [
+        { name: 'old.test', pattern: '*.test', firstAt: before, lastAt: last },
+        { name: 'new.test', pattern: '*.test', firstAt: first, lastAt: last },
+      ],
+    };
+  });
+  let plan!: ClusterPlan;
+  const project = await createProject({ 'devcluster.yml': { nodes: 1, network: { blocked: ['*.test'] } } });
+  await recordCluster(project, url, (record) => (plan = record.plan));
+  const events: unknown[] = [];
+  const output = { style: createStyle(false), event: (event: unknown) => events.push(event) };
+  const context = { output, options: { since: '1h' } } as unknown as Context<'events'>;
+  rounds.length = 0;
+  await printBlockedLookups(context, plan, Date.parse('2026-01-01T11:00:00Z'), stop.signal);
+  return { events, rounds };
+}
+
+it('prints a name once while it follows, dated by its first look-up unless that was before --since', async () => {
+  const { events, rounds } = await followForTwoRounds();
+  expect(rounds).toEqual(['request', 'pause', 'request']);
+  expect(events).toEqual([
+    { type: 'blocked', at: '2026-01-01T13:00:00.000Z', name: 'old.test', pattern: '*.test' },
+    { type: 'blocked', at: '2026-01-01T12:00:00.000Z', name: 'new.test', pattern: '*.test' },
+  ]);
 });

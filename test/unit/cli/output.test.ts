@@ -22,6 +22,22 @@ describe('a result', () => {
     expect(JSON.parse(written)).toEqual({ a: 1 });
   });
 
+  it.each([
+    ['is wrapped in a terminal', false, false, 'one two\n  three\n'],
+    ['is not wrapped if it is verbatim', false, true, 'one two three\n'],
+    ['is not wrapped as JSON', true, false, '"one two three"\n'],
+  ])('%s', (_, json, isVerbatim, expected) => {
+    const written: string[] = [];
+    const output = createOutput(
+      { isTTY: true, columns: 10, write: (text) => written.push(text) },
+      { json, color: true },
+    );
+    output.result('one two three', 'one two three\n', { isVerbatim });
+    output.event('one two three', 'one two three', { isVerbatim });
+    expect(written).toEqual([expected, expected]);
+    expect(output).toMatchObject({ color: !json, isTerminal: true });
+  });
+
   it('is one line per event for a stream', () => {
     const lines: string[] = [];
     const output = createOutput({ write: (text) => lines.push(text) }, { json: true, color: false });

@@ -102,3 +102,61 @@ it("doesn't draw over the shell as a job in the background", async () => {
   step!.done();
   expect(await readRows()).toEqual(['✔ working']);
 });
+
+it('leaves no timer or listener after the last step', () => {
+  const count = () => [vi.getTimerCount(), process.listenerCount('SIGTSTP'), process.listenerCount('exit')];
+  const { progress } = openWindow();
+  const before = count();
+  const steps = progress.steps(['one', 'two']);
+  expect(count()).toEqual(before.map((each) => each + 1));
+  for (const step of steps) step.done();
+  expect(count()).toEqual(before);
+});
+
+it('prints only the first end of a step', async () => {
+  const { progress, readRows } = openWindow();
+  const [step] = progress.steps(['working']);
+  step!.done();
+  step!.fail();
+  expect(await readRows()).toEqual(['✔ working']);
+});
+
+it('erases the steps when a prompt opens', async () => {
+  const { progress, pause, readRows, screen } = openWindow();
+  progress.steps(['working']);
+  await readRows();
+  await pause(async () => expect((await screen.read()).trim()).toBe(''));
+});
+
+it('erases the steps at Ctrl-Z, and lets the signal stop the process', async () => {
+  const { progress, readRows, screen } = openWindow();
+  progress.steps(['working']);
+  await readRows();
+  const listeners = process.listeners('SIGTSTP');
+  const sent: unknown[] = [];
+  const kill = vi.spyOn(process, 'kill').mockImplementation((pid, signal) => {
+    sent.push([pid, signal, process.listenerCount('SIGTSTP')]);
+    return true;
+  });
+  onTestFinished(() => kill.mockRestore());
+  listeners.at(-1)!('SIGTSTP');
+  expect(sent).toEqual([[process.pid, 'SIGTSTP', listeners.length - 1]]);
+  expect((await screen.read()).trim()).toBe('');
+  expect(process.listeners('SIGTSTP')).toEqual(listeners);
+});
+
+it.each([
+  ['draws no spinner with --quiet', { quiet: true, verbose: false }, true, []],
+  ['draws no spinner into a pipe', { quiet: false, verbose: false }, false, []],
+  ["logs a step's updates with --verbose", { quiet: false, verbose: true }, false, ['  working: half\n']],
+])('%s', (_, flags, isTTY, expected) => {
+  const written: string[] = [];
+  const stream = { isTTY, columns: 60, write: (text: string) => written.push(text) };
+  const options = { ...flags, color: false, style: createStyle(false) };
+  const area = createLiveArea(stream, () => true);
+  const { progress, close } = createRenderer({ stdout: stream, stderr: stream, env: {} }, options, area);
+  progress.steps(['working'])[0]!.update('half');
+  vi.advanceTimersToNextTimer();
+  close();
+  expect(written).toEqual(expected);
+});

@@ -41,6 +41,11 @@ describe('the screen of a watched cluster', () => {
     ]);
   });
 
+  it('splits an address that is wider than the window', () => {
+    const lines = draw([], 1, { columns: 16, rows: 40 });
+    expect(lines.filter((line) => line.length > 16)).toEqual([]);
+  });
+
   it('cuts no address, however narrow it is', () => {
     const text = draw([], 1, { columns: 24, rows: 40 }).join('\n');
     for (const address of ['127.1.1.1:2181', '127.1.1.2:2181', 'http://127.1.1.1:8080'])

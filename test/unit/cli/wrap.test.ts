@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { formatTable } from '../../../src/cli/terminal/table.ts';
+import { formatPage } from '../../../src/cli/terminal/page-text.ts';
+import { formatList, formatTable } from '../../../src/cli/terminal/table.ts';
 import { wrapLine } from '../../../src/cli/terminal/wrap.ts';
 
 const word = fc.stringMatching(/^[a-h0-9:,.]{1,40}$/);
@@ -52,6 +53,18 @@ describe('a table that is wider than the window', () => {
     );
   });
 
+  it('wraps the last cell within its column', () => {
+    expect(formatTable([['/web', 'exited with 3 and waits for its next start']], { columns: 30 }).split('\n')).toEqual([
+      '/web  exited with 3 and waits',
+      '      for its next start',
+    ]);
+  });
+
+  it('moves a last cell below its row if one of its words is too wide for the column', () => {
+    const cell = `see ${'x'.repeat(26)}`;
+    expect(formatTable([['/web', cell]], { columns: 30 })).toBe(`/web\n  ${cell}`);
+  });
+
   it('moves a long cell below its row, and leaves the other rows alone', () => {
     const rows = [
       ['/web', '1/1', 'http://web.shop.dev-anna.localhost:21000/', 'deploying'],
@@ -63,4 +76,18 @@ describe('a table that is wider than the window', () => {
       '/db   1/1  10.0.0.1:5432  pod',
     ]);
   });
+});
+
+it('keeps a long first cell in its row if the table fits', () => {
+  expect(formatTable([['/shop/frontend', '1/1']], { columns: 20 })).toBe('/shop/frontend  1/1');
+});
+
+it('continues a list below its first word after 80 columns', () => {
+  const [a, b, c] = ['a'.repeat(35), 'b'.repeat(34), 'c'];
+  expect(formatList('Apps:', [a, b, c])).toBe(`  Apps: ${a}, ${b},\n        ${c}`);
+});
+
+it("wraps a page's paragraphs, but not its code and lists", () => {
+  const verbatim = '    one two three\n\n- one two three\n- four';
+  expect(formatPage(`one **two** three\n\n${verbatim}`, 8, { bold: String })).toBe(`one two\nthree\n\n${verbatim}`);
 });
