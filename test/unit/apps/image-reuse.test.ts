@@ -1,39 +1,26 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { type BuildOptions, buildImage } from '../../../src/apps/source/build-image.ts';
-import { imageLabels } from '../../../src/apps/source/image.ts';
-import { createRepository, dockerfile } from '../cli/init-repository.ts';
+import { type ImageSource, imageLabels } from '../../../src/apps/source/image.ts';
+import { fetchEngineLabel, findOrigin, hashImageContent } from '../../../src/apps/source/inspect-image.ts';
+import { dockerfile } from '../cli/init-repository.ts';
+import { createScriptedDocker } from './scripted-docker.ts';
 
-/** A `docker` whose engine consists of the files `base` and `image` beside it. Every build has the same result. */
-const script = `#!/bin/sh
-cd "\${0%/*}"
-case "$*" in
-  'build --help') ;;
-  build*)
-    [ -f offline ] && exit 1
-    case "$*" in *--pull*) echo sha256:newer > base ;; esac
-    [ -f base ] || echo sha256:pulled > base
-    : > image ;;
-  *' -- '*) [ -f base ] && read id < base && echo "$id" ;;
-  *--format*) [ -f image ] && echo '{"Id": "sha256:web", "RootFS": {}, "Config": {}}' ;;
-  *) echo '[{"Parent": "sha256:step", "Config": {"Labels": {"${imageLabels.source}": "web"}}}]' ;;
-esac
-`;
+const { signal } = new AbortController();
 
-async function createBuilder(text = dockerfile('COPY . /')) {
-  const folder = await createRepository({ Dockerfile: text, 'main.js': '1' });
-  const engine = join(folder, '..');
-  await writeFile(join(engine, 'docker'), script, { mode: 0o755 });
-  vi.stubEnv('PATH', engine);
-  onTestFinished(() => void vi.unstubAllEnvs());
-  const { signal } = new AbortController();
+async function createBuilder(text = dockerfile('COPY . /'), settings: Partial<ImageSource> = {}) {
+  const docker = await createScriptedDocker({ Dockerfile: text, 'main.js': '1' });
+  const { folder, engine } = docker;
   const defaults = { rebuild: false, pull: false, env: { XDG_CACHE_HOME: engine }, onLine() {}, signal };
-  const source = { folder, dockerfile: join(folder, 'Dockerfile') };
+  const source = { folder, dockerfile: join(folder, 'Dockerfile'), ...settings };
   const build = async (options: Partial<BuildOptions> = {}) =>
     (await buildImage('web:1', source, { ...defaults, ...options })).result;
-  return { folder, engine, build };
+  return { ...docker, build };
 }
+
+const describeImage = (labels: object, fields = {}) => JSON.stringify([{ ...fields, Config: { Labels: labels } }]);
+const ownLabel = { [imageLabels.source]: 'web' };
 
 it("doesn't build again after a build that has pulled its base image", async () => {
   const { build } = await createBuilder();
@@ -62,4 +49,53 @@ it("doesn't fall back to an outdated image if the build fails", async () => {
   await rm(join(folder, 'main.js'));
   await writeFile(join(engine, 'offline'), '');
   await expect(build()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
+});
+
+it("builds each time if an argument comes from the shell, since a stamp can't have its value", async () => {
+  const { build, engine } = await createBuilder(undefined, { args: { PLAIN: 1, TOKEN: { env: 'TOKEN' } } });
+  const env = { XDG_CACHE_HOME: engine, TOKEN: 'sesame' };
+  expect([await build({ env }), await build({ env })]).toEqual(['built', 'same']);
+});
+
+it('keeps an image whose download it fails to check, unless a build was asked for', async () => {
+  const { build, set } = await createBuilder(dockerfile('ADD https://example.com/a /'));
+  const warnings: string[] = [];
+  await build();
+  set('offline');
+  expect(await build({ warn: (text) => warnings.push(text) })).toBe('present');
+  expect(warnings).toEqual([expect.stringMatching(/^web:1 can't be built again, so it is used as it is\. Building/)]);
+  await expect(build({ rebuild: true })).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
+});
+
+it('uses an image that was loaded or pulled without building it', async () => {
+  const { build, set } = await createBuilder();
+  set('image', 'loaded');
+  set('details', describeImage({}));
+  expect(await build()).toBe('present');
+});
+
+it('falls back to an image of unknown origin, but never pushes it', async () => {
+  const { build, set } = await createBuilder();
+  set('image', 'old');
+  set('details', describeImage(ownLabel, { Comment: 'buildkit.dockerfile.v0' }));
+  set('offline');
+  expect(await build()).toBe('present');
+  await expect(build({ isPushed: true })).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
+});
+
+it.each([
+  ['a parent but no label', describeImage({}, { Parent: 'sha256:step' }), 'elsewhere'],
+  ['neither a parent nor an engine', describeImage(ownLabel), 'elsewhere'],
+  ["another engine's label", describeImage({ ...ownLabel, [imageLabels.engine]: 'other' }), 'elsewhere'],
+  ["this engine's label", describeImage({ ...ownLabel, [imageLabels.engine]: 'OWN' }), 'here'],
+])('finds the origin of an image with %s', async (_, details, origin) => {
+  const { set } = await createBuilder();
+  set('details', details.includes('OWN') ? details.replace('OWN', await fetchEngineLabel()) : details);
+  expect(await findOrigin('web:1', signal)).toBe(origin);
+});
+
+it("counts an image's labels as its content, except for devcluster's own", () => {
+  const hashWith = (Labels: Record<string, string>) => hashImageContent({ RootFS: {}, Config: { Labels } });
+  expect(hashWith({ ...ownLabel, [imageLabels.engine]: 'a' })).toBe(hashWith({}));
+  expect(hashWith({ team: 'a' })).not.toBe(hashWith({ team: 'b' }));
 });
