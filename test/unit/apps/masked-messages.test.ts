@@ -1,7 +1,7 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
 import { withMaskedMessages } from '../../../src/apps/definitions/masked-messages.ts';
-import { labelMaskedFields, labelShellValues } from '../../../src/apps/definitions/masked-values.ts';
+import { labelMaskedFields, labelShellValues, maskValues } from '../../../src/apps/definitions/masked-values.ts';
 import { planChanges } from '../../../src/apps/deployments/plan-changes.ts';
 import type { MarathonClient } from '../../../src/clients/marathon.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
@@ -86,4 +86,63 @@ it("doesn't change an app that an earlier release has deployed without the value
   const { changes, definitions } = await planChanges(marathon, toDefinitions('a.json', defineApp('open-sesame')));
   expect(changes).toMatchObject([{ change: 'none' }]);
   expect(definitions.apps).toEqual([deployed]);
+});
+
+it("masks an app's last failure, and leaves an app without one as it is", async () => {
+  const apps = [{ ...defineApp('open-sesame'), lastTaskFailure: { message: 'no open-sesame', version } }, { id: '/a' }];
+  const client = withMaskedMessages({ appsWithTasks: async () => apps } as unknown as MarathonClient, []);
+  expect(await client.appsWithTasks()).toEqual([
+    { ...apps[0], lastTaskFailure: { message: 'no (secret)', version } },
+    { id: '/a' },
+  ]);
+});
+
+it.each([
+  ['in a path in its message', { appId: '/web', message: '/staging/a' }, { message: '/(secret)/a' }],
+  ["in a deployment's id", { id: 'staging', message: 'no staging' }, { message: 'no (secret)' }],
+  ['not if one of its apps has it', { app: '/staging', pod: '/a', message: 'staging' }, { message: 'staging' }],
+])("masks a shell's value in an event: %s", async (_, event, masked) => {
+  expect(await readEvents(createClient(undefined, [event], ['staging']))).toEqual([{ ...event, ...masked }]);
+});
+
+it('fetches no version for an event without a message or without a version', async () => {
+  const fetchVersion = vi.fn(async () => ({}));
+  const events = [
+    { appId: '/web', version, message: '' },
+    { appId: '/web', message: 'failed' },
+  ];
+  const client = { version: fetchVersion, events: () => events } as unknown as MarathonClient;
+  expect(await readEvents(withMaskedMessages(client, []))).toEqual(events);
+  expect(fetchVersion).not.toHaveBeenCalled();
+});
+
+it('masks the next message after Marathon was unreachable', async () => {
+  const reject = () => Promise.reject(new DevclusterError('unreachable', 'SERVICE_UNREACHABLE', 'no leader'));
+  const event = { appId: '/web', version, message: 'no open-sesame' };
+  const client = {
+    version: vi.fn().mockImplementationOnce(reject).mockResolvedValue(defineApp('open-sesame')),
+    podVersion: reject,
+    events: () => [event, event],
+  };
+  const events = await readEvents(withMaskedMessages(client as unknown as MarathonClient, []));
+  expect(events[1]).toMatchObject({ message: 'no (secret)' });
+});
+
+it("keeps the ids and numbers inside of an event's masked fields", async () => {
+  const event = { healthCheck: { host: 'sesame', path: '/sesame', port: 80 } };
+  expect(await readEvents(createClient(undefined, [event], ['sesame']))).toEqual([
+    { healthCheck: { host: 'sesame', path: '/(secret)', port: 80 } },
+  ]);
+});
+
+it('masks a short value only where it stands alone', () => {
+  expect(maskValues(['abc', 'abcd', 'a wxyz'], ['abc', 'wxyz'])).toEqual(['(secret)', 'abcd', 'a (secret)']);
+});
+
+it.each([
+  [{ uris: ['http://sesame@a/b'] }, { 'devcluster.masked': '[["fetch",0,"uri"]]' }],
+  [{ cmd: 'serve' }, undefined],
+  [{ cmd: 'sesame', labels: 'invalid' }, 'invalid'],
+])('gives the app %j the labels %j', (app, labels) => {
+  expect(labelMaskedFields<Record<string, unknown>>(app, ['sesame']).labels).toEqual(labels);
 });

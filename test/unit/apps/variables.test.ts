@@ -5,7 +5,8 @@ import { toDefinitionText } from '../../../src/apps/definitions/files.ts';
 import { findMaskedValues, maskValues } from '../../../src/apps/definitions/masked-values.ts';
 import { parseDefinitionText } from '../../../src/apps/definitions/parse.ts';
 import { renderDefinitions } from '../../../src/apps/definitions/render.ts';
-import { checkUnfilled } from '../../../src/apps/definitions/unfilled.ts';
+import type { Json } from '../../../src/apps/definitions/template.ts';
+import { checkUnfilled, describeLiteralVariables } from '../../../src/apps/definitions/unfilled.ts';
 import type { TemplateVariables } from '../../../src/apps/definitions/variables.ts';
 
 type Declared = TemplateVariables['declared'];
@@ -202,4 +203,95 @@ describe('an unfilled placeholder', () => {
       hint: expect.stringContaining('command'),
     });
   });
+});
+
+describe('the value of a variable', () => {
+  it.each<[string, string, Declared[string], object]>([
+    ['null is empty in a text', 'cmd: a${V}b', null, { cmd: 'ab' }],
+    ['null is empty in place of a text', 'env:\n  A: ${V}', null, { env: { A: '' } }],
+    ['null stays in place of a number', 'mem: ${V}', null, { mem: null }],
+    ['text stays in place of a number', 'mem: ${V}', '1x', { mem: '1x' }],
+    ['a map with more keys than env is a map', 'labels: ${V}', { env: 'A', b: 'c' }, { labels: { env: 'A', b: 'c' } }],
+    ['a map with one other key is a map', 'labels: ${V}', { b: 'c' }, { labels: { b: 'c' } }],
+    ["JSON is text if it isn't from the shell", 'args: ${V}', '["a"]', { args: '["a"]' }],
+    ['a list is a list outside of quotes', 'args: ${V}', ['a'], { args: ['a'] }],
+    ['a list is text in quotes', 'args: ["${V}"]', ['a'], { args: ['["a"]'] }],
+    ['a list is a list between two blanks', 'args: ${V} ', ['a'], { args: ['a'] }],
+    ["it doesn't repair the types of other fields", 'cmd: ${V}\nmem: "64"', 'a', { cmd: 'a', mem: '64' }],
+  ])('%s', async (_, line, value, fields) => {
+    const { document } = await parse('a.yml', `id: /a\n${line}\n`, { V: value });
+    expect(document).toEqual({ id: '/a', ...fields });
+  });
+
+  it("keeps its spelling if the shell's text only looks like a JSON number", async () => {
+    const { document } = await parse('a.json', '{"id": "/a", "cmd": $V}', { V: { env: 'V' } }, { V: '1.10' });
+    expect(document).toEqual({ id: '/a', cmd: '1.10' });
+  });
+
+  it("isn't masked if it is a part of one of the file's ids", async () => {
+    const text = '[{"id": "/${V}"}, {"id": "/b"}]';
+    expect((await load('a.json', text, { V: { env: 'V' } }, { V: 'staging' })).app).toEqual({ id: '/staging' });
+  });
+});
+
+it('rejects a file with more placeholders than there are markers', async () => {
+  const text = Array.from({ length: 20_001 }, (_, i) => `\${V:-${i}}`).join();
+  await expect(parse('a.json', text, { V: 1 })).rejects.toThrow('a.json has over 20000 different placeholders');
+});
+
+it('reads a template without a known extension as JSON or YAML by its first character', () => {
+  const files = [
+    ['a', '{}'],
+    ['a', 'id: a'],
+    ['a.json', 'id: a'],
+  ] as const;
+  expect(files.map(([name, text]) => toDefinitionText(name, text).isYaml)).toEqual([false, true, false]);
+});
+
+it.each([
+  ["the app's own variable in another one", { env: { BASE: '/a', DATA: '${BASE}/data' } }, []],
+  ["a variable that is named like one of the app's labels", { labels: { BASE: '' }, env: { A: '${BASE}' } }, ['env.A']],
+  ["a Go template in Docker's parameters", { container: { docker: { parameters: [{ value: '{{.Name}}' }] } } }, []],
+  ['a Go template elsewhere', { labels: { A: '{{.Name}}' } }, ['labels.A']],
+  [
+    "a variable in Docker's parameters",
+    { container: { docker: { parameters: [{ value: '${A}' }] } } },
+    ['container.docker.parameters.0.value'],
+  ],
+  ['a built-in beside an unknown placeholder', { env: { A: '{{folder}}', B: '${B}' } }, ['env.B']],
+])('lists the fields that nothing fills in, for %s', async (_, fields, unfilled) => {
+  const { warnings } = checkUnfilled(await parse('a.json', JSON.stringify({ id: '/a', ...fields })), true);
+  expect(warnings.map((each) => /nothing fills in \S+ in (.*?),/.exec(each)?.[1])).toEqual(unfilled);
+});
+
+it.each<[string, object, object, string[]]>([
+  ["a task's own variable in a command", { cmd: 'echo ${HOST#a}' }, {}, []],
+  ['a variable that the command sets', { cmd: 'TAG=v2; echo ${TAG#v}' }, {}, []],
+  ['a variable in env', { cmd: 'echo ${TAG#v}', env: { TAG: 'v1' } }, {}, []],
+  ['a form that no shell fills in', { cmd: 'echo ${TAG#v}' }, {}, ['${TAG#v} in cmd']],
+  ['a form outside of a command', { env: { TAG: 'v1', A: '${TAG#v}' } }, {}, ['${TAG#v} in env.A']],
+  ['a form of an undeclared name', { env: { A: '${OTHER#v}' } }, {}, []],
+  ['a placeholder that a value has brought along', { env: { A: '${TAG}' } }, {}, []],
+  ['a built-in in a patch', {}, { set: { cmd: 'cd {{folder}}' } }, []],
+  ["another syntax than a shell's in a patch's command", {}, { set: { cmd: 'echo @HOST@' } }, ['@HOST@ in set.cmd']],
+  ["a task's variable in a build's args", {}, { build: [{ args: { A: '$HOST' } }] }, ['$HOST in build.0.args.A']],
+])('lists the declared variables that stay as text, for %s', (_, app, settings, literals) => {
+  const files = [{ path: 'a.json', document: app as Json }];
+  const declared = { TAG: 'v1', HOST: 'a', folder: 'b' };
+  const sentences = describeLiteralVariables(files, { path: 'b.yml', document: settings as Json }, declared);
+  expect([...sentences].map((each) => /: (.*) stays as it is/.exec(each)?.[1])).toEqual(literals);
+});
+
+it("doesn't call a placeholder escaped in a file without declared variables", async () => {
+  expect(await parse('a.json', '{"id": "/a", "cmd": "$${A}"}')).not.toHaveProperty('escapedFields');
+  expect(await parse('a.json', '{"id": "/a", "cmd": "$${A}"}', { A: 1 })).toMatchObject({ escapedFields: ['cmd'] });
+});
+
+it("keeps YAML's null in a field for text, and the spelling of a number there", async () => {
+  const { document } = await parse('a.yml', 'id: /a\nuser: ~\ncmd: 1.10\nrequirePorts: 1\n');
+  expect(document).toEqual({ id: '/a', user: null, cmd: '1.10', requirePorts: 1 });
+});
+
+it("doesn't blame a placeholder inside of a YAML text for a syntax error", async () => {
+  await expect(parse('a.yml', 'id: /a\ncmd: a${A}: b\n')).rejects.toThrow('a.yml is not YAML, line 2');
 });

@@ -1,7 +1,7 @@
 import { execSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { checkRules } from '../../../src/config/rules.ts';
 import type { Build } from '../../../src/config/types.ts';
@@ -9,6 +9,7 @@ import { runBeforeCommands } from '../../../src/operations/definitions/before-co
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../support/skipped.ts';
 import { noSmallDisk, openSmallDisk } from '../../support/small-disk.ts';
+import { createRepository } from '../cli/init-repository.ts';
 
 /** Like Maven's, this command writes other bytes each time, and more files than its outputs. */
 const compile = 'mkdir -p web/target; echo $$ | tee web/target/web-1.jar >web/target/classes';
@@ -137,4 +138,40 @@ describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with
 
 it('rejects inputs without a command', () => {
   expect(checkRules({ build: [{ app: '/web', inputs: ['web'] }] })).toMatchObject([{ path: ['build', 0, 'inputs'] }]);
+});
+
+describe('a command outside of git', () => {
+  /** Runs the builds' commands, changes files, and tells whether a second attempt runs a command. */
+  async function runsAgain(builds: Build[], change: Record<string, string>, first = builds) {
+    const folder = await createRepository({ 'src/a': '', 'src/a.md': '', 'out/sub/a': '' });
+    const notes: string[] = [];
+    const progress = { ...noProgress, note: (text: string) => void notes.push(text) };
+    const context = {
+      cwd: folder,
+      env: { XDG_CACHE_HOME: dirname(folder) },
+      progress,
+      signal: new AbortController().signal,
+    };
+    await runBeforeCommands(context, first, { folder }, false);
+    for (const [name, text] of Object.entries(change)) writeFileSync(join(folder, name), text);
+    utimesSync(join(folder, 'out/sub'), 0, 0);
+    await runBeforeCommands(context, builds, { folder }, false);
+    return notes.length > 1;
+  }
+  const base = { app: '/web', before: ':', inputs: ['src/a'], outputs: ['out'] };
+
+  it.each<[string, Partial<Build>, Record<string, string>, boolean]>([
+    ["only the time of an output's folder has changed", {}, {}, false],
+    ['an output has changed', {}, { 'out/sub/a': 'edit' }, true],
+    ['one of its outputs is never created', { outputs: ['out', 'missing'] }, {}, true],
+    ['an input below `*` has changed', { inputs: ['s*/a'] }, { 'src/a': 'edit' }, true],
+    ['no input below `*` has changed', { inputs: ['s*/a'] }, { 'src/a.md': 'edit' }, false],
+    ['no file of the whole folder has changed', { inputs: ['.'] }, {}, false],
+  ])('knows whether to run again if %s', async (_, fields, change, runs) => {
+    expect(await runsAgain([{ ...base, ...fields }], change)).toBe(runs);
+  });
+
+  it('runs again for another app that has the same command', async () => {
+    expect(await runsAgain([base, { ...base, app: '/api' }], {}, [base])).toBe(true);
+  });
 });

@@ -25,3 +25,8 @@ it("masks the shell's values in an error's message, hint and details", async () 
     details: { value: '(secret)' },
   });
 });
+
+it('passes an unexpected error on with its stack', async () => {
+  const error = new TypeError('a bug');
+  await expect(withMaskedOutput(context, definitions, () => Promise.reject(error))).rejects.toBe(error);
+});

@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
 import { loadDefinitions } from '../../../src/operations/definitions/load.ts';
+import { pointAtProposal, pointAtServers } from '../../../src/operations/definitions/proposal-hint.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
+import { createRepository } from '../cli/init-repository.ts';
 
 const createConfig = (proposal = '#     before: make web', context = 'web') =>
   `build:\n  - app: /api\n    context: web\n  - app: /web\n    context: ${context}\n${proposal}\n  - app: /db\n    context: web\n#     before: make db\n`;
@@ -65,4 +67,17 @@ it("doesn't point at another item's proposal", async () => {
 it("doesn't point at a comment beside an active command", async () => {
   const config = createConfig('#     before: make web\n    before: "true"');
   expect(await failBuild(config, noSource)).toMatchObject({ hint: usualHint });
+});
+
+it.each([
+  ['a proposed server', '# catalog: [redis] # proposed for /web\n', true],
+  ['one that is active', 'catalog: [redis] # proposed for /web\n', false],
+])('points at the servers of a file with %s: %s', async (_, text, hasHint) => {
+  const file = join(await createRepository({ 'devcluster.yml': text }), 'devcluster.yml');
+  const hint = `${file} proposes servers for your apps. To use them, uncomment the proposed lines.`;
+  expect(pointAtServers(file)).toBe(hasHint ? hint : undefined);
+});
+
+it('points at nothing without a file', () => {
+  expect([pointAtServers(undefined), pointAtProposal({}, 0)]).toEqual([undefined, undefined]);
 });

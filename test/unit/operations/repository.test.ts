@@ -1,10 +1,12 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are the placeholders of shell templates.
 import { execFileSync } from 'node:child_process';
+import { getEventListeners } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { markBuilds, withoutForcePull } from '../../../src/apps/definitions/builds.ts';
 import { allApps, imagesOf } from '../../../src/apps/definitions/definition.ts';
 import { isSelected, parseDockerignore } from '../../../src/apps/source/path-rules.ts';
 import type { Build } from '../../../src/config/types.ts';
@@ -350,5 +352,142 @@ describe('a command of the repository', () => {
   it('may leave a daemon behind that holds its output open', async () => {
     expect((await run(`${startsChild}; echo done`)).toString()).toBe('done\n');
     process.kill(readChild()!.pid);
+  });
+});
+
+describe("the course of a repository's command", () => {
+  const run = (command: string, folder = context.cwd) =>
+    runRepositoryCommand(context, { command, folder, printsDefinitions: false });
+
+  it("doesn't begin after Ctrl-C", async () => {
+    interrupt.abort(new Error('interrupted'));
+    await expect(run(':')).rejects.toThrow('interrupted');
+    expect(messages).toEqual([]);
+  });
+
+  it('is shown to a person as a step that leaves no line', async () => {
+    const step = { update() {}, done() {}, fail() {}, dismiss: () => void messages.push('dismissed') };
+    context.progress = { ...context.progress, isBrief: true, steps: (titles) => titles.map(() => step) };
+    await run(':');
+    expect(messages).toEqual(['$ :', 'dismissed']);
+  });
+
+  it('names the signal that has ended it', async () => {
+    await expect(run('kill -KILL $$')).rejects.toMatchObject({ message: '`kill -KILL $$` was ended by SIGKILL' });
+  });
+
+  it("leaves no timer or listener behind if it can't be started", async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    await expect(run(':', '/no/such/folder')).rejects.toThrow("`:` can't be started in /no/such/folder");
+    expect([vi.getTimerCount(), getEventListeners(context.signal, 'abort')]).toEqual([0, []]);
+  });
+});
+
+describe('loading', () => {
+  const app = { id: '/web', cmd: 'serve' };
+
+  it.each([
+    ['a file without an app', [], 'defines no app'],
+    [
+      'a group that is split',
+      [
+        { id: '/shop', apps: [] },
+        { ...app, id: '/shop/web' },
+      ],
+      'would remove /shop/web',
+    ],
+  ])('rejects %s, unless it is lenient', async (_, document, message) => {
+    await write({ 'marathon.json': document });
+    await expect(load({})).rejects.toThrow(message);
+    expect((await load({}, { lenient: true })).definitions).toHaveLength(1);
+  });
+
+  it('warns of unknown fields and unfilled placeholders', async () => {
+    await write({ 'marathon.json': { ...app, instanses: 2, env: { A: '${A}' } } });
+    await load({});
+    expect(messages).toEqual([expect.stringContaining('nothing fills in ${A}'), expect.stringContaining('instanses')]);
+  });
+
+  it.each([
+    [undefined, 'is not defined'],
+    [{}, 'nothing fills in ${A} in uris.0'],
+  ])('with the variables %j stops at the first error that applies', async (variables, message) => {
+    await write({ 'marathon.json': { ...app, cmd: '{{nothing}}', uris: ['${A}'] } });
+    await expect(load({ variables })).rejects.toThrow(message);
+  });
+
+  it.each([
+    [1, 'Applying 1 patch from devcluster.yml'],
+    [2, 'Applying 2 patches from devcluster.yml'],
+  ])('says that it applies %i patches, and records their fields', async (count, note) => {
+    await write({ 'marathon.json': [app, { id: '/db', cmd: 'x' }] });
+    const { definitions } = await load({ patches: Array(count).fill({ app: '*eb', set: { mem: 1 } }) });
+    expect(messages).toEqual([note]);
+    expect(definitions[0]?.patchedFields).toEqual({ '/web': ['mem'], '/db': [] });
+  });
+
+  it('finds the patch that has set a field of an app or a group in a list', async () => {
+    await write({ 'marathon.json': [{ id: '/shop', apps: [{ ...app, id: 'api' }] }, app] });
+    const patches = ['/shop/api', '/web'].map((id) => ({ app: id, set: { mem: 1 } }));
+    const { findPatch } = (await load({ patches })).definitions[0]!;
+    expect(findPatch?.('groups', 0, ['apps', 0, 'mem'])).toBe('patches[0] in devcluster.yml');
+    expect(findPatch?.('apps', 0, ['mem'])).toBe('patches[1] in devcluster.yml');
+    expect(findPatch?.('apps', 0, ['cmd'])).toBeUndefined();
+  });
+
+  it("doesn't blame a patch for a whole app", async () => {
+    await write({ 'marathon.json': app });
+    const { findPatch } = (await load({ patches: [{ app: '/web', set: { mem: 1 } }] })).definitions[0]!;
+    expect(findPatch?.('apps', 0, [])).toBeUndefined();
+  });
+
+  it("doesn't call a patch unused while the output of one command of `apps` is unknown", async () => {
+    await write({ 'marathon.json': app });
+    await load({ apps: ['marathon.json', { command: 'render' }], patches: [{ app: '/other', set: { mem: 1 } }] });
+    expect(messages).toEqual([]);
+  });
+
+  it('rejects a local variable for a target, and warns of it for a manifest', async () => {
+    await write({ 'marathon.json': { ...app, cmd: 'serve ${TAG}' } });
+    await expect(load(undefined, { forbiddenVariables: { TAG: 1 } })).rejects.toMatchObject({ code: 'LOCAL_VARIABLE' });
+    await load(undefined, { ignoredVariables: { TAG: 1 } });
+    expect(messages).toEqual([expect.stringMatching(/json:1: \$\{TAG\} has a value .*, so it isn't filled in$/)]);
+  });
+
+  it("only advises declaring a variable for the user's own cluster", async () => {
+    await write({ 'marathon.json': '{"id": "/web", "mem": ${MEM}}' });
+    await expect(load({})).rejects.toMatchObject({ hint: expect.stringMatching(/^Declare it/) });
+    await expect(load(undefined)).rejects.toMatchObject({ hint: expect.stringContaining('only for your own cluster') });
+  });
+});
+
+describe('the marker of a build', () => {
+  const container = (name: string, id?: string) => ({ name, ...(id && { image: { id, forcePull: true } }) });
+  const pod = { id: '/web', containers: [container('app', 'a'), container('proxy', 'b'), container('shell')] };
+
+  it.each([
+    ['app', ['build[0]', 'b'], 1],
+    ['shell', ['a', 'b'], 0],
+    ['typo', ['a', 'b'], 0],
+  ])("goes to the image of a pod's container %s, if it has one", (name, images, used) => {
+    const usage = new Map();
+    const marked = markBuilds(pod, [{ app: '/web', container: name }], { usage });
+    expect([imagesOf(marked as typeof pod), usage.size]).toEqual([images, used]);
+  });
+
+  it("needn't name a container if all images of the pod are the same", () => {
+    const containers = [container('app', 'a'), container('worker', 'a'), container('shell')];
+    expect(markBuilds({ id: '/web', containers }, [{ app: '/web' }])).toEqual({
+      id: '/web',
+      containers: [container('app', 'build[0]'), container('worker', 'build[0]'), container('shell')],
+    });
+  });
+
+  it("turns off the pull of that image alone among a pod's images", () => {
+    expect(withoutForcePull(pod, ['a']).containers).toEqual([
+      { name: 'app', image: { id: 'a', forcePull: false } },
+      ...pod.containers.slice(1),
+    ]);
   });
 });

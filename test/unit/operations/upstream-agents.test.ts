@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { Engine, RawConfig } from '../../../src/config/types.ts';
-import { assertAgentsSupport } from '../../../src/operations/definitions/upstream-agents.ts';
+import { assertAgentsSupport, findUpstreamObstacle } from '../../../src/operations/definitions/upstream-agents.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
 import { messageOf } from '../../../src/support/errors.ts';
 import { makeAllocation } from '../cluster/fakes.ts';
@@ -46,4 +46,14 @@ it('accepts everything if the user has set these flags, also as variables', () =
 
 it('accepts everything for embedded agents', () => {
   expect(listRejected('embedded')).toEqual([]);
+});
+
+it.each([
+  ['an app that needs Node.js', {}, {}, "the upstream programs can't run /web: it runs `node`"],
+  ['a suspended one', { instances: 0 }, {}, undefined],
+  ["the user's own image of the agent", {}, { image: 'own/agent:1' }, undefined],
+])('looks for an obstacle to upstream agents in %s', (_, fields, agent, obstacle) => {
+  const project = { ...toDefinitions('apps.json', { id: '/web', cmd: 'node .', ...fields }), secrets: new Map() };
+  const config = applyDefaults({ components: { 'mesos-agent': agent } }, 'test');
+  expect(findUpstreamObstacle(config, [project])?.split(',')[0]).toBe(obstacle);
 });

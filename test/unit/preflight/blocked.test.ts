@@ -2,11 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
 import type { Json } from '../../../src/apps/definitions/template.ts';
 import { checkAddresses } from '../../../src/apps/preflight/addresses.ts';
+import { describeBlocking } from '../../../src/apps/preflight/blocked.ts';
+import { blockOutsideNames } from '../../../src/apps/preflight/propose-blocked.ts';
 import { readWorkloads } from '../../../src/apps/preflight/workloads.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { ClusterPlan } from '../../../src/plan/types.ts';
 import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
-import { app, bridged } from './check.ts';
+import { app, bridged, propose } from './check.ts';
 
 const planWith = (runtime: string, engine: string, env = {}) =>
   ({
@@ -48,5 +50,62 @@ describe('with network.blocked, the preflight check', () => {
     ["your machine's nameservers", planWith('process', 'embedded', encodeServerSettings({ hostsFile: '/hosts' }))],
   ])('says that nothing is stopped in a cluster with %s', (reason, plan) => {
     expect(findProblems(app(), plan)).toEqual([expect.stringMatching(`stops no name for any app, since .*${reason}`)]);
+  });
+});
+
+describe('the problem of an outside address', () => {
+  const findAddressProblem = (fields: object, plan?: ClusterPlan) => {
+    const { workloads } = readWorkloads([toDefinitions('apps.json', fields as Json)]);
+    const config = applyDefaults({ network: { blocked: ['*.example.com'] } }, 'test');
+    return (host: string) => describeBlocking('it leaves', host, workloads[0]!, { config, plan });
+  };
+  const labels = { 'devcluster.names': 'host' };
+  const processes = planWith('process', 'embedded');
+  const blocked = /^db\.example\.com is blocked/;
+
+  it("stays as it is if the name isn't blocked", () => {
+    expect(findAddressProblem(app())('db.example.org')).toBe('it leaves');
+  });
+
+  it.each([
+    ['before the cluster exists', app(), undefined, blocked],
+    ['with the label for host names in Docker', app({ labels }), planWith('docker', 'embedded'), blocked],
+    ['with other parameters', bridged({ parameters: [{ key: 'init', value: 'true' }] }), undefined, blocked],
+    [
+      'with a nameserver among them',
+      bridged({ parameters: ['init', 'dns'].map((key) => ({ key, value: 'a' })) }),
+      undefined,
+      /its own nameserver$/,
+    ],
+  ])('says whether the name is blocked %s', (_, fields, plan, problem) => {
+    expect(findAddressProblem(fields, plan)('db.example.com')).toMatch(problem);
+  });
+
+  it.runIf(process.platform === 'linux').each([
+    [{}, blocked],
+    [labels, /since the label devcluster\.names makes/],
+  ])('says whether the name is blocked for a process with the labels %j', (labels, problem) => {
+    expect(findAddressProblem(app({ labels }), processes)('db.example.com')).toMatch(problem);
+  });
+});
+
+describe('a proposal', () => {
+  const proposeBlocking = (blocked: string[], isExample: boolean) => {
+    const proposal = propose([app({ env: { DB: 'postgres://db.example.com:5432' } })]);
+    const { solved, unsolved } = blockOutsideNames(
+      proposal,
+      applyDefaults({ network: { blocked } }, 'test'),
+      isExample,
+    );
+    return { fixes: solved.map(({ fix }) => fix), isListed: unsolved[0]?.problem.includes('listed under') };
+  };
+  const fix = { type: 'setting', path: ['network', 'blocked'], value: ['db.example.com'] };
+
+  it.each([
+    ['blocks an outside name', [], false, { fixes: [fix], isListed: true }],
+    ["doesn't call a name listed that is only in a comment", [], true, { fixes: [fix], isListed: false }],
+    ["doesn't repeat a name that a pattern blocks", ['*.example.com'], false, { fixes: [], isListed: false }],
+  ])('%s', (_, blocked, isExample, expected) => {
+    expect(proposeBlocking(blocked, isExample)).toEqual(expected);
   });
 });

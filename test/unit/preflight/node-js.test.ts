@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { selectLastCommand } from '../../../src/apps/preflight/node-js.ts';
 import { app, check } from './check.ts';
 
 const upstream = { engine: 'mesos' } as const;
@@ -39,4 +40,27 @@ it("accepts Node.js on embedded agents, and in the user's own image of the agent
   const apps = [app({ cmd: 'node .' })];
   expect(findProblems(apps)).toEqual([]);
   expect(findProblems(apps, { ...upstream, components: { 'mesos-agent': { image: 'own/agent:1' } } })).toEqual([]);
+});
+
+it.each([
+  [{ image: { kind: 'DOCKER', id: 'node' }, exec: { command: { shell: 'node .' } } }],
+  [{ image: { kind: 'DOCKER', id: 'node' } }],
+])("accepts a pod's container with %j", (fields) => {
+  const container = { name: 'web', resources: { cpus: 0.1, mem: 32 }, ...fields };
+  expect(findProblems([{ id: '/pod', containers: [container] }], upstream)).toEqual([]);
+});
+
+it('advises an app to use an image', () => {
+  expect(check([app({ cmd: 'node .' })], upstream)).toMatchObject([
+    { remedy: expect.stringMatching(/^Give the app a Docker image/) },
+  ]);
+});
+
+it.each([
+  ['echo a; node .;\n', ' node .'],
+  ['node . & sleep 1', ' sleep 1'],
+  ['node . || sleep 1', ''],
+  ['apt-get install nodejs; node .', ''],
+])('the part of %j whose failure ends the task is %j', (command, last) => {
+  expect(selectLastCommand(command)).toBe(last);
 });

@@ -1,8 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
 import { patchDocument } from '../../../src/apps/definitions/patches.ts';
 import type { Json } from '../../../src/apps/definitions/template.ts';
+import { listPrerequisites } from '../../../src/apps/preflight/prerequisites.ts';
+import { proposeConfig } from '../../../src/apps/preflight/propose.ts';
+import { chooseTaskPorts } from '../../../src/apps/preflight/propose-ports.ts';
+import { readWorkloads } from '../../../src/apps/preflight/workloads.ts';
 import { formatProposal } from '../../../src/cli/init/proposal-file.ts';
+import { applyDefaults } from '../../../src/config/defaults.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { RawConfig } from '../../../src/config/types.ts';
 import { app, bridged, check, propose } from './check.ts';
@@ -366,4 +372,90 @@ it('names what gives an app access to this machine', () => {
 it('keeps a line break in a definition out of the file', () => {
   const constraints = [['hostname', 'CLUSTER', 'a\nruntime: docker']];
   expect(Object.keys(configFor([app({ constraints })]))).toEqual(['patches']);
+});
+
+describe('the task ports of three nodes', () => {
+  const withPorts = (count: number, fields: object = {}) =>
+    app({ instances: 15, portDefinitions: Array(count).fill({ port: 0 }), ...fields });
+  const choose = (apps: object[], taskPorts = [100, 100, 100]) => {
+    const { workloads } = readWorkloads([toDefinitions('apps.json', apps as Json)]);
+    const nodes = applyDefaults({}, 'test').nodes.map((node, i) => ({ ...node, taskPorts: taskPorts[i]! }));
+    const chosen = chooseTaskPorts(workloads, nodes);
+    return [chosen.nodes.map((node) => node.taskPorts), chosen.apps];
+  };
+  const unique = ['hostname', 'UNIQUE'];
+  const numbered = Array.from({ length: 20 }, (_, i) => ({ port: 9000 + i }));
+  const mappings = (hostPort: (i: number) => number) => ({
+    portMappings: numbered.map((_, i) => ({ containerPort: 80 + i, hostPort: hostPort(i) })),
+  });
+
+  it.each<[string, object[], number]>([
+    ['ports that fit exactly', [withPorts(10, { instances: 27 })], 100],
+    ['no room for an upgrade on each node', [withPorts(10, { instances: 28 })], 300],
+    ['a UNIQUE constraint', [withPorts(10, { constraints: [unique] })], 100],
+    ['ports that Marathon assigns despite their numbers', [withPorts(0, { portDefinitions: numbered })], 400],
+    ['required ports', [withPorts(0, { portDefinitions: numbered, requirePorts: true })], 100],
+    ['required ports without numbers', [withPorts(20, { requirePorts: true })], 400],
+    [
+      'assigned host ports',
+      [
+        bridged(
+          mappings(() => 0),
+          { instances: 15 },
+        ),
+      ],
+      400,
+    ],
+    [
+      'fixed host ports',
+      [
+        bridged(
+          mappings((i) => 9000 + i),
+          { instances: 15 },
+        ),
+      ],
+      100,
+    ],
+    ['an app without ports beside a large one', [withPorts(20), withPorts(0, { id: '/worker' })], 400],
+  ])('suffice for %s', (_, apps, count) => {
+    expect(choose(apps)).toEqual([[count, count, count], count > 100 ? ['/web'] : []]);
+  });
+
+  it('suffice on one node if a constraint may confine an app', () => {
+    const confined = withPorts(5, { constraints: [unique, ['rack', 'CLUSTER']] });
+    expect(choose([confined, withPorts(5, { id: '/api' })])).toEqual([
+      [200, 200, 200],
+      ['/web', '/api'],
+    ]);
+  });
+
+  it('only grow on the nodes that have too few', () => {
+    expect(choose([withPorts(10, { constraints: [['rack', 'CLUSTER']] })], [100, 500, 100])).toEqual([
+      [200, 500, 200],
+      ['/web'],
+    ]);
+  });
+});
+
+it("doesn't give a secret the variable of one that is configured", () => {
+  const definitions = [
+    toDefinitions('apps.json', app({ env: { KEY: { secret: 'a' } }, secrets: { a: { source: 'db/key' } } }) as Json),
+  ];
+  const missing = listPrerequisites(readWorkloads(definitions).workloads);
+  const config = applyDefaults({ secrets: { other: { env: 'DB_KEY' } } }, 'test');
+  expect(proposeConfig(definitions, { config }, missing).solved).toMatchObject([
+    { fix: { value: { env: 'DB_KEY_2' } } },
+  ]);
+});
+
+it.each([
+  [['dcos'], 'dcos'],
+  [['other', 'dcos'], 'dcos'],
+  [['other'], undefined],
+])('proposes a platform for an app in the networks %j: %s', (names, platform) => {
+  const networks = names.map((name) => ({ mode: 'container', name }));
+  const { solved } = propose([app({ networks, container: { type: 'MESOS', docker: { image: 'web:1' } } })]);
+  expect(solved.find(({ fix }) => fix?.type === 'setting' && fix.path[0] === 'platform')?.fix).toEqual(
+    platform && { type: 'setting', path: ['platform'], value: platform },
+  );
 });
