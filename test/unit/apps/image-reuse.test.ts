@@ -51,10 +51,12 @@ it("doesn't fall back to an outdated image if the build fails", async () => {
   await expect(build()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
 });
 
-it("builds each time if an argument comes from the shell, since a stamp can't have its value", async () => {
-  const { build, engine } = await createBuilder(undefined, { args: { PLAIN: 1, TOKEN: { env: 'TOKEN' } } });
+it("relies on no earlier build if an argument comes from the shell, since a stamp can't have its value", async () => {
+  const { build, engine, set } = await createBuilder(undefined, { args: { PLAIN: 1, TOKEN: { env: 'TOKEN' } } });
   const env = { XDG_CACHE_HOME: engine, TOKEN: 'sesame' };
-  expect([await build({ env }), await build({ env })]).toEqual(['built', 'same']);
+  await build({ env });
+  set('offline');
+  await expect(build({ env })).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
 });
 
 it('keeps an image whose download it fails to check, unless a build was asked for', async () => {
@@ -92,6 +94,11 @@ it.each([
   const { set } = await createBuilder();
   set('details', details.includes('OWN') ? details.replace('OWN', await fetchEngineLabel()) : details);
   expect(await findOrigin('web:1', signal)).toBe(origin);
+});
+
+it('relies on an earlier build with the same plain arguments', async () => {
+  const { build } = await createBuilder(undefined, { args: { PLAIN: 1 } });
+  expect([await build(), await build()]).toEqual(['built', 'present']);
 });
 
 it("counts an image's labels as its content, except for devcluster's own", () => {

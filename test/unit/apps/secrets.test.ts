@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { renderDefinitions } from '../../../src/apps/definitions/render.ts';
 import { referenceSecrets } from '../../../src/apps/definitions/secret-references.ts';
-import { extractSecret, storeConfiguredSecrets } from '../../../src/apps/secrets/configured.ts';
+import { describeSource, extractSecret, storeConfiguredSecrets } from '../../../src/apps/secrets/configured.ts';
 import { parseDotenv } from '../../../src/apps/secrets/dotenv.ts';
 import { createSecretStore } from '../../../src/apps/secrets/store.ts';
 import { asMac } from '../../support/as-mac.ts';
@@ -297,4 +297,16 @@ describe('secret references', () => {
       expect.objectContaining({ code: 'SECRET_MISPLACED', message: expect.stringContaining(`a.json, at ${place}`) }),
     );
   });
+});
+
+it('replaces a stored secret whose file has changed', async () => {
+  const store = createSecretStore(join(folder, 'secrets'));
+  await store.set('key', 'old');
+  await writeFile(join(folder, 'key'), 'new');
+  const result = await storeConfiguredSecrets(store, { key: { file: 'key' } }, { env: {}, folder });
+  expect([result, `${await store.read('key')}`]).toEqual([{ changed: ['key'], problems: [] }, 'new']);
+});
+
+it('names the file from which a secret comes', () => {
+  expect(describeSource({ file: 'key.pem' })).toBe('file key.pem');
 });

@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { renderDefinitions } from '../../../src/apps/definitions/render.ts';
 import type { Json } from '../../../src/apps/definitions/template.ts';
+import type { StoredVersion } from '../../../src/apps/deployments/restore-plan.ts';
 import { manyFiles } from '../../../src/apps/source/file-hashes.ts';
 import { describeFiles, toFileLabels } from '../../../src/apps/source/files-label.ts';
+import { findSourceFolder } from '../../../src/apps/source/folder.ts';
 import { isUnversioned } from '../../../src/apps/source/git.ts';
 import type { GitInfo } from '../../../src/apps/source/git-info.ts';
 import { listAbsolutePaths } from '../../../src/apps/source/named-paths.ts';
@@ -118,4 +120,8 @@ it.each([
 ] as const)('after %s (in a checkout: %s), a folder is unversioned: %s', async (code, isCheckout, expected) => {
   const folder = await createRepository({ 'web/a': '', ...(isCheckout && { '.git': '' }) });
   expect(isUnversioned(new DevclusterError('usage', code, ''), join(folder, 'web'))).toBe(expected);
+});
+
+it('finds no source folder for an app without labels', async () => {
+  expect(await findSourceFolder({ id: '/web' } as StoredVersion)).toBeUndefined();
 });

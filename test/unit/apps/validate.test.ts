@@ -269,3 +269,11 @@ it('reports a value that should be an object only once', () => {
     { path: '/fetch(0)', errors: ['an object with uri is expected, not "http://a": write {"uri": "http://a"}'] },
   ]);
 });
+
+it('names the patch that has set an invalid field', async () => {
+  const findPatch = () => 'patches[0] in devcluster.yml';
+  const definitions = { ...toDefinitions('a.json', { id: '/a', cmd: 'x', mem: -1 }), findPatch };
+  await expect(validateDefinitions(marathon(), [definitions])).rejects.toThrow(
+    /\/mem: .* \(set by patches\[0\] in devcluster\.yml\)$/,
+  );
+});

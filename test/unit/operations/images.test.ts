@@ -3,10 +3,17 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { Build } from '../../../src/config/types.ts';
-import { buildImages, createImageSet, type ImageOptions } from '../../../src/operations/definitions/images.ts';
+import {
+  buildImages,
+  createImageSet,
+  type ImageOptions,
+  type ImageSet,
+  nameImageOfFile,
+} from '../../../src/operations/definitions/images.ts';
 import { loadDefinitions } from '../../../src/operations/definitions/load.ts';
 import { noProgress, type Progress } from '../../../src/support/logging/progress.ts';
 import { createScriptedDocker } from '../apps/scripted-docker.ts';
+import { createRepository } from '../cli/init-repository.ts';
 
 /** Creates a project outside of git. `shown` receives its notes, the ends of its steps, and the calls of `onBuilt`. */
 async function createProject({ isBrief = false } = {}) {
@@ -77,9 +84,10 @@ it('announces the build of an outdated image when it only names images', async (
   const { build, shown, set } = await createProject();
   set('image', 'old');
   expect(await build('never')).toMatchObject({ content: expect.stringMatching(/^\w{12}$/) });
+  expect(shown.splice(0)).toEqual(["web:1 will be built again, and its apps' tasks are replaced if that changes it"]);
   set('details', '[{"Config": {}}]');
   await build('never');
-  expect(shown).toEqual(["web:1 will be built again, and its apps' tasks are replaced if that changes it"]);
+  expect(shown).toEqual([]);
 });
 
 it("fails for a target instead of pushing an image of unknown origin that it can't build", async () => {
@@ -137,4 +145,26 @@ it("doesn't take a checkout for an unversioned folder if git is missing", async 
   const { load, folder } = await createProject();
   writeFileSync(join(folder, '.git'), '');
   await expect(load({})).rejects.toMatchObject({ code: 'NO_GIT' });
+});
+
+it('takes the newest base images on request', async () => {
+  const { build, readArguments } = await createProject();
+  await build('pull');
+  expect(readArguments()).toContain('--pull');
+});
+
+it("doesn't take a folder for a Dockerfile", async () => {
+  const { load, folder } = await createProject();
+  await expect(load({ dockerfile: 'docker' })).rejects.toMatchObject({
+    message: `build[0]: there is no ${folder}/docker`,
+  });
+});
+
+it('says where it has looked for the Dockerfile of {{image}}', async () => {
+  const root = await createRepository({ 'web/marathon.json': '' });
+  const set = { git: async () => ({ root }) } as unknown as ImageSet;
+  await expect(nameImageOfFile(set, join(root, 'web/marathon.json'))).rejects.toMatchObject({
+    code: 'NO_DOCKERFILE',
+    hint: `Put one beside it, or above it up to ${root}; or name an image that exists.`,
+  });
 });

@@ -56,3 +56,10 @@ it.each([undefined, 'temporary'] as const)('blames the runtime that was asked fo
     hint: 'Leave out the image, or use --runtime docker.',
   });
 });
+
+it('says how to replace an existing cluster of processes', async () => {
+  expect(await loadImageApp('process', 'process')).toMatchObject({
+    message: 'This cluster runs tasks as processes and has no containers for /web (web:1)',
+    hint: expect.stringContaining('devcluster down'),
+  });
+});

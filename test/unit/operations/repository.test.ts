@@ -436,6 +436,12 @@ describe('loading', () => {
     expect(findPatch?.('apps', 0, ['cmd'])).toBeUndefined();
   });
 
+  it("keeps an app's id although a patch that sets ids names its file", async () => {
+    await write({ 'marathon.json': app });
+    const { definitions } = await load({ patches: [{ app: '/marathon.json', set: { id: '/other' } }] });
+    expect(definitions[0]?.apps).toMatchObject([{ id: '/web' }]);
+  });
+
   it("doesn't blame a patch for a whole app", async () => {
     await write({ 'marathon.json': app });
     const { findPatch } = (await load({ patches: [{ app: '/web', set: { mem: 1 } }] })).definitions[0]!;
@@ -446,6 +452,12 @@ describe('loading', () => {
     await write({ 'marathon.json': app });
     await load({ apps: ['marathon.json', { command: 'render' }], patches: [{ app: '/other', set: { mem: 1 } }] });
     expect(messages).toEqual([]);
+  });
+
+  it("doesn't warn that git has failed in a folder outside of git", async () => {
+    await write({ 'marathon.json': app });
+    const { unreadFolders } = await load({}, { withLabels: true });
+    expect([messages, unreadFolders.size]).toEqual([[], 0]);
   });
 
   it('rejects a local variable for a target, and warns of it for a manifest', async () => {

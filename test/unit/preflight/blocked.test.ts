@@ -35,6 +35,12 @@ describe('with network.blocked, the preflight check', () => {
     expect(findProblems(app({ env }), undefined, { 'db.example.com': '/web' })).toEqual([]);
   });
 
+  it("reports an alias to an app that isn't deployed, and doesn't call it blocked", () => {
+    expect(findProblems(app({ env }), undefined, { 'db.example.com': '/db' })).toEqual([
+      "db.example.com is an alias of /db, which isn't deployed",
+    ]);
+  });
+
   it("says that an IP address isn't stopped", () => {
     const problems = findProblems(app({ env: { DB: 'postgres://10.1.2.3:5432' } }));
     expect(problems).toEqual([expect.stringContaining("network.blocked can't stop an IP address")]);

@@ -207,3 +207,26 @@ describe('a remedy in words', () => {
     followRemedies([definition], { byHand: [words, addition] });
   });
 });
+
+it.each([
+  [true, ['labels.HAPROXY_0_VHOST']],
+  [false, []],
+])('reports a virtual host without a group only with a load balancer: %s', (loadBalancer, fields) => {
+  const findings = check([app({ labels: { HAPROXY_0_VHOST: 'shop.example.com' } })], { loadBalancer });
+  expect(findings.map(({ field }) => field)).toEqual(fields);
+});
+
+it.each([
+  [{}, true],
+  [{ HAPROXY_0_FRONTEND_HEAD: '' }, false],
+])("reports a service port that is Marathon's, unless the labels close it: %j", (labels, isReported) => {
+  const served = app({ portDefinitions: [{ port: 8080 }], labels: { HAPROXY_GROUP: 'external', ...labels } });
+  const findings = check([served], { loadBalancer: true });
+  expect(findings.some(({ field }) => field === 'servicePort')).toBe(isReported);
+});
+
+it('gives an example of a stand-in for an IP address', () => {
+  expect(check([app({ env: { DB: '10.1.2.3:5432' } })])).toMatchObject([
+    { remedy: expect.stringMatching(/stands in for it, such as db\.shop for \/shop\/db\.$/) },
+  ]);
+});
