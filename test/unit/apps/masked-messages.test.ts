@@ -117,7 +117,7 @@ it('fetches no version for an event without a message or without a version', asy
 });
 
 it('masks the next message after Marathon was unreachable', async () => {
-  const reject = () => Promise.reject(new DevclusterError('unreachable', 'SERVICE_UNREACHABLE', 'no leader'));
+  const reject = () => Promise.reject(new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'no leader'));
   const event = { appId: '/web', version, message: 'no open-sesame' };
   const client = {
     version: vi.fn().mockImplementationOnce(reject).mockResolvedValue(defineApp('open-sesame')),

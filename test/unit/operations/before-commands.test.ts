@@ -172,6 +172,6 @@ describe('a command outside of git', () => {
   });
 
   it('runs again for another app that has the same command', async () => {
-    expect(await runsAgain([base, { ...base, app: '/api' }], {}, [base])).toBe(true);
+    expect(await runsAgain([base, { ...base, app: '/api', outputs: [] }], {}, [base])).toBe(true);
   });
 });
