@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { type Job, type JobOptions, runJob } from '../../../src/apps/job.ts';
 import type { FrameworkOptions, MesosClient } from '../../../src/clients/mesos.ts';
@@ -206,4 +207,20 @@ describe('a job', () => {
     await expect(running).rejects.toBe(reason);
     expect(cluster.calls.map(({ type }) => type)).toEqual(['ACCEPT', 'KILL', 'TEARDOWN', 'UNKNOWN']);
   });
+});
+
+it('a job with input is labelled, and its task gets all of the input', async () => {
+  const running = { state: 'TASK_RUNNING', container_status: { container_id: { value: 'container' } } } as Ending;
+  const cluster = master([offer('1', 2)], [running]);
+  const abort = new AbortController();
+  const received: string[] = [];
+  cluster.mesos.sendInput = async (_sandbox, container, input) => {
+    received.push(container.value);
+    for await (const chunk of input) received.push(String(chunk));
+    abort.abort(new Error('Done'));
+  };
+  const input = Readable.from([Buffer.from('a'), Buffer.from('b')]);
+  await expect(run(cluster, { signal: abort.signal }, { input })).rejects.toThrow('Done');
+  expect(received).toEqual(['container', 'a', 'b']);
+  expect(cluster.launched[0]?.labels?.labels).toHaveLength(2);
 });

@@ -5,6 +5,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { probe } from '../../../src/cluster/readiness/probes.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
+import { servicesOf } from '../../../src/plan/services.ts';
+import { startStubServer } from '../../support/stub-server.ts';
 import { makeAllocation } from './fakes.ts';
 
 const config = applyDefaults({}, 'test');
@@ -69,4 +71,20 @@ describe('asking Mesos-DNS whether it is ready', () => {
     const silent = await dnsServer('silent');
     expect(await silent(300)).toEqual({ ready: false, reason: 'it does not answer' });
   });
+});
+
+it.each([
+  ['mesos-agent', { 'slave/registered': 1 }, { ready: true }],
+  ['mesos-agent', { 'slave/registered': 0 }, { ready: false, reason: 'it is not registered with a master' }],
+  [
+    'mesos-master',
+    { slaves: [], frameworks: [], devcluster_unenforced: ['quotas', 'windows'] },
+    { troubles: ["the master stores quotas, maintenance windows, but they don't shape its offers"] },
+  ],
+])('the probe of a %s that responds with %j finds %j', async (name, json, expected) => {
+  const service = servicesOf(node!).find(({ component }) => component === name)!;
+  const url = await startStubServer(() => ({ json }));
+  expect(await probe({ ...service, probe: { url } } as typeof service, node!, { timeoutMs: 30_000 })).toMatchObject(
+    expected,
+  );
 });

@@ -271,3 +271,19 @@ describe('waiting until a cluster is ready', () => {
     ]);
   });
 });
+
+it.each([
+  ['done', false, 'nothing'],
+  ['dismiss', true, 'nothing'],
+  ['dismiss', false, 'an interrupt'],
+])('steps end with %s in brief output (%s) after %s', async (expected, isBrief, event) => {
+  const endings = new Set<string>();
+  const abort = new AbortController();
+  const end = (name: string) => () => void endings.add(name);
+  const step = { update() {}, done: end('done'), fail: end('fail'), dismiss: end('dismiss') };
+  const progress = { ...noProgress, isBrief, steps: (titles: readonly string[]) => titles.map(() => step) } as Progress;
+  const { result } = wait({ progress, signal: abort.signal });
+  if (event === 'an interrupt') abort.abort(new Error('Interrupted'));
+  await result.catch(() => {});
+  expect([...endings]).toEqual([expected]);
+});

@@ -10,6 +10,7 @@ import { applyNodeFault, restart, start, stop } from '../../../src/cluster/lifec
 import { listClusters } from '../../../src/cluster/list.ts';
 import { type ClusterRecord, createRecordStore, type PlannedRecord } from '../../../src/cluster/state/record.ts';
 import { fetchClusterStatus } from '../../../src/cluster/status.ts';
+import { ensureAuthority } from '../../../src/cluster/up/authority.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { type ConfigSources, loadConfig } from '../../../src/config/load.ts';
 import { openSecretStore } from '../../../src/operations/secrets.ts';
@@ -891,4 +892,55 @@ describe('a timeout that the user gave', () => {
     await command().finally(() => clock.mockRestore());
     expect([...runtime.units.values()]).toEqual(['running', 'running', 'running']);
   });
+});
+
+describe('the warnings of an allocation', () => {
+  it.each([
+    [false, ['Port 80 is taken.', 'The subnet is 10.1.0.0/24.']],
+    [true, ['Port 80 is taken.']],
+  ])('are reported once, in brief output (%s) as %j', async (isBrief, expected) => {
+    const { reserve } = runtime;
+    const warnings = ['Port 80 is taken.', 'The subnet is 10.1.0.0/24.'];
+    runtime.reserve = async (...args) => ({ ...(await reserve(...args)), subnet: '10.1.0.0/24', warnings });
+    Object.assign(context.progress, { isBrief });
+    await bringUp({ nodes: 1, runtime: 'process', engine: 'embedded' });
+    await bringUp();
+    expect(notes).toEqual(expected);
+  });
+});
+
+it("keeps the tag of clusterd's image that a cluster was created with", async () => {
+  const { reserve } = runtime;
+  const tags = ['first', 'second'];
+  runtime.reserve = async (...args) => ({ ...(await reserve(...args)), imageSet: 'clusterd' });
+  runtime.chooseClusterdTag = async () => tags.shift()!;
+  await bringUp({ nodes: 1 });
+  expect((await bringUp()).record.allocation.clusterdTag).toBe('first');
+});
+
+it('keeps the certificate authority of a cluster, and repairs its ca.pem', async () => {
+  const read = (name: string) => readFile(join(folder, name), 'utf8');
+  await ensureAuthority('test', folder);
+  const { certificate } = JSON.parse(await read('authority.json'));
+  expect(await read('ca.pem')).toBe(certificate);
+  await writeFile(join(folder, 'ca.pem'), 'damaged');
+  await ensureAuthority('test', folder);
+  expect(await read('ca.pem')).toBe(certificate);
+});
+
+it('asks only nodes with an unready service which services are stopped', async () => {
+  await bringUp();
+  const { plan } = (await record()) as PlannedRecord;
+  await runtime.stopService(plan, plan.nodes[1]!, 'marathon');
+  await runtime.stop(plan, plan.nodes[2]!);
+  notReady.set('node-2/marathon', 'it does not listen yet');
+  const inspect = vi.spyOn(runtime, 'inspect');
+  const { nodes } = await fetchClusterStatus(context, 'test');
+  expect(inspect.mock.calls.flatMap(([, options]) => options?.servicesOn?.map(({ name }) => name))).toEqual(['node-2']);
+  const marathons = nodes.map(({ services }) => services.filter(({ component }) => component === 'marathon'));
+  expect(marathons).toMatchObject([
+    [{ state: 'running' }],
+    [{ state: 'stopped', reason: 'stopped on request' }],
+    [{ state: 'stopped', reason: 'it is stopped' }],
+  ]);
 });

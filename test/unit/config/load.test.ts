@@ -407,3 +407,26 @@ it('takes a list or a section whose last item was removed for an empty one, but 
   expect([config.apps, config.build, config.network.blocked]).toEqual([[], undefined, undefined]);
   expect(await mistakesOf('name:\n')).toHaveLength(1);
 });
+
+describe('rules that involve several settings', () => {
+  it.each(['inputs', 'outputs'])('reject %s of a build without `before`', async (key) => {
+    expect(await mistakesOf(`build:\n  - app: /web\n    context: .\n    ${key}: [src]\n`)).toEqual([
+      expect.stringMatching(/^devcluster\.yml:4: .*describes `before`, which this item lacks$/),
+    ]);
+  });
+
+  it('reject more than 1000 blocked names', async () => {
+    const blocked = Array.from({ length: 1001 }, (_, i) => `n${i}.test`);
+    expect(await mistakesOf(JSON.stringify({ network: { blocked } }))).toEqual([
+      expect.stringContaining('has 1001 names; at most 1000 are allowed'),
+    ]);
+  });
+});
+
+it.each([
+  ['', 'docker'],
+  ['runtime: process\n', 'process'],
+])('the runtime that `init` writes, followed by %j, is %s', async (appended, runtime) => {
+  await write(`runtime: docker # for build\n${appended}`);
+  expect((await load()).config.runtime).toBe(runtime);
+});

@@ -334,3 +334,22 @@ describe('names of volumes', () => {
     expect(pod).toMatchObject({ volumes: [{}, { name: 'data-2' }, { name: 'data' }, { name: 'data-3' }] });
   });
 });
+
+it("converts a pod's secret, host and ephemeral volumes", async () => {
+  const volumes = [
+    { name: 'key', secret: 'key' },
+    { name: 'logs', host: '/var/log' },
+    { name: 'relative', host: 'cache' },
+    { name: 'scratch' },
+  ];
+  const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
+  const converted = await look({ ...pod({ volumeMounts }), volumes, secrets: { key: { source: 'tls-key' } } });
+  expect((converted.pod as unknown as { volumes: object[] }).volumes.slice(-4)).toEqual([
+    { name: 'key', secret: { secretName: 'tls-key' } },
+    { name: 'logs', hostPath: expect.objectContaining({ path: '/var/log' }) },
+    { name: 'relative', emptyDir: {} },
+    { name: 'scratch', emptyDir: {} },
+  ]);
+  const mounts = (converted.container.volumeMounts as Fields[]).filter(({ subPath }) => subPath);
+  expect(mounts).toMatchObject([{ name: 'key', mountPath: '/key' }]);
+});

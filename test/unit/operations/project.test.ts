@@ -1,13 +1,17 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { applyDefaults } from '../../../src/config/defaults.ts';
+import { readCatalogItem } from '../../../src/operations/catalog.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { checkDefinitions } from '../../../src/operations/definitions/check.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
 import { checkProject, loadProject } from '../../../src/operations/project.ts';
 import { openSecretStore } from '../../../src/operations/secrets.ts';
+import { resolveTestEnvironment } from '../../../src/operations/temporary/cluster.ts';
+import { sourceLabels } from '../../../src/protocols/marathon/source-labels.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 
 let context: OperationContext;
@@ -103,4 +107,44 @@ it("accepts a project without apps even if Marathon's settings can't be read", a
   const info = () => Promise.reject(new Error('The leader is changing'));
   const destination = { marathon: { ...marathon, info } } as unknown as Destination;
   expect(await checkApps([], destination)).toEqual({ catalog: [], definitions: [] });
+});
+
+it('tells commands from definitions among the apps of a configuration', async () => {
+  const apps = [{ command: `echo '${JSON.stringify({ ...app, id: '/printed' })}'` }, app];
+  const env = { ...context.env, PATH: process.env.PATH };
+  const project = await loadProject({ ...context, env }, applyDefaults({}, 'test'), { apps, containers: false });
+  const definitions = await project.definitionsFor({});
+  expect(definitions.map((each) => each.apps.map(({ id }) => id))).toEqual([['/printed'], ['/a']]);
+});
+
+it.each([
+  ['redis', { entry: 'redis', settings: [] }],
+  [
+    { entry: 'redis', options: { mem: 64 } },
+    { entry: 'redis', settings: ['mem=64'] },
+  ],
+])('reads the catalog item %j', (item, expected) => {
+  expect(readCatalogItem(item)).toEqual(expected);
+});
+
+it('rejects an unknown option of a catalog entry before the cluster exists', async () => {
+  const config = applyDefaults({ catalog: [{ entry: 'postgres', options: { colour: 'red' } }] }, 'test');
+  await expect(loadProject(context, config, { apps: [], containers: false })).rejects.toThrow('colour');
+});
+
+it('gives source labels only to the files of apps that have them, and to the file that `deploy` reads', async () => {
+  const files = [['/a', '/b'], ['/c'], ['/d']].map((ids, i) => ({ path: join(context.cwd, `${i}.json`), ids }));
+  for (const { path, ids } of files)
+    await writeFile(path, JSON.stringify(ids.map((id) => ({ id, cmd: 'sh {{folder}}/run.sh' }))));
+  const env = { PATH: process.env.PATH, HOME: context.cwd, XDG_STATE_HOME: context.cwd };
+  const commit = 'git init -q && git add . && git -c user.name=t -c user.email=t@example.com commit -qm First';
+  execFileSync('sh', ['-c', commit], { cwd: context.cwd, env });
+  const options = { apps: files.map(({ path }) => path), containers: false, labelledFile: files[2]!.path };
+  const project = await loadProject({ ...context, env }, applyDefaults({}, 'test'), options);
+  const apps = (await project.definitionsFor({}, new Set(['/a']))).flatMap((each) => each.apps);
+  expect(apps.filter(({ labels }) => labels?.[sourceLabels.commit]).map(({ id }) => id)).toEqual(['/a', '/b', '/d']);
+});
+
+it("keeps a temporary cluster's state in the home folder if that is writable", () => {
+  expect(resolveTestEnvironment({}, { HOME: context.cwd })).toEqual({ HOME: context.cwd });
 });

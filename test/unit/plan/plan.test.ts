@@ -4,8 +4,9 @@ import type { Engine, RawConfig } from '../../../src/config/types.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
 import { servicesOf } from '../../../src/plan/services.ts';
 import { nodeOfTask } from '../../../src/plan/task-address.ts';
-import type { ClusterPlan, ServicePlan } from '../../../src/plan/types.ts';
+import type { Allocation, ClusterPlan, ServicePlan } from '../../../src/plan/types.ts';
 import type { Component } from '../../../src/protocols/components.ts';
+import { balancerVariable } from '../../../src/protocols/marathon-lb/settings.ts';
 import { readTaskNameResolution } from '../../../src/protocols/mesos/task-name-resolution.ts';
 import { readServerSettings } from '../../../src/protocols/server-settings.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
@@ -317,4 +318,63 @@ describe('who may use a cluster', () => {
       ]);
     },
   );
+});
+
+function planWith(raw: RawConfig, runtime: 'process' | 'docker', edit: (allocation: Allocation) => void = () => {}) {
+  const config = applyDefaults(raw, 'test');
+  const allocation = makeAllocation(config);
+  edit(allocation);
+  return makePlan({ config, allocation, runtime, engine: 'embedded' });
+}
+
+describe('the load balancers of a cluster', () => {
+  const shareAddress = (count: number) => (allocation: Allocation) => {
+    for (const node of allocation.nodes.slice(0, count)) Object.assign(node, { address: '127.0.0.1' });
+  };
+  const settingsOf = (plan: ClusterPlan) =>
+    plan.nodes.map(({ name }) => JSON.parse(service(plan, name, 'load-balancer').env[balancerVariable]!));
+
+  it.each([
+    [0, [true, true, true], undefined],
+    [2, [true, false, true], undefined],
+    [3, [true, true, true], true],
+  ])("with %i of three at one address may open marathon-lb's ports: %j", (count, expected, sharesAddress) => {
+    const settings = settingsOf(planWith({ loadBalancer: true }, 'process', shareAddress(count)));
+    expect(settings.map(({ ports }) => ports !== undefined)).toEqual(expected);
+    expect(settings.map((each) => each.sharesAddress)).toEqual(Array(3).fill(sharesAddress));
+  });
+
+  it.each([
+    [3, 'process', false, { index: 0, isPublished: undefined }],
+    [3, 'docker', false, { index: 0, isPublished: true }],
+    [3, 'docker', true, undefined],
+    [1, 'process', false, undefined],
+  ] as const)(
+    'on %i nodes with %s and a port forwarder (%s) fail over with %j',
+    (nodes, runtime, forwarded, expected) => {
+      const plan = planWith({ nodes, loadBalancer: true }, runtime, (each) => Object.assign(each, { forwarded }));
+      const [{ failover }] = settingsOf(plan);
+      expect(failover && { index: failover.index, isPublished: failover.isPublished }).toEqual(expected);
+    },
+  );
+});
+
+describe('the settings of servers in Docker', () => {
+  const settingsOf = (raw: RawConfig, component: Component) => {
+    const plan = planWith(raw, 'docker', (each) => Object.assign(each, { subnet: '10.231.7.0/24' }));
+    return readServerSettings(service(plan, 'node-1', component).env);
+  };
+  const network = { blocked: ['db.example'] };
+  const upstreamDns = { network, components: { 'mesos-dns': { engine: 'mesos' } } } as const;
+
+  it.each<[Component, string, RawConfig, unknown]>([
+    ['mesos-agent', 'overlayNetworks', { network: { dockerNetworks: ['shop'] } }, ['shop']],
+    ['mesos-agent', 'blockedNames', { network }, ['db.example']],
+    ['mesos-dns', 'gateway', {}, '10.231.7.1'],
+    ['marathon', 'subnet', {}, '10.231.7.0/24'],
+    ['mesos-agent', 'blockedNames', upstreamDns, undefined],
+    ['mesos-dns', 'blockedNames', upstreamDns, undefined],
+  ])('give %s its %s for %j', (component, key, raw, expected) => {
+    expect(settingsOf(raw, component)[key as never]).toEqual(expected);
+  });
 });

@@ -263,3 +263,32 @@ it("a program that replaces its image's entry point is stopped by SIGTERM, whate
   };
   expect(['mesos-master', 'mesos-agent', 'zookeeper'].map(signalOf)).toEqual(['SIGTERM', 'SIGTERM', undefined]);
 });
+
+describe("the first node's port for browsers", () => {
+  function forwarderOf(nodes: number) {
+    const context = contextOf({ nodes }, { forwarded: true });
+    return specOf<ForwarderSpec>(forwarderContainer(context));
+  }
+  const port = standardPorts['console-apps'];
+  const ownsPort = ({ services }: ForwarderSpec['nodes'][number]) => services.some(({ at }) => at.port === port);
+
+  it('leads to any node that is ready, while all other ports lead to their own node', () => {
+    const { nodes, failoverPorts } = forwarderOf(3);
+    expect(failoverPorts).toMatchObject([{ at: { address: '127.9.9.1', port }, candidates: { length: 3 } }]);
+    expect(nodes.map(ownsPort)).toEqual([false, true, true]);
+    expect(nodes[0]!.services).toHaveLength(nodes[1]!.services.length - 1);
+  });
+
+  it('leads to that node if it is the only one', () => {
+    const { nodes, failoverPorts } = forwarderOf(1);
+    expect([failoverPorts, nodes.map(ownsPort)]).toEqual([undefined, [true]]);
+  });
+
+  it("is not the load balancer's, which fails over too", () => {
+    const { nodes, failoverPorts } = specOf<ForwarderSpec>(
+      forwarderContainer(contextOf({ loadBalancer: true }, { forwarded: true })),
+    );
+    expect(failoverPorts?.map(({ at }) => at.port)).toEqual([port, standardPorts['load-balancer-apps']]);
+    expect(nodes[0]!.services).toHaveLength(nodes[1]!.services.length - 2);
+  });
+});

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { credentialsFor } from '../../../src/runtime/docker/images/credentials.ts';
 import { ensureImages } from '../../../src/runtime/docker/images/ensure.ts';
 import { countLayers, describePullState as describeLayers } from '../../../src/runtime/docker/images/layers.ts';
 import { findOldTags, pruneImages } from '../../../src/runtime/docker/images/prune.ts';
@@ -290,4 +291,34 @@ describe('old images that devcluster built', () => {
     await pruneImages(docker, [{ label: 'image', repository: () => 'node', keep: 1 }]);
     expect(removed).toEqual(['node:unused']);
   });
+});
+
+it.each([
+  ['docker.io', 'https://index.docker.io/v1/', { username: 'me', password: 'pw' }],
+  ['registry.example', 'registry.example', { identitytoken: 'token' }],
+])('finds the credentials for %s in DOCKER_AUTH_CONFIG', async (registry, key, expected) => {
+  const entry = 'username' in expected ? { auth: btoa('me:pw') } : { auth: btoa('<token>:'), ...expected };
+  const env = { DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { [key]: entry } }), DOCKER_CONFIG: '/nowhere' };
+  expect(await credentialsFor(registry, env)).toEqual({ ...expected, serveraddress: key });
+});
+
+it('reports the old images that the engine does not remove, but not those that are gone', async () => {
+  const statuses: Record<string, number> = { 'node:gone': 404, 'node:busy': 409 };
+  const names = ['gone', 'busy', 'old', 'newest'];
+  const docker = {
+    listImages: async () => names.map((Id, Created) => ({ Id, Created, RepoTags: [`node:${Id}`], Size: 1 })),
+    listContainers: async () => [],
+    getImage: (reference: string) => ({
+      async remove() {
+        if (reference in statuses) throw Object.assign(new Error('No'), { statusCode: statuses[reference] });
+        return [];
+      },
+    }),
+  } as unknown as Docker;
+  const { removed, notRemoved, kept } = await pruneImages(docker, [
+    { label: 'image', repository: () => 'node', keep: 1 },
+  ]);
+  expect(removed.map(({ id }) => id)).toEqual(['old']);
+  expect(notRemoved.map(({ tag }) => tag.id)).toEqual(['busy']);
+  expect(kept.map(({ id }) => id)).toEqual(expect.arrayContaining(['busy', 'newest']));
 });

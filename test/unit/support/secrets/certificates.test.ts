@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { readCertificates } from '../../../../src/support/secrets/certificates.ts';
+import { createAuthority } from '../../../../src/support/secrets/x509.ts';
 
 let folder: string;
 beforeAll(async () => {
@@ -35,3 +36,12 @@ it.each(['the certificate is in the mail\n', one.replaceAll('CERTIFICATE', 'PRIV
     await expect(readCertificates(file)).rejects.toThrow('it holds no certificate in PEM or DER');
   },
 );
+
+it("an authority's constraints are critical, and its start is a UTCTime", async () => {
+  const { certificate } = await createAuthority('test.localhost', Date.UTC(2026, 0));
+  const der = new X509Certificate(certificate).raw.toString('hex');
+  // The ids of basicConstraints, keyUsage and nameConstraints, each followed by the boolean true.
+  for (const id of ['551d13', '551d0f', '551d1e']) expect(der).toContain(`0603${id}0101ff`);
+  // The validity begins with a UTCTime of 13 bytes.
+  expect(der).toMatch(/30(1e|20)170d(3\d){12}5a/);
+});

@@ -7,3 +7,8 @@ it('gives up on a slow pattern that has no repeated group', () => {
   expect(testWithinLimit(pattern, '1'.repeat(40))).toBe(false);
   expect(testWithinLimit(pattern, '111')).toBe(true);
 });
+
+it('matches a repeated group that takes little time', () => {
+  // The text is new in each run, since results are cached.
+  expect(testWithinLimit(/^(?:[\da-f]+-?)+$/, crypto.randomUUID())).toBe(true);
+});

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { createMovableClock } from '../../../../src/support/time/clock.ts';
+import { createMovableClock, waitAtMost, waitForNotification } from '../../../../src/support/time/clock.ts';
+import { afterRunningTime } from '../../../../src/support/time/running-time.ts';
 import { createManualClock } from '../../../support/manual-clock.ts';
 
 describe('a movable clock', () => {
@@ -50,4 +51,36 @@ describe('a movable clock', () => {
     await Promise.all([clock.advance(100), clock.advance(200)]);
     expect(clock.monotonic()).toBe(300);
   });
+});
+
+it('waitAtMost resolves with a result that comes in time, and cancels its timer', async () => {
+  const clock = createManualClock();
+  const waiting = waitAtMost(clock, 100, Promise.resolve('result'), 'late');
+  await new Promise(setImmediate);
+  expect(clock.timers).toBe(0);
+  expect(await waiting).toBe('result');
+});
+
+it('waitForNotification ends with the first call, and leaves no listener or timer', async () => {
+  const clock = createManualClock();
+  const listeners = new Set<() => void>();
+  const waiting = waitForNotification(clock, 100, listeners).then(() => 'ended');
+  for (const listener of listeners) listener();
+  expect([listeners.size, clock.timers]).toEqual([0, 0]);
+  expect(await Promise.race([waiting, new Promise(setImmediate)])).toBe('ended');
+});
+
+it.each([
+  ['on time', 0, 250],
+  ['without the time in which the process was stopped', 1000, 1150],
+  ['a little after a last timer that was late', 0, 1250, 1000],
+])('afterRunningTime fires %s', (_, stoppedAtFirst, expected, stoppedAtLast = 0) => {
+  const clock = createManualClock();
+  const firedAt: number[] = [];
+  afterRunningTime(clock, 250, () => firedAt.push(clock.monotonic()));
+  clock.sleep(stoppedAtFirst);
+  clock.advance(200);
+  clock.sleep(stoppedAtLast);
+  clock.advance(5000);
+  expect(firedAt).toEqual([expected]);
 });
