@@ -1,5 +1,8 @@
 import dns from 'node:dns/promises';
+import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
+import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { resolvePart } from '../../../src/cli/cluster/resolve-part.ts';
@@ -13,6 +16,7 @@ import { createProject } from './recorded-cluster.ts';
 import {
   appVersion,
   type Responses,
+  recordClusterAt,
   respondWith,
   runCommand,
   runningApp,
@@ -207,4 +211,52 @@ it.each([
   const plan = { nodes: [{ name: 'node-1' }, { name: 'node-2' }] } as unknown as ClusterPlan;
   const marathon = { app: async (id: string) => runningApp(id), pods: async () => [] } as unknown as MarathonClient;
   expect(await resolvePart(text, plan, async () => marathon)).toBe(expected);
+});
+
+const podSpec = { id: '/pair', version: appVersion, scaling: { kind: 'fixed', instances: 2 }, containers: [] };
+
+it('`apps` marks a pod, and counts only the instances in which all containers run', async () => {
+  const container = (status: string) => ({ name: status, status, conditions: [], endpoints: [] });
+  const instance = (id: string, ...states: string[]) => ({ id, status: 'STABLE', containers: states.map(container) });
+  const instances = [instance('a', 'TASK_RUNNING', 'TASK_RUNNING'), instance('b', 'TASK_RUNNING', 'TASK_STAGING')];
+  const pods = [{ id: '/pair', spec: podSpec, status: 'STABLE', instances, terminationHistory: [] }];
+  const { project } = await createCluster({ '/v2/pods/::status': pods });
+  const { stdout, stderr } = await runCommand(project, ['apps']);
+  expect(cellsOf(stdout)[1], stderr).toEqual(['/pair', '1/2', '–', 'pod']);
+});
+
+it.each([[['scale', 'pair', '3']], [['restart-app', 'pair']]])('%j puts the definition of a pod', async (args) => {
+  const changes: string[] = [];
+  const status = { id: '/pair', spec: podSpec, instances: [] };
+  const respond = respondWith({
+    '/v2/pods/pair': podSpec,
+    '/v2/pods/::status': [status],
+    '/v2/pods/pair::status': status,
+  });
+  const url = await startStubServer((path, method) => {
+    if (method === 'GET') return respond(path);
+    changes.push(`${method} ${path}`);
+    return { status: 403, json: {} };
+  });
+  const { stderr } = await runCommand(await createProject(), [...args, '--no-wait', '--target', url]);
+  expect(changes, stderr).toEqual(['PUT /v2/pods/pair']);
+});
+
+it('`events --app` prints the live events of that app', async () => {
+  const event = (eventType: string, appId?: string) =>
+    `event: ${eventType}\ndata: ${JSON.stringify({ eventType, appId, timestamp: appVersion })}\n\n`;
+  const server = createHttpServer((request, response) => {
+    if (!request.url!.startsWith('/v2/events')) return void response.writeHead(404).end('{}');
+    response.writeHead(200, { 'Content-Type': 'text/event-stream' });
+    response.write(event('event_stream_attached'));
+    for (const app of ['/other', '/web']) response.write(event('app_terminated_event', app));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close().closeAllConnections());
+  const project = await createProject();
+  await recordClusterAt(project, `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const { stdout } = await runCommand(project, ['events', '--app', 'web', '--json'], {
+    onOutput: (_, interrupt) => interrupt(),
+  });
+  expect(JSON.parse(stdout.split('\n')[0]!)).toMatchObject({ eventType: 'app_terminated_event', appId: '/web' });
 });

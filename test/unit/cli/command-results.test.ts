@@ -3,6 +3,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { printLifecycleResult } from '../../../src/cli/cluster/lifecycle.ts';
+import { explainLookupFailure } from '../../../src/cluster/dns/look-up.ts';
 import { clusterdTags } from '../../../src/components/image-sets.ts';
 import { summarizeActivity } from '../../../src/operations/reports/activity.ts';
 import { activityPath } from '../../../src/protocols/marathon/activity.ts';
@@ -188,4 +189,14 @@ describe("`images list` shows clusterd's image", () => {
   it('only if the engine is not the embedded one', async () => {
     expect(await listImages(await createProject({ 'devcluster.yml': { engine: 'embedded' } }))).toBeUndefined();
   });
+});
+
+it('`dns` names the pattern that blocks a name', async () => {
+  const project = await createProject({
+    'devcluster.yml': { name: 'test', nodes: 1, network: { blocked: ['*.test'] } },
+  });
+  const { record } = await stubCluster(project);
+  expect(explainLookupFailure(record, 'db.test', 'NXDOMAIN')).toBe(
+    'db.test is blocked by `*.test` in `network.blocked`.',
+  );
 });

@@ -37,7 +37,7 @@ function contextOf(project: Partial<Project>, globals: object = {}, signal = new
   const messages: string[] = [];
   const add = (text: string) => void messages.push(text);
   const context = { ...project, globals, signal, progress: { ...noProgress, note: add, warn: add } };
-  return { context: context as Parameters<typeof findNameConflict>[0], messages };
+  return { context: context as unknown as Parameters<typeof findNameConflict>[0], messages };
 }
 
 /** Makes this process the foreground job of a terminal. */

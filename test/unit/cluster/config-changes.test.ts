@@ -96,7 +96,7 @@ describe('a new cluster', () => {
   it.each<[RawConfig, string, string, string | undefined]>([
     [{}, 'latest', 'mesos', undefined],
     [{}, clusterdTags[0], 'embedded', unpulled],
-    [{ seed: 1 }, 'latest', 'embedded', "the upstream programs can't use a seed"],
+    [{ seed: '1' }, 'latest', 'embedded', "the upstream programs can't use a seed"],
     [{ engine: 'mesos' }, clusterdTags[0], 'mesos', undefined],
     [{ components: { 'mesos-agent': { engine: 'mesos' } } }, clusterdTags[0], 'mesos', undefined],
   ])('with %j and the pinned tag %s gets the engine %s', async (raw, pinned, engine, reason) => {

@@ -119,3 +119,13 @@ it("counts the image with the agents' docker command among those of a set", () =
   expect(listImageReferences(imageSets.apache)).toContain('docker:28-cli');
   expect(listImageReferences(imageSets.clusterd)).not.toContain('docker:28-cli');
 });
+
+it.each([
+  [{ tried: 'on a Mac' }, 'tried on a Mac'],
+  [{}, 'never run'],
+])('says of an image set with %j that it was %s', (fields, expected) => {
+  const { tried: _, ...untried } = imageSets.clusterd;
+  expect(judgeImageSet('clusterd', { ...untried, ...fields }, { arch: 'amd64', cgroups: 'v2' }, 'pulled').title).toBe(
+    `Image set 'clusterd' suits this Docker host, chosen by default; pulled; ${expected}`,
+  );
+});

@@ -10,7 +10,6 @@ import { applyNodeFault, restart, start, stop } from '../../../src/cluster/lifec
 import { listClusters } from '../../../src/cluster/list.ts';
 import { type ClusterRecord, createRecordStore, type PlannedRecord } from '../../../src/cluster/state/record.ts';
 import { fetchClusterStatus } from '../../../src/cluster/status.ts';
-import { ensureAuthority } from '../../../src/cluster/up/authority.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { type ConfigSources, loadConfig } from '../../../src/config/load.ts';
 import { openSecretStore } from '../../../src/operations/secrets.ts';
@@ -918,13 +917,14 @@ it("keeps the tag of clusterd's image that a cluster was created with", async ()
   expect((await bringUp()).record.allocation.clusterdTag).toBe('first');
 });
 
-it('keeps the certificate authority of a cluster, and repairs its ca.pem', async () => {
-  const read = (name: string) => readFile(join(folder, name), 'utf8');
-  await ensureAuthority('test', folder);
+it('keeps the certificate authority of a cluster with a load balancer, and repairs its ca.pem', async () => {
+  const pathOf = (name: string) => join(context.records.paths.cluster('test').folder, name);
+  const read = (name: string) => readFile(pathOf(name), 'utf8');
+  await bringUp({ nodes: 1, loadBalancer: true });
   const { certificate } = JSON.parse(await read('authority.json'));
   expect(await read('ca.pem')).toBe(certificate);
-  await writeFile(join(folder, 'ca.pem'), 'damaged');
-  await ensureAuthority('test', folder);
+  await writeFile(pathOf('ca.pem'), 'damaged');
+  await bringUp({ nodes: 1, loadBalancer: true });
   expect(await read('ca.pem')).toBe(certificate);
 });
 

@@ -142,7 +142,11 @@ it('gives source labels only to the files of apps that have them, and to the fil
   const options = { apps: files.map(({ path }) => path), containers: false, labelledFile: files[2]!.path };
   const project = await loadProject({ ...context, env }, applyDefaults({}, 'test'), options);
   const apps = (await project.definitionsFor({}, new Set(['/a']))).flatMap((each) => each.apps);
-  expect(apps.filter(({ labels }) => labels?.[sourceLabels.commit]).map(({ id }) => id)).toEqual(['/a', '/b', '/d']);
+  expect(apps.filter(({ labels }) => sourceLabels.commit in Object(labels)).map(({ id }) => id)).toEqual([
+    '/a',
+    '/b',
+    '/d',
+  ]);
 });
 
 it("keeps a temporary cluster's state in the home folder if that is writable", () => {
