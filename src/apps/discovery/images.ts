@@ -161,7 +161,7 @@ function scoreLocation(use: ImageUse, dockerfile: Dockerfile, isOwn: boolean, is
   const contains = (a: string, b: string) => `-${a}-`.includes(`-${b}-`);
   const isSimilar = appNames.some((name) => contains(name, names[0]!) || contains(names[0]!, name));
   // Several services may share an image's name, and differ in its tag.
-  const isInTag = splitWords(parseImage(use.image).tag).includes(names[0]!);
+  const isInTag = splitWords(parseImage(use.image).tag).some((word) => names[0] && toServiceName(word) === names[0]);
   // Every service of a project may have the project's name in its own, so that says less than a subfolder's name.
   if ((isSimilar || isInTag) && (folder !== '.' || names.length > 1)) return evidence.similarName;
   return isSole || isSimilar || extendsImage ? evidence.sole : evidence.none;
