@@ -136,11 +136,11 @@ const oneListOfPorts: Rule = (raw) => {
 };
 
 const inputsNeedCommand: Rule = ({ build = [] }) =>
-  build.flatMap(({ before, inputs, outputs }, i) =>
-    before === undefined && (inputs || outputs)
-      ? [{ path: ['build', i, inputs ? 'inputs' : 'outputs'], message: 'describes `before`, which this item lacks' }]
-      : [],
-  );
+  build.flatMap(({ before, inputs, outputs }, i) => {
+    const key = inputs ? 'inputs' : 'outputs';
+    const message = `\`${key}\` describes \`before\`, which this item lacks`;
+    return before === undefined && (inputs || outputs) ? [{ path: ['build', i, key], message }] : [];
+  });
 
 export const maxAliases = 1000;
 

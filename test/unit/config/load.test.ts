@@ -411,7 +411,7 @@ it('takes a list or a section whose last item was removed for an empty one, but 
 describe('rules that involve several settings', () => {
   it.each(['inputs', 'outputs'])('reject %s of a build without `before`', async (key) => {
     expect(await mistakesOf(`build:\n  - app: /web\n    context: .\n    ${key}: [src]\n`)).toEqual([
-      expect.stringMatching(/^devcluster\.yml:4: .*describes `before`, which this item lacks$/),
+      `devcluster.yml:4: \`${key}\` describes \`before\`, which this item lacks`,
     ]);
   });
 
