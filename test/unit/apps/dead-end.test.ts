@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { findExplanations, findFatalErrorCode } from '../../../src/apps/deployments/dead-end.ts';
 import type { DeploymentState } from '../../../src/apps/deployments/deployment-state.ts';
 import type { Diagnosis } from '../../../src/apps/diagnosis/diagnose.ts';
@@ -39,4 +39,10 @@ it.each([
   ['goes on if apps may exit', [hopelessCrash], [launch], true, undefined],
 ])('a deployment %s', (_, diagnoses, explanations, mayEnd, code) => {
   expect(findFatalErrorCode(diagnoses, explanations, mayEnd)).toBe(code);
+});
+
+it("doesn't run the preflight check while apps only start", async () => {
+  const findProblems = vi.fn(async () => []);
+  await explain([diagnosis('starting')], findProblems);
+  expect(findProblems).not.toHaveBeenCalled();
 });

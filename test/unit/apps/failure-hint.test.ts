@@ -43,3 +43,29 @@ it.each([
 ])('suggests stopping %s', async (_, running) => {
   expect(await hintFor(running)).toContain('stop it with `devcluster scale /web 0`');
 });
+
+it('mentions the earlier instance of a pod that also has a current one', async () => {
+  const [pod] = podWithInstance(earlier).pods;
+  const instances = [...pod!.instances, ...podWithInstance(current).pods[0]!.instances];
+  expect(await hintFor({ pods: [{ ...pod, instances }] })).toMatch(/^Earlier tasks of \/web still run/);
+});
+
+it.each([
+  [
+    'whose data is on an unreachable node',
+    [{ kind: 'unplaced', app: '/web', away: { holds: 'data' } }],
+    /^Its data stays there/,
+  ],
+  [
+    'whose task is on an unreachable node',
+    [{ kind: 'unplaced', app: '/web', away: { holds: 'task' } }],
+    /scale \/web 0/,
+  ],
+  [
+    'without a diagnosis',
+    [],
+    /^Marathon goes on trying\. Correct the program or its definition and deploy it again\.$/,
+  ],
+])('has a hint for an app %s', (_, given, hint) => {
+  expect(hintOnFailure(given as Diagnosis[], undefined)).toMatch(hint);
+});

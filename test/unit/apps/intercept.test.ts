@@ -60,6 +60,11 @@ describe("the addresses in an intercepted app's variables", () => {
     const db = inBridge('/shop/db', [{ containerPort: 5432, hostPort: 31_000, labels: { VIP_0: '/shop/db:7000' } }]);
     expect(findPortsOfHost(host, [db], { aliases: { DB: '/shop/db' }, domain: 'mesos' })).toEqual(ports);
   });
+
+  it("have only the VIP's port at a VIP that is named like its app", () => {
+    const db = inBridge('/db', [{ containerPort: 5432, labels: { VIP_0: '/db:7000' } }]);
+    expect(findPortsOfHost('db.marathon.l4lb.thisdcos.directory', [db], { domain: 'mesos' })).toEqual([7000]);
+  });
 });
 
 describe("an intercepted app's environment", () => {
@@ -97,6 +102,10 @@ describe("an intercepted app's environment", () => {
 
   it.each(['$5', 'one\\ntwo', 'one\ntwo', "it's", 'a b #c'])("isn't reported as misread with the value %j", (value) => {
     expect(listMisreadVariables({ A: value })).toEqual([]);
+  });
+
+  it('has no quotes around plain values in its file', () => {
+    expect(formatEnvFile({ URL: 'http://db:80/a' })).toBe('URL=http://db:80/a\n');
   });
 
   it('has a value that ends with a backslash last in its file, where it hides no other variable', () => {

@@ -1,11 +1,13 @@
 import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterEach, expect, test } from 'vitest';
-import { requestAnyInstance } from '../../../src/clients/http.ts';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { mayHaveBeenProcessed, requestAnyInstance } from '../../../src/clients/http.ts';
 
 const servers: Server[] = [];
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
 afterEach(() => {
+  vi.useRealTimers();
   for (const server of servers.splice(0)) server.close().closeAllConnections();
 });
 
@@ -16,32 +18,76 @@ async function serve(answer: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-test('a hanging instance does not use up the timeout of the first request', async () => {
-  const urls = [await serve(() => {}), await serve((_request, response) => response.end('here'))];
-  // Longer than the test may take.
-  const { body } = await requestAnyInstance('Marathon', { urls, timeoutMs: 600_000 }, '/ping');
-  expect(String(body)).toBe('here');
-});
+const behaviours = {
+  quick: (_request, response) => response.end(),
+  slow(_request, response) {
+    vi.advanceTimersByTime(3000);
+    response.end();
+  },
+  leaderless: (_request, response) => response.writeHead(503).end('no answer from the leader'),
+  resetting: (request) => request.socket.resetAndDestroy(),
+} satisfies Record<string, RequestListener>;
+type Behaviour = keyof typeof behaviours;
 
-test('tries again with the whole timeout if an instance timed out in the first round', async () => {
-  let requests = 0;
-  const leaderless = await serve((_request, response) => response.writeHead(503).end());
-  const slow = await serve((_request, response) => {
-    if (++requests > 1) response.end('here');
-  });
-  const { body } = await requestAnyInstance('Marathon', { urls: [leaderless, slow], timeoutMs: 600_000 }, '/ping');
-  expect(String(body)).toBe('here');
-});
-
-test('does not try again if no instance timed out, whatever the responses say', async () => {
-  let requests = 0;
-  const leaderless: RequestListener = (_request, response) => {
-    requests++;
-    response.writeHead(503).end('no answer from the leader');
+/** Starts an instance for each behaviour. A test can change the list between requests. */
+async function startInstances(instances: Behaviour[], timeoutMs = 10_000) {
+  let asked: number[] = [];
+  const start = (_: Behaviour, i: number) =>
+    serve((request, response) => {
+      asked.push(i);
+      behaviours[instances[i]!](request, response.setHeader('Connection', 'close'));
+    });
+  const endpoint = { urls: await Promise.all(instances.map(start)), timeoutMs, hint: 'Check the target.' };
+  /** @returns the indexes of the instances that got the request, in order, and its error if it failed */
+  return async (method = 'GET') => {
+    asked = [];
+    return requestAnyInstance('Marathon', endpoint, '/ping', { method }).then(
+      () => ({ asked, error: undefined }),
+      (error: unknown) => ({ asked, error }),
+    );
   };
-  const urls = [await serve(leaderless), await serve(leaderless)];
-  await expect(requestAnyInstance('Marathon', { urls }, '/ping')).rejects.toMatchObject({
-    code: 'SERVICE_UNREACHABLE',
-  });
-  expect(requests).toBe(2);
+}
+
+test.each<[string, string, Behaviour[], number[]]>([
+  ['the first read soon gives up on a slow instance', 'GET', ['slow', 'quick'], [0, 1]],
+  ['the first read is repeated with the whole timeout after a timeout', 'GET', ['leaderless', 'slow'], [0, 1, 0, 1]],
+  ['the only instance gets the whole timeout', 'GET', ['slow'], [0]],
+  ['a change gets the whole timeout', 'POST', ['slow', 'quick'], [0]],
+  ['a change goes on after an instance without a leader', 'POST', ['leaderless', 'quick'], [0, 1]],
+  ['a read goes on after a reset', 'GET', ['resetting', 'quick'], [0, 1]],
+])('%s', async (_, method, instances, asked) => {
+  expect(await (await startInstances(instances))(method)).toEqual({ asked });
+});
+
+test.each<[string, Behaviour[], number]>([
+  ['if no instance timed out, whatever the responses say', ['leaderless', 'leaderless'], 10_000],
+  ['if its timeout was short anyway', ['leaderless', 'slow'], 2000],
+])('a read is not repeated %s', async (_, instances, timeoutMs) => {
+  const error = { code: 'SERVICE_UNREACHABLE', hint: 'Check the target.' };
+  expect(await (await startInstances(instances, timeoutMs))()).toMatchObject({ asked: [0, 1], error });
+});
+
+test('a change that may have been processed is not sent to another instance', async () => {
+  const { asked, error } = await (await startInstances(['leaderless', 'resetting', 'quick']))('POST');
+  expect([asked, mayHaveBeenProcessed(error)]).toEqual([[0, 1], true]);
+});
+
+test('later requests begin with the instance that responded last, and give it the whole timeout', async () => {
+  const instances: Behaviour[] = ['leaderless', 'quick', 'quick'];
+  const request = await startInstances(instances);
+  await request();
+  instances[1] = 'slow';
+  expect(await request()).toEqual({ asked: [1] });
+  instances[1] = 'leaderless';
+  expect(await request()).toEqual({ asked: [1, 0, 2] });
+});
+
+test("a reset suggests another user's cluster, unless an instance has responded before", async () => {
+  const instances: Behaviour[] = ['leaderless', 'resetting'];
+  const request = await startInstances(instances);
+  expect((await request()).error).toMatchObject({ hint: expect.stringMatching(/^If another user of this machine/) });
+  instances[1] = 'quick';
+  await request();
+  instances[1] = 'resetting';
+  expect((await request()).error).toMatchObject({ hint: 'Check the target.' });
 });

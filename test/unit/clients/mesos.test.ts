@@ -1,7 +1,10 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, it } from 'vitest';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { expect, it, onTestFinished } from 'vitest';
 import { createMesosClient } from '../../../src/clients/mesos.ts';
+import { startStubServer } from '../../support/stub-server.ts';
 
 it('finds the sandbox of each start of a pod, although all share their executor’s id', async () => {
   const run = (n: number) => ({
@@ -43,3 +46,39 @@ it('asks an agent for bytes only once if it answers with JSON, as upstream agent
     server.close();
   }
 });
+
+it("reads the master's JSON with GET, sends calls with POST, and reports a rejection", async () => {
+  const url = await startStubServer((path, method) => ({ status: path === '/bad' ? 400 : 200, json: { method } }));
+  const mesos = createMesosClient({ urls: [url] });
+  const call = { type: 'GET_HEALTH' } as never;
+  expect([await mesos.request('/good'), await mesos.request('/good', call)]).toEqual([{ method: 'GET' }, undefined]);
+  await expect(mesos.request('/bad', call)).rejects.toThrow(/^GET_HEALTH \/bad: the Mesos master answered 400.*POST/s);
+});
+
+it.each([
+  [200, undefined],
+  [404, undefined],
+  [500, expect.stringContaining('the agent answered 500')],
+])(
+  "sends a container's input without empty chunks, which would end it, to an agent that responds with %i",
+  async (status, error) => {
+    let body = '';
+    const server = createServer(async (request, response) => {
+      body = await text(request);
+      response.writeHead(status).end();
+    });
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => server.close().closeAllConnections());
+    const agentUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const input = Readable.from(['a', '', 'b'].map((chunk) => Buffer.from(chunk)));
+    const sandbox = { agentUrl, directory: '/run', taskId: 'a' };
+    const sending = createMesosClient({ urls: [] }).sendInput(
+      sandbox,
+      { value: 'c' },
+      input,
+      new AbortController().signal,
+    );
+    expect(await sending.catch(({ message }: Error) => message)).toEqual(error);
+    expect([...body.matchAll(/"data":"(.*?)"/g)].map(([, data]) => atob(data!))).toEqual(['a', 'b', '']);
+  },
+);

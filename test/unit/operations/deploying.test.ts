@@ -1,16 +1,20 @@
 import { execFileSync } from 'node:child_process';
-import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
+import { hashImageContent } from '../../../src/apps/source/inspect-image.ts';
 import type { AppInput } from '../../../src/clients/marathon.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { loadDefinitions } from '../../../src/operations/definitions/load.ts';
 import { deployDefinitions } from '../../../src/operations/deploy/deploy-definitions.ts';
+import { restoreImageTags } from '../../../src/operations/deploy/restore-images.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
+import { statePaths } from '../../../src/runtime/paths.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../support/skipped.ts';
+import { recordProgress } from './recorded-progress.ts';
 
 it('a failure names what was not deployed after it', async () => {
   const warnings: string[] = [];
@@ -58,4 +62,80 @@ it.skipIf(noGit)('two images never get the same name by --image', async () => {
   } finally {
     await rm(cwd, { recursive: true });
   }
+});
+
+async function createFolder(): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'deploying-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  return folder;
+}
+
+describe('the patched fields of a deployment', () => {
+  async function deployPatched(hasClusterFolder: boolean) {
+    const env = { XDG_STATE_HOME: await createFolder() };
+    const { folder } = statePaths(env).cluster('test');
+    if (hasClusterFolder) await mkdir(folder, { recursive: true });
+    const { progress, warnings } = recordProgress();
+    const refreshSecrets = vi.fn();
+    const cluster = { plan: { name: 'test' }, record: { config: {} }, runtime: { refreshSecrets } };
+    const marathon = { apps: async () => [], putApp: async () => ({ deploymentId: 'd' }) };
+    const destination = { marathon, cluster, ownDeployments: { begin() {} } } as unknown as Destination;
+    const context = { cwd: '/', env, progress, signal: new AbortController().signal };
+    const file = { ...toDefinitions('a.json', { id: '/a', cmd: 'serve' }), patchedFields: { '/a': ['mem'] } };
+    await deployDefinitions(context, destination, [file], { timeoutSeconds: 60, wait: false });
+    return { folder, warnings, refreshSecrets };
+  }
+
+  it('are stored for the console, and handed to the nodes', async () => {
+    const { folder, refreshSecrets } = await deployPatched(true);
+    expect(await readFile(join(folder, 'patched-fields.json'), 'utf8')).toBe('{"/a":["mem"]}');
+    expect(refreshSecrets).toHaveBeenCalledOnce();
+  });
+
+  it("only cause a warning if they can't be stored", async () => {
+    expect((await deployPatched(false)).warnings).toEqual([
+      expect.stringMatching(/^The console won't show which fields are patched: /),
+    ]);
+  });
+});
+
+describe("a rollback's image", () => {
+  const content = hashImageContent({ RootFS: ['old'], Config: {} });
+  const lost = "/web won't run that version's image: web:1 was rebuilt or removed since";
+
+  it.each([
+    [
+      'gets its name back',
+      'docker',
+      content,
+      'new',
+      'other old',
+      ['image', 'images', 'image', 'image', 'tag old web:1'],
+      [],
+    ],
+    ['is left alone if it still has its name', 'docker', content, 'old', '', ['image'], []],
+    ['is missed with a warning', 'docker', content, 'new', 'other', ['image', 'images', 'image'], [lost]],
+    ["isn't missed if devcluster never built it", 'docker', content, 'new', '', ['image', 'images'], []],
+    ["isn't looked for without a label", 'docker', undefined, 'new', '', [], []],
+    ["isn't looked for without Docker", 'process', content, 'new', '', [], []],
+  ])('%s', async (_, runtime, label, named, ids, calls, expectedWarnings) => {
+    // Each image's only layer is its id, and `named` is the id of web:1.
+    const script = `#!/bin/sh
+      case $1 in tag) echo "$*";; *) echo "$1";; esac >> "$PATH/calls"
+      case $1 in
+        images) echo ${ids};;
+        image) [ "$5" = web:1 ] && id=${named} || id=$5; printf '{"Id":"%s","RootFS":["%s"],"Config":{}}' $id $id;;
+      esac`;
+    const folder = await createFolder();
+    await writeFile(join(folder, 'docker'), script, { mode: 0o755 });
+    await writeFile(join(folder, 'calls'), '');
+    vi.stubEnv('PATH', folder);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { progress, warnings } = recordProgress();
+    const version = { id: '/web', container: { docker: { image: 'web:1' } }, labels: { 'devcluster.image': label } };
+    const context = { progress, signal: new AbortController().signal };
+    await restoreImageTags(context, { cluster: { plan: { runtime } } } as never, version as never);
+    const log = await readFile(join(folder, 'calls'), 'utf8');
+    expect([log.split('\n').slice(0, -1), warnings]).toEqual([calls, expectedWarnings]);
+  });
 });

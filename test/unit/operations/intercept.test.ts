@@ -1,14 +1,234 @@
-import { expect, it } from 'vitest';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
+import { networkInterfaces, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { createSecretStore } from '../../../src/apps/secrets/store.ts';
+import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { ClusterDestination } from '../../../src/operations/destination.ts';
-import { withInterception } from '../../../src/operations/intercept/intercept.ts';
-import { noProgress } from '../../../src/support/logging/progress.ts';
+import { type Interception, withInterception } from '../../../src/operations/intercept/intercept.ts';
+import { chooseCommandPorts } from '../../../src/operations/intercept/ports.ts';
+import { warnOfInterceptions } from '../../../src/operations/intercept/warning.ts';
+import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
+import { statePaths } from '../../../src/runtime/paths.ts';
+import { createScope } from '../../../src/support/async/scope.ts';
+import { listenUntilTestEnds, startFakeLeader, untilTrue } from './fake-leader.ts';
+import { recordProgress } from './recorded-progress.ts';
+
+async function createContext() {
+  const cwd = await mkdtemp(join(tmpdir(), 'intercept-'));
+  onTestFinished(() => rm(cwd, { recursive: true, maxRetries: 5 }));
+  const { progress, ...output } = recordProgress();
+  return { context: { env: { XDG_STATE_HOME: cwd }, cwd, progress, signal: new AbortController().signal }, ...output };
+}
+
+/** A cluster without nodes, whose Marathon has the app /api and the pod /pod, and starts relays at once. */
+async function createCluster(fields: object = {}, network: object = {}) {
+  const { context, ...output } = await createContext();
+  const paths = statePaths(context.env).cluster('test');
+  await mkdir(paths.folder, { recursive: true });
+  // A cluster whose record can't be read counts as existing.
+  await writeFile(join(paths.folder, 'cluster.json'), '{');
+  const leader = await startFakeLeader();
+  leader.onTunnel = (socket) => socket.write('{"type":"status","isReady":true}\n');
+  const app = { id: '/api', instances: 1, version: '1', cpus: 1, mem: 32, disk: 0, gpus: 0, labels: {}, ...fields };
+  const marathon = {
+    app: vi.fn(async () => ({ networks: [], ...app, intercepted: false })),
+    apps: async () => [],
+    appsWithTasks: async () => [app],
+    queue: async () => [],
+    deployments: async () => [],
+    pods: async () => [{ id: '/pod', instances: [], spec: { id: '/pod', containers: [], scaling: { instances: 0 } } }],
+  };
+  const nodes = [{ units: [{ services: [{ component: 'zookeeper', engine: 'mesos' }] }] }];
+  const endpoints = { marathon: [leader.url], mesos: [], dns: [] };
+  const plan = { name: 'test', runtime: 'process', domain: 'mesos', nodes, endpoints };
+  const defaults = applyDefaults({}, 'test');
+  const record = { name: 'test', plan, config: { ...defaults, network: { ...defaults.network, ...network } } };
+  const cluster = { plan, record, runtime: { inspect: () => Promise.reject(new Error('no nodes')) } };
+  const destination = { name: 'test', marathon, mesos: async () => {}, cluster } as unknown as ClusterDestination;
+  const intercept = (work = async (each: Interception) => each, id = '/api') =>
+    withInterception(context, destination, id, work);
+  return { intercept, leader, marathon, paths, plan, ...output };
+}
 
 it.each(['marathon', 'mesos-agent'])('refuses to intercept with the upstream %s', async (component) => {
-  const plan = { nodes: [{ units: [{ services: [{ component, engine: 'mesos' }] }] }] };
-  const context = { env: {}, cwd: '/', progress: noProgress, signal: new AbortController().signal };
-  const destination = { cluster: { plan } } as unknown as ClusterDestination;
-  await expect(withInterception(context, destination, '/api', async () => {})).rejects.toMatchObject({
+  const { plan, intercept } = await createCluster();
+  plan.nodes[0]!.units[0]!.services.push({ component, engine: 'mesos' });
+  await expect(intercept()).rejects.toMatchObject({
     code: 'INTERCEPT_NOT_POSSIBLE',
     message: `Apps can't be intercepted with the upstream ${component}`,
   });
+});
+
+it('refuses to intercept a pod', async () => {
+  const { intercept } = await createCluster();
+  await expect(intercept(undefined, '/pod')).rejects.toThrow('/pod is a pod, and only apps can be intercepted');
+});
+
+describe('an interception', () => {
+  const notProvided = "Not provided on this machine: the cluster's names in configuration files and code";
+
+  it("runs the work once relays are ready, and then waits for the app's own tasks", async () => {
+    const { intercept, leader, marathon, notes, warnings, steps } = await createCluster();
+    await intercept(async (interception) => {
+      expect([steps, notes]).toEqual([['Intercepting /api: done'], [notProvided]]);
+      marathon.app.mockClear().mockResolvedValueOnce({ intercepted: true } as never);
+      return interception;
+    });
+    expect([notes, warnings]).toEqual([[notProvided, '/api is no longer intercepted'], []]);
+    expect(marathon.app).toHaveBeenCalledTimes(2);
+    expect(leader.reads).toContain('/v2/apps');
+    const { socket } = leader.tunnels[0]!;
+    await untilTrue(() => socket.resume().readableEnded || socket.destroyed);
+  });
+
+  it("warns if it can't see the app return", async () => {
+    const { intercept, marathon, warnings } = await createCluster();
+    await intercept(async (interception) => {
+      marathon.app.mockRejectedValueOnce(new Error('unreachable'));
+      return interception;
+    });
+    expect(warnings).toEqual(['/api is not back yet; see `devcluster apps`.']);
+  });
+
+  it("gives the work the values of the app's secrets", async () => {
+    const env = { PLAIN: 'text', PASSWORD: { secret: 'db' } };
+    const { intercept, paths } = await createCluster({ env, secrets: { db: { source: 'db/password' } } });
+    await createSecretStore(paths.secretsDir).set('db/password', 'sesame');
+    expect((await intercept()).variables).toMatchObject({ PLAIN: 'text', PASSWORD: 'sesame' });
+  });
+
+  it.each([
+    [
+      'an app without instances',
+      { instances: 0 },
+      {},
+      '/api has no instances, so its addresses lead nowhere until you scale it',
+    ],
+    [
+      'blocked hosts',
+      {},
+      { blocked: ['example.com'] },
+      '`network.blocked` applies only to tasks, so the app can reach those hosts from this machine',
+    ],
+    [
+      'paths that this machine lacks',
+      { env: { ROOT_DIR: tmpdir(), CLASSPATH: `${tmpdir()}:/no/such.jar`, KEY_FILE: '/no/such.pem' } },
+      {},
+      "This machine lacks paths in the app's CLASSPATH, KEY_FILE. To use your own value, start the command with `env CLASSPATH=…`",
+    ],
+  ])('warns of %s', async (_, fields, network, warning) => {
+    const { intercept, warnings } = await createCluster(fields, network);
+    await intercept();
+    expect(warnings).toEqual([warning]);
+  });
+
+  it("names the app's files that the command lacks", async () => {
+    const { intercept, notes } = await createCluster({ fetch: [{ uri: 'a' }], container: { docker: { image: 'b' } } });
+    await intercept();
+    expect(notes[0]).toContain(": the files of `fetch`; the image's files and variables; the cluster's");
+  });
+
+  it("that Marathon rejects fails, and doesn't wait for the app", async () => {
+    const { intercept, leader, notes } = await createCluster();
+    leader.status = 409;
+    await expect(intercept()).rejects.toMatchObject({ code: 'ALREADY_INTERCEPTED' });
+    expect(notes).toEqual([notProvided]);
+  });
+
+  it.each([
+    [0, expect.stringMatching(/^Why: .*its start/)],
+    [1, 'See `devcluster status` and `devcluster logs /api`.'],
+  ])('times out if no relay starts while %i tasks run', async (tasksRunning, hint) => {
+    const { intercept, leader, plan } = await createCluster({ tasksRunning, taskKillGracePeriodSeconds: 5 });
+    plan.nodes = [];
+    leader.onTunnel = () => {};
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const failure = intercept().catch((error: unknown) => error);
+    await untilTrue(() => leader.tunnels.length > 0);
+    vi.advanceTimersByTime(65_000);
+    expect(await failure).toMatchObject({ code: 'INTERCEPT_TIMEOUT', hint });
+  });
+});
+
+describe("the command's port", () => {
+  async function findFreePort(): Promise<number> {
+    const server = createServer();
+    const port = await listenUntilTestEnds(server);
+    await once(server.close(), 'close');
+    return port;
+  }
+
+  async function createChooser() {
+    const { context, warnings } = await createContext();
+    const choose = async (...portMappings: object[]) => {
+      const scope = createScope();
+      onTestFinished(() => scope.close());
+      const app = { networks: [{ mode: 'container/bridge' }], container: { portMappings } };
+      return { scope, ports: await chooseCommandPorts(context, app as unknown as AppDefinition, scope) };
+    };
+    return { choose, warnings };
+  }
+
+  it('is a free container port, for each protocol', async () => {
+    const [{ choose, warnings }, containerPort] = [await createChooser(), await findFreePort()];
+    const { ports } = await choose({ containerPort, hostPort: 0 }, { containerPort, hostPort: 0, protocol: 'udp' });
+    expect([ports, warnings]).toEqual([[containerPort, containerPort], []]);
+  });
+
+  it('is any free one, without a warning, if the app names none', async () => {
+    const { choose, warnings } = await createChooser();
+    const { ports } = await choose({ containerPort: 0 }, { containerPort: 0, hostPort: 0 });
+    expect([new Set(ports).size, warnings]).toEqual([2, []]);
+    for (const port of ports) await once((await listenAt(port)).close(), 'close');
+  });
+
+  const listenAt = async (port: number) => {
+    const server = createServer().listen(port, '127.0.0.1');
+    await once(server, 'listening');
+    return server;
+  };
+  const takenWarning = (port: number) =>
+    `Port ${port} isn't free on this machine, so the command must listen on $PORT0. A variable such as PORT=${port} is changed to it`;
+
+  it.for(['127.0.0.1', '::1'])('is another one if a program listens at %s', async (host, { skip }) => {
+    const addresses = Object.values(networkInterfaces()).flat();
+    skip(host === '::1' && !addresses.some((each) => each?.address === host), 'it needs IPv6');
+    const { choose, warnings } = await createChooser();
+    const containerPort = await listenUntilTestEnds(createServer(), host);
+    await choose({ containerPort });
+    expect(warnings).toEqual([takenWarning(containerPort)]);
+  });
+
+  it('is another one if the relay needs it as a host port', async () => {
+    const [{ choose, warnings }, port] = [await createChooser(), await findFreePort()];
+    await choose({ containerPort: port, hostPort: port }, { containerPort: 0, hostPort: 0 });
+    expect(warnings).toEqual([takenWarning(port)]);
+  });
+
+  it('is another one until the interception that has chosen it ends', async () => {
+    const [{ choose, warnings }, containerPort] = [await createChooser(), await findFreePort()];
+    const { scope } = await choose({ containerPort });
+    await choose({ containerPort });
+    expect(warnings).toEqual([takenWarning(containerPort)]);
+    await scope.close();
+    await expect.poll(async () => (await choose({ containerPort })).ports, { interval: 5 }).toEqual([containerPort]);
+  });
+});
+
+it.each([
+  ['warns of an intercepted app', ['/db', '/shop/web'], {}, true],
+  ['warns of an intercepted app in its group', ['/shop'], {}, true],
+  ['of the root group warns of an intercepted app', ['/'], {}, true],
+  ["doesn't warn of an intercepted app with a similar id", ['/shop/we'], {}, false],
+  ["to a target doesn't look for interceptions", ['/shop/web'], undefined, false],
+])('a deployment %s', async (_, ids, cluster, warns) => {
+  const { progress, warnings } = recordProgress();
+  const marathon = { apps: async () => [{ id: '/shop/web', intercepted: true }, { id: '/shop/api' }] };
+  await warnOfInterceptions({ progress } as never, { marathon, cluster } as never, ids);
+  const warning = '/shop/web is intercepted, so a new version runs only when the interception ends';
+  expect(warnings).toEqual(warns ? [warning] : []);
 });

@@ -3,7 +3,9 @@ import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { deployDefinitions } from '../../../src/operations/deploy/deploy-definitions.ts';
+import { watchVips } from '../../../src/operations/deploy/moved-vips.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
+import { recordProgress } from './recorded-progress.ts';
 
 const vip = 'stock.marathon.l4lb.thisdcos.directory';
 const env = { XDG_STATE_HOME: '/nonexistent' };
@@ -113,4 +115,36 @@ it.each([
   ['the VIP stays at its agent', [stock([task(1)], fixed), till()], [stock([task(5)], fixed), till()]],
 ])('is silent if %s', async (_, before, after) => {
   expect(await listWarnings(before, after, { loadBalancer: true })).toEqual([]);
+});
+
+it('warns of a caller that was restarted before the last new task started', async () => {
+  expect(await listWarnings([stock([task(1)]), till()], [stock([task(3), task(5)]), till(4)])).toHaveLength(1);
+});
+
+it('warns if only one of several tasks was replaced', async () => {
+  const [before, after] = [
+    [task(1), task(3)],
+    [task(3), task(5)],
+  ];
+  expect(await listWarnings([stock(before), till()], [stock(after), till()])).toEqual([
+    expect.stringContaining('/till may still call 10.0.0.1, which'),
+  ]);
+});
+
+it('finds a caller that depends on one of several owners, among other apps', async () => {
+  const others = [{ ...stock([task(3)]), id: '/spare' }, caller('/till', { dependencies: ['/db', '/stock'] })];
+  expect(await replaceStock(others)).toEqual([expect.stringContaining('restart-app /till`')]);
+});
+
+it('is silent after an interruption', async () => {
+  const states = [
+    [stock([task(1)]), till()],
+    [stock([task(5)]), till()],
+  ];
+  const marathon = { appsWithTasks: async () => states.shift(), pods: async () => [] };
+  const cluster = { record: { config: applyDefaults({ platform: 'dcos' }, 'test') } };
+  const { progress, warnings } = recordProgress();
+  const warn = await watchVips({ progress, signal: AbortSignal.abort() } as never, { marathon, cluster } as never);
+  await warn();
+  expect(warnings).toEqual([]);
 });

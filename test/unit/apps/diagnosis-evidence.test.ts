@@ -1,0 +1,56 @@
+// What a diagnosis makes of blocked look-ups, values from the shell, and earlier crashes.
+import { describe, expect, it, vi } from 'vitest';
+import { diagnoseApps } from '../../../src/apps/diagnosis/diagnose.ts';
+import { countConsecutiveCrashes } from '../../../src/apps/diagnosis/past-ends.ts';
+import { crashed, healthyApp } from './scripted-marathon.ts';
+
+describe('a blocked look-up', () => {
+  const unreachable = { tasks: [{ id: 'task', state: 'TASK_UNREACHABLE', host: 'h', ports: [] }] };
+  const cmd = 'curl a.example';
+  const idle = [
+    healthyApp('/unplaced', { cmd, tasksRunning: 0, ...unreachable }),
+    healthyApp('/held', { cmd, tasksRunning: 0 }),
+  ];
+
+  async function diagnose(apps: object[]) {
+    const lookups = ['a.example', 'b.example'].map((name) => ({ name, pattern: '*', lastAt: '1' }));
+    const blockedLookups = vi.fn(async () => lookups);
+    const evidence = { lines: async () => ['no b.example', 'bye'], nodes: async () => [], blockedLookups };
+    const deployments = [{ id: 'd', affectedApps: ['/held'], currentActions: [{ app: '/db' }] }];
+    const diagnoses = await diagnoseApps({ apps, pods: [], queue: [], deployments } as never, evidence as never);
+    const names = diagnoses.map(({ app, sentence }) => [app, sentence.match(/\S+(?= is blocked)/g) ?? []]);
+    return { names: Object.fromEntries(names), blockedLookups };
+  }
+
+  it('is named for apps that have run, if their definition or their output has the name', async () => {
+    const apps = [...idle, healthyApp('/starting', { cmd, tasksRunning: 0 }), healthyApp('/ended', crashed(1))];
+    expect((await diagnose(apps)).names).toEqual({
+      '/unplaced': [],
+      '/held': [],
+      '/starting': ['a.example'],
+      '/ended': ['b.example'],
+    });
+  });
+
+  it("isn't fetched if no app has run", async () => {
+    expect((await diagnose(idle)).blockedLookups).not.toHaveBeenCalled();
+  });
+});
+
+it("hides a value from the user's shell in the output of the app that has it", async () => {
+  const labels = { 'devcluster.shell': JSON.stringify([['cmd', 6, 17]]) };
+  const apps = [healthyApp('/other'), healthyApp('/web', { cmd: 'login open-sesame', labels, ...crashed(1) })];
+  const evidence = { lines: async () => ['wrong password open-sesame'], nodes: async () => [] };
+  const text = JSON.stringify(await diagnoseApps({ apps, pods: [], queue: [], deployments: [] } as never, evidence));
+  expect(text).toContain('wrong password');
+  expect(text).not.toContain('open-sesame');
+});
+
+it.each([
+  ['goes on through short runs', { state: 'TASK_FINISHED', ranMs: 599_999 }, 3],
+  ['ends at a task that ran for ten minutes', { state: 'TASK_FAILED', ranMs: 600_000 }, 1],
+  ['ends at a task that was killed', { state: 'TASK_KILLED', ranMs: 1 }, 1],
+])('the count of crashes in a row %s', (_, second, count) => {
+  const endOf = (id: string) => (id === 'web.2' ? second : { state: 'TASK_FAILED', ranMs: 1 });
+  expect(countConsecutiveCrashes('web.3', endOf)).toBe(count);
+});

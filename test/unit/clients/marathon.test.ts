@@ -1,0 +1,51 @@
+import { describe, expect, it } from 'vitest';
+import { createMarathonClient, marathonError } from '../../../src/clients/marathon.ts';
+import { startStubServer } from '../../support/stub-server.ts';
+
+it.each([
+  [
+    409,
+    { message: 'locked', deployments: [{ id: 'a' }, { id: 'b' }] },
+    'locked\nLocked by deployment a, b',
+    /^Wait until the other/,
+  ],
+  [409, { message: 'exists' }, 'exists', /^Choose another id/],
+  [403, { message: 'too many of running deployments' }, 'too many of running deployments', /^Wait until the other/],
+  [403, { message: 'no' }, "Marathon doesn't permit this to you (403: no)", /^Give a user and password/],
+])('the error %i with %j has a message and a hint of its own', (status, body, message, hint) => {
+  const error = marathonError('PUT', '/v2/apps/web', status, JSON.stringify(body));
+  expect(error).toMatchObject({ message, hint: expect.stringMatching(hint) });
+});
+
+it.each([
+  [
+    'It is not possible to change the role for existing reservations',
+    /^Keep its role, or accept that with `devcluster deploy --force`/,
+  ],
+  ['a number is expected, not "$COUNT"', /^Give the placeholder a value under `variables`/],
+  ['a number is expected, not "two"', /^Correct the definition/],
+])('the rejection `%s` has a fitting hint', (message, hint) => {
+  expect(marathonError('PUT', '/v2/apps/web', 422, JSON.stringify({ message })).hint).toMatch(hint);
+});
+
+describe('a subscription to events', () => {
+  /** Subscribes at instances that respond with these statuses. */
+  async function readEvents(statuses: number[], signal = new AbortController().signal) {
+    const urls = await Promise.all(statuses.map((status) => startStubServer(() => ({ status, json: {} }))));
+    const events: unknown[] = [];
+    for await (const event of createMarathonClient({ urls }).events(signal)) events.push(event);
+    return events;
+  }
+
+  it.each([
+    [[500, 401, 500], 'MARATHON_REFUSED'],
+    [[403, 500], 'MARATHON_REFUSED'],
+    [[500, 503], 'SERVICE_UNREACHABLE'],
+  ])('that gets the statuses %j fails with %s', async (statuses, code) => {
+    await expect(readEvents(statuses)).rejects.toMatchObject({ code });
+  });
+
+  it('that was aborted ends without an error', async () => {
+    expect(await readEvents([500], AbortSignal.abort())).toEqual([]);
+  });
+});
