@@ -113,6 +113,28 @@ it('a starting app is reported once, after five seconds', async () => {
   expect(reports).toEqual([expect.stringMatching(/^\/shop\/web: .*its start/)]);
 });
 
+it.each([
+  ['its own deployment is not reported', 'd1', []],
+  ['another deployment is reported', 'd0', ['/shop/web: held by the deployment of /db']],
+])('an app that waits for %s', async (_, id, expected) => {
+  const deployments = [{ id, affectedApps: ['/shop/web'], steps: [], currentActions: [{ app: '/db' }] }];
+  const { reports, outcomeAfter } = deploy({ apps: [web(down)], deployments });
+  await outcomeAfter(0);
+  expect(reports).toEqual(expected);
+});
+
+it("the apps' state tells the end if the event stream has ended", async () => {
+  const { client, accept } = createScriptedMarathon();
+  client.events = async function* () {
+    yield { eventType: 'event_stream_attached' } as never;
+  };
+  const outcome = applyChange(client, () => accept([], 'never'), { timeoutMs: 10_000, onProgress() {} });
+  await Promise.all([
+    expect(outcome).resolves.toMatchObject({ state: 'success' }),
+    vi.advanceTimersByTimeAsync(10_000),
+  ]);
+});
+
 it('each crash is reported once', async () => {
   const { state, reports, outcomeAfter } = deploy({ apps: [web(crashed(3, 'first'))] });
   await outcomeAfter(1500);

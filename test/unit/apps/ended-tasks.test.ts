@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { createTaskFinder, isTaskOf } from '../../../src/apps/tasks/app-tasks.ts';
 import { readTaskLogs } from '../../../src/apps/tasks/logs.ts';
 import type { MarathonClient } from '../../../src/clients/marathon.ts';
@@ -108,4 +108,73 @@ it.each([
   ['/db', 'db.marathon-UUID.main', true],
 ])('tells whether %s has the task %s', (app, task, expected) => {
   expect(isTaskOf(task.replace('UUID', '0f8fad5b-d9cb-469f-a165-70867728950e'), app)).toBe(expected);
+});
+
+it("finds a task that has started and ended between two looks, without the master's whole state", async () => {
+  const task = { id: 'web.1', statuses: [{ timestamp: 1 }] };
+  let live = [{ id: task.id, appId: '/web' }];
+  const marathon = { tasks: async () => live, pods: async () => [] } as unknown as MarathonClient;
+  const state = vi.fn(async () => ({ frameworks: [{ tasks: [task], completed_tasks: [] }], completed_frameworks: [] }));
+  const mesos = { state, request: async () => ({ tasks: [task] }) } as unknown as MesosClient;
+  const find = createTaskFinder(marathon, mesos, '/web', { finished: false });
+  await find();
+  await find();
+  live = [];
+  state.mockClear();
+  expect(await find()).toEqual([{ id: 'web.1', isLive: false }]);
+  expect(state).not.toHaveBeenCalled();
+});
+
+describe('a task that is followed', () => {
+  /** Follows the task `job`, which has written `output`. Mesos lists it as running unless the test changes that. */
+  async function followTask(output: string, isLive: boolean | undefined, list: 'tasks' | 'completed_tasks' = 'tasks') {
+    const framework = { tasks: [] as object[], completed_tasks: [] as object[], [list]: [{ id: 'job', statuses: [] }] };
+    const given = { framework, isLive, isAgentDown: list === 'completed_tasks' };
+    const state = vi.fn(async () => ({ frameworks: [framework] }));
+    const read = vi.fn(async (_sandbox: Sandbox, _file: string, offset: number) =>
+      offset < 0 ? { offset: output.length, data: '' } : { offset, data: output.slice(offset) },
+    );
+    const sandbox = async (taskId: string) =>
+      given.isAgentDown ? Promise.reject(new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'down')) : { taskId };
+    const mesos = { state, sandbox, read, readRaw: async () => undefined } as unknown as MesosClient;
+    const printed: string[] = [];
+    const tasks = async () => [{ id: 'job', isLive: given.isLive }] as never;
+    const options = { follow: true, streams: ['stdout'], signal: stop.signal, tasks, onUnreachable() {} } as const;
+    void readTaskLogs(mesos, options, ({ lines }) => printed.push(...lines));
+    await vi.advanceTimersByTimeAsync(0);
+    state.mockClear();
+    return { given, state, read, printed };
+  }
+
+  it.each([
+    ['is not looked up while it is known to run', 'one\ntwo', true, false],
+    ['is not looked up by its id while its lines are complete', 'one\n', undefined, false],
+    ['is looked up by its id while its last line is unfinished', 'one\ntwo', undefined, true],
+  ])('%s', async (_, output, isLive, isLookedUp) => {
+    const { state, printed } = await followTask(output, isLive);
+    await vi.advanceTimersByTimeAsync(2000);
+    expect([printed, state.mock.calls.length > 0]).toEqual([['one'], isLookedUp]);
+  });
+
+  it('prints its unfinished line once Mesos has forgotten it', async () => {
+    const { given, printed } = await followTask('one\ntwo', undefined);
+    given.framework.tasks = [];
+    await vi.advanceTimersByTimeAsync(5000);
+    expect(printed).toEqual(['one', 'two']);
+  });
+
+  it('is still read after it has been quiet for long', async () => {
+    const { read } = await followTask('one\n', true);
+    await vi.advanceTimersByTimeAsync(10_000);
+    read.mockClear();
+    await vi.advanceTimersByTimeAsync(1000);
+    expect(read).toHaveBeenCalled();
+  });
+
+  it('is printed after its end once its agent is back, and then no longer looked up', async () => {
+    const { given, state, printed } = await followTask('one\n', false, 'completed_tasks');
+    given.isAgentDown = false;
+    await vi.advanceTimersByTimeAsync(1000);
+    expect([printed, state.mock.calls.length]).toEqual([['one'], 1]);
+  });
 });

@@ -41,6 +41,10 @@ describe("the addresses in an intercepted app's variables", () => {
     expect(replace({ VALUE: value })).toEqual({ VALUE: expected });
   });
 
+  it('include a single word in a list of hosts', () => {
+    expect(replace({ DB_HOSTS: 'postgres,other' })).toEqual({ DB_HOSTS: '127.0.0.1,other' });
+  });
+
   it('include the port in a variable of its own', () => {
     expect(replace({ DB_PORT: '5432', DB_HOST: 'postgres', DB_USER: 'postgres' })).toEqual({
       DB_PORT: '5433',

@@ -1,7 +1,7 @@
 // What `deploy` does around a deployment: its progress, cancelled upgrades, and `--rollback`.
 import { describe, expect, it, vi } from 'vitest';
 import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
-import { type ChangeRequest, sendChange, toChange } from '../../../src/apps/deployments/change.ts';
+import { sendChange, toChange } from '../../../src/apps/deployments/change.ts';
 import { findInterruptedUpgrades, listCancelledApps } from '../../../src/apps/deployments/interrupted-upgrades.ts';
 import { planRemoval } from '../../../src/apps/deployments/removal.ts';
 import type { AppInput } from '../../../src/clients/marathon.ts';
@@ -63,6 +63,18 @@ it('a deployment that Marathon accepts after an interruption counts as abandoned
   controller.abort();
   await deploy(() => accept([]), { wait: false });
   expect(ownDeployments.leave.mock.calls).toEqual([['d1']]);
+});
+
+it.each([
+  ['SERVICE_UNREACHABLE', 'failed\nMarathon has stored the change, and continues with it when it is back.'],
+  ['MARATHON_ERROR', 'failed'],
+] as const)('the error %s after a change says that it is stored only if Marathon is gone', async (code, message) => {
+  const { deploy, accept, client } = setUp();
+  const change = () => {
+    client.deployments = () => Promise.reject(new DevclusterError('missing', code, 'failed'));
+    return accept([]);
+  };
+  await expect(deploy(change, { timeoutSeconds: 0 })).rejects.toMatchObject({ code, message });
 });
 
 describe('a cancelled upgrade', () => {
@@ -130,17 +142,23 @@ function recordChanges({ client, accept }: ReturnType<typeof setUp>): string[] {
 describe('a change', () => {
   const { spec: pod } = idlePod('/pod', [{}], { user: 'ann' });
 
-  it.each<[string, ChangeRequest, string]>([
-    ['a group', toChange({ apps: [], groups: [{ id: '/shop' }] }), 'putGroup /shop'],
-    ['a new pod', toChange({ apps: [{ ...pod, id: '/new' }], groups: [] }), 'putPod /new'],
-    ['a changed pod', toChange({ apps: [{ ...pod, user: 'bob' } as AppInput], groups: [] }), 'putPod /pod'],
-    ['an unchanged pod', toChange({ apps: [pod], groups: [] }), 'putApps'],
-    ['a pod that is to restart', { kind: 'putPod', pod }, 'putPod /pod'],
-  ])('of %s is sent as the right request', async (_, change, request) => {
+  it.each<[string, AppInput | undefined, string]>([
+    ['a group', undefined, 'putGroup /shop'],
+    ['a new pod', { ...pod, id: '/new' }, 'putPod /new'],
+    ['a changed pod', { ...pod, user: 'bob' }, 'putPod /pod'],
+    ['an unchanged pod', pod, 'putApps'],
+  ])('of %s is sent as the right request', async (_, app, request) => {
     const marathon = setUp({ pods: [{ id: '/pod', spec: pod }] });
     const changes = recordChanges(marathon);
-    await sendChange(marathon.client, change, {});
+    await sendChange(marathon.client, toChange({ apps: app ? [app] : [], groups: app ? [] : [{ id: '/shop' }] }), {});
     expect(changes).toEqual([request]);
+  });
+
+  it('that restarts a pod is sent although the pod is unchanged', async () => {
+    const marathon = setUp({ pods: [{ id: '/pod', spec: pod }] });
+    const changes = recordChanges(marathon);
+    await sendChange(marathon.client, { kind: 'putPod', pod }, {});
+    expect(changes).toEqual(['putPod /pod']);
   });
 
   it.each([
@@ -243,6 +261,13 @@ describe('a group that removes an app with data', () => {
     client.cancelDeployment = () => changeTo([db], rollbackEnd);
     const error = (await run(rollback).catch((thrown: unknown) => thrown)) as DevclusterError;
     expect([error.code, error.message.includes('\n/shop/db has lost its data.')]).toEqual([code, namesLoss]);
+  });
+
+  it("loses nothing if the group doesn't exist yet", async () => {
+    const { client, changeTo, run, warnings } = prepare();
+    Object.assign(client, { group: notFound, putGroup: () => changeTo([]) });
+    await run(false);
+    expect(warnings).toEqual([]);
   });
 
   it('loses nothing if Marathon refuses it', async () => {

@@ -1,5 +1,5 @@
 // The local addresses that lead into the cluster. A stand-in for Marathon's leader echoes what is sent through it.
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { connect, createServer as createTcpServer, Socket } from 'node:net';
@@ -42,9 +42,9 @@ async function startSession(runtime: 'docker' | 'process' = 'docker') {
   onTestFinished(() => scope.close());
   const leader = await startFakeLeader();
   leader.onTunnel = (socket) => socket.pipe(socket);
-  const config = applyDefaults({ nodes: 1, loadBalancer: true }, 'test');
+  const config = applyDefaults({ nodes: 3, loadBalancer: true }, 'test');
   const allocation = makeAllocation(config);
-  const nodes = [{ ...allocation.nodes[0]!, address: nodeAddress }];
+  const nodes = allocation.nodes.map((node, i) => ({ ...node, address: `10.210.0.1${i + 1}` }));
   const planned = makePlan({ config, allocation: { ...allocation, nodes }, runtime, engine: 'embedded' });
   const plan = { ...planned, endpoints: { ...planned.endpoints, dns: [await startDns()] } };
   const { progress, notes, warnings } = recordProgress();
@@ -146,7 +146,7 @@ it("doesn't send the token to the address of a Marathon that has stopped", async
 });
 
 it.each([
-  ['an address outside of the cluster', 'docker', 'http://10.210.0.12:8080/'],
+  ['an address outside of the cluster', 'docker', 'http://10.210.0.99:8080/'],
   ['a name outside of the cluster', 'docker', 'http://example.com:8080/'],
   ['the address of a node of local processes', 'process', `http://${nodeAddress}:8080/`],
 ] as const)('leaves %s as it is', async (_, runtime, url) => {
@@ -208,6 +208,19 @@ describe('a request to the load balancer', () => {
 });
 
 it('passes ports other than 80 on without reading them as HTTP', async () => {
-  const { hostname, port } = await (await startSession()).forward(`redis://${nodeAddress}:6379`);
+  const { forward, leader } = await startSession();
+  const { hostname, port } = await forward(`redis://${nodeAddress}:6379`);
   expect(await send(hostname, port, 'PING')).toBe('PING');
+  expect(leader.tunnels.map(({ query }) => query)).toEqual([{ action: 'dial', host: nodeAddress, port: '6379' }]);
+});
+
+it.skipIf(notLinux)("refuses a connection whose client has closed it, since its user can't be told", async () => {
+  const { forward, leader } = await startSession();
+  const { port } = await forward(`http://${nodeAddress}:8080`);
+  // The listener can't accept the connection while this process is blocked.
+  execFileSync('bash', ['--norc', '-c', `echo unknown >/dev/tcp/127.0.0.1/${port}`], {
+    env: { PATH: process.env.PATH },
+  });
+  expect(await send('127.0.0.1', port, 'hello')).toBe('hello');
+  expect(leader.tunnels).toHaveLength(1);
 });

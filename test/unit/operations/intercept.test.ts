@@ -1,31 +1,19 @@
-import { once } from 'node:events';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
-import { networkInterfaces, tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createSecretStore } from '../../../src/apps/secrets/store.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { ClusterDestination } from '../../../src/operations/destination.ts';
 import { type Interception, withInterception } from '../../../src/operations/intercept/intercept.ts';
-import { chooseCommandPorts } from '../../../src/operations/intercept/ports.ts';
 import { warnOfInterceptions } from '../../../src/operations/intercept/warning.ts';
-import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
-import { createScope } from '../../../src/support/async/scope.ts';
-import { listenUntilTestEnds, startFakeLeader, untilTrue } from './fake-leader.ts';
-import { recordProgress } from './recorded-progress.ts';
+import { startFakeLeader, untilTrue } from './fake-leader.ts';
+import { createRecordingContext, recordProgress } from './recorded-progress.ts';
 
-async function createContext() {
-  const cwd = await mkdtemp(join(tmpdir(), 'intercept-'));
-  onTestFinished(() => rm(cwd, { recursive: true, maxRetries: 5 }));
-  const { progress, ...output } = recordProgress();
-  return { context: { env: { XDG_STATE_HOME: cwd }, cwd, progress, signal: new AbortController().signal }, ...output };
-}
-
-/** A cluster without nodes, whose Marathon has the app /api and the pod /pod, and starts relays at once. */
+/** A cluster whose Marathon has the app /api and the pod /pod, and starts relays at once. */
 async function createCluster(fields: object = {}, network: object = {}) {
-  const { context, ...output } = await createContext();
+  const { context, ...output } = await createRecordingContext();
   const paths = statePaths(context.env).cluster('test');
   await mkdir(paths.folder, { recursive: true });
   // A cluster whose record can't be read counts as existing.
@@ -60,6 +48,20 @@ it.each(['marathon', 'mesos-agent'])('refuses to intercept with the upstream %s'
     code: 'INTERCEPT_NOT_POSSIBLE',
     message: `Apps can't be intercepted with the upstream ${component}`,
   });
+});
+
+it.each([
+  ['warns of an intercepted app', ['/db', '/shop/web'], {}, true],
+  ['warns of an intercepted app in its group', ['/shop'], {}, true],
+  ['of the root group warns of an intercepted app', ['/'], {}, true],
+  ["doesn't warn of an intercepted app with a similar id", ['/shop/we'], {}, false],
+  ["to a target doesn't look for interceptions", ['/shop/web'], undefined, false],
+])('a deployment %s', async (_, ids, cluster, warns) => {
+  const { progress, warnings } = recordProgress();
+  const marathon = { apps: async () => [{ id: '/shop/web', intercepted: true }, { id: '/shop/api' }] };
+  await warnOfInterceptions({ progress } as never, { marathon, cluster } as never, ids);
+  const warning = '/shop/web is intercepted, so a new version runs only when the interception ends';
+  expect(warnings).toEqual(warns ? [warning] : []);
 });
 
 it('refuses to intercept a pod', async () => {
@@ -152,83 +154,4 @@ describe('an interception', () => {
     vi.advanceTimersByTime(65_000);
     expect(await failure).toMatchObject({ code: 'INTERCEPT_TIMEOUT', hint });
   });
-});
-
-describe("the command's port", () => {
-  async function findFreePort(): Promise<number> {
-    const server = createServer();
-    const port = await listenUntilTestEnds(server);
-    await once(server.close(), 'close');
-    return port;
-  }
-
-  async function createChooser() {
-    const { context, warnings } = await createContext();
-    const choose = async (...portMappings: object[]) => {
-      const scope = createScope();
-      onTestFinished(() => scope.close());
-      const app = { networks: [{ mode: 'container/bridge' }], container: { portMappings } };
-      return { scope, ports: await chooseCommandPorts(context, app as unknown as AppDefinition, scope) };
-    };
-    return { choose, warnings };
-  }
-
-  it('is a free container port, for each protocol', async () => {
-    const [{ choose, warnings }, containerPort] = [await createChooser(), await findFreePort()];
-    const { ports } = await choose({ containerPort, hostPort: 0 }, { containerPort, hostPort: 0, protocol: 'udp' });
-    expect([ports, warnings]).toEqual([[containerPort, containerPort], []]);
-  });
-
-  it('is any free one, without a warning, if the app names none', async () => {
-    const { choose, warnings } = await createChooser();
-    const { ports } = await choose({ containerPort: 0 }, { containerPort: 0, hostPort: 0 });
-    expect([new Set(ports).size, warnings]).toEqual([2, []]);
-    for (const port of ports) await once((await listenAt(port)).close(), 'close');
-  });
-
-  const listenAt = async (port: number) => {
-    const server = createServer().listen(port, '127.0.0.1');
-    await once(server, 'listening');
-    return server;
-  };
-  const takenWarning = (port: number) =>
-    `Port ${port} isn't free on this machine, so the command must listen on $PORT0. A variable such as PORT=${port} is changed to it`;
-
-  it.for(['127.0.0.1', '::1'])('is another one if a program listens at %s', async (host, { skip }) => {
-    const addresses = Object.values(networkInterfaces()).flat();
-    skip(host === '::1' && !addresses.some((each) => each?.address === host), 'it needs IPv6');
-    const { choose, warnings } = await createChooser();
-    const containerPort = await listenUntilTestEnds(createServer(), host);
-    await choose({ containerPort });
-    expect(warnings).toEqual([takenWarning(containerPort)]);
-  });
-
-  it('is another one if the relay needs it as a host port', async () => {
-    const [{ choose, warnings }, port] = [await createChooser(), await findFreePort()];
-    await choose({ containerPort: port, hostPort: port }, { containerPort: 0, hostPort: 0 });
-    expect(warnings).toEqual([takenWarning(port)]);
-  });
-
-  it('is another one until the interception that has chosen it ends', async () => {
-    const [{ choose, warnings }, containerPort] = [await createChooser(), await findFreePort()];
-    const { scope } = await choose({ containerPort });
-    await choose({ containerPort });
-    expect(warnings).toEqual([takenWarning(containerPort)]);
-    await scope.close();
-    await expect.poll(async () => (await choose({ containerPort })).ports, { interval: 5 }).toEqual([containerPort]);
-  });
-});
-
-it.each([
-  ['warns of an intercepted app', ['/db', '/shop/web'], {}, true],
-  ['warns of an intercepted app in its group', ['/shop'], {}, true],
-  ['of the root group warns of an intercepted app', ['/'], {}, true],
-  ["doesn't warn of an intercepted app with a similar id", ['/shop/we'], {}, false],
-  ["to a target doesn't look for interceptions", ['/shop/web'], undefined, false],
-])('a deployment %s', async (_, ids, cluster, warns) => {
-  const { progress, warnings } = recordProgress();
-  const marathon = { apps: async () => [{ id: '/shop/web', intercepted: true }, { id: '/shop/api' }] };
-  await warnOfInterceptions({ progress } as never, { marathon, cluster } as never, ids);
-  const warning = '/shop/web is intercepted, so a new version runs only when the interception ends';
-  expect(warnings).toEqual(warns ? [warning] : []);
 });

@@ -1,3 +1,7 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
 import type { Progress } from '../../../src/support/logging/progress.ts';
 
 /** Collects notes and warnings, and what happens to steps as `title: action text`. */
@@ -14,4 +18,12 @@ export function recordProgress() {
     detail() {},
   };
   return { progress, notes, warnings, steps };
+}
+
+/** A context with recorded progress, and an empty state folder until the test ends. */
+export async function createRecordingContext() {
+  const cwd = await mkdtemp(join(tmpdir(), 'operation-'));
+  onTestFinished(() => rm(cwd, { recursive: true, maxRetries: 5 }));
+  const { progress, ...output } = recordProgress();
+  return { context: { env: { XDG_STATE_HOME: cwd }, cwd, progress, signal: new AbortController().signal }, ...output };
 }
