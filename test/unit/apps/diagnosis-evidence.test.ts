@@ -1,6 +1,7 @@
 // What a diagnosis makes of blocked look-ups, values from the shell, and earlier crashes.
 import { describe, expect, it, vi } from 'vitest';
 import { diagnoseApps } from '../../../src/apps/diagnosis/diagnose.ts';
+import { createEvidence } from '../../../src/apps/diagnosis/fetch.ts';
 import { countConsecutiveCrashes } from '../../../src/apps/diagnosis/past-ends.ts';
 import { crashed, healthyApp } from './scripted-marathon.ts';
 
@@ -53,4 +54,9 @@ it.each([
 ])('the count of crashes in a row %s', (_, second, count) => {
   const endOf = (id: string) => (id === 'web.2' ? second : { state: 'TASK_FAILED', ranMs: 1 });
   expect(countConsecutiveCrashes('web.3', endOf)).toBe(count);
+});
+
+it("doesn't look for the nodes of tasks unless it is known which are down", async () => {
+  const evidence = createEvidence(async () => undefined, { nodes: [], runtime: 'process' });
+  expect(await evidence.createNodeFinder?.()).toBeUndefined();
 });

@@ -36,6 +36,7 @@ describe("the addresses in an intercepted app's variables", () => {
     ['zk://a.marathon.mesos:2181,b.marathon.mesos:2191/app', 'zk://127.0.0.1:2182,127.0.0.1:2192/app'],
     ['user:$1$&@tcp(db.marathon.mesos:3306)/shop', 'user:$1$&@tcp(127.0.0.1:3307)/shop'],
     ['-Ddb=db.marathon.mesos:1 -Dmail=mail.example.com:25', '-Ddb=127.0.0.1:2 -Dmail=mail.example.com:25'],
+    ['http://postgres/v1', 'http://127.0.0.1:81/v1'],
     ['postgres', 'postgres'],
   ])('are replaced in %s', (value, expected) => {
     expect(replace({ VALUE: value })).toEqual({ VALUE: expected });

@@ -9,9 +9,11 @@ import type { AppInput } from '../../../src/clients/marathon.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { loadDefinitions } from '../../../src/operations/definitions/load.ts';
 import { deployDefinitions } from '../../../src/operations/deploy/deploy-definitions.ts';
-import { restoreImageTags } from '../../../src/operations/deploy/restore-images.ts';
+import { pushImages } from '../../../src/operations/deploy/plan.ts';
+import { rollBack } from '../../../src/operations/deploy/rollback.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
+import { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../support/skipped.ts';
 import { recordProgress } from './recorded-progress.ts';
@@ -134,8 +136,18 @@ describe("a rollback's image", () => {
     const { progress, warnings } = recordProgress();
     const version = { id: '/web', container: { docker: { image: 'web:1' } }, labels: { 'devcluster.image': label } };
     const context = { progress, signal: new AbortController().signal };
-    await restoreImageTags(context, { cluster: { plan: { runtime } } } as never, version as never);
+    // Images are restored before Marathon is asked, so it doesn't matter that this client fails.
+    const destination = { marathon: {}, cluster: { plan: { runtime } } };
+    const error = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'fails', { details: { apps: ['/web'] } });
+    const options = { before: new Map([['/web', version as never]]), timeoutMs: 60_000, stayUpMs: 0 };
+    await rollBack(context as never, destination as never, error as never, options);
     const log = await readFile(join(folder, 'calls'), 'utf8');
     expect([log.split('\n').slice(0, -1), warnings]).toEqual([calls, expectedWarnings]);
   });
+});
+
+it("built images aren't pushed for the user's own cluster", async () => {
+  const steps = () => expect.unreachable('a push has begun');
+  const pushing = pushImages({ progress: { steps } } as never, { cluster: {} } as never, [{ name: 'web:1' }] as never);
+  await expect(pushing).resolves.toBeUndefined();
 });

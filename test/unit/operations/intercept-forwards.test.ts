@@ -52,7 +52,7 @@ async function startSession(runtime: 'docker' | 'process' = 'docker') {
   const { address } = leader;
   session.leader = { address, control: trackSocket(session, new Socket()), lastSeenAt: 0 };
   const forwardAll = (variables: Record<string, string>, apps: AppDefinition[] = []) =>
-    forwardAddresses({ session, record: { config, plan } as PlannedRecord, apps }, variables);
+    forwardAddresses({ session, record: { config, plan } as unknown as PlannedRecord, apps }, variables);
   /** @returns the URL that the intercepted app gets in place of this one */
   const forward = async (url: string) => new URL((await forwardAll({ CHAT_URL: url })).CHAT_URL!);
   return { session, leader, address, notes, warnings, forward, forwardAll };

@@ -38,7 +38,7 @@ async function createCluster(fields: object = {}, network: object = {}) {
   const destination = { name: 'test', marathon, mesos: async () => {}, cluster } as unknown as ClusterDestination;
   const intercept = (work = async (each: Interception) => each, id = '/api') =>
     withInterception(context, destination, id, work);
-  return { intercept, leader, marathon, paths, plan, ...output };
+  return { intercept, context, leader, marathon, paths, plan, ...output };
 }
 
 it.each(['marathon', 'mesos-agent'])('refuses to intercept with the upstream %s', async (component) => {
@@ -131,6 +131,14 @@ describe('an interception', () => {
     const { intercept, notes } = await createCluster({ fetch: [{ uri: 'a' }], container: { docker: { image: 'b' } } });
     await intercept();
     expect(notes[0]).toContain(": the files of `fetch`; the image's files and variables; the cluster's");
+  });
+
+  it("that is interrupted before it is held doesn't wait for the app", async () => {
+    const { intercept, context, leader, notes } = await createCluster();
+    leader.status = 503;
+    context.signal = AbortSignal.abort('interrupted');
+    await expect(intercept()).rejects.toBe('interrupted');
+    expect(notes).toEqual([notProvided]);
   });
 
   it("that Marathon rejects fails, and doesn't wait for the app", async () => {

@@ -108,6 +108,7 @@ it.each([
   ['the app is new', [till()], [stock([task(5)]), till()]],
   ['the app was scaled up', [stock([task(1)]), till()], [stock([task(1), task(5)]), till()]],
   ['the app was scaled down', [stock([task(1), task(3)]), till()], [stock([task(1)]), till()]],
+  ['the oldest task was removed', [stock([task(1), task(3)]), till()], [stock([task(3)]), till()]],
   ['the new task has the same address', [stock([task(1)]), till()], [stock([task(5, 1)]), till()]],
   ['the caller was restarted afterwards', [stock([task(1)]), till()], [stock([task(5)]), till(6)]],
   ['no other app runs', [stock([task(1)])], [stock([task(5)])]],
