@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { appendFile, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
-import { type AddressInfo, connect } from 'node:net';
+import { type AddressInfo, connect, connect as connectSocket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Writable } from 'node:stream';
 import { finished, pipeline } from 'node:stream/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { buildPagePolicy } from '../../../src/embedded/console/browser-security.ts';
+import { buildPagePolicy, findOriginViolation } from '../../../src/embedded/console/browser-security.ts';
 import { openContainerLog } from '../../../src/embedded/console/container-logs.ts';
 import { httpCall, httpJson, httpStream } from '../../../src/support/http/client.ts';
 import { handled } from '../../../src/support/http/server.ts';
@@ -152,6 +152,16 @@ describe('other web pages', () => {
     const socket = new WebSocket(`${url.replace('http', 'ws')}/api/tasks/x/shell`, { origin: 'http://evil.example' });
     const error = await new Promise<Error>((resolve) => socket.once('error', resolve));
     expect(error.message).toContain('403');
+  });
+
+  it("can't change anything or open a WebSocket without an origin", () => {
+    const host = 'localhost:8000';
+    const requests = [
+      { method: 'GET', headers: { host } },
+      { method: 'POST', headers: { host } },
+      { method: 'GET', headers: { host, connection: 'Upgrade', upgrade: 'websocket' } },
+    ];
+    expect(requests.map((request) => findOriginViolation(request) !== undefined)).toEqual([false, true, true]);
   });
 
   it("can't frame the console's page", () => {
@@ -398,4 +408,38 @@ describe("a service's log", () => {
     const outside = ['node-1/host%2f..%2f..', '..%2fx/host', 'node-1/passwd', 'node-9/marathon'];
     for (const path of outside) expect((await httpCall(`${url}/api/logs/${path}`)).status).toBe(404);
   });
+});
+
+it("accepts only a route's own method, and HEAD where it accepts GET", async () => {
+  const { url } = await startConsole({});
+  const send = async (method: string, path: string) => {
+    const { status, headers } = await httpCall(`${url}${path}`, { method, headers: { Origin: url } });
+    return [status, headers.allow];
+  };
+  expect(await send('POST', '/ready')).toEqual([405, 'GET']);
+  expect(await send('DELETE', '/api/logs/node-1/marathon')).toEqual([405, 'GET']);
+  for (const method of ['GET', 'HEAD'])
+    expect(await send(method, '/api/logs/node-1/marathon')).toEqual([501, undefined]);
+});
+
+it("forwards to the Mesos-DNS of the node that is named, and reports a service that it doesn't have", async () => {
+  const dns = await startService(({ path }) => ({ status: 200, body: path }));
+  const service = { component: 'mesos-dns', address: dns.address, engine: 'embedded', version: '' } as const;
+  const nodes = [[], [service]].map((services, i) => ({ name: `node-${i + 1}`, address: '', control: true, services }));
+  const { url } = await startConsole({ cluster: { name: 'demo', nodes, consoles: [], faults: '' } });
+  const read = async (path: string) => String((await httpCall(`${url}/api/${path}`)).body);
+  expect(await read('dns/node-2/v1/version')).toBe('/v1/version');
+  expect(await read('dns/node-1/v1/version')).toContain("There is no Mesos-DNS on a node 'node-1'");
+  expect(await read('balancer/node-2/routes')).toContain("There is no load balancer on a node 'node-2'");
+});
+
+it("closes its ports and its apps' connections when it stops", async () => {
+  const { url, appsPort, stop } = await startConsole({});
+  const client = connectSocket(appsPort, '127.0.0.1').on('error', () => {});
+  cleanUps.push(() => client.destroy());
+  client.write('GET / HTTP/1.1\r\nHost: demo.localhost\r\n\r\n');
+  await new Promise((resolve) => client.once('data', resolve));
+  expect(JSON.parse(String((await httpCall(`${url}/failover`)).body))).toHaveProperty('isReady');
+  await Promise.all([new Promise((resolve) => client.once('close', resolve)), stop()]);
+  await expect(httpCall(`${url}/health`)).rejects.toThrow();
 });

@@ -115,6 +115,7 @@ export interface TestConsole {
   url: string;
   /** Where the names of apps lead. */
   appsPort: number;
+  stop(): Promise<void>;
 }
 
 /** A console of the cluster `demo` that knows these services. */
@@ -138,7 +139,7 @@ export async function startConsole(
     await service.stop();
     network.close();
   });
-  return { url, appsPort };
+  return { url, appsPort, stop: () => service.stop() };
 }
 
 /** A page that listens to the console's events. */

@@ -1,6 +1,9 @@
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import type { Activity } from '../../../src/protocols/marathon/activity.ts';
+import { buildActivityPath } from '../../../src/protocols/marathon/activity.ts';
 import { openTunnel, type TunnelRequest } from '../../../src/protocols/marathon/interception.ts';
 import type { HttpError } from '../../../src/support/http/server.ts';
 import { startAll } from './harness.ts';
@@ -48,4 +51,21 @@ test("the token reaches the relays, but not the app's definition", async () => {
   const { text } = await marathon.call('GET', '/v2/apps/hidden');
   expect(text).toContain('sleep 1000');
   expect(text).not.toContain('open-sesame');
+});
+
+test("an interception is in the activity log for clients that ask for it, but a relay's failure is not", async () => {
+  const { master, marathon } = all;
+  const [app, token] = [`/logged-${randomUUID()}`, randomUUID()];
+  await intercept(app, token);
+  const relay = await master.until(() => master.running(app).find(({ info }) => JSON.stringify(info).includes(token)));
+  const { value: taskId } = relay.info.task_id;
+  const events = await marathon.events();
+  master.update(taskId, 'TASK_FAILED');
+  await events.next('status_update_event', (event) => event.taskId === taskId && event.taskStatus === 'TASK_FAILED');
+  const listTypes = async (withInterceptions: boolean) => {
+    const { json } = await marathon.call<Activity>('GET', buildActivityPath({ app, withInterceptions }));
+    return json.entries.map(({ type }) => type);
+  };
+  expect(await listTypes(true)).toEqual(['deployment', 'interception']);
+  expect(await listTypes(false)).toEqual(['deployment']);
 });

@@ -553,3 +553,17 @@ test("a framework's executor with an image is refused, instead of running withou
     message: expect.stringContaining("the executor needs the image 'image:1'"),
   });
 });
+
+test.each([
+  ['without input', ['devcluster.job'], undefined],
+  ['with input', ['devcluster.job', 'devcluster.job.stdin'], true],
+])('a job %s is not started unless its output can be copied', async (_, keys, hasInput) => {
+  await startOwn();
+  docker.refuse = { what: /\/attach\?/, status: 400, message: 'no attaching' };
+  docker.silentTo = /^DELETE /;
+  launch('job', 'image:1', { labels: { labels: keys.map((key) => ({ key })) } });
+  await master.update('job', 'TASK_FAILED');
+  const { state, request } = docker.of('job');
+  expect([state, request.OpenStdin, request.StdinOnce]).toEqual(['created', hasInput, hasInput]);
+  await eventually(() => expect(asked(/^DELETE /)).not.toEqual([]));
+});

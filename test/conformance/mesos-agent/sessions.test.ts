@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { request as startRequest } from 'node:http';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { createRecordDecoder, encodeRecord } from '../../../src/protocols/recordio.ts';
@@ -133,4 +134,17 @@ describe('a further command in a task', () => {
     parent = { value: 'nobody' };
     expect((await launch('d', 'true')).status).toBe(404);
   });
+});
+
+it('a job gets its standard input from an attached client', async () => {
+  const id = `job-${randomUUID()}`;
+  const labels = { labels: [{ key: 'devcluster.job' }, { key: 'devcluster.job.stdin' }] };
+  master.launch(id, 'exit $(cat)', { labels });
+  const input = startInput();
+  const container_id = (await master.update(id, 'TASK_RUNNING')).container_status?.container_id;
+  input.warn({ type: 'CONTAINER_ID', container_id });
+  for (const text of ['4', '2', '']) input.type(text);
+  input.request.end();
+  expect(await input.answered).toBe(200);
+  expect((await master.update(id, 'TASK_FAILED')).message).toBe('Command exited with status 42');
 });

@@ -11,7 +11,10 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { start } from '../../../src/embedded/mesos-dns/index.ts';
 import { createStreamSplitter, frameMessage } from '../../../src/embedded/mesos-dns/stream.ts';
 import type { RunningService } from '../../../src/embedded/service.ts';
+import { unblockOptionCode } from '../../../src/protocols/blocked-names.ts';
+import { queryDns } from '../../../src/protocols/dns-query.ts';
 import { encodeMasterInfo, toMasterInfo } from '../../../src/protocols/mesos/leader.ts';
+import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
 import { createZooKeeperClient } from '../../../src/protocols/zookeeper/client.ts';
 import { createContender } from '../../../src/protocols/zookeeper/group.ts';
 import { httpCall } from '../../../src/support/http/client.ts';
@@ -102,7 +105,7 @@ interface Started {
   resolver: Resolver;
 }
 
-async function mesosDns(settings: object): Promise<Started> {
+async function mesosDns(settings: object, env: Record<string, string> = {}): Promise<Started> {
   const folder = mkdtempSync(join(tmpdir(), 'mesos-dns-'));
   cleanUps.push(() => rmSync(folder, { recursive: true }));
   const [dns, http] = (await freePorts(2)) as [number, number];
@@ -120,7 +123,7 @@ async function mesosDns(settings: object): Promise<Started> {
   cleanUps.push(() => network.close());
   const service = await start({
     argv: [`-config=${file}`],
-    env: {},
+    env,
     log: noLogger,
     clock: systemClock,
     random: Math.random,
@@ -306,6 +309,38 @@ describe('names outside the domain', () => {
     await service.ready;
     await expect(resolver.resolve4('example.org')).rejects.toMatchObject({ code: 'ESERVFAIL' });
   });
+});
+
+it('a blocked name does not exist, except for a query with the option that unblocks it', async () => {
+  const master = await fakeMaster({});
+  master.answer = stateOf(`127.0.0.1:${master.port}`);
+  const env = encodeServerSettings({ blockedNames: ['db.test'] });
+  const { service, dns } = await mesosDns({ masters: [`127.0.0.1:${master.port}`] }, env);
+  await service.ready;
+  const query = async (name: string, options = {}) =>
+    (await queryDns({ host: '127.0.0.1', port: dns }, { name, type: 'A' }, { timeoutMs: 30_000, ...options })).rcode;
+  expect(await query('db.test')).toBe('NXDOMAIN');
+  // This server has no resolvers, so it refuses what it would forward.
+  expect(await query('other.test')).toBe('REFUSED');
+  expect(await query('db.test', { optionCode: unblockOptionCode })).toBe('REFUSED');
+});
+
+it.each([
+  ['outside of Docker', undefined, '172.18.0.2'],
+  ["for the cluster's nodes and tasks", '127.0.0.9', '127.0.0.7'],
+  ['for the host machine, whose queries come from the gateway', '127.0.0.1', '172.18.0.2'],
+])('a task in two networks has the right address %s', async (_, gateway, address) => {
+  const network_infos = [{ ip_addresses: ['172.18.0.2', '127.0.0.7'].map((ip_address) => ({ ip_address })) }];
+  const statuses = [{ state: 'TASK_RUNNING', timestamp: 1, container_status: { network_infos } }];
+  const tasks = [{ id: 'web.1', name: 'web', slave_id: 'x-S0', state: 'TASK_RUNNING', statuses }];
+  const master = await fakeMaster({});
+  master.answer = stateOf(`127.0.0.1:${master.port}`, {
+    frameworks: [{ name: 'marathon', hostname: '127.0.0.6', tasks }],
+  });
+  const env = encodeServerSettings(gateway ? { gateway } : {});
+  const { service, resolver } = await mesosDns({ masters: [`127.0.0.1:${master.port}`] }, env);
+  await service.ready;
+  expect(await resolver.resolve4('web.marathon.mesos')).toEqual([address]);
 });
 
 describe('clients that send invalid data', () => {

@@ -126,3 +126,35 @@ it('rejects invalid changes, and stores none of them', async () => {
   expect(await send('PUT /weights', [{ role: 'a'.repeat(900_000), weight: 2 }])).toBe(413);
   expect(await master.json('/state-summary')).not.toHaveProperty('devcluster_unenforced');
 });
+
+it('accepts only the methods of each endpoint, and no write that it would not carry out', async () => {
+  const expected = {
+    'HEAD /quota': 200,
+    'PUT /quota': 405,
+    'POST /maintenance/status': 405,
+    'GET /reserve': 405,
+    'POST /reserve': 501,
+  };
+  const statuses = await Promise.all(Object.keys(expected).map(async (request) => [request, await send(request)]));
+  expect(Object.fromEntries(statuses)).toEqual(expected);
+});
+
+it('accepts valid changes at the edges of the rules, and no others', async () => {
+  const quotaOf = (role: string, fields: object) => ({ role, guarantee: [{ ...cpus(2 ** 40), ...fields }] });
+  const requests: [string, unknown, number][] = [
+    ['POST /quota', quotaOf('a', { name: 'mem' }), 200],
+    ['POST /quota', quotaOf('b', { name: 'disk' }), 200],
+    ['POST /quota', quotaOf('c', { name: 'cpus' }), 400],
+    ['POST /quota', quotaOf('d', { ...cpus(1), name: '' }), 400],
+    ['POST /quota', quotaOf('e', { ...cpus(1), type: 'SET' }), 400],
+    ['POST /maintenance/schedule', scheduleOf([{ hostname: 'node-1' }, { ip: '10.0.0.2' }]), 200],
+  ];
+  for (const [request, body, status] of requests) expect([body, await send(request, body)]).toEqual([body, status]);
+});
+
+it('accepts weights only for the roles of the flag --roles, and for the default role', async () => {
+  await master.stop();
+  master = await startMaster(['--roles=web']);
+  const setWeight = (role: string) => send('PUT /weights', [{ role, weight: 2 }]);
+  expect(await Promise.all(['web', '*', 'data'].map(setWeight))).toEqual([200, 200, 400]);
+});

@@ -56,3 +56,13 @@ it.each([
   }
   expect(await result).toEqual({ responded: false, cause: 'Timeout: no answer in 2000 ms' });
 });
+
+it.each(['http', 'tcp'])('leaves no timer after a probe by %s', async (scheme) => {
+  const server = createServer((_request, response) => response.end()).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close().closeAllConnections());
+  await once(server, 'listening');
+  const clock = createManualClock();
+  const url = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  expect(await createProber(createNetwork(), clock).probe(url, 2000, 0)).toMatchObject({ status: 200 });
+  expect(clock.timers).toBe(0);
+});

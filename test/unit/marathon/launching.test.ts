@@ -4,8 +4,12 @@ import { handleMesosEvent, handleWritesStored } from '../../../src/embedded/mara
 import { expungeInstance, putInstance } from '../../../src/embedded/marathon/core/instances.ts';
 import { killInstance } from '../../../src/embedded/marathon/core/kills.ts';
 import { returnLaunchToken, takeLaunchToken } from '../../../src/embedded/marathon/core/launch-tokens.ts';
+import { markDyingAppTasks } from '../../../src/embedded/marathon/http/killing.ts';
 import type { Condition, Instance } from '../../../src/embedded/marathon/model/instance.ts';
+import { showKillingParameter } from '../../../src/protocols/marathon/killing.ts';
+import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
 import type { SchedulerEventFailure } from '../../../src/protocols/mesos/messages.ts';
+import type { HttpRequest } from '../../../src/support/http/server.ts';
 import { makeApp, makeInstance, makeRoot, t0 } from '../marathon-model/make.ts';
 import { lead } from './leading.ts';
 
@@ -90,10 +94,24 @@ describe('the demand for offers', () => {
 });
 
 describe('kills', () => {
-  const killerOf = (instances: Instance[], flags: Record<string, number> = {}) => {
+  const killerOf = (instances: Instance[], flags: Record<string, string | number> = {}) => {
     const leader = lead({ root: makeRoot(makeApp('/app', { instances: 0 })), instances }, flags);
     return { ...leader, kill: (id: string) => leader.act((marathon) => killInstance(marathon, id)) };
   };
+
+  test.each([
+    ['are announced as Killing', 'Running', {}, ['Killing']],
+    ["aren't announced if the task's status will do so", 'Running', { enable_features: 'task_killing' }, []],
+    ["aren't announced again after a change of the goal", 'Stopped', {}, []],
+  ] as const)('%s', (_, goal, flags, conditions) => {
+    const { act, events } = killerOf([], flags);
+    act((marathon) => {
+      putInstance(marathon, instance('a', 'Running', { goal }));
+      events.length = 0;
+      killInstance(marathon, 'a');
+    });
+    expect(events).toMatchObject(conditions.map((condition) => ({ eventType: 'instance_changed_event', condition })));
+  });
 
   test('are repeated until the task has ended', () => {
     const { kill, killed, pass, act, marathon } = killerOf([instance('a')], { kill_retry_timeout: 1000 });
@@ -201,4 +219,17 @@ test('tasks of a lost agent are reconciled at once, unless the master has report
     task_id: { value: '1._app.1' },
     agent_id: { value: 'S1' },
   });
+});
+
+test.each([
+  ['clients that ask for it', showKillingParameter, 'TASK_KILLING'],
+  ['other clients', '', 'TASK_RUNNING'],
+])("a running task that is being killed is shown to %s ('%s') as %s", (_, query, shown) => {
+  const instances = [instance('a'), instance('b', 'Staging'), instance('c')];
+  const { marathon, act } = lead({ root: makeRoot(makeApp('/app', { instances: 3 })), instances });
+  for (const id of ['a', 'b']) act((current) => killInstance(current, id));
+  const tasks = instances.map(({ task, condition }) => ({ id: task?.id, state: `TASK_${condition.toUpperCase()}` }));
+  const request = { query: new URLSearchParams(query) } as HttpRequest;
+  const [app] = markDyingAppTasks(marathon, request, [{ tasks } as AppInfo]);
+  expect(app?.tasks?.map(({ state }) => state)).toEqual([shown, 'TASK_STAGING', 'TASK_RUNNING']);
 });

@@ -40,6 +40,17 @@ describe('a blocklist on a machine with a search domain', () => {
   });
 });
 
+it('logs each blocked name once, and lists only the last thousand', () => {
+  const logged: unknown[] = [];
+  const log = { ...noLogger, info: (_text: string, fields?: object) => void logged.push(fields) };
+  const blocklist = createBlocklist(['*'], { clock: { now: () => 0 }, log }, () => '');
+  for (const name of ['a', 'a', 'b']) blocklist.check(name, () => false);
+  expect(logged).toEqual(['a', 'b'].map((name) => ({ name, pattern: '*' })));
+  for (let i = 0; i < 999; i++) blocklist.check(`name-${i}`, () => false);
+  const lookups = blocklist.listLookups();
+  expect([lookups.length, lookups[0]?.name]).toEqual([1000, 'b']);
+});
+
 describe("a failing app's blocked look-ups", () => {
   const lookups = [
     ['db.test', '2'],

@@ -44,3 +44,8 @@ test('the admin server lists its commands, and says which it does not know', asy
   expect((await get('/')).status).toBe(404);
   expect((await get('/commands/ruok', { method: 'POST' })).status).toBe(405);
 });
+
+test('the admin server only sets a trace mask that is a number', async () => {
+  expect(await command('stmk?traceMask=12')).toMatchObject({ tracemask: 12, error: null });
+  expect(await command('stmk?traceMask=x')).toMatchObject({ error: 'setTraceMask requires long traceMask argument' });
+});

@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Watches } from '../../../src/embedded/zookeeper/server/watches.ts';
 import { createTree } from '../../../src/embedded/zookeeper/state/tree.ts';
+import { watcherTypes } from '../../../src/protocols/zookeeper/constants.ts';
 
 let seen: string[];
 let watches: Watches<string>;
@@ -77,4 +78,15 @@ describe('watches', () => {
     watches.restore({ relativeZxid: 3n, ...request }, tree, 'd');
     expect(seen.slice(1)).toEqual(['d 3 /', 'd 4 /zookeeper']);
   });
+});
+
+test.each([
+  ['persistent', ['c 4 /a', 'c 2 /a']],
+  ['recursive', ['c 2 /a/b', 'c 2 /a']],
+] as const)('a %s watch whose data watch is removed still reports %j', (kind, events) => {
+  watches.add(kind, '/a', 'c');
+  watches.remove(watcherTypes.data, '/a', 'c');
+  watches.trigger({ type: 'dataChanged', path: '/a' });
+  for (const path of ['/a/b', '/a']) watches.trigger({ type: 'deleted', path });
+  expect(seen).toEqual(events);
 });

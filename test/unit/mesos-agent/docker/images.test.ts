@@ -1,13 +1,14 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { splitImage } from '../../../../src/embedded/mesos-agent/docker/engine.ts';
 import {
   findAuthInConfig,
   findRegistryAuth,
   getImageRegistry,
 } from '../../../../src/embedded/mesos-agent/docker/registry-auth.ts';
+import { findRegistryCredentials } from '../../../../src/protocols/docker-auth.ts';
 
 test.each([
   ['nginx', 'nginx', 'latest'],
@@ -65,3 +66,21 @@ test("credentials from a task's URIs have precedence over the flag, which is JSO
   await writeFile(join(folder, '.docker', 'config.json'), config('sandbox'));
   expect(await find(config('flag'))).toBe('sandbox');
 });
+
+test("a registry's identity token is passed on", () => {
+  expect(findRegistryCredentials({ 'r.io': { identitytoken: 'token' } }, 'r.io')).toEqual({
+    ...{ username: '', password: '' },
+    ...{ serveraddress: 'r.io', identitytoken: 'token' },
+  });
+});
+
+test.each(['null', '"text"', '{'])(
+  "the flag's credentials apply if the sandbox's configuration is %s",
+  async (text) => {
+    const folder = await mkdtemp(join(tmpdir(), 'registry-auth-'));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    await writeFile(join(folder, '.dockercfg'), text);
+    const flag = JSON.stringify({ auths: { 'r.io': { auth } } });
+    expect((await findRegistryAuth('r.io/a', folder, flag))?.username).toBe('me');
+  },
+);

@@ -1,8 +1,16 @@
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { copyJobOutput, findOutputLoss } from '../../../../src/embedded/mesos-agent/docker/job-output.ts';
+import {
+  copyJobOutput,
+  findJobOutputCopy,
+  findOutputLoss,
+  startJobOutputCopy,
+  stopJobOutputCopy,
+} from '../../../../src/embedded/mesos-agent/docker/job-output.ts';
 
 const exitedAt = 1_000_000;
 
@@ -53,4 +61,24 @@ describe("the output of a job's container", () => {
   it('is incomplete if an earlier agent started the container', () => {
     expect(findOutputLoss(undefined, exitedAt)).toMatch(/restarted/);
   });
+});
+
+it("keeps one copy for each sandbox, which doesn't keep the process alive, until it is stopped", async () => {
+  const sandbox = await mkdtemp(join(tmpdir(), 'job-output-'));
+  onTestFinished(() => rm(sandbox, { recursive: true }));
+  const [signals, unref] = [[] as AbortSignal[], vi.fn()];
+  for (const text of ['first ', 'second']) {
+    await startJobOutputCopy(sandbox, async (signal) => {
+      signals.push(signal);
+      return Object.assign(Readable.from([frame(Buffer.from(text))]), {
+        socket: { unref },
+      }) as unknown as IncomingMessage;
+    });
+    expect(await findJobOutputCopy(sandbox)).toHaveProperty('endedAt');
+  }
+  expect(await readFile(join(sandbox, 'stdout'), 'utf8')).toBe('first second');
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
+  expect(unref).toHaveBeenCalledTimes(2);
+  stopJobOutputCopy(sandbox);
+  expect([signals[1]?.aborted, findJobOutputCopy(sandbox)]).toEqual([true, undefined]);
 });
