@@ -9,8 +9,11 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { buildPagePolicy, findOriginViolation } from '../../../src/embedded/console/browser-security.ts';
 import { openContainerLog } from '../../../src/embedded/console/container-logs.ts';
+import { openLog } from '../../../src/embedded/console/logs.ts';
+import type { ConsoleSettings } from '../../../src/protocols/console.ts';
 import { httpCall, httpJson, httpStream } from '../../../src/support/http/client.ts';
 import { handled } from '../../../src/support/http/server.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startFakeDocker } from '../../support/fake-docker.ts';
 import { cleanUp, cleanUps, listen, startConsole, startMarathon, startMaster, startService } from './harness.ts';
@@ -371,6 +374,7 @@ describe("a service's log", () => {
     await pipeline(await openContainerLog(docker.socketPath, service, range), reader);
     expect([read.length, read.slice(-9)]).toEqual([30 * 100_000 + 7, 'x\nthe end']);
     expect(mostWaiting).toBeLessThan(1_000_000);
+    expect(docker.requests.at(-1)).toMatch(/\/logs\?stdout=1&stderr=0&follow=1&tail=1000$/);
   });
 
   it('is never executed by a browser', async () => {
@@ -442,4 +446,27 @@ it("closes its ports and its apps' connections when it stops", async () => {
   expect(JSON.parse(String((await httpCall(`${url}/failover`)).body))).toHaveProperty('isReady');
   await Promise.all([new Promise((resolve) => client.once('close', resolve)), stop()]);
   await expect(httpCall(`${url}/health`)).rejects.toThrow();
+});
+
+it.each([
+  ['with the previous file if the current one is short', 100, false, 'old\nnew\n'],
+  ['without the previous file if the current one has enough', 4, false, 'new\n'],
+  ['without the previous file if it is followed', 100, true, 'new\n'],
+])('a rotated log is read %s', async (_, bytes, follows, expected) => {
+  const nodesDir = await mkdtemp(join(tmpdir(), 'console-logs-'));
+  cleanUps.push(() => rm(nodesDir, { recursive: true, force: true }));
+  const file = join(nodesDir, 'node-1', 'logs', 'marathon.log');
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(file, 'new\n');
+  await writeFile(`${file}.1`, 'old\n');
+  const stop = new AbortController();
+  const settings = { nodesDir } as ConsoleSettings;
+  const clock = { ...systemClock, after: (_: number, fn: () => void) => systemClock.after(0, fn) };
+  const range = { bytes, lines: 0, follows, signal: stop.signal, clock };
+  let read = '';
+  for await (const chunk of await openLog(settings, { node: 'node-1', component: 'marathon' }, range)) {
+    read += chunk;
+    if (follows) stop.abort();
+  }
+  expect(read).toBe(expected);
 });

@@ -1,13 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { beforeAll, describe, expect, test, vi } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { lostTimeMetric } from '../../../src/protocols/control.ts';
 import { fromJson } from '../../../src/protocols/mesos/json-form.ts';
 import { fromProtobuf, toProtobuf } from '../../../src/protocols/mesos/protobuf-form.ts';
 import type { AgentCall } from '../../../src/protocols/mesos/types.ts';
 import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
 import { httpCall } from '../../../src/support/http/client.ts';
-import { type FakeMaster, golden, setScene, type TestAgent, type WorkDir } from './harness.ts';
+import { systemClock } from '../../../src/support/time/clock.ts';
+import { type FakeMaster, golden, setScene, startAgent, type TestAgent, type WorkDir } from './harness.ts';
 
 let master: FakeMaster;
 let agent: TestAgent;
@@ -382,4 +384,16 @@ test('requests by a foreign host name are refused', async () => {
     }).end();
   });
   expect(status).toBe(403);
+});
+
+test('/metrics/snapshot has the lost time only while the machine is overloaded', async () => {
+  const scene = await setScene();
+  let lostMs = 1999;
+  const other = await startAgent(scene.master, scene.work.path, {}, {}, { ...systemClock, lostMs: () => lostMs });
+  onTestFinished(() => other.service.stop().then(scene.close));
+  await other.service.ready;
+  const read = async () => (await other.get('/metrics/snapshot')).json[lostTimeMetric];
+  expect(await read()).toBeUndefined();
+  lostMs = 2000;
+  expect(await read()).toBe(2000);
 });

@@ -39,6 +39,7 @@ it('stores a quota beyond the capacity, returns it, and removes it', async () =>
   expect(await master.json('/roles')).toMatchObject({
     roles: [{ name: 'data', quota: { guarantee: { cpus: 500 }, limit: { cpus: 500 } } }, { name: 'web' }],
   });
+  expect(await master.json('/state-summary')).toMatchObject({ devcluster_unenforced: ['quotas'] });
   expect(await send('DELETE /master/quota/data')).toBe(200);
   expect(await master.json('/quota')).toEqual({});
 });

@@ -14,7 +14,7 @@ const task = (id: string, version = '2', healthCheckResults = [{ alive: true }])
 
 /** Marathon's app, whose current version is 2. Marathon hangs while the app has no tasks. */
 function createLookup(fields: object) {
-  const app: { tasks?: object[] | undefined } = { ...{ versionInfo: { lastConfigChangeAt: '2' } }, ...fields };
+  const app: Record<string, unknown> = { versionInfo: { lastConfigChangeAt: '2' }, ...fields };
   const marathon = async () => {
     if (!app.tasks) await new Promise(() => {});
     const body = Readable.from([Buffer.from(JSON.stringify({ app }))]);

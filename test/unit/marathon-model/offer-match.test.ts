@@ -351,3 +351,8 @@ describe('what is left of an offer', () => {
     );
   });
 });
+
+it('takes a match only once from an offer that lists a resource twice', () => {
+  const match = { resources: [scalar('cpus', 3)] } as unknown as OfferMatch;
+  expect(remainingOffer(offerOf([scalar('cpus', 2), scalar('cpus', 2)]), match).resources).toEqual([scalar('cpus', 1)]);
+});

@@ -188,3 +188,15 @@ describe('pods', () => {
     ]);
   });
 });
+
+test('a pod with a persistent volume changes its role only by force', () => {
+  const containers = [{ ...body('/pod').containers[0], volumeMounts: [{ name: 'data', mountPath: 'data' }] }];
+  const volumes = [{ name: 'data', persistent: { size: 1 } }];
+  const read = (role: string, root = makeRoot(), force = false) =>
+    readPod(
+      { id: '/pod', containers, volumes, role },
+      { config: { ...config, mesosRole: role }, root, now: t0, force },
+    );
+  const root = putApps(makeRoot(), [accepted(read('first'))], t0);
+  expect([read('first', root).ok, read('other', root).ok, read('other', root, true).ok]).toEqual([true, false, true]);
+});

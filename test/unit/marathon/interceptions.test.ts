@@ -133,7 +133,14 @@ it.each<[string, Partial<Instance>[], number[], boolean]>([
 describe("an intercepted app's checks", () => {
   const portDefinitions = [{ port: 0, protocol: 'tcp' as const, name: 'http', labels: {} }];
   const probe = { protocol: 'HTTP' as const, path: '/', intervalSeconds: 2, timeoutSeconds: 1 };
-  const healthCheck = { ...probe, portIndex: 0, gracePeriodSeconds: 0, maxConsecutiveFailures: 1, delaySeconds: 0 };
+  const healthCheck = {
+    ...probe,
+    ipProtocol: 'IPv4' as const,
+    portIndex: 0,
+    gracePeriodSeconds: 0,
+    maxConsecutiveFailures: 1,
+    delaySeconds: 0,
+  };
   const checked = { portDefinitions, healthChecks: [healthCheck, healthCheck] };
 
   it('of health all pass for a relay, without a probe', () => {

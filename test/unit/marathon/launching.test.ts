@@ -230,6 +230,6 @@ test.each([
   for (const id of ['a', 'b']) act((current) => killInstance(current, id));
   const tasks = instances.map(({ task, condition }) => ({ id: task?.id, state: `TASK_${condition.toUpperCase()}` }));
   const request = { query: new URLSearchParams(query) } as HttpRequest;
-  const [app] = markDyingAppTasks(marathon, request, [{ tasks } as AppInfo]);
+  const [app] = markDyingAppTasks(marathon, request, [{ tasks } as unknown as AppInfo]);
   expect(app?.tasks?.map(({ state }) => state)).toEqual([shown, 'TASK_STAGING', 'TASK_RUNNING']);
 });

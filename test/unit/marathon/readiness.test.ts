@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { cancelDeployments } from '../../../src/embedded/marathon/core/deployments.ts';
 import { handleProbeResult } from '../../../src/embedded/marathon/core/inputs.ts';
 import { putInstance } from '../../../src/embedded/marathon/core/instances.ts';
 import { planDeployment } from '../../../src/embedded/marathon/model/deployment-plan.ts';
@@ -45,4 +46,18 @@ test('a deployment waits for the readiness of a relaunched task, even if the pre
   expect([...marathon.deployments.keys()]).toEqual(['d']);
   respond(ready);
   expect([...marathon.deployments.keys()]).toEqual([]);
+});
+
+test("a cancelled deployment doesn't probe for readiness any more", () => {
+  const root = makeRoot(app);
+  const { act, probes, respond, pass } = lead({
+    root,
+    instances: [runningInstance('a', 1), runningInstance('b', 1)],
+    deployments: [planDeployment(makeRoot(), root, { id: 'd', version: t0 })],
+  });
+  expect(probes).toHaveLength(2);
+  act((marathon) => cancelDeployments(marathon, [...marathon.deployments.values()], 'cancelled'));
+  respond({ responded: true, status: 503, contentType: '', body: '' });
+  pass(30_000);
+  expect(probes).toEqual([]);
 });

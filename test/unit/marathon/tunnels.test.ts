@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect, createServer as createTcpServer, type Server, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { putInstance } from '../../../src/embedded/marathon/core/instances.ts';
 import { createInterceptionListener } from '../../../src/embedded/marathon/http/interceptions.ts';
 import type { Scheduler } from '../../../src/embedded/marathon/scheduler.ts';
@@ -151,7 +151,7 @@ describe('an interception', () => {
   it('ends when its app is removed', async () => {
     const { hold, statusOf, clock, marathon } = await startTunnels();
     await hold();
-    marathon.specs = lead().marathon.specs;
+    Object.assign(marathon, { specs: new Map() });
     clock.advance(100);
     expect(await statusOf(relay)).toBe(403);
   });
@@ -203,7 +203,7 @@ describe("a relay's connection", () => {
 
   it("can't be accepted after its client has reset it", async () => {
     const { relayed, accept, statusOf, served } = await startRelayed();
-    const closed = closing(served[1]!.resume());
+    const closed = closing(served[1]!);
     relayed.resetAndDestroy();
     await closed;
     expect(await statusOf(accept)).toBe(404);
@@ -258,6 +258,15 @@ describe("a tunnel's client", () => {
   it('keeps the bytes that arrive together with the response', async () => {
     const socket = await connectToServerWith('HTTP/1.1 200 OK\r\n\r\nearly');
     expect(await text(await openTunnel(socket, 'secret', { action: 'relay', portIndex: '0' }))).toBe('early');
+  });
+
+  it('has no time limit once it is served', async () => {
+    const socket = await connectToServerWith('HTTP/1.1 200 OK\r\n\r\n');
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    await openTunnel(socket, 'secret', { action: 'relay', portIndex: '0' });
+    vi.advanceTimersByTime(10_000);
+    expect(socket.destroyed).toBe(false);
   });
 
   it('closes its connection if it is rejected', async () => {

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { buildNsswitchConf, buildResolvConf } from '../../../src/embedded/mesos-agent/name-resolution/files.ts';
+import { readTaskNameResolution } from '../../../src/protocols/mesos/task-name-resolution.ts';
+import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
 
 describe("a task's resolv.conf", () => {
   it("names the cluster's servers first and keeps the rest", () => {
@@ -37,4 +39,8 @@ describe("a task's nsswitch.conf", () => {
   ])('is the machine’s own if that suffices: %j', (text) => {
     expect(buildNsswitchConf(text)).toBeUndefined();
   });
+});
+
+it('tasks resolve names by the hosts file if their agent is given one', () => {
+  expect(readTaskNameResolution(encodeServerSettings({ hostsFile: '/hosts' }))).toEqual({ hostsFile: '/hosts' });
 });

@@ -58,10 +58,12 @@ describe("a client's input", () => {
       openInDocker: () => Promise.reject(new Error('there is no Docker')),
     });
     const raw = Readable.from(records.map((record) => Buffer.from(encodeRecord(record))));
-    return sessions.attachInput({ raw, headers: { 'message-content-type': contentType } } as HttpRequest).then(
-      ({ status }) => [status, ...received],
-      ({ result }: HttpError) => [result.status, result.body],
-    );
+    return sessions
+      .attachInput({ raw, headers: { 'message-content-type': contentType } } as unknown as HttpRequest)
+      .then(
+        ({ status }) => [status, ...received],
+        ({ result }: HttpError) => [result.status, result.body],
+      );
   }
 
   it.each([

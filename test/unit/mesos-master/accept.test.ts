@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { TaskReport } from '../../../src/protocols/mesos/agent-link.ts';
 import { resourcesToState } from '../../../src/protocols/mesos/resources.ts';
 import type { ExecutorInfo, TaskInfo } from '../../../src/protocols/mesos/types.ts';
 import { createWorld, task } from './cluster.ts';
@@ -395,4 +396,61 @@ describe('reservations', () => {
     expect(agent.total.some(({ reservations }) => reservations)).toBe(false);
     expect(world.logs.at(-1)).toContain('Dropping RESERVE operation');
   });
+});
+
+describe('the status of a launched task', () => {
+  function launchTask() {
+    const { world, agent, framework, offer } = begin();
+    world.accept(framework, [offer], launch(task('a', agent)));
+    return { world, agent, framework };
+  }
+
+  it('reaches the operators if its state is new or a check has changed, but not if it is repeated', () => {
+    const { world, agent, framework } = launchTask();
+    const reasons = [undefined, undefined, 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED'] as const;
+    const counts = reasons.map((reason) => {
+      world.operatorEvents.length = 0;
+      world.report(agent, framework, 'a', 'TASK_RUNNING', reason && { reason });
+      return world.operatorEvents.filter(({ type }) => type === 'TASK_UPDATED').length;
+    });
+    expect(counts).toEqual([1, 0, 1]);
+  });
+
+  it.each([
+    ['is requested from a returning agent whose report lacks the task', false, ['RECONCILE_TASKS']],
+    ["isn't requested from a returning agent that reports the task", true, []],
+  ])('%s', (_, isReported, types) => {
+    const { world, agent, framework } = launchTask();
+    const report: TaskReport = {
+      framework_id: { value: framework.id },
+      info: task('a', agent),
+      executor_id: { value: 'a' },
+      statuses: [],
+    };
+    const subscription = {
+      agent: { hostname: 'node-1', port: 5051, id: { value: agent.id } },
+      pid: 'slave(1)@10.0.0.1:5051',
+    };
+    world.subscribeAgent({ ...subscription, tasks: isReported ? [report] : [] });
+    expect(
+      world
+        .messages(agent)
+        .map(({ type }) => type)
+        .filter((type) => type === 'RECONCILE_TASKS'),
+    ).toEqual(types);
+  });
+
+  it('is counted by its source and reason if it ends the task', () => {
+    const { world, agent, framework } = launchTask();
+    world.report(agent, framework, 'a', 'TASK_FAILED', { reason: 'REASON_COMMAND_EXECUTOR_FAILED' });
+    expect(world.cluster.counters.get('master/task_failed/source_executor/reason_command_executor_failed')).toBe(1);
+  });
+});
+
+it('a launch with an id of its operation is an error', () => {
+  const { world, agent, framework, offer } = begin();
+  world.accept(framework, [offer], [{ ...launch(task('a', agent))[0]!, id: { value: 'operation' } }]);
+  expect(world.updates(framework)).toMatchObject([
+    { state: 'TASK_ERROR', message: 'The `id` field cannot be set on LAUNCH operations' },
+  ]);
 });

@@ -46,6 +46,7 @@ function setUp(start?: StartService) {
   const events: ControlEvent[] = [];
   const runs: FakeRun[] = [];
   const networks: Network[] = [];
+  const errors: string[] = [];
   const fake: StartService = async (context) => {
     let exit: (exit: ServiceExit) => void = () => {};
     let becomeReady = () => {};
@@ -70,7 +71,7 @@ function setUp(start?: StartService) {
   const supervisor = createSupervisor({
     service: { component: 'marathon', argv: ['--a'], env: { B: 'c' } },
     load: async () => start ?? fake,
-    log: noLogger,
+    log: { ...noLogger, error: (text) => void errors.push(text) },
     clock,
     appClock: clock,
     random: () => 0.5,
@@ -83,7 +84,7 @@ function setUp(start?: StartService) {
     onEvent: (event) => events.push(event),
     stopTimeoutMs: 1000,
   });
-  return { supervisor, clock, events, runs, networks };
+  return { supervisor, clock, events, runs, networks, errors };
 }
 
 describe('a supervised service', () => {
@@ -211,13 +212,14 @@ describe('a supervised service', () => {
   });
 
   it("is given up if it doesn't stop in time", async () => {
-    const { supervisor, clock, runs } = setUp();
+    const { supervisor, clock, runs, errors } = setUp();
     await supervisor.start();
     runs[0]!.stop = () => new Promise(() => {});
     const stopping = supervisor.stop();
     await settled();
     clock.advance(1000);
     await stopping;
+    expect(errors).toEqual(['the service did not stop in time']);
     expect(supervisor.status().state).toBe('stopped');
   });
 });

@@ -290,3 +290,7 @@ describe('resources, for any input', () => {
     );
   });
 });
+
+it('parses a set of items', () => {
+  expect(parseResources('zones:{a,b}')).toMatchObject([{ name: 'zones', type: 'SET', set: { item: ['a', 'b'] } }]);
+});
