@@ -319,7 +319,12 @@ it('a blocked name does not exist, except for a query with the option that unblo
   await service.ready;
   const query = async (name: string, options = {}) =>
     (await queryDns({ host: '127.0.0.1', port: dns }, { name, type: 'A' }, { timeoutMs: 30_000, ...options })).rcode;
-  expect(await query('db.test')).toBe('NXDOMAIN');
+  const socket = createSocket('udp4');
+  cleanUps.push(() => socket.close());
+  socket.send(dnsPacket.encode({ type: 'query', questions: [{ name: 'db.test', type: 'A' }] }), dns, '127.0.0.1');
+  const response = dnsPacket.decode(await new Promise<Buffer>((resolve) => socket.once('message', resolve)));
+  // Unless the response is authoritative, Docker's resolver asks the next nameserver.
+  expect(response).toMatchObject({ rcode: 'NXDOMAIN', flag_aa: true });
   // This server has no resolvers, so it refuses what it would forward.
   expect(await query('other.test')).toBe('REFUSED');
   expect(await query('db.test', { optionCode: unblockOptionCode })).toBe('REFUSED');
