@@ -111,6 +111,17 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
     ]);
   });
 
+  it("`deploy --watch` prints a crashed app's trace once", async () => {
+    saveApp('tracing', { cmd: 'seq -f frame-%g 3 >&2; exit 1' });
+    const watch = typist.start('exec devcluster deploy --watch tracing.json');
+    await watch.sees(/error: The deployment of \/tracing fails:.*hint: /s);
+    watch.type(ctrlC);
+    const screen = await typist.finish(watch, 130);
+    await workspace.run('remove', '/tracing', '--force', '--yes', '--json').json();
+    expect(screen).toMatch(/^tracing\.\w+\W+frame-2$/m);
+    expect(screen).not.toMatch(/^ +frame-2$/m);
+  });
+
   it("`intercept` shows the app's URL and the command's output", async () => {
     save('local.js', `const http = require('node:http'); ${server}; console.log('local')`);
     const interception = typist.start('exec devcluster intercept /my-app -- node local.js');

@@ -45,12 +45,12 @@ it('deploys a save when Marathon is back', async () => {
   expect(output().match(/^(saved|error): /gm)).toEqual(['saved: ', 'error: ']);
 });
 
-it("doesn't repeat a crashed app's streamed trace in the error", async () => {
+it("quotes a crashed app's trace in the error, since stdout may go elsewhere", async () => {
   const { output } = watchProject('crash', { 'marathon.json': defineApp('crash', 'seq -f frame-%g 3 >&2; exit 1') });
   onTestFinished(async () => void (await workspace.run('remove', '/crash', '--force', '--yes', '--json').json()));
   await expect.poll(output).toMatch(/error: The deployment of \/crash fails:\n\/crash: exited with 1.*\nhint: /s);
   expect(output()).toMatch(/^crash\.\w+! frame-2$/m);
-  expect(output()).not.toMatch(/^ +frame-2$/m);
+  expect(output()).toMatch(/^ +frame-2$/m);
 });
 
 it('ends with an error when its folder is moved', async () => {

@@ -131,7 +131,8 @@ async function deployAndReport(
     const text = formatError(error, renderer.style, false).trimEnd();
     // The indented lines of a failed deployment's error quote the output of crashed tasks.
     const isShown = ({ app }: { app: string }) => [...watch.shownTasks].some((id) => isTaskOf(id, app));
-    const repeatsOutput = isFailedDeployment(error) && error.details.troubles?.every(isShown);
+    const sharesScreen = renderer.stdout.isTTY && renderer.stderr.isTTY;
+    const repeatsOutput = sharesScreen && isFailedDeployment(error) && error.details.troubles?.every(isShown);
     if (!isTemporary || !hasFailed) progress.note(repeatsOutput ? text.replace(/\n {2}.*/g, '') : text);
     if (isTemporary && !hasFailed) progress.note('--watch keeps trying, so there is no need to save again.');
     hasFailed = true;
