@@ -310,7 +310,7 @@ describe('a running cluster', () => {
   });
 
   it("says that an app's name needs a running task", async () => {
-    const stderr = expect.stringContaining('An app has no name while it has no running task');
+    const stderr = expect.stringContaining('No app with a running task has this name');
     expect(await workspace.run('dns', 'idle.marathon.mesos')).toMatchObject({ code: 5, stderr });
     expect(await workspace.run('dns', 'nobody.mesos')).toMatchObject({ code: 5, stderr: '' });
   });

@@ -46,7 +46,7 @@ export async function run(context: Context<'dns'>): Promise<number> {
   const explanation = explainLookupFailure({ plan, allocation }, name, rcode);
   if (explanation) context.progress.note(explanation);
   else if (rcode === 'NXDOMAIN' && name.includes('.marathon.') && name.endsWith(`.${plan.domain}`))
-    context.progress.note(adaptCommands('An app has no name while it has no running task. See `devcluster apps`.'));
+    context.progress.note(adaptCommands('No app with a running task has this name. See `devcluster apps`.'));
   context.output.result(
     { name, type, rcode, answers, authorities, additionals },
     formatDnsReply(name, type, reply, context.output.style),

@@ -29,7 +29,7 @@ describe('`dns`', () => {
     onTestFinished(() => void server.close());
     return `127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
-  const noTask = 'An app has no name while it has no running task. See `devcluster apps`.\n';
+  const noTask = 'No app with a running task has this name. See `devcluster apps`.\n';
 
   it.each([
     ['web.marathon.mesos', 3, 'NXDOMAIN: web.marathon.mesos A\n', noTask],
