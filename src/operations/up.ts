@@ -27,8 +27,8 @@ import { planSampleRepair, renderSampleGroup } from './samples.ts';
 export type BringUpOptions = UpOptions &
   Pick<DeployOptions, 'logsInstanceChanges'> &
   Pick<ProjectOptions, 'labelledFile'> & {
-    /** Whether the same command has already started the cluster, stored its secrets and warned of missing ones. */
-    isRetry?: boolean | undefined;
+    /** A command that retries passes the same object again, so that the retry continues what the first attempt began. */
+    firstAttempt?: { outcome?: UpResult['outcome'] } | undefined;
   };
 
 export type BringUpResult = UpResult & { deployed: Deployed[] };
@@ -48,7 +48,7 @@ interface DeployPhase {
  */
 export async function bringUp(
   context: OperationContext,
-  { logsInstanceChanges = false, labelledFile, isRetry, ...options }: BringUpOptions,
+  { logsInstanceChanges = false, labelledFile, firstAttempt = {}, ...options }: BringUpOptions,
 ): Promise<BringUpResult> {
   const { loaded } = options;
   const clusterContext = createClusterContext(context);
@@ -56,7 +56,10 @@ export async function bringUp(
   const project = loaded.isRecorded
     ? undefined
     : await loadConfiguredProject(context, clusterContext, loaded, labelledFile);
-  const cluster = await up(clusterContext, { ...options, findUpstreamObstacle: project?.findUpstreamObstacle });
+  const started = await up(clusterContext, { ...options, findUpstreamObstacle: project?.findUpstreamObstacle });
+  const isRetry = firstAttempt.outcome !== undefined;
+  firstAttempt.outcome ??= started.outcome;
+  const cluster = { ...started, outcome: firstAttempt.outcome };
   const phase: DeployPhase = { context, cluster, loaded, logsInstanceChanges };
   try {
     if (!loaded.isRecorded && !isRetry) await storeSecretsOrWarn(phase);

@@ -42,9 +42,20 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
     expect(await terminal.ended).toBe(0);
     expect(terminal.shown.match(/Try next:/g)).toHaveLength(1);
     const afterPrompts = terminal.shown.slice(terminal.shown.lastIndexOf('Value of'));
-    expect.soft(afterPrompts).not.toContain('warning:');
-    expect.soft(afterPrompts).toContain('is ready in');
+    expect(afterPrompts).not.toContain('warning:');
     expect((await workspace.spawn('logs', '/job')).stdout).toContain('the-CONFIGURED the-UNCONFIGURED');
+  });
+
+  it('deploys the samples of a new cluster after it has asked for a secret', async ({ workspace: fresh }) => {
+    const write = (name: string, content: object) => writeFile(join(fresh.folder, name), JSON.stringify(content));
+    await write('devcluster.yml', { version: 1, samples: true, apps: ['marathon.json'] });
+    await write('marathon.json', { id: '/job', cmd: 'sleep 1000', cpus: 0.1, mem: 16, env: { A: '{{secret.A}}' } });
+    const terminal = openTerminal([process.execPath, bin, 'onboard'], { cwd: fresh.folder, env: fresh.environment });
+    await terminal.sees('Value of A:');
+    terminal.type('a\r');
+    expect(await terminal.ended).toBe(0);
+    expect(terminal.shown).toContain('is ready in');
+    expect((await fresh.run('apps')).stdout).toContain('/samples/hello');
   });
 });
 

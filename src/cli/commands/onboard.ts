@@ -82,8 +82,8 @@ export async function run(context: Context<'onboard'>): Promise<number> {
   const up = await import('./up.ts');
   const definition = from ? undefined : findProjectDefinition(context);
   const upOptions = { labelledFile: definition, suggestsCommands: false, startedAt: performance.now() };
-  let attempts = 0;
-  const down = await step('up', { run: (each) => up.run(each, { ...upOptions, isRetry: attempts++ > 0 }) }, {});
+  const firstAttempt = {};
+  const down = await step('up', { run: (each) => up.run(each, { ...upOptions, firstAttempt }) }, {});
   if (down !== 0) return printConclusion(context, reports, down);
   if (canPrompt(context)) await promptForSecrets(context);
 

@@ -19,7 +19,7 @@ import { fetchAppUrls, withAppUrls } from '../status/app-urls.ts';
 import { formatUpSummary } from '../status/up-summary.ts';
 
 /** What differs when `up` runs as a step of `onboard`. */
-interface StepOptions extends Pick<BringUpOptions, 'isRetry'> {
+interface StepOptions extends Pick<BringUpOptions, 'firstAttempt'> {
   /** A definition whose apps get the labels with their commit, so that the following `deploy` doesn't restart them. */
   labelledFile?: string | undefined;
   /** `onboard` suggests commands itself, after its last step. */
@@ -30,11 +30,11 @@ interface StepOptions extends Pick<BringUpOptions, 'isRetry'> {
 
 /** `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it. */
 export async function run(context: Context<'up'>, stepOptions: StepOptions = {}): Promise<number> {
-  const { labelledFile, isRetry } = stepOptions;
+  const { labelledFile, firstAttempt } = stepOptions;
   trace('up begins');
   const loaded = await loadConfiguration(context);
   await warnOfOtherProject(context, loaded);
-  const result = await bringUp(context, { ...toBringUpOptions(context, loaded), labelledFile, isRetry });
+  const result = await bringUp(context, { ...toBringUpOptions(context, loaded), labelledFile, firstAttempt });
   await warnOfLostResolver(toClusterContext(context), result.record.name);
   await printResult(context, result, stepOptions);
   trace('done');
@@ -67,7 +67,7 @@ function toBringUpOptions({ options }: Context<'up'>, loaded: LoadedConfig): Bri
 async function printResult(
   { output }: Context<'up'>,
   result: BringUpResult,
-  { suggestsCommands = true, startedAt = 0, isRetry }: StepOptions,
+  { suggestsCommands = true, startedAt = 0 }: StepOptions,
 ): Promise<void> {
   if (output.json) {
     // `troubles` is the JSON field with the apps' diagnoses. `ready` allows slow responses, since all services just
@@ -77,8 +77,7 @@ async function printResult(
   } else {
     const [diagnoses, urls] = await Promise.all([diagnoseExistingApps(result), fetchAppUrls(result.record.plan)]);
     const seconds = (performance.now() - startedAt) / 1000;
-    const summary = { ...result, seconds, outcome: isRetry ? 'created' : result.outcome };
-    output.result(undefined, formatUpSummary(summary, { diagnoses, urls, suggestsCommands }, output));
+    output.result(undefined, formatUpSummary({ ...result, seconds }, { diagnoses, urls, suggestsCommands }, output));
   }
 }
 
