@@ -100,21 +100,29 @@ async function probeFaults(faults) {
   }
 }
 
-/** Tries the tests that are cheapest to run first. Returns the failure that the fault causes, if there is one. */
-async function tryFault({ file, start, end, replacement }, reachingTests) {
-  const roundOf = ({ isQuick, runsBundle }) => (isQuick && !runsBundle ? 0 : 1);
-  for (const round of [0, 1]) {
-    const tests = takeShortest(reachingTests.filter((test) => roundOf(test) === round));
-    if (tests.length === 0) continue;
-    const run = (chosen) => runTests({ tests: chosen }, { signal, timeoutMs: roundTimeoutMs });
-    const plant = (source) => source.slice(0, start) + replacement + source.slice(end);
-    const failure = findFailure(await withEditedSources([file], plant, { needsBuild: round > 0 }, () => run(tests)));
-    if (!failure) continue;
-    // A failure only counts if the same tests pass without the fault.
-    if (round > 0) restoreBuild();
-    const suspects = tests.filter((test) => failure.file === undefined || test.file === failure.file);
-    if (!findFailure(await run(suspects))) return failure.text;
-  }
+/** Tries the tests that need no build first. Returns the failure that the fault causes, if there is one. */
+async function tryFault(fault, reachingTests) {
+  const runsSources = ({ isQuick, runsBundle }) => isQuick && !runsBundle;
+  const others = reachingTests.filter((test) => !runsSources(test));
+  return (
+    (await runRound(fault, takeShortest(reachingTests.filter(runsSources)), { needsBuild: false })) ??
+    (await runRound(fault, takeShortest(others), { needsBuild: true }))
+  );
+}
+
+async function runRound(fault, tests, options) {
+  if (tests.length === 0) return undefined;
+  const run = (chosen) => runTests({ tests: chosen }, { signal, timeoutMs: roundTimeoutMs });
+  const plant = (source) => source.slice(0, fault.start) + fault.replacement + source.slice(fault.end);
+  const failure = findFailure(await withEditedSources([fault.file], plant, options, () => run(tests)));
+  if (!failure) return undefined;
+  // A failure only counts if the same tests pass without the fault.
+  if (options.needsBuild) restoreBuild();
+  const suspects = tests.filter((test) => failure.file === undefined || test.file === failure.file);
+  if (!findFailure(await run(suspects))) return failure.text;
+  console.log(`Left out, since it also fails without a fault: ${failure.text}`);
+  const remaining = tests.filter((test) => !suspects.includes(test));
+  return runRound(fault, remaining, options);
 }
 
 function takeShortest(tests) {
