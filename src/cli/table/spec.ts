@@ -131,8 +131,9 @@ export interface OutputStream {
 
 /** What a command needs from the owner of its terminal, besides `progress` and `output`. */
 export interface CommandRenderer {
-  /** Whatever is printed while a step runs must go through this stream. */
+  /** Whatever is printed while a step runs must go through these streams. */
   stdout: OutputStream;
+  stderr: OutputStream;
   /** The colours and the width of stderr. */
   style: Style;
   /** Leaves the terminal to a prompt. Messages that arrive meanwhile are printed after it. */

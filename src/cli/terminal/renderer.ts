@@ -8,7 +8,6 @@ import { canRedrawSteps, createPlainProgress, type ProgressOptions } from './pro
 import { createTextWriter } from './style.ts';
 
 export interface Renderer extends CommandRenderer {
-  stderr: OutputStream;
   progress: Progress;
   /** Removes the spinners of steps that haven't ended. */
   close(): void;
