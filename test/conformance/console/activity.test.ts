@@ -5,7 +5,10 @@ import { cleanUp, listen } from './harness.ts';
 
 afterEach(cleanUp);
 
-it('sends the output of 200 tasks, of which one never pauses, for as long as the page is open', async () => {
+it('sends the output of 200 tasks, of which one never pauses, for as long as the page is open', {
+  tags: ['slow'],
+  timeout: 360_000,
+}, async () => {
   const { url, agent, stdout, subscribers, runBriefly } = await startBusyCluster();
   expect(agent.requests).toEqual([]);
   const page = await listen(url, 'activity');
@@ -35,4 +38,4 @@ it('sends the output of 200 tasks, of which one never pauses, for as long as the
   await soon(() => page.heard).toContainEqual({ type: 'source', source: 'a', isReadable: false });
   page.close();
   await soon(() => subscribers.size).toBe(0);
-}, 360_000);
+});

@@ -202,7 +202,9 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect(await taskIds()).toEqual(tasks);
   });
 
-  test('in a group, gets back what a finished deployment removed and changed, and loses what that added', async () => {
+  test('in a group, gets back what a finished deployment removed and changed, and loses what that added', {
+    tags: ['slow'],
+  }, async () => {
     const { marathon, write, deploy } = await project('/shop');
     const app = (id: string, cmd = 'exec sleep 1000') => ({ id, cmd, ...small });
     await write({ id: '/shop', apps: [app('cache'), app('same'), app('web')] });

@@ -77,10 +77,14 @@ describe.each(shells)('the wrapper run by %s', (shell) => {
       expect(await readOutput()).toEqual(['done\n', '']);
     });
 
-    test.runIf(shell === '/bin/sh')('ends although a daemon that ignores SIGTERM has its output open', async () => {
-      expect(await (await launchJob("trap '' TERM; sleep 1000 & echo done")).exited).toEqual({ status: 0 });
-      expect(await readOutput()).toEqual(['done\n', '']);
-    });
+    test.runIf(shell === '/bin/sh')(
+      'ends although a daemon that ignores SIGTERM has its output open',
+      { tags: ['slow'] },
+      async () => {
+        expect(await (await launchJob("trap '' TERM; sleep 1000 & echo done")).exited).toEqual({ status: 0 });
+        expect(await readOutput()).toEqual(['done\n', '']);
+      },
+    );
 
     test.skipIf(skipped(process.platform === 'linux', "a job's full disk", 'only Linux has /dev/full'))(
       'records that the disk is full, and lets the command run to its end',

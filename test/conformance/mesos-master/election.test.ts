@@ -262,7 +262,7 @@ describe('a new leader', () => {
     expect(await again.json('/slaves')).toMatchObject({ slaves: [{}], recovered_slaves: [] });
   });
 
-  it('keeps to what operators were promised, even if the last leader dies at once', async () => {
+  it('keeps to what operators were promised, even if the last leader dies at once', { tags: ['slow'] }, async () => {
     const { contend } = await begin();
     const masters = [await contend(), await contend(), await contend()];
     const decide = (master: TestMaster, type: string, id: string) =>
@@ -286,7 +286,7 @@ describe('a new leader', () => {
     expect(await third.json('/slaves')).toMatchObject({ slaves: [{ id, active: true, deactivated: false }] });
   });
 
-  it('has the weights that the last leaders have confirmed', async () => {
+  it('has the weights that the last leaders have confirmed', { tags: ['slow'] }, async () => {
     const { contend } = await begin();
     const masters = [await contend(), await contend(), await contend()];
     for (const [index, weight] of [2, 3].entries()) {

@@ -764,7 +764,7 @@ describeServers('sessions', (bench) => {
     expect((await bench.client(0, { sessionId, password })).session!.sessionId).toBe(0n);
   });
 
-  test('live as long as pings come', async () => {
+  test('live as long as pings come', { tags: ['slow'] }, async () => {
     // Long enough for a busy machine to send the pings in time.
     const client = await bench.client(0, { timeoutMs: 2500 });
     const other = await bench.client(0, { timeoutMs: 10_000 });

@@ -35,7 +35,7 @@ describe('doctor', () => {
   };
   const version = { Version: '28.5.2', ApiVersion: '1.51', Os: 'linux', Arch: 'amd64' };
 
-  it("reports an engine that accepts connections but doesn't answer", async () => {
+  it("reports an engine that accepts connections but doesn't answer", { tags: ['slow'] }, async () => {
     const checks = await checksOfEngine(() => {});
     expect(checks.find(({ name }) => name === 'docker')).toMatchObject({
       state: 'note',

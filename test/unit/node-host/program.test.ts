@@ -117,7 +117,7 @@ describe('an upstream program as a service', () => {
     expect(told).toBe(false);
   });
 
-  it('is killed when it ignores SIGTERM', async () => {
+  it('is killed when it ignores SIGTERM', { tags: ['slow'] }, async () => {
     const service = await run(`process.on('SIGTERM', () => {}); ${tellsPid}${runsOn}`);
     const identity = await pidSaid();
     await service.stop();

@@ -34,7 +34,10 @@ const faults = fc.record({
 });
 
 describe('consensus in a simulated world', () => {
-  test('keeps its guarantees despite loss, delay, duplication, reordering, crashes, partitions and slow disks', () => {
+  test('keeps its guarantees despite loss, delay, duplication, reordering, crashes, partitions and slow disks', {
+    tags: ['slow'],
+    timeout: 120_000,
+  }, () => {
     fc.assert(
       fc.property(faults, (options) => {
         const world = createWorld(options);
@@ -52,7 +55,7 @@ describe('consensus in a simulated world', () => {
       { numRuns: schedules },
     );
     // Three seconds on a quiet machine.
-  }, 120_000);
+  });
 
   test('covers elections, commits and installed snapshots', () => {
     let elections = 0;
