@@ -24,6 +24,8 @@ export async function bundle(name: 'main' | 'driver', folder: string): Promise<s
     format: 'esm',
     logLevel: 'error',
   });
+  // A bundle looks for its package, whose version hosts name and whose templates the runtime uses.
+  await writeFile(join(folder, 'package.json'), '{"version":"0.0.0"}');
   return outfile;
 }
 
@@ -38,8 +40,6 @@ export interface Bench {
 export async function createBench(): Promise<Bench> {
   const folder = await mkdtemp(join(tmpdir(), 'dc-'));
   const script = await bundle('main', folder);
-  // Hosts name their version.
-  await writeFile(join(folder, 'package.json'), '{"version":"0.0.0"}');
   const standardPorts = await freePorts();
   return {
     folder,
