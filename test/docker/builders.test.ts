@@ -82,8 +82,9 @@ function useBuilder({ isBuildKit, newerEngine }: (typeof builders)[number]): voi
     repository = `devcluster-test/${randomUUID()}`;
     output = [];
     writeDockerfile(`FROM ${tinyImage}`, 'COPY . /app');
-    return () =>
-      shell(`docker images -q --filter label=devcluster.deploy.source=${repository} | xargs -r docker rmi -f`);
+    const removeImages = `docker images -q --filter label=devcluster.deploy.source=${repository} | xargs -r docker rmi -f`;
+    // Docker lists the images of one second in any order, and refuses a base image until its child is removed.
+    return () => shell(`${removeImages} || ${removeImages}`);
   });
 }
 
