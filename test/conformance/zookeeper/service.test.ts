@@ -128,16 +128,18 @@ describe('a server starts', () => {
       writeFileSync(file, bytes);
       return file;
     };
+    const childrenAt = async ({ port }: EmbeddedServer) =>
+      (await (await openRaw(port)).ok('getChildren', { path: '/', watch: false })).children.sort();
     const beginWithNodes = async () => {
       const ensemble = await begin();
       const client = await openRaw(ensemble.servers[0]!.port);
       for (const path of ['/first', '/second', '/third']) await client.ok('create', node(path));
       client.drop();
+      // A majority acknowledges a write, so one server may still lack the entries that are to be damaged.
+      for (const server of ensemble.servers) await expect.poll(() => childrenAt(server)).toContain('third');
       await Promise.all(ensemble.servers.map((server) => server.stop()));
       return ensemble.servers;
     };
-    const childrenAt = async ({ port }: EmbeddedServer) =>
-      (await (await openRaw(port)).ok('getChildren', { path: '/', watch: false })).children.sort();
 
     test('it gets lost entries from the others, and reports that', async () => {
       const servers = await beginWithNodes();
