@@ -6,7 +6,7 @@ import { startBusyCluster, taskIdOf } from '../conformance/console/busy-cluster.
 import { cleanUp, startConsole } from '../conformance/console/harness.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { program } from '../support/chromium.mjs';
-import { freePorts } from '../support/real-zookeeper.ts';
+import { freePorts } from '../support/free-ports.ts';
 import { skipped } from '../support/skipped.ts';
 import {
   barriers,

@@ -13,8 +13,9 @@ import {
   type TestAgent,
 } from '../conformance/mesos-agent/harness.ts';
 import { eventually } from '../support/eventually.ts';
+import { freePort } from '../support/free-ports.ts';
 import { skipped } from '../support/skipped.ts';
-import { containerOf, engineAnswers, freePort, socketPath, testEngine } from './test-engine.ts';
+import { containerOf, engineAnswers, socketPath, testEngine } from './test-engine.ts';
 import { ask, httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 
 const none = skipped(await engineAnswers(), "Docker tasks on a cluster's node", 'no Docker engine answers');
@@ -47,7 +48,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     const holder = { Image: tinyImage, Hostname: 'node-1', Cmd: ['/bin/sleep', '1000'], HostConfig, ...labels };
     await testEngine.call('POST', `/containers/create?name=${nodeContainer}`, holder);
     await testEngine.call('POST', `/containers/${nodeContainer}/start`);
-    ports = await Promise.all([freePort(gateway), freePort(gateway)]);
+    ports = await Promise.all([freePort(), freePort()]);
   });
 
   afterEach(async () => {

@@ -14,8 +14,9 @@ import {
   type TestAgent,
 } from '../conformance/mesos-agent/harness.ts';
 import { eventually, until } from '../support/eventually.ts';
+import { freePort } from '../support/free-ports.ts';
 import { skipped } from '../support/skipped.ts';
-import { containerOf, engineAnswers, freePort, socketPath, testEngine } from './test-engine.ts';
+import { containerOf, engineAnswers, socketPath, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 
 const network = `devcluster-test-${process.pid}`;

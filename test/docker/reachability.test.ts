@@ -4,10 +4,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { retry } from '../../src/support/async/retry.ts';
 import { httpCall } from '../../src/support/http/client.ts';
+import { freePort } from '../support/free-ports.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
-import { containerOf, engineAnswers, freePort, testEngine } from './test-engine.ts';
+import { containerOf, engineAnswers, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 
 const none = skipped(await engineAnswers(), 'who reaches which task', 'no Docker engine answers');

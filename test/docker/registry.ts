@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { retry } from '../../src/support/async/retry.ts';
 import { httpCall } from '../../src/support/http/client.ts';
+import { freePort } from '../support/free-ports.ts';
 import { type ImageSpec, imageConfig, withLayers } from './images/archive.ts';
 import type { Entry } from './images/laptop-files.ts';
-import { freePort } from './test-engine.ts';
 
 /** Debian's docker-registry, as a process of its own on a loopback port. */
 export interface Registry {
@@ -31,7 +31,7 @@ export function hasRegistry(): boolean {
 
 export async function startRegistry(): Promise<Registry> {
   const folder = await mkdtemp(join(tmpdir(), 'devcluster-registry-'));
-  const host = `127.0.0.1:${await freePort('127.0.0.1')}`;
+  const host = `127.0.0.1:${await freePort()}`;
   const storage = join(folder, 'data');
   const config = {
     version: 0.1,

@@ -1,7 +1,5 @@
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { request } from 'node:http';
-import { type AddressInfo, createServer } from 'node:net';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createDemultiplexer } from '../../src/protocols/docker-output.ts';
@@ -103,14 +101,4 @@ export async function containerOf<T>(owner: string, taskId: string): Promise<{ i
   if (id === undefined || others.length > 0)
     throw new Error(`${taskId} has ${others.length + (id ? 1 : 0)} containers`);
   return { id, json: (await testEngine.call<T>('GET', `/containers/${id}/json`)).json };
-}
-
-/** A port on which nobody listens at the moment. */
-export async function freePort(host = '127.0.0.1'): Promise<number> {
-  const server = createServer().listen(0, host);
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
 }

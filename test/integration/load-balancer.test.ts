@@ -12,8 +12,8 @@ import type { Allocation } from '../../src/plan/types.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { askAs, refusals } from '../docker/ask-as.ts';
+import { freePorts } from '../support/free-ports.ts';
 import { fetchLocalStatus } from '../support/local-urls.ts';
-import { freePorts } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 

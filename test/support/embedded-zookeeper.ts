@@ -7,7 +7,8 @@ import { retry } from '../../src/support/async/retry.ts';
 import { type Logger, noLogger } from '../../src/support/logging/logger.ts';
 import { createNetwork, type Network } from '../../src/support/net/network.ts';
 import { type Clock, systemClock } from '../../src/support/time/clock.ts';
-import { fourLetterWord, freePorts } from './real-zookeeper.ts';
+import { freePorts } from './free-ports.ts';
+import { fourLetterWord } from './real-zookeeper.ts';
 
 export interface EmbeddedServer {
   readonly port: number;

@@ -6,7 +6,7 @@ import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Manifest } from '../../src/apps/kubernetes/manifest.ts';
-import { freePorts } from './real-zookeeper.ts';
+import { freePorts } from './free-ports.ts';
 
 /** A real Kubernetes API without nodes or controllers, which says what it thinks of manifests. */
 export interface KubernetesApi {

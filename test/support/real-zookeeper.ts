@@ -1,10 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { retry } from '../../src/support/async/retry.ts';
 import { findProgram } from './find-program.mjs';
+import { freePorts } from './free-ports.ts';
 import { skipped } from './skipped.ts';
 
 const systemJars = '/usr/share/java';
@@ -179,23 +180,5 @@ export function fourLetterWord(port: number, word: string): Promise<string> {
       })
       .on('error', () => resolve(''))
       .on('close', () => resolve(text));
-  });
-}
-
-/** Free ports, below the range of outgoing connections: in that range, a free port may be in use a moment later. */
-export async function freePorts(count: number): Promise<number[]> {
-  const ports: number[] = [];
-  while (ports.length < count) {
-    const port = 15_000 + Math.floor(Math.random() * 17_000);
-    if (!ports.includes(port) && (await isFree(port))) ports.push(port);
-  }
-  return ports;
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer()
-      .once('error', () => resolve(false))
-      .listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
   });
 }

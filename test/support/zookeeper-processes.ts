@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { retry } from '../../src/support/async/retry.ts';
 import { writeBundle } from './bundle.ts';
-import { fourLetterWord, freePorts } from './real-zookeeper.ts';
+import { freePorts } from './free-ports.ts';
+import { fourLetterWord } from './real-zookeeper.ts';
 
 export interface ServerProcess {
   readonly id: number;

@@ -8,7 +8,7 @@ import { httpCall } from '../../../src/support/http/client.ts';
 import { type Route, routesByServer } from '../../../src/support/http/server.ts';
 import { startEmbeddedZooKeeper } from '../../support/embedded-zookeeper.ts';
 import { until } from '../../support/eventually.ts';
-import { freePorts } from '../../support/real-zookeeper.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { cleanUps, startConsole } from '../console/harness.ts';
 import { startBalancer } from '../load-balancer/harness.ts';
 import { startEmbeddedMesos } from '../marathon/embedded-mesos.ts';

@@ -9,7 +9,7 @@ import { createHttpServer, type HttpHandler, type HttpRequest, handled } from '.
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork, type Network } from '../../../src/support/net/network.ts';
 import { type Clock, systemClock } from '../../../src/support/time/clock.ts';
-import { freePorts } from '../../support/real-zookeeper.ts';
+import { freePorts } from '../../support/free-ports.ts';
 
 /** Functions to call after a test, the last one first. */
 export const cleanUps: (() => unknown)[] = [];

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { httpJson, httpStream } from '../../../src/support/http/client.ts';
-import { freePorts } from '../../support/real-zookeeper.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { cleanUp, cleanUps } from '../console/harness.ts';
 import { appWith, call, serveHttp, startBalancer, taskAt } from './harness.ts';
 

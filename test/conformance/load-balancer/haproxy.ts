@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { retry } from '../../../src/support/async/retry.ts';
 import { findProgram } from '../../support/find-program.mjs';
-import { freePorts } from '../../support/real-zookeeper.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { cleanUps } from '../console/harness.ts';
 import { call } from './harness.ts';
 

@@ -14,7 +14,7 @@ import { httpJson } from '../../../src/support/http/client.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
 import { systemClock } from '../../../src/support/time/clock.ts';
-import { freePorts } from '../../support/real-zookeeper.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { cleanUps, startMarathon } from '../console/harness.ts';
 
 const host = '127.0.0.1';

@@ -5,15 +5,9 @@ import { start as startAgent } from '../../../src/embedded/mesos-agent/index.ts'
 import { start as startMaster } from '../../../src/embedded/mesos-master/index.ts';
 import type { RunningService } from '../../../src/embedded/service.ts';
 import type { Clock } from '../../../src/support/time/clock.ts';
+import { freePort } from '../../support/free-ports.ts';
 import { killTasks } from '../../support/task-processes.ts';
-import {
-  contextOf,
-  freePort,
-  type MarathonForTests,
-  startMarathon,
-  startZooKeeper,
-  type ZooKeeperForTests,
-} from './harness.ts';
+import { contextOf, type MarathonForTests, startMarathon, startZooKeeper, type ZooKeeperForTests } from './harness.ts';
 
 export interface MesosForTests {
   readonly zk: ZooKeeperForTests;

@@ -1,12 +1,12 @@
 /** @module-tag slow */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../src/support/time/clock.ts';
+import { freePort } from '../../support/free-ports.ts';
 import { marathonProcesses } from '../../support/marathon-processes.ts';
 import { type FakeMaster, startFakeMaster } from './fake-master.ts';
 import {
   apiOf,
   argumentsOf,
-  freePort,
   type MarathonApi,
   type MarathonForTests,
   startMarathon,

@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -18,6 +17,7 @@ import { httpJson, httpStream } from '../../../src/support/http/client.ts';
 import { createLogger, noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
 import { type Clock, systemClock } from '../../../src/support/time/clock.ts';
+import { freePort } from '../../support/free-ports.ts';
 import { type FakeMaster, startFakeMaster } from './fake-master.ts';
 
 const log = process.env.LOG ? createLogger((line) => process.stderr.write(line), 'test', 'debug') : noLogger;
@@ -99,14 +99,6 @@ export function zooKeeperClient(
     network.close();
   });
   return client;
-}
-
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as { port: number };
-  await new Promise<void>((resolve) => server.close(() => resolve()));
-  return port;
 }
 
 export interface Answer<T = Record<string, unknown>> {

@@ -9,8 +9,9 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { start } from '../../../src/embedded/marathon/index.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
 import { httpJson } from '../../../src/support/http/client.ts';
+import { freePort } from '../../support/free-ports.ts';
 import { skipped } from '../../support/skipped.ts';
-import { contextOf, freePort, startAll, startMarathon } from './harness.ts';
+import { contextOf, startAll, startMarathon } from './harness.ts';
 
 /** What is not about apps: settings, logging, copies of the state, TLS, exit codes. */
 let folder: string;

@@ -5,7 +5,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { start as startAgent } from '../../../src/embedded/mesos-agent/index.ts';
 import { start as startMaster } from '../../../src/embedded/mesos-master/index.ts';
 import type { RunningService } from '../../../src/embedded/service.ts';
-import { contextOf, freePort, type MarathonForTests, startMarathon, startZooKeeper } from './harness.ts';
+import { freePort } from '../../support/free-ports.ts';
+import { contextOf, type MarathonForTests, startMarathon, startZooKeeper } from './harness.ts';
 
 /** The embedded Marathon on the embedded Mesos: real processes on one agent. */
 const closers: (() => Promise<unknown>)[] = [];

@@ -23,7 +23,8 @@ import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
 import { systemClock } from '../../../src/support/time/clock.ts';
 import { eventually } from '../../support/eventually.ts';
-import { freePorts, startUpstreamZooKeeper, withUpstreamZooKeeper } from '../../support/real-zookeeper.ts';
+import { freePorts } from '../../support/free-ports.ts';
+import { startUpstreamZooKeeper, withUpstreamZooKeeper } from '../../support/real-zookeeper.ts';
 import { skipped } from '../../support/skipped.ts';
 import { realClock, startMaster } from '../mesos-master/harness.ts';
 

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { renderAgentDockerScript } from '../../../src/components/upstream-agent.ts';
+import { freePort } from '../../support/free-ports.ts';
 import { findProgram, shells } from '../../support/shells.ts';
 import { skipped } from '../../support/skipped.ts';
 
@@ -178,17 +179,3 @@ async function bound(): Promise<Socket> {
 }
 
 const portOf = (server: Server) => (server.address() as AddressInfo).port;
-
-/** A port that the system doesn't choose by itself. */
-async function freePort(): Promise<number> {
-  for (;;) {
-    const port = 10_000 + Math.floor(Math.random() * 10_000);
-    const server = createServer().listen(port);
-    const isFree = await once(server, 'listening').then(
-      () => true,
-      () => false,
-    );
-    server.close();
-    if (isFree) return port;
-  }
-}

@@ -14,7 +14,7 @@ import { createLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
 import { systemClock } from '../../../src/support/time/clock.ts';
 import { eventually } from '../../support/eventually.ts';
-import { freePorts } from '../../support/real-zookeeper.ts';
+import { freePorts } from '../../support/free-ports.ts';
 
 const cleanUps: (() => unknown)[] = [];
 afterEach(async () => {

@@ -19,8 +19,8 @@ import { createNetwork } from '../../../src/support/net/network.ts';
 import { systemClock } from '../../../src/support/time/clock.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type FakeBehaviour, type FakeZooKeeper, startFakeZooKeeper } from '../../support/fake-zookeeper.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
-import { freePorts } from '../../support/real-zookeeper.ts';
 
 const cleanUps: (() => unknown)[] = [];
 afterEach(async () => {

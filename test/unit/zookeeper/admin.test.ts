@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type EmbeddedEnsemble, startEmbeddedZooKeeper } from '../../support/embedded-zookeeper.ts';
-import { freePorts } from '../../support/real-zookeeper.ts';
+import { freePorts } from '../../support/free-ports.ts';
 
 let server: EmbeddedEnsemble;
 let port: number;

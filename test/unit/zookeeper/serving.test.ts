@@ -11,8 +11,8 @@ import { type Command, encodeCommand } from '../../../src/embedded/zookeeper/sta
 import { withResolvers } from '../../../src/support/async/promises.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
-import { freePorts } from '../../support/real-zookeeper.ts';
 
 /** Server 1 of two, whose leader is the test. Time stands still, so it begins no election. */
 async function startFollower() {

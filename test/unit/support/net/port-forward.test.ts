@@ -7,6 +7,7 @@ import { afterEach, expect, test } from 'vitest';
 import { createNetwork } from '../../../../src/support/net/network.ts';
 import { openForward } from '../../../../src/support/net/port-forward.ts';
 import { systemClock } from '../../../../src/support/time/clock.ts';
+import { freePort } from '../../../support/free-ports.ts';
 
 const host = '127.0.0.1';
 const network = createNetwork();
@@ -20,14 +21,6 @@ async function listen(onClient: (socket: Socket) => void): Promise<{ port: numbe
   closers.push(() => server.close());
   await once(server, 'listening');
   return { port: (server.address() as AddressInfo).port, server };
-}
-
-/** A port that was free a moment ago. */
-async function freePort(): Promise<number> {
-  const { port, server } = await listen(() => {});
-  server.close();
-  await once(server, 'close');
-  return port;
 }
 
 /** @returns the port that leads to the other one */
