@@ -74,29 +74,33 @@ async function project(id: string) {
 }
 
 describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app that runs from a folder', () => {
-  test.each(['labelled', 'unlabelled'])('is not rolled back if only its files differ: %s folder', async (kind) => {
-    const id = `/${kind}`;
-    const { marathon, run, commit, deploy, rollback, follow, answers, label } = await project(id);
-    const deployAsReleased = async () => {
-      await deploy();
-      if (kind === 'labelled') return;
-      const { 'devcluster.folder': _, ...labels } = (await marathon.app(id)).labels;
-      await run({ title: '', apps: [id], change: () => marathon.patchApp(id, { labels }) });
-    };
-    const good = await commit('good');
-    await deployAsReleased();
-    await commit('bug');
-    await deployAsReleased();
-    const { version } = await marathon.app(id);
+  test.each(['labelled', 'unlabelled'])(
+    'is not rolled back if only its files differ: %s folder',
+    { tags: ['slow'] },
+    async (kind) => {
+      const id = `/${kind}`;
+      const { marathon, run, commit, deploy, rollback, follow, answers, label } = await project(id);
+      const deployAsReleased = async () => {
+        await deploy();
+        if (kind === 'labelled') return;
+        const { 'devcluster.folder': _, ...labels } = (await marathon.app(id)).labels;
+        await run({ title: '', apps: [id], change: () => marathon.patchApp(id, { labels }) });
+      };
+      const good = await commit('good');
+      await deployAsReleased();
+      await commit('bug');
+      await deployAsReleased();
+      const { version } = await marathon.app(id);
 
-    const error = await failureOf(rollback());
-    expect(error).toMatchObject({ kind: 'deployment', code: 'SOURCE_DIFFERS' });
-    expect((await marathon.app(id)).version).toBe(version);
-    follow(error.hint);
-    await rollback();
-    await answers('good');
-    expect(await label()).toBe(good);
-  });
+      const error = await failureOf(rollback());
+      expect(error).toMatchObject({ kind: 'deployment', code: 'SOURCE_DIFFERS' });
+      expect((await marathon.app(id)).version).toBe(version);
+      follow(error.hint);
+      await rollback();
+      await answers('good');
+      expect(await label()).toBe(good);
+    },
+  );
 
   test('gets its definition back with a warning, and the next deployment sees the other files', async () => {
     const { commit, deploy, rollback, follow, answers, label, warnings, events } = await project('/both');
@@ -166,7 +170,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect(await renewedLabels(await marathon.app('/failing'))).toBeUndefined();
   });
 
-  test('is not rolled back to the version that `deploy --rollback` has cancelled', async () => {
+  test('is not rolled back to the version that `deploy --rollback` has cancelled', { tags: ['slow'] }, async () => {
     const { marathon, commit, deploy, run } = await project('/cancelled');
     const healthChecks = [
       { protocol: 'COMMAND', command: { value: 'sleep 0.5' }, intervalSeconds: 1, delaySeconds: 0 },
@@ -184,7 +188,9 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect((await marathon.app('/cancelled')).env).toEqual({ WORD: 'one' });
   });
 
-  test('gets the right files from the first `deploy` after a rollback that started it from other ones', async () => {
+  test('gets the right files from the first `deploy` after a rollback that started it from other ones', {
+    tags: ['slow'],
+  }, async () => {
     const { commit, deploy, follow, answers, taskIds, label } = await project('/restarted');
     const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 };
     const good = await commit('good', { upgradeStrategy });

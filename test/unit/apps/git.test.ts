@@ -142,7 +142,7 @@ describe.skipIf(skippedWithout('git', 'changes that git status hides'))('the ver
       'word',
       async () => git('-C', 'app', 'update-index', '--assume-unchanged', 'word'),
     ],
-  ])('changes with each edit in %s', async (_, file, prepare) => {
+  ])('changes with each edit in %s', { tags: ['slow'] }, async (_, file, prepare) => {
     await prepare();
     const versions = [await version()];
     for (const word of ['two', 'three', 'two']) {
@@ -161,21 +161,25 @@ describe.skipIf(skippedWithout('git', 'changes that git status hides'))('the ver
     expect(await version()).not.toBe(before);
   });
 
-  it.each(['shared', 'lib'])('changes with what a link leads to in the working tree (%s)', async (target) => {
-    await withSubmodule();
-    await write('app/shared/word', 'one');
-    await mkdir(join(folder, 'app/web'));
-    await symlink(`../${target}/word`, join(folder, 'app/web/word'));
-    commit('app');
-    const versions = [await version('app/web')];
-    await write('app/unrelated', 'x');
-    expect(await version('app/web')).toBe(versions[0]);
-    for (const word of ['two', 'three']) {
-      await write(`app/${target}/word`, word);
-      versions.push(await version('app/web'));
-    }
-    expect(new Set(versions).size).toBe(3);
-  });
+  it.each(['shared', 'lib'])(
+    'changes with what a link leads to in the working tree (%s)',
+    { tags: ['slow'] },
+    async (target) => {
+      await withSubmodule();
+      await write('app/shared/word', 'one');
+      await mkdir(join(folder, 'app/web'));
+      await symlink(`../${target}/word`, join(folder, 'app/web/word'));
+      commit('app');
+      const versions = [await version('app/web')];
+      await write('app/unrelated', 'x');
+      expect(await version('app/web')).toBe(versions[0]);
+      for (const word of ['two', 'three']) {
+        await write(`app/${target}/word`, word);
+        versions.push(await version('app/web'));
+      }
+      expect(new Set(versions).size).toBe(3);
+    },
+  );
 
   it('is the one that released versions put into labels', async () => {
     await withSubmodule();
@@ -225,7 +229,7 @@ describe.skipIf(skippedWithout('git', 'changes that git status hides'))('the ver
       expect(actual.split('-dirty.')[1]).toBe(createHash('sha256').update(diff).digest('hex').slice(0, 12));
     });
 
-    it("doesn't depend on settings for git's output", async () => {
+    it("doesn't depend on settings for git's output", { tags: ['slow'] }, async () => {
       const expected = await version('app/web');
       await write('order', 'web/two*\n');
       const formats = [
@@ -253,7 +257,7 @@ describe.skipIf(skippedWithout('git', 'changes that git status hides'))('the ver
     expect(await version()).toBe(signed);
   });
 
-  it('changes with one of very many untracked files, whose folder is named once', async () => {
+  it('changes with one of very many untracked files, whose folder is named once', { tags: ['slow'] }, async () => {
     await write('app/src/new', 'x');
     for (const part of [0, 1]) await mkdir(join(folder, `app/src/cache/${part}`), { recursive: true });
     for (let i = 0; i < manyFiles; i++) writeFileSync(join(folder, `app/src/cache/${i % 2}/${i}`), '');

@@ -85,7 +85,9 @@ describe('Maven', () => {
     });
   });
 
-  it('runs a module again only after an edit in it, in one that it needs, or in a parent', async () => {
+  it('runs a module again only after an edit in it, in one that it needs, or in a parent', {
+    tags: ['slow'],
+  }, async () => {
     const { folder, items } = await init({
       'pom.xml': parentPom('shared', 'api', 'web'),
       'shared/pom.xml': pom('shared'),

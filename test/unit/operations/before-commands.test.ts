@@ -97,7 +97,7 @@ describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with
     expect((await run()).at(-1)).toMatch(/sent \(secret\)$/);
   });
 
-  it('runs again after a failure, even if the edit was undone', async () => {
+  it('runs again after a failure, even if the edit was undone', { tags: ['slow'] }, async () => {
     const { shell, run } = await createProject({ ...item, before: `${compile}; test ! -s web/a.java` });
     shell('echo broken >web/a.java');
     expect((await run()).at(-1)).toContain('exited with 1');
@@ -111,18 +111,22 @@ describe.skipIf(skippedWithout('git', 'the inputs of `before`'))('a command with
     expect(await run()).toHaveLength(1);
   });
 
-  it.skipIf(noSmallDisk)("runs again after a failure, even if the cache's disk was full then", async () => {
-    const disk = await openSmallDisk();
-    onTestFinished(() => disk.close());
-    const { shell, run } = await createProject({ ...item, before: `test ! -s web/a.java && { ${compile}; }` });
-    await run(false, disk.outside);
-    expect(await run(false, disk.outside)).toEqual([]);
-    disk.fill('space');
-    shell('echo broken >web/a.java');
-    expect((await run(false, disk.outside)).at(-1)).toContain('exited with 1');
-    shell(': >web/a.java');
-    expect(await run(false, disk.outside)).toHaveLength(1);
-  });
+  it.skipIf(noSmallDisk)(
+    "runs again after a failure, even if the cache's disk was full then",
+    { tags: ['slow'] },
+    async () => {
+      const disk = await openSmallDisk();
+      onTestFinished(() => disk.close());
+      const { shell, run } = await createProject({ ...item, before: `test ! -s web/a.java && { ${compile}; }` });
+      await run(false, disk.outside);
+      expect(await run(false, disk.outside)).toEqual([]);
+      disk.fill('space');
+      shell('echo broken >web/a.java');
+      expect((await run(false, disk.outside)).at(-1)).toContain('exited with 1');
+      shell(': >web/a.java');
+      expect(await run(false, disk.outside)).toHaveLength(1);
+    },
+  );
 
   it("writes nothing into the checkout if the user's cache is there", async () => {
     const { folder, shell, run } = await createProject(item);

@@ -119,7 +119,7 @@ describe.skipIf(skippedWithout('git', 'names of built images'))('build', () => {
     ]);
   });
 
-  it('names another image exactly when an input has changed', async () => {
+  it('names another image exactly when an input has changed', { tags: ['slow'] }, async () => {
     await write({
       'marathon.json': withImage('/web'),
       'web/Dockerfile': '',
