@@ -30,7 +30,7 @@ export interface MasterRegistry {
 
 /** How to tell from the leading master's registry whether a component's services are ready. */
 interface Registration {
-  /** Whether each service registers, so that none has to be probed. Otherwise, one registers for all of them. */
+  /** Whether each service registers. Otherwise, one registers for all of them. */
   each: boolean;
   isIn(register: MasterRegistry, nodeAllocation: NodeAllocation): boolean;
   /** The reason to report for a service that isn't registered. */

@@ -89,8 +89,7 @@ function createChecks({ plan, nodes, only }: ReadinessOptions): ServiceCheck[] {
         service,
         awaited: nodes.some(({ name }) => name === node.name) && (!only || only.includes(component)),
         reportedReady: false,
-        // Services that each register with the master (agents) aren't probed: being listed there is their only test.
-        isHealthy: componentDefinitions[component].registration?.each === true,
+        isHealthy: false,
         leads: false,
         reason: 'it is starting',
         exits: 0,
@@ -133,7 +132,7 @@ function onEvent(wait: ReadinessWait, event: UnitEvent): void {
   }
   check.reportedReady = false;
   check.readyMs = undefined;
-  check.isHealthy = registration?.each === true;
+  check.isHealthy = false;
   // The known register still lists the service that has exited.
   wait.register = undefined;
   check.reason = event.reason;

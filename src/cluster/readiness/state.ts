@@ -79,10 +79,7 @@ export interface ServiceCheck {
   readonly awaited: boolean;
   /** Whether an event has reported the service as ready. */
   reportedReady: boolean;
-  /**
-   * Whether its last probe succeeded; true for services that are only checked by their registration. To be ready, the
-   * service may also have to register with the leading master.
-   */
+  /** Whether its last probe succeeded. To be ready, the service may also have to register with the leading master. */
   isHealthy: boolean;
   leads: boolean;
   /** Why it isn't ready, as a part of a sentence. */

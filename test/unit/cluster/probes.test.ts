@@ -88,3 +88,10 @@ it.each([
     expected,
   );
 });
+
+it('leaves it to the master to judge an agent that requires a login', async () => {
+  const service = servicesOf(node!).find(({ component }) => component === 'mesos-agent')!;
+  const url = await startStubServer(() => ({ status: 401, json: null }));
+  const health = await probe({ ...service, probe: { url } } as typeof service, node!, { timeoutMs: 30_000 });
+  expect(health).toEqual({ ready: true, leader: false });
+});

@@ -70,12 +70,25 @@ describe('waiting until a cluster is ready', () => {
     expect(asked).toBe(3);
   });
 
-  it('trusts the leading master that agents and Marathon have registered', async () => {
-    const notReady = new Map([
+  it('waits for an agent that the leading master lists before it has confirmed the registration', async () => {
+    // The reason is for all agents, so the fake master still lists each of them.
+    const notReady = new Map([['mesos-agent', 'it is not registered with a master']]);
+    expect(await wait({ timeoutSeconds: 0.7, only: ['mesos-agent'] }, notReady).result).toMatchObject({
+      ready: false,
+      failure: { component: 'mesos-agent', reason: 'it is not registered with a master' },
+    });
+  });
+
+  it('waits until the leading master lists the agents and Marathon', async () => {
+    const unlisted = new Map([
       ['node-3/mesos-agent', 'unknown'],
       ['framework', 'inactive'],
     ]);
-    const readiness = wait({ timeoutSeconds: 0.7 }, notReady);
+    const readiness = wait({
+      timeoutSeconds: 0.7,
+      probe: (service, node, limits) =>
+        fakeProbe(() => plan, service.component === 'mesos-master' ? unlisted : undefined)(service, node, limits),
+    });
     const result = await readiness.result;
     expect(result).toMatchObject({
       ready: false,
