@@ -227,8 +227,8 @@ function planUpstreamAgent(context: ComponentContext): {
 
 async function probe({ url }: { url: string }, limits: ProbeLimits): Promise<Health> {
   const { status, json } = await httpJson<Record<string, number>>(`${url}/metrics/snapshot`, limits);
-  // An upstream agent can be set to require a login here. Then only the leading master's list shows that it is ready.
-  if (status === 401) return { ready: true, leader: false };
+  // An upstream agent can be set to protect or disable this endpoint. Then the leading master's list decides alone.
+  if (status === 401 || status === 403) return { ready: true, leader: false };
   if (status !== 200 || !json) return notReady(`/metrics/snapshot answered ${status}`);
   if (json['slave/registered'] === 1) return { ready: true, leader: false, lostMs: json[lostTimeMetric] };
   return notReady('it is not registered with a master');

@@ -89,9 +89,9 @@ it.each([
   );
 });
 
-it('leaves it to the master to judge an agent that requires a login', async () => {
+it.each([401, 403])('leaves it to the master to judge an agent that refuses its metrics with %i', async (status) => {
   const service = servicesOf(node!).find(({ component }) => component === 'mesos-agent')!;
-  const url = await startStubServer(() => ({ status: 401, json: null }));
+  const url = await startStubServer(() => ({ status, json: null }));
   const health = await probe({ ...service, probe: { url } } as typeof service, node!, { timeoutMs: 30_000 });
   expect(health).toEqual({ ready: true, leader: false });
 });
