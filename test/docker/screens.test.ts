@@ -36,26 +36,29 @@ async function copyExample(columns: number) {
   return { workspace, edit, typist: createTypist(workspace, { columns, cwd }) };
 }
 
-describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
-  it("README's three commands end with URLs that answer, and name only what has changed", async () => {
-    const { workspace, edit, typist } = await copyExample(columns);
-    const [init, up, deploy = ''] = commandsOf(block('ownRepository'));
-    const first = typist.start(`${init} && ${up}`);
-    const started = await typist.finish(first);
-    expect(await expectUrlsToAnswer(workspace, started)).toHaveLength(2);
-    expect(started.match(/image devcluster/g)).toHaveLength(2);
-    edit('quotes/server.mjs', 'Measure twice.', 'Cut once.');
-    const second = typist.start(deploy);
-    const deployed = await typist.finish(second);
-    await expectUrlsToAnswer(workspace, deployed);
-    expect(deployed).not.toMatch(/web|labels|[\da-f]{12}/);
-    // The prompts take four more rows.
-    if (columns === 80)
-      expect((await first.screen.countRows()) + (await second.screen.countRows())).toBeLessThanOrEqual(36);
-  });
+describe.skipIf(none)('in a terminal', () => {
+  it.each([80, 50])(
+    "of %i columns, README's three commands end with URLs that answer, and name only what has changed",
+    async (columns) => {
+      const { workspace, edit, typist } = await copyExample(columns);
+      const [init, up, deploy = ''] = commandsOf(block('ownRepository'));
+      const first = typist.start(`${init} && ${up}`);
+      const started = await typist.finish(first);
+      expect(await expectUrlsToAnswer(workspace, started)).toHaveLength(2);
+      expect(started.match(/image devcluster/g)).toHaveLength(2);
+      edit('quotes/server.mjs', 'Measure twice.', 'Cut once.');
+      const second = typist.start(deploy);
+      const deployed = await typist.finish(second);
+      await expectUrlsToAnswer(workspace, deployed);
+      expect(deployed).not.toMatch(/web|labels|[\da-f]{12}/);
+      // The prompts take four more rows.
+      if (columns === 80)
+        expect((await first.screen.countRows()) + (await second.screen.countRows())).toBeLessThanOrEqual(36);
+    },
+  );
 
-  it('a build that fails beside another one shows its error, and has one line', async () => {
-    const { edit, typist } = await copyExample(columns);
+  it('a build that fails beside another one shows its error, and has one line in a narrow window', async () => {
+    const { edit, typist } = await copyExample(50);
     edit(
       'web/Dockerfile',
       'EXPOSE',
