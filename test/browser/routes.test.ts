@@ -103,6 +103,23 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     await page.getByText('The labels HAPROXY_GROUP and HAPROXY_0_VHOST put an app behind it').waitFor();
   });
 
+  it("doesn't carry a filter that was just typed to the next app", async () => {
+    await page.goto(`${url}/#/apps/%2Fshop%2Fweb/requests`);
+    await page.getByRole('searchbox', { name: 'Filter' }).waitFor();
+    // On a busy page, timers can run after the address has changed, but before `hashchange`.
+    const hash = await page.evaluate(`{
+      const timers = [];
+      const original = setTimeout;
+      globalThis.setTimeout = (callback) => void timers.push(callback);
+      Object.assign(document.querySelector('search input'), { value: 'POST' }).dispatchEvent(new Event('input'));
+      globalThis.setTimeout = original;
+      location.hash = '#/apps/%2Fshop%2Fapi/requests';
+      for (const callback of timers) callback();
+      location.hash;
+    }`);
+    expect(hash).toBe('#/apps/%2Fshop%2Fapi/requests');
+  });
+
   it("shows the routes, and an app's aliases, VIPs and patched fields", async () => {
     await page.goto(`${url}/#/routes`);
     const row = page.getByRole('row', { name: /shop\.example\.com.*HTTP \/shop\/web 127\./ });

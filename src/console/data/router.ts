@@ -57,7 +57,10 @@ export function createGuardedNavigate(): typeof navigate {
 export function setQuery(changes: Query): void {
   query.value = { ...query.peek(), ...changes };
   clearTimeout(urlUpdateTimer);
+  const { hash } = location;
   urlUpdateTimer = setTimeout(() => {
-    history.replaceState(history.state, '', location.hash.replace(/\?.*$/, '') + formatQuery(query.peek()));
+    // The user may have left the page already, since `hashchange` arrives later than the new address.
+    if (location.hash !== hash) return;
+    history.replaceState(history.state, '', hash.replace(/\?.*$/, '') + formatQuery(query.peek()));
   }, debounceMs);
 }
