@@ -87,6 +87,7 @@ describe('an image among others', () => {
     ['r.io/shop-orders', ['Dockerfile', 'Dockerfile.orders'], 'Dockerfile.orders'],
     ['r.io/code:billing-1', ['Dockerfile', 'billing/Dockerfile'], 'billing/Dockerfile'],
     ['r.io/code:orders-1', ['Dockerfile', 'orders/Dockerfile'], 'orders/Dockerfile'],
+    ['r.io/code:billing-emails', ['billing/Dockerfile', 'emails/Dockerfile'], 'billing/Dockerfile'],
     ['r.io/reorders', ['orders/Dockerfile'], undefined],
     ['r.io/redis', ['redis/Dockerfile'], 'redis/Dockerfile'],
     ['r.io/redis', ['web/Dockerfile'], undefined],
