@@ -15,10 +15,10 @@ export type Health =
       lostMs?: number | undefined;
     }
   /**
-   * `reason` says why the service isn't ready, as a part of a sentence.
-   * @property reason why it isn't, as a part of a sentence
+   * @property reason why the service isn't ready, as a part of a sentence
+   * @property isRegistering whether it has answered that no master has confirmed its registration
    */
-  | { ready: false; reason: string };
+  | { ready: false; reason: string; isRegistering?: true };
 
 /** The agents and frameworks that are registered with the leading master. */
 export interface MasterRegistry {

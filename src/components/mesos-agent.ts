@@ -231,7 +231,7 @@ async function probe({ url }: { url: string }, limits: ProbeLimits): Promise<Hea
   if (status === 401 || status === 403) return { ready: true, leader: false };
   if (status !== 200 || !json) return notReady(`/metrics/snapshot answered ${status}`);
   if (json['slave/registered'] === 1) return { ready: true, leader: false, lostMs: json[lostTimeMetric] };
-  return notReady('it is not registered with a master');
+  return { ready: false, reason: 'it is not registered with a master', isRegistering: true };
 }
 
 /** Lists the known failures of an upstream agent. */

@@ -105,6 +105,12 @@ function createChecks({ plan, nodes, only }: ReadinessOptions): ServiceCheck[] {
 /** Whether the service is a Mesos master, whose leader lists the registered agents and frameworks. */
 const keepsRegister = ({ service }: ServiceCheck) => componentDefinitions[service.component].keepsRegister === true;
 
+/** Whether the service has its own entry in the register, as each agent has. */
+const registersItself = ({ service }: ServiceCheck) => componentDefinitions[service.component].registration?.each;
+
+const isListed = ({ register }: ReadinessWait, { service, node }: ServiceCheck) =>
+  register && componentDefinitions[service.component].registration?.isIn(register, node.allocation);
+
 function awaitedChecksOf(checks: readonly ServiceCheck[], component: Component): ServiceCheck[] {
   return checks.filter((check) => check.awaited && check.service.component === component);
 }
@@ -151,9 +157,12 @@ async function pollService(wait: ReadinessWait, check: ServiceCheck): Promise<vo
   clearTimeout(check.timer);
   check.isProbing = true;
   const probedMs = performance.now();
+  const wasListed = registersItself(check) && isListed(wait, check);
   const health = await options.probe(check.service, check.node, { timeoutMs: probeTimeoutMs, signal: scope.signal });
   if (scope.closed) return;
-  applyProbeResult(wait, check, health, probedMs);
+  // An agent that has registered is running. If it can't be asked from here, the master's list decides alone.
+  const isOutOfReach = wasListed && !health.ready && !health.isRegistering;
+  applyProbeResult(wait, check, isOutOfReach ? { ready: true, leader: false } : health, probedMs);
   check.isProbing = false;
   // The pause is 1% of the time so far: a quick start is noticed quickly, and a slow program isn't slowed by probes.
   const pauseMs = Math.min(Math.max(25, (performance.now() - startedMs) / 100), 200);
@@ -165,13 +174,15 @@ function pollAllServices(wait: ReadinessWait): void {
 }
 
 /**
- * A service is probed until it is healthy. Masters are also probed for their register while a healthy service still has
- * to appear in it: only the leader, or all masters if no leader is known.
+ * A service is probed until it is healthy. Masters are also probed for their register while an agent or a healthy
+ * service still has to appear in it: only the leader, or all masters if no leader is known.
  */
 function needsProbe(wait: ReadinessWait, check: ServiceCheck): boolean {
   if (isPending(check) && !check.isHealthy) return mayBeReady(wait, check);
   if (!keepsRegister(check) || (wait.register && !check.leads)) return false;
-  return wait.checks.some((each) => isPending(each) && each.isHealthy && mayBeReady(wait, each));
+  return wait.checks.some(
+    (each) => isPending(each) && (each.isHealthy || registersItself(each)) && mayBeReady(wait, each),
+  );
 }
 
 /**
@@ -227,12 +238,11 @@ function updateRegister(wait: ReadinessWait, master: ServiceCheck, health: Healt
 }
 
 /** Marks a service as ready, or notes what it still lacks. */
-function updateReadiness({ register, options, startedMs }: ReadinessWait, check: ServiceCheck, probedMs: number): void {
+function updateReadiness(wait: ReadinessWait, check: ServiceCheck, probedMs: number): void {
+  const { register, options, startedMs } = wait;
   const { component } = check.service;
   const { registration } = componentDefinitions[component];
-  const isUnregistered =
-    check.isHealthy && registration && !(register && registration.isIn(register, check.node.allocation));
-  if (isUnregistered) check.reason = registration.missing;
+  if (check.isHealthy && registration && !isListed(wait, check)) check.reason = registration.missing;
   else if (check.isHealthy && keepsRegister(check) && !register)
     check.reason = `no ${componentTable[component].label} leads`;
   else if (check.isHealthy) {

@@ -75,7 +75,11 @@ describe('asking Mesos-DNS whether it is ready', () => {
 
 it.each([
   ['mesos-agent', { 'slave/registered': 1 }, { ready: true }],
-  ['mesos-agent', { 'slave/registered': 0 }, { ready: false, reason: 'it is not registered with a master' }],
+  [
+    'mesos-agent',
+    { 'slave/registered': 0 },
+    { ready: false, reason: 'it is not registered with a master', isRegistering: true },
+  ],
   [
     'mesos-master',
     { slaves: [], frameworks: [], devcluster_unenforced: ['quotas', 'windows'] },

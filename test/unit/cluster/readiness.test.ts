@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { awaitReady } from '../../../src/cluster/readiness/readiness.ts';
 import type { ReadinessOptions } from '../../../src/cluster/readiness/state.ts';
+import type { Health } from '../../../src/components/definition.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
 import type { Progress } from '../../../src/support/logging/progress.ts';
@@ -39,6 +40,12 @@ function wait(more: Partial<ReadinessOptions> = {}, notReady = new Map<string, s
   });
 }
 
+/** Returns a probe that gives the agents' own answers, while the leading master lists all but `unlisted`. */
+function answerAsAgents(answer: (node: string) => Health, unlisted?: Map<string, string>): ReadinessOptions['probe'] {
+  return async (service, node, limits) =>
+    service.component === 'mesos-agent' ? answer(node.name) : fakeProbe(() => plan, unlisted)(service, node, limits);
+}
+
 describe('waiting until a cluster is ready', () => {
   it('ends when every service says so in its own protocol, without any event', async () => {
     expect(await wait().result).toEqual({
@@ -71,12 +78,23 @@ describe('waiting until a cluster is ready', () => {
   });
 
   it('waits for an agent that the leading master lists before it has confirmed the registration', async () => {
-    // The reason is for all agents, so the fake master still lists each of them.
-    const notReady = new Map([['mesos-agent', 'it is not registered with a master']]);
-    expect(await wait({ timeoutSeconds: 0.7, only: ['mesos-agent'] }, notReady).result).toMatchObject({
+    const reason = 'it is not registered with a master';
+    const probe = answerAsAgents(() => ({ ready: false, reason, isRegistering: true }));
+    expect(await wait({ timeoutSeconds: 0.7, only: ['mesos-agent'], probe }).result).toMatchObject({
       ready: false,
-      failure: { component: 'mesos-agent', reason: 'it is not registered with a master' },
+      failure: { component: 'mesos-agent', reason },
     });
+  });
+
+  it("accepts an agent that can't be reached from here, as soon as the leading master lists it", async () => {
+    const unlisted = new Map([['node-3/mesos-agent', 'unknown']]);
+    let asked = 0;
+    const probe = answerAsAgents((node) => {
+      if (node === 'node-3' && ++asked === 5) unlisted.clear();
+      return { ready: false, reason: 'it does not listen yet' };
+    }, unlisted);
+    expect(await wait({ timeoutSeconds: 10, probe }).result).toMatchObject({ ready: true });
+    expect(asked).toBeGreaterThan(5);
   });
 
   it('waits until the leading master lists the agents and Marathon', async () => {
