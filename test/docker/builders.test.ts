@@ -2,7 +2,7 @@
 import { execSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -216,6 +216,7 @@ for (const builder of builders)
             'EXEC:docker buildx --builder default dial-stdio',
           ]);
           onTestFinished(() => void relay.kill());
+          await expect.poll(() => existsSync(socket)).toBe(true);
           shell(
             `docker buildx create --name other --driver remote unix://${socket}; docker buildx inspect --bootstrap other`,
           );
