@@ -37,9 +37,18 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 afterEach(() => {
-  for (const child of running) if (child.exitCode === null && child.signalCode === null) child.kill('SIGKILL');
+  for (const child of running) killGroup(child);
   running = [];
 });
+
+/** The workers of a killed vitest can outlive it. They are in its process group. */
+function killGroup(child: ChildProcess): void {
+  try {
+    process.kill(-child.pid!, 'SIGKILL');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+  }
+}
 
 async function createProject(name: string, from?: string): Promise<void> {
   project = join(projects, name);
@@ -57,6 +66,7 @@ function startVitest(added: Record<string, string> = {}): {
     cwd: project,
     env: { ...env, XDG_STATE_HOME: stateHome, NO_COLOR: '1', ...added },
     stdio: ['ignore', 'pipe', 'pipe'],
+    detached: true,
   });
   running.push(child);
   let output = '';
