@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
@@ -18,7 +19,8 @@ const order = [
 class InOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rankOf = ({ moduleId }: TestSpecification) => order.findIndex((path) => moduleId.includes(`/test/${path}`));
-    return (await super.sort(files)).sort((a, b) => rankOf(a) - rankOf(b));
+    const sizeOf = ({ moduleId }: TestSpecification) => statSync(moduleId).size;
+    return files.toSorted((a, b) => rankOf(a) - rankOf(b) || sizeOf(b) - sizeOf(a));
   }
 }
 
@@ -30,6 +32,8 @@ export default defineConfig({
     maxWorkers: Math.ceil(1.5 * availableParallelism()),
     // Files of a project share the sources' modules, whose loading would take longer than many tests.
     isolate: false,
+    // Most code in a test runs too briefly for V8's inlining to repay the time that it takes to compile.
+    execArgv: ['--no-turbo-inlining'],
     // The timeouts are generous, so that a busy machine doesn't fail tests. Benchmarks catch slowness.
     testTimeout: 60_000,
     hookTimeout: 60_000,
