@@ -211,10 +211,10 @@ for (const builder of builders)
         it('loads the image from a builder other than the default one', async () => {
           // The remote driver keeps its results, as a builder in a container does. This one leads to the engine's BuildKit.
           const socket = join(root, 'buildkit.sock');
-          const relay = spawn('socat', [
-            `UNIX-LISTEN:${socket},fork`,
-            'EXEC:docker buildx --builder default dial-stdio',
-          ]);
+          // `buildx create` locks its folder while it connects, so a relay with the same folder would block it for 20 s.
+          const env = { ...process.env, BUILDX_CONFIG: join(root, 'relay') };
+          const addresses = [`UNIX-LISTEN:${socket},fork`, 'EXEC:docker buildx --builder default dial-stdio'];
+          const relay = spawn('socat', addresses, { env });
           onTestFinished(() => void relay.kill());
           await expect.poll(() => existsSync(socket)).toBe(true);
           shell(
