@@ -128,7 +128,7 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
     await interception.sees(/^local\r?$/m);
     await expectUrlsToAnswer(workspace, await interception.screen.read());
     interception.type(ctrlC);
-    expect(await typist.finish(interception, 130)).toMatch(/\nlocal\n\^C.*\n\/my-app is no longer intercepted$/s);
+    expect(await typist.finish(interception, 130)).toMatch(/\nlocal\n\^C\n.*\/my-app is no longer intercepted$/s);
   });
 
   it('a resized window, Enter and Ctrl-C leave no spinner, and erase no earlier line', async () => {

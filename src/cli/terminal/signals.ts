@@ -78,8 +78,9 @@ export function leaveCtrlCToChild(): { signal: AbortSignal; close(): void } {
       divertedSigint = undefined;
       clearTimeout(timer);
       witness.kill('SIGKILL');
-      // The terminal has echoed ^C, without ending the line.
-      if (pressedAt > 0 && process.stderr.isTTY) process.stderr.write('\n');
+      // The terminal has echoed ^C, without ending the line. The child can exit before the witness has reported that.
+      const wasPressed = pressedAt > 0 || (timer && !controller.signal.aborted);
+      if (wasPressed && process.stderr.isTTY) process.stderr.write('\n');
     },
   };
 }

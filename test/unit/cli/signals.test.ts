@@ -83,6 +83,8 @@ it("survives a witness that can't start", () => {
 
 it.each([
   ["ends the line of a terminal's ^C", true, ['witness'], [['\n']]],
+  ['ends the line of ^C if the child exits before the witness reports', true, ['SIGINT'], [['\n']]],
+  ["adds no line after another program's SIGINT", true, ['SIGINT', 1000], []],
   ['prints nothing in a terminal without Ctrl-C', true, [], []],
   ['prints nothing into a pipe', false, ['witness'], []],
 ])('%s', (_, isTTY, steps, writes) => {
