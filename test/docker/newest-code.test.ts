@@ -15,19 +15,19 @@ const firstSeed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
 const stepCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 10);
 
 /**
- * Prints each path below /app with its mode, and its content or the target of its link. The classic builder's own cache
+ * Prints each path below its argument with its mode, and its content or the target of its link. The classic builder's own cache
  * misses a new target of a link that leads nowhere, so such targets are left out.
  */
 const listFiles = [
-  'perl',
   '-e',
   `sub list { for my $path (@_) {
     printf "%s %o %s\\n", $path, (lstat $path)[2], -l $path && -e $path ? readlink $path : do { open my $file, "<", $path; unpack "H*", join "", <$file> };
     list(map { "$path/$_" } sort grep { !/^\\.\\.?$/ } do { opendir my $folder, $path; readdir $folder }) if !-l $path && -d $path;
-  } } list("/app")`,
+  } } chdir shift or die $!; list(".")`,
 ];
 
-const docker = async (...args: string[]) => (await promisify(execFile)('docker', args)).stdout.trim();
+const run = async (program: string, ...args: string[]) => (await promisify(execFile)(program, args)).stdout.trim();
+const docker = (...args: string[]) => run('docker', ...args);
 
 describe.skipIf(none)('random changes of a repository', () => {
   let workspace: DockerWorkspace;
@@ -63,22 +63,30 @@ describe.skipIf(none)('random changes of a repository', () => {
     const build = naming === 'build' ? [{ app: id, context: 'web' }] : [];
     writeFileSync(join(folder, 'devcluster.yml'), JSON.stringify({ apps: ['web/marathon.json'], build }));
     const reference = `devcluster/${workspace.cluster}/reference:${seed}`;
+    const filesByContext = new Map<string, string>();
+    const filesByTask = new Map<string, string>();
+    async function buildReference() {
+      await docker('rmi', reference).catch(() => {});
+      // The other base keeps this build's layer, with its own times, out of the cache that `deploy` uses.
+      await docker('build', '--no-cache', `--build-arg=BASE=${referenceBase()}`, '--tag', reference, context);
+      return docker('run', '--rm', '--network', 'none', reference, 'perl', ...listFiles, '/app');
+    }
     return {
       ...createRandomRepository(folder, seed, 'web'),
       folder,
       shell: workspace.with({ folder }),
       saveDefinition: () => writeFileSync(join(context, 'marathon.json'), app),
+      /** Many steps only change git's state, and the same context always gives the same files. */
       async readExpectedFiles() {
-        await docker('rmi', reference).catch(() => {});
-        // The other base keeps this build's layer, with its own times, out of the cache that `deploy` uses.
-        await docker('build', '--no-cache', `--build-arg=BASE=${referenceBase()}`, '--tag', reference, context);
-        return docker('run', '--rm', '--network', 'none', reference, ...listFiles);
+        const contextFiles = await run('perl', ...listFiles, context);
+        if (!filesByContext.has(contextFiles)) filesByContext.set(contextFiles, await buildReference());
+        return filesByContext.get(contextFiles)!;
       },
       /** Docker lists the newest container first. */
       async readTask() {
-        const labels = [`devcluster.cluster=${workspace.cluster}`, 'devcluster.task'];
-        const task = await docker('ps', '--latest', '--quiet', ...labels.map((label) => `--filter=label=${label}`));
-        return { task, files: await docker('exec', task, ...listFiles) };
+        const [task = ''] = await testEngine.withLabel(`devcluster.cluster=${workspace.cluster}`, 'devcluster.task');
+        if (!filesByTask.has(task)) filesByTask.set(task, await docker('exec', task, 'perl', ...listFiles, '/app'));
+        return { task, files: filesByTask.get(task)! };
       },
     };
   }
@@ -135,7 +143,7 @@ describe.skipIf(none)('random changes of a repository', () => {
       project.saveDefinition();
       const readFiles = async () => (await project.readTask()).files;
       await expect
-        .poll(readFiles, { timeout: 60_000, message: steps.join('\n') })
+        .poll(readFiles, { timeout: 60_000, interval: 250, message: steps.join('\n') })
         .toBe(await project.readExpectedFiles());
     }
   });
