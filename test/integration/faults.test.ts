@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { httpJson } from '../../src/support/http/client.ts';
 import { signalPid } from '../../src/support/processes/process.ts';
@@ -15,13 +16,28 @@ let observed: ReturnType<typeof observe>;
 beforeAll(async () => {
   workspace = await createWorkspace();
   observed = observe(workspace);
-  const result = await workspace.spawn('up');
-  expect(result.code, result.stderr).toBe(0);
+  await workspace.run('up', '--no-samples', '--json').json();
 });
 afterAll(() => workspace.close());
 
-/** Its tasks may run anywhere; those of the sample app need a node each. */
+/** The sample app with a task on each node. The other samples would only slow down each restart. */
+const hello = {
+  id: '/samples/hello',
+  args: [process.execPath, fileURLToPath(new URL('../../templates/samples/hello.mjs', import.meta.url))],
+  instances: 3,
+  cpus: 0.1,
+  mem: 64,
+  constraints: [['node', 'UNIQUE']],
+  healthChecks: [{ protocol: 'HTTP', path: '/health', gracePeriodSeconds: 10, intervalSeconds: 1, timeoutSeconds: 2 }],
+};
+
+/** Its tasks may run anywhere. */
 const movable = { id: '/movable', cmd: 'sleep 1000000', instances: 8, cpus: 0.01, mem: 16 };
+
+async function deploy(...apps: object[]): Promise<void> {
+  await writeFile(join(workspace.folder, 'apps.json'), JSON.stringify(apps));
+  await workspace.run('deploy', 'apps.json', '--json').json();
+}
 
 /**
  * Lets the node with the leading Mesos master fail, and waits until its apps run elsewhere. That is the hardest case: the
@@ -31,7 +47,7 @@ async function failLeader(fault: string): Promise<Status> {
   const { nodes } = await observed.statusUntil((status) => status.nodes.some(leads('mesos-master')));
   const victim = nodes.find(leads('mesos-master'))!;
   const left = (await observed.hello())!.tasks.filter(({ node }) => node !== victim.name).map(({ id }) => id);
-  expect((await workspace.spawn('node', fault, victim.name)).code).toBe(0);
+  expect((await workspace.run('node', fault, victim.name)).code).toBe(0);
   const elsewhere = (app: AppDocument) =>
     app.tasks.filter(({ node, state }) => state === 'TASK_RUNNING' && node !== victim.name);
   const runningOf = (apps: readonly AppDocument[], name: string) =>
@@ -45,7 +61,7 @@ async function failLeader(fault: string): Promise<Status> {
   );
   // Nothing has happened to the tasks of other nodes.
   const now = runningOf(apps, '/samples/hello').sort();
-  const logs = now.join() === left.sort().join() ? undefined : (await workspace.spawn('logs', '--tail', '40')).stdout;
+  const logs = now.join() === left.sort().join() ? undefined : (await workspace.run('logs', '--tail', '40')).stdout;
   expect(now, logs).toEqual(left);
   const found = await observed.statusUntil((status) =>
     (['zookeeper', 'mesos-master', 'marathon'] as const).every((component) =>
@@ -66,55 +82,7 @@ const untilWhole = async () => {
   await untilHelloRuns();
 };
 
-describe('a laptop that was suspended', () => {
-  it('has a working cluster again by itself, with the same tasks', async () => {
-    await untilHelloRuns();
-    const before = (await observed.hello())!.tasks.map(({ id }) => id).sort();
-    const pids = [...(await observed.hosts()), ...(await processesBelow(workspace.stateHome)).map(({ pid }) => pid)];
-    // Health checks may have ended since.
-    for (const pid of pids) signalPid(pid, 'SIGSTOP');
-    // Longer than every session and ping in the development timing, since this test is about being suspended.
-    await new Promise((resolve) => setTimeout(resolve, 7000));
-    for (const pid of pids) signalPid(pid, 'SIGCONT');
-    await untilWhole();
-    expect((await observed.hello())!.tasks.map(({ id }) => id).sort()).toEqual(before);
-  });
-});
-
-describe('when the node with the leading master fails, its apps run elsewhere', () => {
-  beforeAll(async () => {
-    await writeFile(join(workspace.folder, 'movable.json'), JSON.stringify(movable));
-    expect((await workspace.spawn('deploy', 'movable.json')).code).toBe(0);
-  });
-
-  it('after it was killed, and up repairs it', async () => {
-    const { nodes } = await failLeader('kill');
-    expect(nodes[0]!.state).not.toBe('running');
-    expect((await workspace.spawn('up', '--no-samples')).code).toBe(0);
-    await untilWhole();
-  });
-
-  it('while it is paused, and the cluster recovers by itself', async () => {
-    const { nodes } = await failLeader('pause');
-    expect(nodes[0]!.state).toBe('paused');
-    expect((await workspace.spawn('node', 'resume', nodes[0]!.name)).code).toBe(0);
-    await untilWhole();
-  });
-
-  it('while it is cut off, and the cluster recovers by itself with the same processes', async () => {
-    const before = (await observed.hosts()).sort();
-    const { nodes } = await failLeader('partition');
-    expect(nodes[0]!.state).toBe('partitioned');
-    expect((await workspace.spawn('node', 'heal', nodes[0]!.name)).code).toBe(0);
-    await untilWhole();
-    expect((await observed.hosts()).sort()).toEqual(before);
-  });
-});
-
-it('a fault of an unknown node is refused with exit code 5', async () => {
-  expect((await workspace.spawn('node', 'kill', 'node-9')).code).toBe(5);
-});
-
+// The order of the tests only saves time. `start` waits for apps, so this test comes before any are deployed.
 it('an agent stays deactivated when only the leading master knew it, and its node dies', async () => {
   const masters = (await observed.status()).nodes.map((node) => ({ ...node, isLeading: leads('mesos-master')(node) }));
   const leader = masters.find(({ isLeading }) => isLeading)!;
@@ -132,43 +100,94 @@ it('an agent stays deactivated when only the leading master knew it, and its nod
     const json = { type: type.toUpperCase(), [type]: { agent_id: { value: id } } };
     expect((await httpJson(`${mesos}/api/v1`, { method: 'POST', json })).status).toBe(200);
   };
-  for (const { name } of others) expect((await workspace.spawn('stop', `${name}/mesos-master`)).code).toBe(0);
+  for (const { name } of others) expect((await workspace.run('stop', `${name}/mesos-master`)).code).toBe(0);
   await order('deactivate_agent');
-  expect((await workspace.spawn('node', 'kill', leader.name)).code).toBe(0);
-  for (const { name } of others) expect((await workspace.spawn('start', `${name}/mesos-master`)).code).toBe(0);
+  expect((await workspace.run('node', 'kill', leader.name)).code).toBe(0);
+  for (const { name } of others) expect((await workspace.run('start', `${name}/mesos-master`)).code).toBe(0);
   const found = await until(agents, (list) => list.some((agent) => agent.id === id));
   expect(found).toContainEqual(expect.objectContaining({ id, deactivated: true }));
   // It still counts as ready.
-  expect((await workspace.spawn('up', '--no-samples')).code).toBe(0);
+  expect((await workspace.run('up', '--no-samples')).code).toBe(0);
   await order('reactivate_agent');
 });
 
+describe('when the node with the leading master fails, its apps run elsewhere', () => {
+  beforeAll(() => deploy(hello, movable));
+
+  it('after it was killed, and up repairs it', async () => {
+    const { nodes } = await failLeader('kill');
+    expect(nodes[0]!.state).not.toBe('running');
+    expect((await workspace.run('up', '--no-samples')).code).toBe(0);
+    await untilWhole();
+  });
+
+  it('while it is cut off, and the cluster recovers by itself with the same processes', async () => {
+    const before = (await observed.hosts()).sort();
+    const { nodes } = await failLeader('partition');
+    expect(nodes[0]!.state).toBe('partitioned');
+    expect((await workspace.run('node', 'heal', nodes[0]!.name)).code).toBe(0);
+    await untilWhole();
+    expect((await observed.hosts()).sort()).toEqual(before);
+  });
+
+  // A node that was paused extends its timeouts for a minute, which would slow down the faults above.
+  it('while it is paused, and the cluster recovers by itself', async () => {
+    const { nodes } = await failLeader('pause');
+    expect(nodes[0]!.state).toBe('paused');
+    expect((await workspace.run('node', 'resume', nodes[0]!.name)).code).toBe(0);
+    await untilWhole();
+  });
+});
+
+describe('a laptop that was suspended', () => {
+  beforeAll(() => deploy(hello));
+
+  it('has a working cluster again by itself, with the same tasks', async () => {
+    await untilHelloRuns();
+    const before = (await observed.hello())!.tasks.map(({ id }) => id).sort();
+    const pids = [...(await observed.hosts()), ...(await processesBelow(workspace.stateHome)).map(({ pid }) => pid)];
+    // Health checks may have ended since.
+    for (const pid of pids) signalPid(pid, 'SIGSTOP');
+    // Longer than every session and ping in the development timing, since this test is about being suspended.
+    await new Promise((resolve) => setTimeout(resolve, 7000));
+    for (const pid of pids) signalPid(pid, 'SIGCONT');
+    await untilWhole();
+    expect((await observed.hello())!.tasks.map(({ id }) => id).sort()).toEqual(before);
+  });
+});
+
+it('a fault of an unknown node is refused with exit code 5', async () => {
+  expect((await workspace.run('node', 'kill', 'node-9')).code).toBe(5);
+});
+
 describe('stop and start', () => {
+  beforeAll(() => deploy(hello, movable));
+
   it('keeps data and apps', async () => {
     const versions = (await observed.apps()).map(({ id }) => id).sort();
-    expect((await workspace.spawn('stop')).code).toBe(0);
+    expect((await workspace.run('stop')).code).toBe(0);
     expect((await observed.status()).state).toBe('stopped');
     expect(await processesBelow(workspace.stateHome)).toEqual([]);
-    expect((await workspace.spawn('start')).code).toBe(0);
+    expect((await workspace.run('start')).code).toBe(0);
     expect((await observed.apps()).map(({ id }) => id).sort()).toEqual(versions);
     await untilHelloRuns();
   });
 
   it("records neither failed health checks nor crashes for a stopped node's tasks", async () => {
     const readFailures = async () => {
-      const { stdout } = await workspace.spawn('events', '--since', '1h', '--app', '/samples/hello');
+      const { stdout } = await workspace.run('events', '--since', '1h', '--app', '/samples/hello');
       return stdout.split('\n').filter((line) => /health/.test(line));
     };
     await untilHelloRuns();
     const before = await readFailures();
     const { nodes } = await observed.status();
     const { name } = nodes.find((node) => !leads('marathon')(node))!;
-    await workspace.spawn('stop', name, '--json').json();
+    await workspace.run('stop', name, '--json').json();
     await until(
       () => observed.hello().catch(() => undefined),
       (app) => app !== undefined && app.tasksHealthy < 3,
     );
-    await workspace.spawn('start', name, '--json').json();
+    await workspace.run('start', name, '--json').json();
     expect(await readFailures()).toEqual(before);
   });
 
@@ -180,9 +199,9 @@ describe('stop and start', () => {
     beforeAll(async () => {
       const cmd = `cd ${workspace.folder} && test ! -e broken || exit 127; until [ ! -e held ]; do sleep 0.1; done; exec '${process.execPath}' -e "${serve}"`;
       const check = { protocol: 'HTTP', intervalSeconds: 1 };
-      const app = { id: '/slow', cmd, cpus: 0.1, mem: 64, healthChecks: [check] };
-      await writeFile(join(workspace.folder, 'slow.json'), JSON.stringify(app));
-      await workspace.spawn('deploy', 'slow.json', '--json').json();
+      // Every restart would wait for the other apps too.
+      for (const { id } of [hello, movable]) await workspace.run('remove', id, '--yes', '--json').json();
+      await deploy({ id: '/slow', cmd, cpus: 0.1, mem: 64, healthChecks: [check] });
     });
 
     it.each([['stop', 'start'], ['restart'], ['node kill NODE', 'up --no-samples']].map((commands) => ({ commands })))(
@@ -208,24 +227,22 @@ describe('stop and start', () => {
       const sick = join(workspace.folder, 'sick');
       const command = { value: `test ! -e '${sick}'` };
       const check = { protocol: 'COMMAND', command, intervalSeconds: 1, delaySeconds: 0, maxConsecutiveFailures: 0 };
-      const app = { id: '/sick', cmd: 'exec sleep 999', cpus: 0.1, mem: 32, healthChecks: [check] };
-      await writeFile(join(workspace.folder, 'sick.json'), JSON.stringify(app));
-      await workspace.spawn('deploy', 'sick.json', '--json').json();
+      await deploy({ id: '/sick', cmd: 'exec sleep 999', cpus: 0.1, mem: 32, healthChecks: [check] });
       await writeFile(sick, '');
-      await expect.poll(async () => (await workspace.spawn('apps')).stdout, { timeout: 30_000 }).toMatch(/\/sick: /);
-      const { code, stderr } = await workspace.spawn('start', '-q', '--timeout', '3600');
+      await expect.poll(async () => (await workspace.run('apps')).stdout, { interval: 250 }).toMatch(/\/sick: /);
+      const { code, stderr } = await workspace.run('start', '-q', '--timeout', '3600');
       expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringMatching(/^warning: \/sick is not back/) });
-      await workspace.spawn('remove', '/sick', '--yes', '--json').json();
+      await workspace.run('remove', '/sick', '--yes', '--json').json();
     });
 
     it('warns about an app that does not return, and still exits with 0', async () => {
       await writeFile(join(workspace.folder, 'broken'), '');
-      const { code, stderr } = await workspace.spawn('restart', '-q');
+      const { code, stderr } = await workspace.run('restart', '-q');
       expect({ code, stderr }).toEqual({
         code: 0,
         stderr: expect.stringMatching(/^warning: \/slow is not back: .*127/),
       });
-      await workspace.spawn('remove', '/slow', '--yes', '--json').json();
+      await workspace.run('remove', '/slow', '--yes', '--json').json();
     });
   });
 });
@@ -241,17 +258,18 @@ describe('clean-up', () => {
     }
     expect([refused.code, JSON.parse(refused.stdout).error.code]).toEqual([6, 'CLUSTER_LOCKED']);
     expect(JSON.parse(refused.stdout).error.hint).toContain('--wait');
-    expect((await workspace.spawn('up', '--no-samples')).code).toBe(0);
+    expect((await workspace.run('up', '--no-samples')).code).toBe(0);
   });
 
   it('down removes everything after somebody killed some of the processes', async () => {
-    for (const fault of ['pause', 'kill']) expect((await workspace.spawn('node', fault, 'node-3')).code).toBe(0);
+    await deploy(hello);
+    for (const fault of ['pause', 'kill']) expect((await workspace.run('node', fault, 'node-3')).code).toBe(0);
     const [first, second] = await observed.hosts();
     process.kill(first!, 'SIGKILL');
     process.kill(second!, 'SIGSTOP');
     const [task] = await processesBelow(workspace.stateHome);
     if (task) signalPid(task.pid, 'SIGKILL');
-    expect((await workspace.spawn('down')).code).toBe(0);
+    expect((await workspace.run('down')).code).toBe(0);
     expect(workspace.leftovers()).toEqual([]);
   });
 
@@ -263,7 +281,7 @@ describe('clean-up', () => {
     expect([0, 130]).toContain(result.code);
     if (result.code === 130) {
       expect(workspace.leftovers()).toEqual([]);
-      expect(JSON.parse((await workspace.spawn('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
-    } else expect((await workspace.spawn('down')).code).toBe(0);
+      expect(JSON.parse((await workspace.run('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
+    } else expect((await workspace.run('down')).code).toBe(0);
   });
 });
