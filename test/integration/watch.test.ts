@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, type TestContext } from 'vitest';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
@@ -16,7 +16,7 @@ const defineApp = (name: string, cmd = 'cat {{folder}}/page.txt') =>
   JSON.stringify({ id: `/${name}`, cmd: `${cmd}; exec sleep 1000`, cpus: 0.01, mem: 16 });
 
 /** Starts `deploy --watch` in a new repository with these files. */
-function watchProject(name: string, files: Record<string, string>, ...args: string[]) {
+function watchProject({ onTestFinished }: TestContext, name: string, files: Record<string, string>, ...args: string[]) {
   const folder = join(workspace.folder, name);
   const write = (file: string, content: string) => {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
@@ -34,8 +34,8 @@ function watchProject(name: string, files: Record<string, string>, ...args: stri
   return { folder, write, child, ended, output: () => output };
 }
 
-it('deploys a save when Marathon is back', async () => {
-  const { write, output } = watchProject('away', { 'marathon.json': defineApp('away'), 'page.txt': 'one\n' });
+it('deploys a save when Marathon is back', async (context) => {
+  const { write, output } = watchProject(context, 'away', { 'marathon.json': defineApp('away'), 'page.txt': 'one\n' });
   await expect.poll(output).toContain('deploy /away in');
   await workspace.run('stop', 'node-1/marathon');
   write('page.txt', 'two\n');
@@ -45,40 +45,50 @@ it('deploys a save when Marathon is back', async () => {
   expect(output().match(/^(saved|error): /gm)).toEqual(['saved: ', 'error: ']);
 });
 
-it("quotes a crashed app's trace in the error, since stdout may go elsewhere", async () => {
-  const { output } = watchProject('crash', { 'marathon.json': defineApp('crash', 'seq -f frame-%g 3 >&2; exit 1') });
-  onTestFinished(async () => void (await workspace.run('remove', '/crash', '--force', '--yes', '--json').json()));
+// These two tests mostly wait: for the backoff between five crashes, and for the folder to return.
+it.concurrent("quotes a crashed app's trace in the error, since stdout may go elsewhere", async (context) => {
+  const { expect } = context;
+  const { output } = watchProject(context, 'crash', {
+    'marathon.json': defineApp('crash', 'seq -f frame-%g 3 >&2; exit 1'),
+  });
+  context.onTestFinished(
+    async () => void (await workspace.run('remove', '/crash', '--force', '--yes', '--json').json()),
+  );
   await expect.poll(output).toMatch(/error: The deployment of \/crash fails:\n\/crash: exited with 1.*\nhint: /s);
   expect(output()).toMatch(/^crash\.\w+! frame-2$/m);
   expect(output()).toMatch(/^ +frame-2$/m);
 });
 
-it('ends with an error when its folder is moved', async () => {
-  const { folder, ended, output } = watchProject('moved', { 'marathon.json': defineApp('moved', 'true') });
+it.concurrent('ends with an error when its folder is moved', async (context) => {
+  const { expect } = context;
+  const { folder, ended, output } = watchProject(context, 'moved', { 'marathon.json': defineApp('moved', 'true') });
   await expect.poll(output).toContain('deploy /moved in');
   renameSync(folder, `${folder}-elsewhere`);
   await expect.poll(output).toContain(`${folder} was moved or removed`);
   expect((await ended).code).toBe(3);
 });
 
-it('goes on when a copy replaces its folder', async () => {
-  const { folder, write, output } = watchProject('copy', { 'marathon.json': defineApp('copy'), 'page.txt': 'one\n' });
+it('goes on when a copy replaces its folder', async (context) => {
+  const { folder, write, output } = watchProject(context, 'copy', {
+    'marathon.json': defineApp('copy'),
+    'page.txt': 'one\n',
+  });
   await expect.poll(output).toContain('deploy /copy in');
   execFileSync('sh', ['-c', 'cp -a "$0" "$0.new"; mv "$0" "$0.old"; mv "$0.new" "$0"', folder]);
   write('page.txt', 'two\n');
   await expect.poll(output).toMatch(/^copy\.\w+ {2}two$/m);
 });
 
-it('follows a definition in a folder that git ignores', async () => {
+it('follows a definition in a folder that git ignores', async (context) => {
   const files = { '.gitignore': 'made\n', 'made/web.json': defineApp('made', 'echo one') };
-  const { write, output } = watchProject('made', files, 'made');
+  const { write, output } = watchProject(context, 'made', files, 'made');
   await expect.poll(output).toContain('deploy /made in');
   write('made/web.json', defineApp('made', 'echo two'));
   await expect.poll(output).toMatch(/^made\.\w+ {2}two$/m);
 });
 
-it('lets a command of the project clean up after Ctrl-C', async () => {
-  const { folder, child, ended } = watchProject('cleans', {
+it('lets a command of the project clean up after Ctrl-C', async (context) => {
+  const { folder, child, ended } = watchProject(context, 'cleans', {
     '.gitignore': 'half-written\n',
     'devcluster.yml': 'apps: [{ command: sh make.sh }]',
     'make.sh': `trap 'sleep 0.3; echo deleting; rm half-written; exit' TERM; touch half-written; sleep 1000 & wait`,
@@ -90,12 +100,12 @@ it('lets a command of the project clean up after Ctrl-C', async () => {
   await expect.poll(isLeft).toBe(false);
 });
 
-it("deploys again when an input outside the project's folder is saved", async () => {
+it("deploys again when an input outside the project's folder is saved", async (context) => {
   const library = join(workspace.folder, 'shared/library.txt');
   mkdirSync(dirname(library));
   writeFileSync(library, 'one');
   const build = { app: '/built', before: 'true', inputs: ['../shared/*.txt'] };
-  const { output } = watchProject('outer', {
+  const { output } = watchProject(context, 'outer', {
     'devcluster.yml': JSON.stringify({ apps: ['web.json'], build: [build] }),
     'web.json': defineApp('outer', 'true'),
   });
