@@ -96,12 +96,14 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
     beforeAll(async () => {
       const failure = 'echo cannot log in with ${CONNECTION}; exit 1';
       const check = { protocol: 'COMMAND', command: { value: `[ -e passed ] || exec touch passed; ${failure}` } };
-      const healthChecks = [
-        { ...check, delaySeconds: 0, intervalSeconds: 2, timeoutSeconds: 1, maxConsecutiveFailures: 0 },
+      const failingChecks = (maxConsecutiveFailures: number) => [
+        { ...check, delaySeconds: 0, intervalSeconds: 2, timeoutSeconds: 1, maxConsecutiveFailures },
       ];
       const apps = [
         { id: '/leaks/crash', cmd: failure },
-        { id: '/leaks/check', cmd: 'exec sleep 1000', healthChecks },
+        { id: '/leaks/killed', cmd: 'exec sleep 1000', healthChecks: failingChecks(0) },
+        // A task that is killed is only unhealthy for a moment, which a poll may miss. This one stays unhealthy.
+        { id: '/leaks/check', cmd: 'exec sleep 1000', healthChecks: failingChecks(1000) },
       ];
       await write({
         'devcluster.yml': configuration('LEDGER'),
@@ -118,7 +120,7 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
       ['events --since 1h', /\/leaks\/crash .*log in with \(secret\)/],
       ['events --since 1h --json', /"line":"cannot log in with \(secret\)"/],
     ] as const)('is masked in `%s`, also in another shell', async ([line, masked]) => {
-      await expect.poll(() => print(...line.split(' ')), { timeout: 20_000 }).toMatch(masked);
+      await expect.poll(() => print(...line.split(' ')), { timeout: 20_000, interval: 300 }).toMatch(masked);
       expect(await print(...line.split(' '))).not.toContain('sesame');
     });
   });
