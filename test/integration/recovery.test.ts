@@ -9,6 +9,7 @@ import type { HostRecord } from '../../src/protocols/control.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
+import { createShell } from './shell.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
 
 let folder: string;
@@ -69,8 +70,9 @@ describe('a cluster with the samples', () => {
   });
   afterAll(() => workspace.close());
 
-  // Commands that start nodes are processes of the copy.
-  const status = () => workspace.run('status', '--json').json<StatusDocument>();
+  // The workspace spawns each command from the copy, which isn't needed for looking at the cluster.
+  const runInProcess = (...args: string[]) => createShell(workspace).run(...args);
+  const status = () => runInProcess('status', '--json').json<StatusDocument>();
   const ask = async <T>(path: string) => (await httpJson<T>(`${(await status()).endpoints?.marathon}${path}`)).json!;
   const tasks = async () => (await ask<{ tasks: { id: string }[] }>('/v2/tasks')).tasks.map(({ id }) => id).sort();
   const pidFile = (node: string) => join(workspace.stateHome, 'devcluster', workspace.cluster, 'nodes', node, 'pid');
@@ -80,7 +82,7 @@ describe('a cluster with the samples', () => {
   it('shows why a node has ended', async () => {
     process.kill((await recordOf('node-2')).pid, 'SIGUSR2');
     const back = await until(status, ({ state, nodes }) => state === 'running' && nodes[1]?.failure !== undefined);
-    expect((await workspace.run('status')).stdout).toMatch(
+    expect((await runInProcess('status')).stdout).toMatch(
       /! node-2: it crashed at \S+ and was restarted: a bug\n {2}See `\S+ logs node-2`\./,
     );
     expect(await workspace.takeUncaught()).toEqual([expect.stringContaining('unhandled error: Error: a bug')]);
@@ -110,7 +112,7 @@ describe('a cluster with the samples', () => {
       const { error } = JSON.parse((await workspace.spawn(...command.split(' '), '--json')).stdout);
       expect(error).toMatchObject({ code: 'CONTROL_SOCKET_MISSING', hint: expect.stringContaining(' up`') });
     }
-    expect((await workspace.run('status')).stdout).toContain('node-1: its control socket is gone');
+    expect((await runInProcess('status')).stdout).toContain('node-1: its control socket is gone');
     await workspace.spawn('up', '--json').json();
     await workspace.run('restart', 'node-1/marathon', '--json').json();
     expect(await tasks()).toEqual(before);
