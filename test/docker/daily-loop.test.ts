@@ -9,8 +9,8 @@ import { bin } from '../integration/workspace.ts';
 import { until } from '../support/eventually.ts';
 import { block, commandsOf, findMissingLines, parseTranscript } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
-import { makeGuideImages, nodeStandIn, postgresStandInVersion, postgresVersion } from './guide-images.ts';
+import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluster.ts';
+import { makePostgresImage, postgresStandInVersion, postgresVersion } from './guide-images.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 
 const title = 'the guide to the daily loop';
@@ -18,6 +18,9 @@ const hasDocker = (await engineAnswers()) && spawnSync('docker', ['version']).st
 const none =
   skipped(hasDocker, title, 'no docker program or engine') ||
   skipped(postgresVersion !== undefined, title, 'install postgresql');
+
+/** The nodes' image has Node.js too. */
+let nodeStandIn: string;
 
 /** Tests pull no images and use no fixed ports. */
 const localized = (text: string) =>
@@ -57,7 +60,8 @@ describe.skipIf(none)(title, () => {
 
   beforeAll(async () => {
     workspace = await createDockerWorkspace();
-    await makeGuideImages(testEngine);
+    nodeStandIn = await nodeImage(workspace);
+    await makePostgresImage(testEngine);
     const identity = 'git() { command git -c user.name=t -c user.email=t@localhost "$@"; }';
     openReaderShell(workspace).run(`set -e; ${identity}\n${block('createRepository').replaceAll('~/shop', project())}`);
     shell = openReaderShell(workspace, { cwd: project() });

@@ -1,10 +1,9 @@
-// Stand-ins for the published images of Node.js and PostgreSQL, made of this machine's programs.
+// A stand-in for the published image of PostgreSQL, made of this machine's programs.
 import { existsSync, readdirSync } from 'node:fs';
 import { withArchive } from './images/archive.ts';
 import { folder, program, script, text, tool, topLinks, tree } from './images/laptop-files.ts';
 import type { TestEngine } from './test-engine.ts';
 
-export const nodeStandIn = 'devcluster-test/node:latest';
 /** The catalog names its image `postgres:VERSION`, so this stand-in has a version that no published image has. */
 export const postgresStandInVersion = 'devcluster-test';
 
@@ -27,17 +26,13 @@ fi
 exec $as "$@" -c listen_addresses='*' -k /tmp
 `;
 
-/** Makes the images in the engine unless they are there. */
-export async function makeGuideImages(engine: TestEngine): Promise<void> {
+/** Makes the image in the engine unless it is there. */
+export async function makePostgresImage(engine: TestEngine): Promise<void> {
   const postgresStandIn = `postgres:${postgresStandInVersion}`;
-  const found = await Promise.all(
-    [nodeStandIn, postgresStandIn].map((tag) => engine.call('GET', `/images/${tag}/json`)),
-  );
-  if (found.every(({ status }) => status === 200)) return;
+  if ((await engine.call('GET', `/images/${postgresStandIn}/json`)).status === 200) return;
   const home = `/usr/lib/postgresql/${postgresVersion}`;
   const layers = {
     base: [...topLinks(), folder('tmp', 0o1777), ...['sh', 'ls', 'chown', 'setpriv'].flatMap(tool)],
-    node: program(process.execPath, 'usr/bin/node'),
     postgres: [
       ...['postgres', 'initdb', 'psql', 'pg_isready'].flatMap((name) => program(`${home}/bin/${name}`)),
       ...['plpgsql', 'dict_snowball'].flatMap((name) => program(`${home}/lib/${name}.so`)),
@@ -48,9 +43,6 @@ export async function makeGuideImages(engine: TestEngine): Promise<void> {
     ],
   };
   const Env = [`PATH=${home}/bin:/usr/bin:/bin`];
-  const images = [
-    { tag: nodeStandIn, layers: ['base', 'node'], config: { Env } },
-    { tag: postgresStandIn, layers: ['base', 'postgres'], config: { Env, Entrypoint: ['/entrypoint'] } },
-  ];
-  await withArchive(images, layers, (archive) => engine.load(archive));
+  const image = { tag: postgresStandIn, layers: ['base', 'postgres'], config: { Env, Entrypoint: ['/entrypoint'] } };
+  await withArchive([image], layers, (archive) => engine.load(archive));
 }
