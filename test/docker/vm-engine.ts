@@ -6,6 +6,7 @@ import { socketPath, testEngine } from './test-engine.ts';
 
 /** How much later than Docker the forwarder opens and closes a port; Lima takes up to three seconds. */
 const delayMs = 3000;
+const pollIntervalMs = 500;
 
 type PortBindings = Record<string, { HostIp: string }[]>;
 type Listed = { Ports: { IP?: string; PublicPort?: number; Type: string }[] | null };
@@ -49,8 +50,11 @@ async function forwardPorts(address: string, signal: AbortSignal): Promise<void>
   };
   while (!signal.aborted) {
     const ports = await listTcpPorts(address);
-    await sleep(delayMs, signal).catch(() => {});
-    apply(ports);
+    sleep(delayMs, signal).then(
+      () => apply(ports),
+      () => {},
+    );
+    await sleep(pollIntervalMs, signal).catch(() => {});
   }
   apply([]);
   for (const socket of sockets) socket.destroy();
