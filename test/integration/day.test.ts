@@ -211,7 +211,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
   });
 
   it('a bad version is explained by its output, and rolled back', async () => {
-    const bad = { cmd: 'echo cannot find my database >&2; sleep 0.3; exit 1' };
+    const bad = { cmd: 'echo cannot find my database >&2; sleep 0.3; exit 1', backoffSeconds: 0 };
     await write('marathon.json', definition('bad', bad));
     const result = await run('deploy', '--timeout', '8', '--rollback', '--json');
     expect(result.code).toBe(7);

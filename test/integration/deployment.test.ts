@@ -172,8 +172,9 @@ it('without an agent, deployments and jobs name the one that is stopped, and the
   expect((await workspace.run('stop', 'mesos-agent')).code).toBe(0);
   const why = /node-1\/mesos-agent is down: `\S*devcluster\S* start node-1\/mesos-agent` brings it back/;
   const failed = { code: 7, stderr: expect.stringMatching(why) };
-  expect(await deploy('early', { cmd: 'sleep 1000' }, '--timeout', '3')).toMatchObject(failed);
-  expect(await workspace.spawn('job', 'run', '--timeout', '2', '--', 'true')).toMatchObject(failed);
+  const deployment = deploy('early', { cmd: 'sleep 1000' }, '--timeout', '3');
+  const job = workspace.spawn('job', 'run', '--timeout', '2', '--', 'true');
+  expect(await Promise.all([deployment, job])).toMatchObject([failed, failed]);
   expect((await workspace.run('start', 'node-1/mesos-agent')).code).toBe(0);
   expect(await deploy('early', { cmd: 'sleep 1000' })).toMatchObject({ code: 0 });
 });
@@ -182,7 +183,7 @@ it('an app that crashed until its database was there is well, also for the next 
   const starts = join(workspace.folder, 'starts');
   await writeFile(starts, '');
   const cmd = `echo >> ${starts}; [ $(wc -l < ${starts}) -gt 5 ] || exit 1; exec sleep 1000`;
-  const definition = { id: '/patient', cmd, cpus: 0.01, mem: 16, backoffFactor: 1 };
+  const definition = { id: '/patient', cmd, cpus: 0.01, mem: 16, backoffSeconds: 0 };
   await writeFile(join(workspace.folder, 'patient.json'), JSON.stringify(definition));
   expect((await workspace.run('deploy', 'patient.json', '--no-wait')).code).toBe(0);
   const patient = async () => (await workspace.run('apps', '--json').json<App[]>()).find(({ id }) => id === '/patient');

@@ -90,7 +90,7 @@ describe.concurrent('the hint of a failed deployment', () => {
     };
     const pod = (shell: string) => ({
       scaling: { kind: 'fixed', instances: 2 },
-      scheduling: { upgrade: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } },
+      scheduling: { backoff: { backoff: 0.2 }, upgrade: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } },
       containers: [{ name: 'main', resources: { cpus: 0.01, mem: 16 }, exec: { command: { shell } }, healthCheck }],
     });
     expect(await deploy('pod', pod(serving.cmd))).toMatchObject({ code: 0 });
@@ -101,7 +101,7 @@ describe.concurrent('the hint of a failed deployment', () => {
 
   it('runs a command beside its definition', async () => {
     await writeFile(join(workspace.folder, 'serve.sh'), healthy.cmd);
-    const { stderr } = await deploy('script', { cmd: '. ./serve.sh' });
+    const { stderr } = await deploy('script', { cmd: '. ./serve.sh', backoffSeconds: 0 });
     const [, prefix] = /`(cd .* && )…`/.exec(stderr) ?? expect.fail(stderr);
     expect(await deploy('script', { cmd: `${prefix}. ./serve.sh` })).toMatchObject({ code: 0 });
   });
@@ -134,7 +134,7 @@ it('versions from before `platform: dcos` are restored by `deploy --rollback` an
   await workspace.run('up', '--json').json();
   // The task only crashes once Marathon has finished the deployment, and can no longer cancel it.
   const signalFile = join(workspace.folder, 'crash');
-  const crashingLater = { cmd: `until [ -e ${signalFile} ]; do sleep 0.02; done; exit 3`, backoffFactor: 1 };
+  const crashingLater = { cmd: `until [ -e ${signalFile} ]; do sleep 0.02; done; exit 3`, backoffSeconds: 0 };
   const { MARATHON_URL } = await workspace.run('env', '--json').json<{ MARATHON_URL: string }>();
   const crashAfterDeployment = async () => {
     const fetchApp = async () => (await httpJson<{ app: object }>(`${MARATHON_URL}/v2/apps/undone`)).json?.app;

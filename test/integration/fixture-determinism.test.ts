@@ -127,7 +127,12 @@ describe('the clock of apps', () => {
   });
 
   it("can be advanced: the next leading master doesn't wait ten minutes for the agent of the last one", async () => {
-    await using production = await startCluster({ nodes: 3, stateHome, timing: 'production' });
+    // Shorter sessions only hasten the elections.
+    const components = {
+      'mesos-master': { flags: { zk_session_timeout: '4secs' } },
+      marathon: { flags: { zk_session_timeout: 4000 } },
+    };
+    await using production = await startCluster({ nodes: 3, stateHome, timing: 'production', components });
     const app = { id: 'movable', cmd: 'sleep 1000000', cpus: 0.01, mem: 16, instances: 8 };
     await production.deploy(app);
     const isLeading = ({ services }: StatusDocument['nodes'][number]) =>

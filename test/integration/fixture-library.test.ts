@@ -230,7 +230,7 @@ describe('a cluster of three nodes', () => {
 
   it('deploys an app that crashes on purpose, if that is expected', async () => {
     const crash = job('crash', { cmd: 'exit 3' });
-    expect((await errorOf(cluster.deploy(crash))).code).toBe('DEPLOYMENT_FAILED');
+    expect((await errorOf(cluster.deploy({ ...crash, backoffSeconds: 0 }))).code).toBe('DEPLOYMENT_FAILED');
     await cluster.marathon.removeApp('/crash', { force: true });
     expect(await cluster.deploy(crash, { mayEnd: true })).toMatchObject([{ state: 'success', apps: ['/crash'] }]);
     await cluster.waitFor(async () => (await cluster.marathon.app('/crash'))?.lastTaskFailure);
@@ -246,7 +246,7 @@ describe('a cluster of three nodes', () => {
     const { env, labels } = (await own.marathon.app('/linked'))!;
     await own.deploy(job('crash', { cmd: 'echo no $LINK >&2; exit 1', env, labels }), { mayEnd: true });
     const readDiagnoses = async () => JSON.stringify((await own.status()).troubles);
-    await expect.poll(readDiagnoses, { timeout: 30_000 }).toContain('no (secret)');
+    await expect.poll(readDiagnoses, { interval: 200 }).toContain('no (secret)');
     const files = await own.report(join(stateHome, 'masked-report'));
     const text = (await Promise.all(files.map((file) => readFile(file, 'utf8')))).join('');
     expect(text).toContain('"LINK"');
