@@ -34,7 +34,7 @@ describe('a crash that nobody saw', () => {
     await definition('once.json', { id: '/once', cmd, cpus: 0.1, mem: 16, backoffSeconds: 0 });
     await workspace.run('deploy', 'once.json', '--json').json();
     expect((await workspace.run('apps')).stdout).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
-    const { stdout } = await workspace.spawn('events', '--since', '1h', '--app', 'once');
+    const { stdout } = await workspace.run('events', '--since', '1h', '--app', 'once');
     expect(stdout).toMatch(/^.* \/once deployment: done\n.* \/once exited with 3: `out of luck`\n$/);
 
     const { child, ended } = workspace.spawn('events', '--since', '1h', '--app', 'once', '-f', '--json');
@@ -70,7 +70,7 @@ describe('the outcome of a deployment in `events --since`', () => {
     await definition('late.json', { id: '/late', cmd, ...small, healthChecks });
     await workspace.run('deploy', 'late.json', '--json').json();
     const readEvents = async () => (await workspace.run('events', '--since', '1h', '--app', 'late')).stdout;
-    await expect.poll(readEvents).toContain('deployment: done');
+    await expect.poll(readEvents, { interval: 200 }).toContain('deployment: done');
     expect(await readEvents()).toMatch(/^.* \/late exited with 3.*\n.* \/late deployment: done\n$/);
     await workspace.run('remove', '/late', '--json').json();
   });
@@ -151,7 +151,8 @@ describe("the console's patched fields", () => {
   });
 });
 
-describe("an app's life", () => {
+// Each has apps of its own, and most of their time is waiting.
+describe.concurrent("an app's life", () => {
   it('is deployed from an ordinary definition, scaled, updated, rolled back and removed', async () => {
     const serve =
       "require('http').createServer((q, s) => s.end(process.env.WORD)).listen(process.env.PORT0, process.env.HOST)";
@@ -338,7 +339,7 @@ describe('the catalog', () => {
     expect((await workspace.run('env', '--json').json<{ GREETER_URL: string }>()).GREETER_URL).toBe(added.urls.here);
     const listed = await workspace.run('catalog', '--json').json<{ name: string; added: Added[] }[]>();
     expect(listed.find(({ name }) => name === 'greeter')?.added).toMatchObject([{ id: '/catalog/greeter' }]);
-    expect((await workspace.spawn('catalog')).stdout).toMatch(/^greeter .*runs http:/m);
+    expect((await workspace.run('catalog')).stdout).toMatch(/^greeter .*runs http:/m);
 
     const unasked = await workspace.run('catalog', 'remove', 'greeter');
     expect([unasked.code, unasked.stderr]).toEqual([2, expect.stringContaining('move its data to the trash')]);

@@ -343,7 +343,7 @@ describe('a running cluster', () => {
     await new Promise<void>((resolve) => child.stdout?.once('data', () => resolve()));
     child.stdout?.destroy();
     // Something has to be written once more before the command can notice.
-    const stopped = workspace.spawn('restart', 'node-3/mesos-dns');
+    const stopped = workspace.run('restart', 'node-3/mesos-dns');
     const result = await ended;
     expect([result.code, result.stderr]).toEqual([0, '']);
     expect((await stopped).code).toBe(0);

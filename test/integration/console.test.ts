@@ -17,7 +17,7 @@ let url: string;
 beforeAll(async () => {
   workspace = await createWorkspace();
   await writeFile(join(workspace.folder, 'devcluster.yml'), 'loadBalancer: true\n');
-  const result = await workspace.spawn('up', '--no-samples');
+  const result = await workspace.run('up', '--no-samples');
   expect(result.code, result.stderr).toBe(0);
   ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
 });
@@ -56,12 +56,12 @@ it('an app has its own host name for browsers, with its page', async () => {
   const program = "require('http').createServer((q, s) => s.end(q.headers.host)).listen(process.env.PORT0)";
   const app = { id: '/shop/web', cmd: `exec node -e "${program}"`, instances: 1, cpus: 0.1, mem: 32 };
   await writeFile(join(workspace.folder, 'web.json'), JSON.stringify(app));
-  const deployed = await workspace.spawn('deploy', 'web.json');
+  const deployed = await workspace.run('deploy', 'web.json');
   expect(deployed.code, deployed.stderr).toBe(0);
   const { json } = await httpJson<ConsoleCluster>(`${url}/api/cluster`);
   const host = `web.shop.${json?.appsAt}`;
   expect(host).toMatch(new RegExp(`^web\\.shop\\.${workspace.cluster}\\.localhost:\\d+$`));
-  const opened = await workspace.spawn('open', '/shop/web', '--json').json<{ url: string; named: string }>();
+  const opened = await workspace.run('open', '/shop/web', '--json').json<{ url: string; named: string }>();
   // Each node's console may have another port for apps.
   expect(new URL(opened.named).hostname).toBe(host.split(':')[0]);
   const known = await lookup(host.split(':')[0]!).catch(() => undefined);

@@ -33,14 +33,14 @@ beforeAll(async () => {
   git('init', '-q');
   git('commit', '-qm', 'first', '--allow-empty');
   await configure(settingsFor(120));
-  await workspace.spawn('up', '--json').json();
+  await workspace.run('up', '--json').json();
 });
 afterAll(() => workspace?.close());
 
 const printSeen = 'echo "$ZK_HOSTS"; curl -fsS "$MARATHON_URL/v2/apps/$0"';
 
 async function onOwnCluster(id: string, ...args: string[]): Promise<Outcome> {
-  const { code, stderr: said } = await workspace.spawn(...args);
+  const { code, stderr: said } = await workspace.run(...args);
   if (code !== 0) return { code, said };
   const { MARATHON_URL, ZK_HOSTS: zookeeper } = await workspace
     .run('env', '--json')

@@ -60,7 +60,8 @@ describe('when nobody reads stdout', () => {
 
 describe('`run`', () => {
   const script = (text: string, ...options: string[]) => ['run', '--nodes', '1', ...options, '--', 'sh', '-c', text];
-  const untilNothingIsLeft = () => vi.waitFor(() => expect(workspace.leftovers()).toEqual([]), { timeout: 30_000 });
+  const untilNothingIsLeft = () =>
+    vi.waitFor(() => expect(workspace.leftovers()).toEqual([]), { timeout: 30_000, interval: 200 });
 
   it("keeps the code, the summary and the cluster when the report can't be written", async () => {
     await writeFile(join(workspace.folder, 'file'), '');
@@ -108,7 +109,7 @@ describe('`run`', () => {
     const locks = join(workspace.stateHome, 'devcluster', '.locks');
     const { code, stderr } = await workspace.spawn(...script(`rm -rf ${locks}; touch ${locks}; exit 7`));
     await rm(locks);
-    await workspace.spawn('prune', '--test');
+    await workspace.run('prune', '--test');
     expect([code, stderr]).toEqual([7, expect.stringMatching(/warning: 'run-\w+' was not removed: /)]);
     await untilNothingIsLeft();
   });

@@ -107,7 +107,7 @@ describe('a test runner that is killed', () => {
   });
 
   it("doesn't take over or remove an existing cluster", async () => {
-    await workspace.spawn('up', '--no-samples', '--nodes', '1', '--json').json();
+    await workspace.run('up', '--no-samples', '--nodes', '1', '--json').json();
     onTestFinished(() => workspace.run('down', '--json').json());
     const program = `
       import { startCluster } from 'devcluster';

@@ -487,7 +487,8 @@ describe.skipIf(without('@playwright/test'))('in Playwright Test, the library', 
         });
         test('fails', async () => { await cluster.deploy({ id: 'job', ${small} }); throw new Error('on purpose'); });`,
     };
-    const output = await runIn('playwright-kept', playwright, files, keep);
+    // Playwright's module loader is slow to start in each process, so only the test above runs with it.
+    const output = await runIn('playwright-kept', playwright, files, { ...keep, PW_DISABLE_TS_ESM: '1' });
     expect(await removeKept('playwright-kept', output), output).toEqual([['/job'], ['/web']]);
     expectCause(output, 'answers');
     expect(output).toContain('2 failed');

@@ -16,11 +16,16 @@ const stepCount = Number(process.env.DEVCLUSTER_TEST_STEPS ?? 10);
 const describeFiles = `
   list() { git -C "$1" -c core.quotePath=false ls-files --cached --others --exclude-standard | sed "s|^|$1/|"; }
   test -e marathon.json || exit 1
-  { list .; if test -e library/.git; then list library; fi; } | sort -u | while read -r name; do
-    if test -L "$name"; then echo "$name -> $(readlink "$name")"
-    elif test -f "$name"; then echo "$name $(ls -l "$name" | cut -c 1-10) $(cksum < "$name")"
-    fi
-  done`;
+  export LC_ALL=C
+  { list .; if test -e library/.git; then list library; fi; } | sort -u | {
+    while read -r name; do
+      if test -L "$name"; then echo "$name -> $(readlink "$name")"
+      elif test -f "$name"; then set -- "$@" "$name"
+      fi
+    done
+    cksum "$@"
+    ls -l "$@" | cut -c 1-10
+  }`;
 
 describe.skipIf(skippedWithout('git', 'random changes of a folder'))('an app that runs from a folder', () => {
   let workspace: Workspace;
@@ -35,7 +40,7 @@ describe.skipIf(skippedWithout('git', 'random changes of a folder'))('an app tha
     const context = join(workspace.folder, `project-${seed}`, 'app');
     const [script, report] = [join(workspace.folder, 'describe.sh'), join(workspace.folder, `report-${seed}`)];
     const cmd = `cd {{folder}} && echo "$MESOS_TASK_ID $(sh ${script})" > ${report} && touch $MESOS_SANDBOX/ready && exec sleep 1000`;
-    const command = { value: 'until test -e $MESOS_SANDBOX/ready; do sleep 0.02; done' };
+    const command = { value: 'until test -e $MESOS_SANDBOX/ready; do sleep 0.05; done' };
     const healthChecks = [{ protocol: 'COMMAND', command, delaySeconds: 0 }];
     const definition = { id: `/seed-${seed}`, cmd, cpus: 0.01, mem: 8, healthChecks };
     mkdirSync(context, { recursive: true });

@@ -10,6 +10,7 @@ import type { PlannedRecord } from '../../src/cluster/state/record.ts';
 import { fromStoredNames } from '../../src/cluster/state/stored-names.ts';
 import type { Allocation } from '../../src/plan/types.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
+import { sleep } from '../../src/support/async/retry.ts';
 import { httpCall, httpJson } from '../../src/support/http/client.ts';
 import { askAs, refusals } from '../docker/ask-as.ts';
 import { freePorts } from '../support/free-ports.ts';
@@ -68,12 +69,18 @@ describe('a cluster that gets a load balancer', () => {
   }
 
   /** Sends GETs and POSTs through two ports until the work is done. @returns the different responses */
-  async function underLoad(work: () => Promise<unknown>, bodies = [undefined, 'order']): Promise<string[]> {
+  async function underLoad(
+    work: () => Promise<unknown>,
+    bodies = [undefined, 'order'],
+    pauseMs = 0,
+  ): Promise<string[]> {
     const responses = new Set<string>();
     let isDone = false;
     const keepAsking = async (url: string, body: string | undefined) => {
-      do responses.add(await fetchText(url, body).catch(String));
-      while (!isDone);
+      do {
+        responses.add(await fetchText(url, body).catch(String));
+        if (pauseMs > 0) await sleep(pauseMs);
+      } while (!isDone);
     };
     const clients = [serviceUrl(), browserUrl()].flatMap((url) => bodies.map((body) => keepAsking(url, body)));
     await work().finally(() => (isDone = true));
@@ -84,9 +91,9 @@ describe('a cluster that gets a load balancer', () => {
   beforeAll(async () => {
     workspace = await createWorkspace();
     [servicePort] = (await freePorts(1)) as [number];
-    await workspace.spawn('up', '--no-samples', '--json').json();
+    await workspace.run('up', '--no-samples', '--json').json();
     writeFileSync(join(workspace.folder, 'devcluster.yml'), 'samples: false\nloadBalancer: true\n');
-    await workspace.spawn('up', '--json').json();
+    await workspace.run('up', '--json').json();
     const stored = JSON.parse(readFileSync(join(paths().folder, 'cluster.json'), 'utf8'));
     allocation = (fromStoredNames(stored) as PlannedRecord).allocation;
     await deploy('one');
@@ -130,12 +137,12 @@ describe('a cluster that gets a load balancer', () => {
         [named, balancerUrl, balancerUrl.replace('http', 'https')].map((url) => fetchLocalStatus(workspace, url)),
       );
     expect(await fetchAll()).toEqual([200, 200, 200]);
-    await workspace.spawn('node', 'kill', 'node-1', '--json').json();
+    await workspace.run('node', 'kill', 'node-1', '--json').json();
     try {
       await expect.poll(fetchAll, { interval: 250 }).toEqual([200, 200, 200]);
       expect(await findUrls()).toMatchObject({ named, balancerUrl });
     } finally {
-      await workspace.spawn('start', 'node-1', '--json').json();
+      await workspace.run('start', 'node-1', '--json').json();
     }
     const firstApi = `http://${allocation.nodes[0]!.address}:${allocation.nodes[0]!.ports['load-balancer']}`;
     await expect.poll(async () => (await httpJson(`${firstApi}/failover`)).json).toMatchObject({ hasPort: true });
@@ -146,11 +153,15 @@ describe('a cluster that gets a load balancer', () => {
     const listTasks = async () =>
       (await workspace.run('apps', '--json').json<{ tasks: { id: string; node: string }[] }[]>())[0]!.tasks;
     const [{ node }] = (await listTasks()) as [{ id: string; node: string }];
-    const responses = await underLoad(async () => {
-      await workspace.spawn('node', 'pause', node, '--json').json();
+    const freeze = async () => {
+      await workspace.run('node', 'pause', node, '--json').json();
       const countOthers = async () => (await listTasks()).filter((task) => task.node !== node).length;
       await expect.poll(countOthers, { interval: 500, timeout: 120_000 }).toBe(2);
-    }, [undefined]).finally(() => workspace.spawn('node', 'resume', node, '--json').json());
+    };
+    // Unlike the end of an instance, this lasts for seconds, so the clients can pause between requests.
+    const responses = await underLoad(freeze, [undefined], 20).finally(() =>
+      workspace.run('node', 'resume', node, '--json').json(),
+    );
     expect(responses).toEqual([expect.stringMatching(/^200 \w+ 0$/)]);
   });
 });
