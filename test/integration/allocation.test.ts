@@ -7,6 +7,7 @@ import { createWorkspace, type Workspace } from './workspace.ts';
 
 /** Somebody without rights: where the tests are root's, a user whom the password file doesn't know. */
 const plain = process.getuid?.() === 0 ? { uid: 54_321 } : {};
+const another = process.getuid?.() === 0 ? { uid: 54_320 } : {};
 const noNamespaces = skipped(canHaveOwnNetwork(), 'a taken standard port', 'needs root, ip and overlayfs');
 
 interface Status {
@@ -59,25 +60,16 @@ async function expectNothingLeft(workspace: Workspace): Promise<void> {
   if (existsSync(workspace.stateHome)) expect(await readdir(workspace.stateHome)).toEqual([]);
 }
 
-describe('an unprivileged user', () => {
-  it('has a whole cluster with the samples, and leaves nothing behind', async () => {
-    const workspace = await createTrackedWorkspace(plain);
-    const { status, said } = await up(workspace);
-    const [pid] = status.nodes.flatMap(({ services }) => services.flatMap((service) => service.pid ?? []));
-    if (plain.uid !== undefined && pid !== undefined) expect((await stat(`/proc/${pid}`)).uid).toBe(plain.uid);
-    const [address, port] = status.endpoints.dns!.split(':');
-    // In a block no port is the standard one, which needs no explanation.
-    if (address !== '127.0.0.1' && port !== '53') expect(said).toContain('Port 53 (dns)');
-    await expectNothingLeft(workspace);
-  });
-});
-
-describe('nodes that share 127.0.0.1', () => {
-  it('carry a cluster with the samples, beside one whose nodes have an address each', async () => {
+describe('unprivileged users', () => {
+  it('have whole clusters with the samples, at 127.0.0.1 and with an address for each node, and leave nothing behind', async () => {
     const shared = await createTrackedWorkspace(plain, 'port-blocks');
     const first = await up(shared);
-    const own = await createTrackedWorkspace({}, 'per-node');
+    const own = await createTrackedWorkspace(another, 'per-node');
     const second = await up(own);
+    const [pid] = second.status.nodes.flatMap(({ services }) => services.flatMap((service) => service.pid ?? []));
+    if (another.uid !== undefined && pid !== undefined) expect((await stat(`/proc/${pid}`)).uid).toBe(another.uid);
+    if (!second.status.endpoints.dns!.endsWith(':53')) expect(second.said).toContain('Port 53 (dns)');
+
     expect(new Set(first.status.nodes.map(({ address }) => address))).toEqual(new Set(['127.0.0.1']));
     expect(second.status.nodes.map(({ address }) => address)).not.toContain('127.0.0.1');
     const ports = ({ apps }: { apps: App[] }) => apps.flatMap(({ tasks }) => tasks.flatMap((task) => task.ports));
@@ -96,7 +88,7 @@ describe.skipIf(noNamespaces)('another program on 0.0.0.0:8080', () => {
     onTestFinished(() => network.close());
     const pid = await network.occupyPort(8080);
     const workspace = await createTrackedWorkspace({ prefix: network.prefix }, 'per-node');
-    const { code, stderr } = await workspace.spawn('up');
+    const { code, stderr } = await workspace.spawn('up', '--no-samples');
     expect(code, stderr).toBe(0);
     expect(stderr).toContain('Port 8080 (marathon) is in use by');
     expect(stderr).toContain(`(process ${pid})`);
