@@ -10,7 +10,10 @@ import { deployDataPod, deployPod } from './pods.ts';
 import { seesEverything } from './sights.ts';
 import { createUser, type Machine, type User } from './user.ts';
 
-/** Deploys without starting a process for each command, which would take longer than the steps of a short day. */
+/**
+ * Deploys in the test's process where the workspace allows that, and checks nothing in between. Otherwise the
+ * preparation would take longer than the steps of a short day.
+ */
 const inProcess = (user: User): User => ({
   ...user,
   async does(...args) {
@@ -26,7 +29,7 @@ export async function playDay(machine: Machine, commands: Iterable<Step>): Promi
   try {
     if (user.laptop) await joinNetwork(known, user.laptop);
     await user.does('up', '--no-samples');
-    const preparing = machine === 'process' ? inProcess(user) : user;
+    const preparing = machine === 'docker' ? user : inProcess(user);
     const all = [
       ...kinds.map((kind) => deploy(known, preparing, kind, 2)),
       deployGroup(known, preparing, 2),
@@ -35,8 +38,9 @@ export async function playDay(machine: Machine, commands: Iterable<Step>): Promi
       addEntry(known, preparing),
     ];
     for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason;
+    await user.seesProcesses('after the first deployments');
     await fc.asyncModelRun(() => ({ model: known, real: user }), commands);
-    if (!known.stopped) await seesEverything(known, user);
+    if (!known.stopped && !known.isChecked) await seesEverything(known, user);
   } finally {
     await user.does('down');
     const left = processesNaming(`${user.workspace.environment.XDG_STATE_HOME}/devcluster`);

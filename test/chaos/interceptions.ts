@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import fc from 'fast-check';
-import { observe } from '../integration/observe.ts';
 import { interceptForIde, signalAndWait } from '../support/interception.ts';
 import { isWhole, type Known, type Step, step } from './known.ts';
 import { bringAway } from './nodes.ts';
@@ -22,12 +21,12 @@ interface Plan {
 }
 
 interface ListedApp {
-  id: string;
   tasks: { state: string; host: string; ports: number[] }[];
 }
 
+/** Queries Marathon, since `apps` waits several seconds for a paused node. */
 const findApp = async (user: User, id: string) =>
-  (await observe(user.workspace).apps<ListedApp>()).find((app) => app.id === id);
+  (await user.asks<{ app?: ListedApp }>('MARATHON_URL', `/v2/apps${id}`)).app;
 
 /** Checks that every instance of the app leads to the local program. */
 function seesLocalProgram(known: Known, user: User, id: string): Promise<void> {

@@ -28,6 +28,8 @@ export interface Known {
   cpus: number;
   /** The number of the network that the laptop is in. */
   network: number;
+  /** Whether the last step has ended by checking the whole cluster. */
+  isChecked: boolean;
 }
 
 export const newCluster = (): Known => ({
@@ -38,6 +40,7 @@ export const newCluster = (): Known => ({
   changes: 0,
   cpus: 4,
   network: 0,
+  isChecked: false,
 });
 
 export type Step = fc.AsyncCommand<Known, User>;
@@ -52,6 +55,7 @@ export function step(
     check: canMeet,
     toString: () => text,
     async run(known, user) {
+      known.isChecked = false;
       const begun = performance.now();
       const note = (what: string) => user.notes(`${((performance.now() - begun) / 1000).toFixed(1)} s  ${what}`);
       await run(known, user).catch((error: unknown) => {

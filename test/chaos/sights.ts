@@ -35,9 +35,11 @@ export async function seesEverything(known: Known, user: User): Promise<void> {
   for (const [id, { firstRow, instances }] of expected)
     if (firstRow !== undefined && instances > 0)
       await user.sees(`the data of ${id}`, async () => {
-        const { stdout } = await user.does('exec', id, '--', 'head', '-n1', 'data/rows');
+        const { stdout } = await user.fails(0, 'exec', id, '--', 'head', '-n1', 'data/rows');
         return stdout.trim() === `${firstRow}` ? undefined : `begins with ${stdout} instead of ${firstRow}`;
       });
+  await user.seesProcesses('after reading the data');
+  known.isChecked = true;
 }
 
 interface Seen {

@@ -27,6 +27,8 @@ export interface User {
   notes(text: string): void;
   /** Runs a command that has to succeed, and checks that each task that is then reported as running has a process. */
   does(...args: string[]): Promise<Result>;
+  /** Checks that each task that is reported as running has a process. */
+  seesProcesses(when: string): Promise<void>;
   /** Runs a command that has to end with that code. */
   fails(code: number, ...args: string[]): Promise<Result>;
   /** Runs a command that may fail, but not by an error that devcluster doesn't know. */
@@ -63,10 +65,12 @@ export async function createUser(machine: Machine): Promise<User> {
     async does(...args) {
       const result = await user.fails(0, ...args);
       const isOff = args[0] === 'down' || args.join(' ') === 'stop';
-      // A task that has just ended is reported as running for a moment. Containers' processes may be in another machine.
-      if (!isOff && machine !== 'docker')
-        await user.sees(`after ${args.join(' ')}`, () => findTaskWithoutProcess(user));
+      if (!isOff) await user.seesProcesses(`after ${args.join(' ')}`);
       return result;
+    },
+    async seesProcesses(when) {
+      // A task that has just ended is reported as running for a moment. Containers' processes may be in another machine.
+      if (machine !== 'docker') await user.sees(when, () => findTaskWithoutProcess(user));
     },
     async fails(code, ...args) {
       const result = await workspace.spawn(...args, ...(patient.has(args[0]) ? ['--timeout', '900'] : []));
@@ -97,12 +101,12 @@ export async function createUser(machine: Machine): Promise<User> {
     },
     async sees(what, complaint) {
       const end = performance.now() + limitMs;
-      for (;;) {
+      for (let pauseMs = 250; ; pauseMs = Math.min(1.5 * pauseMs, 1000)) {
         const found = await complaint().catch((error: unknown) => String(error));
         if (found === undefined) return;
         if (performance.now() > end) throw new Error(`${what}: ${found}`);
         services = undefined;
-        await sleep(250);
+        await sleep(pauseMs);
       }
     },
   };
