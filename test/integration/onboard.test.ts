@@ -48,7 +48,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
 
   it('deploys the samples of a new cluster after it has asked for a secret', async ({ workspace: fresh }) => {
     const write = (name: string, content: object) => writeFile(join(fresh.folder, name), JSON.stringify(content));
-    await write('devcluster.yml', { version: 1, samples: true, apps: ['marathon.json'] });
+    await write('devcluster.yml', { version: 1, nodes: 1, samples: true, apps: ['marathon.json'] });
     await write('marathon.json', { id: '/job', cmd: 'sleep 1000', cpus: 0.1, mem: 16, env: { A: '{{secret.A}}' } });
     const terminal = openTerminal([process.execPath, bin, 'onboard'], { cwd: fresh.folder, env: fresh.environment });
     await terminal.sees('Value of A:');
@@ -117,8 +117,10 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
 async function writeProject(folder: string, file: string): Promise<void> {
   const config = { version: 1, nodes: 1, samples: false, engine: 'embedded', apps: [file] };
   const app = { id: '/shop/checkout-service', cmd: 'cd {{folder}} && exec sleep 1000', cpus: 0.1, mem: 16 };
+  // Without a health check, each deployment waits to see whether the task stays up.
+  const healthChecks = [{ protocol: 'COMMAND', command: { value: 'true' } }];
   await writeFile(join(folder, 'devcluster.yml'), JSON.stringify(config));
-  await writeFile(join(folder, file), JSON.stringify(app));
+  await writeFile(join(folder, file), JSON.stringify({ ...app, healthChecks }));
 }
 
 it('adds no example to the configured apps, and suggests commands that fit them', async ({ workspace }) => {

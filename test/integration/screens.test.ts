@@ -112,8 +112,13 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
   });
 
   it("`deploy --watch` prints a crashed app's trace once", async () => {
-    saveApp('tracing', { cmd: 'seq -f frame-%g 3 >&2; exit 1' });
+    // Without a backoff, all tasks could end before their output is followed. So the first one waits until it is shown.
+    const flag = join(workspace.folder, 'trace-is-shown');
+    const cmd = `seq -f frame-%g 3 >&2; until [ -e '${flag}' ]; do sleep 0.2; done; exit 1`;
+    saveApp('tracing', { cmd, backoffSeconds: 0 });
     const watch = typist.start('exec devcluster deploy --watch tracing.json');
+    await watch.sees('frame-3');
+    writeFileSync(flag, '');
     await watch.sees(/error: The deployment of \/tracing fails:.*hint: /s);
     watch.type(ctrlC);
     const screen = await typist.finish(watch, 130);
