@@ -61,7 +61,7 @@ describe.skipIf(
 
   beforeAll(async () => {
     workspace = await createWorkspace();
-    [browser] = await Promise.all([startBrowser(), workspace.spawn('up', '--no-samples', '--json').json()]);
+    [browser] = await Promise.all([startBrowser(), workspace.run('up', '--no-samples', '--json').json()]);
     ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
     marathon = (await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>()).endpoints.marathon;
     context = await newContext(browser);
@@ -100,7 +100,19 @@ describe.skipIf(
     expect(answer.ok, await answer.text()).toBe(true);
   }
 
-  const deploy = (app: { id: string } & Record<string, unknown>) => ask('POST', 'apps', app);
+  /** Removes an app when the test ends, since the nodes and all later pages would spend time on it. */
+  function removeAfterTest(id: string): void {
+    onTestFinished(async () => {
+      const response = await fetch(`${marathon}/v2/apps${id}?force=true`, { method: 'DELETE' });
+      expect([200, 404], await response.text()).toContain(response.status);
+    });
+  }
+
+  async function deploy(app: { id: string } & Record<string, unknown>): Promise<void> {
+    await ask('POST', 'apps', app);
+    removeAfterTest(app.id);
+  }
+
   const seen = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor();
 
   describe('during a crash loop', () => {
@@ -110,7 +122,7 @@ describe.skipIf(
     let watching: ReturnType<typeof watchAndClose>;
 
     beforeAll(async () => {
-      await deploy(crashing);
+      await ask('POST', 'apps', crashing);
       // A process of their own, so that other pages don't hold up their drawing.
       const own = await newContext(browser);
       const watched: Page[] = [];
@@ -250,7 +262,7 @@ describe.skipIf(
     const [, ...command] = (await dialog.locator('code').innerText()).split(' ');
     await dialog.getByRole('button', { name: 'Remove' }).click();
     await dialog.waitFor({ state: 'hidden' });
-    await workspace.spawn(...command, '--json').json();
+    await workspace.run(...command, '--json').json();
     expect((await workspace.spawn('exec', '/kept/db', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
   });
 
@@ -314,6 +326,7 @@ describe.skipIf(
 
     it('that is saved late doesn’t take its writer away from another page, but reports a failure there', async () => {
       const page = await visit('#/new');
+      removeAfterTest('/late');
       const saving: Route[] = [];
       await page.route(/\/marathon\/v2\/apps$/, async (route) => void saving.push(route));
       await writeDefinition(page, { id: '/late', ...sleeper });
@@ -422,7 +435,6 @@ describe.skipIf(
     });
 
     it('has the same number of crashes on its page as on the Activity page', async () => {
-      onTestFinished(() => ask('DELETE', 'apps/twins?force=true'));
       await deploy({ ...sleeper, id: '/twins', cmd: 'sleep 2; exit 3', instances: 2, backoffSeconds: 300 });
       const activity = await visit('#/activity');
       await activity.getByRole('button', { name: /^\/twins.* 2 crashes/ }).waitFor();
@@ -598,6 +610,7 @@ describe.skipIf(
 
   it('a filtered list is the same after a reload', async () => {
     await deploy({ id: '/filtered', ...sleeper, labels: { team: 'web' } });
+    await deploy({ id: '/other', ...sleeper });
     const page = await visit('#/apps?state=running&search=team%3Dweb');
     await page.getByRole('row', { name: /filtered .* running/ }).waitFor();
     expect(await page.getByRole('table', { name: '1 app' }).count()).toBe(1);
@@ -690,8 +703,8 @@ describe.skipIf(
     const page = await visit('#/nodes');
     const { hostname } = new URL(page.url());
     const name = (await page.getByRole('listitem').filter({ hasText: hostname }).getAttribute('aria-label'))!;
-    onTestFinished(async () => void (await workspace.spawn('node', 'heal', name)));
-    await workspace.spawn('node', 'partition', name);
+    onTestFinished(async () => void (await workspace.run('node', 'heal', name)));
+    await workspace.run('node', 'partition', name);
     await seen(page, `${name}, which serves this page, is cut off from the others.`);
     await page.waitForURL((to) => to.hostname !== hostname && to.hash === '#/nodes');
     await page.getByRole('region', { name: 'What happened' }).getByText(`${name} is cut off`).waitFor();
@@ -700,17 +713,18 @@ describe.skipIf(
   it('the death of a node is the reason for what its apps lack, and the page stays when all nodes are gone', async () => {
     const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 1 }];
     const constraints = [['node', 'LIKE', 'node-[23]']];
-    await deploy({ ...sleeper, id: '/moved', cmd: web(), healthChecks, constraints });
+    // This test stops the cluster, so its apps can't be removed afterwards.
+    await ask('POST', 'apps', { ...sleeper, id: '/moved', cmd: web(), healthChecks, constraints });
     const page = await visit('#/apps/%2Fmoved');
     await seen(page, '1 of 1 healthy');
     const row = await page.getByRole('row', { name: /healthy/ }).textContent();
     const node = /node-\d/.exec(row!)![0];
-    await deploy({ ...sleeper, id: '/unchecked', constraints: [['node', 'LIKE', node]] });
+    await ask('POST', 'apps', { ...sleeper, id: '/unchecked', constraints: [['node', 'LIKE', node]] });
     const list = await visit('#/apps?search=unchecked');
     await list.getByRole('row', { name: new RegExp(`unchecked .* running 1 of 1 .* ${node}`) }).waitFor();
     // Marathon learns it later.
     await list.route(/\/marathon\//, (route) => route.abort());
-    await workspace.spawn('node', 'kill', node);
+    await workspace.run('node', 'kill', node);
     await list
       .getByRole('row', { name: new RegExp(`unchecked .* starting 0 of 1 .* rescheduled: ${node} is unreachable`) })
       .waitFor();
@@ -724,7 +738,7 @@ describe.skipIf(
     const refusals = page.getByRole('list', { name: 'Nodes that can’t take it' });
     await refusals.getByText(`${node} doesn’t answer`).waitFor();
     await page.getByRole('link', { name: 'Apps' }).click();
-    await workspace.spawn('stop');
+    await workspace.run('stop');
     await seen(page, 'The cluster doesn’t answer');
     await page.getByRole('link', { name: 'moved' }).first().click();
     await page.getByRole('heading', { name: 'moved' }).waitFor();
