@@ -113,7 +113,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect(code, stdout + stderr).toBe(0);
     expect(stderr).toContain(`image ${image()}:${commit} built`);
     expect(await tasks()).toEqual(before);
-    expect(await workspace.spawn('diff', '--image', image(), '--json').json()).toMatchObject({
+    expect(await workspace.run('diff', '--image', image(), '--json').json()).toMatchObject({
       changes: [{ id: '/shop/web', change: 'none' }],
     });
     await write('word', 'third\n');
@@ -137,7 +137,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     await write('greeting', 'from my folder\n');
     const mounted = (hostPath: string) => ({
       id: '/mounted',
-      cmd: 'cd /app && cat greeting; exec sleep 1000',
+      cmd: 'cd /app && cat greeting; trap exit TERM; sleep 1000 & wait',
       cpus: 0.1,
       mem: 32,
       container: {
@@ -153,7 +153,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect((await workspace.spawn('exec', 'app:/mounted', '--', 'cat', '/app/greeting')).stdout).toBe(
       'from my folder\n',
     );
-    await workspace.spawn('remove', '/mounted', '--json').json();
+    await workspace.run('remove', '/mounted', '--json').json();
     // For the engine, this is a folder of its own process.
     const here = `/proc/self/task/${process.pid}`;
     const record = await readFile(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'), 'utf8');

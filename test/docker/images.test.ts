@@ -415,7 +415,7 @@ describe.skipIf(none)('images of real programs', () => {
       expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('2 of 2 images were pulled') });
       for (const reference of references) expect(stderr).toContain(`✔ Pulling ${reference}`);
       const after = await workspace
-        .spawn('images', 'list', '--json')
+        .run('images', 'list', '--json')
         .json<{ images: { here: boolean; digest: string; pinned: string }[] }>();
       for (const { here, digest, pinned } of after.images) expect([here, pinned]).toEqual([true, digest]);
     });
@@ -437,7 +437,7 @@ describe.skipIf(none)('images of real programs', () => {
       };
       const pull = async () => (await workspace.spawn('images', 'pull', '--json').json<{ images: object[] }>()).images;
       const listComposeImages = async () => {
-        await workspace.spawn('generate', 'compose', '--output', 'compose.yml', '--json').json();
+        await workspace.run('generate', 'compose', '--output', 'compose.yml', '--json').json();
         return new Set((await readFile(join(workspace.folder, 'compose.yml'), 'utf8')).match(/mesos-mini:[\w.-]+/g));
       };
 
@@ -494,7 +494,7 @@ describe.skipIf(none)('images of real programs', () => {
         }
         const config = { runtime: 'docker', engine: 'auto', nodes: 1, images, apps };
         await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));
-        await workspace.spawn('images', 'pull', '--json').json();
+        await workspace.run('images', 'pull', '--json').json();
         return () => workspace.with({ env: { DEVCLUSTER_ENGINE: 'auto' } }).spawn('run', '--', 'true');
       };
 

@@ -46,7 +46,7 @@ describe.skipIf(none)('a single node in Docker', () => {
     const file = join(workspace.folder, 'app.json');
     const args = ['/usr/local/bin/node', '-e', script];
     await writeFile(file, JSON.stringify({ id, args, cpus: 0.1, mem: 32, portDefinitions: [{ port: 0 }] }));
-    await workspace.spawn('deploy', file, '--json').json();
+    await workspace.run('deploy', file, '--json').json();
     onTestFinished(async () => void (await fetch(`${made.endpoints?.marathon}/v2/apps${id}`, { method: 'DELETE' })));
     const [task] = (await workspace.run('apps', '--json').json<App[]>()).find((app) => app.id === id)!.tasks;
     // On Linux, `apps` has the node's address, where the forwarder isn't asked.
@@ -128,15 +128,19 @@ describe.skipIf(none)('a single node in Docker', () => {
       expose: '80',
     };
     await workspace
-      .spawn(
+      .run(
         'deploy',
-        await defineContainer('/names', 'cat /etc/hosts /etc/resolv.conf; exec sleep 999', parameters),
+        await defineContainer(
+          '/names',
+          'cat /etc/hosts /etc/resolv.conf; trap exit TERM; sleep 999 & wait',
+          parameters,
+        ),
         '--json',
       )
       .json();
     const output = async () => (await workspace.spawn('logs', '/names')).stdout;
     await expect
-      .poll(output, { timeout: 20_000 })
+      .poll(output, { timeout: 20_000, interval: 250 })
       .toMatch(/localhost.*127\.0\.0\.9\tledger\.test.*nameserver .*search shop\.test/s);
   });
 
@@ -145,10 +149,17 @@ describe.skipIf(none)('a single node in Docker', () => {
       { protocol: 'COMMAND', command: { value: 'curl localhost' }, intervalSeconds: 1, delaySeconds: 0 },
     ];
     await workspace
-      .spawn('deploy', await defineContainer('/checked', 'exec sleep 999', {}, { healthChecks }), '--no-wait', '--json')
+      .run(
+        'deploy',
+        await defineContainer('/checked', 'trap exit TERM; sleep 999 & wait', {}, { healthChecks }),
+        '--no-wait',
+        '--json',
+      )
       .json();
-    const apps = async () => (await workspace.spawn('apps')).stdout;
-    await expect.poll(apps, { timeout: 30_000 }).toMatch(/`curl localhost` exited with 127: .*curl: .*not found/);
+    const apps = async () => (await workspace.run('apps')).stdout;
+    await expect
+      .poll(apps, { timeout: 30_000, interval: 250 })
+      .toMatch(/`curl localhost` exited with 127: .*curl: .*not found/);
   });
 
   it('delivers every byte that a job with an image writes', async () => {
@@ -191,7 +202,7 @@ describe.skipIf(none)('a single node in Docker', () => {
       start('echo $MESOS_CONTAINER_NAME; until [ -e /go ]; do sleep 0.1; done; echo after'),
       start("trap 'exit 1' TERM; exec 3<&0; (cat <&3; echo complete) & wait", '--stdin'),
     ]);
-    await workspace.spawn('restart', 'mesos-agent', '--json').json();
+    await workspace.run('restart', 'mesos-agent', '--json').json();
     await testEngine.exec(writer.firstLine, ['/bin/sh', '-c', ': >/go']);
     expect(await writer.ended).toEqual({ stdout: `${writer.firstLine}\nafter\n`, stderr: '' });
     expect(await reader.ended).toMatchObject({
@@ -208,8 +219,8 @@ describe.skipIf(none)('a single node in Docker', () => {
       { ...polite, id: '/container', container: { type: 'MESOS' }, networks: [{ mode: 'container/bridge' }] },
     ];
     await writeFile(join(workspace.folder, 'apps.json'), JSON.stringify(apps));
-    await workspace.spawn('deploy', 'apps.json', '--json').json();
-    await workspace.spawn('stop', '--json').json();
+    await workspace.run('deploy', 'apps.json', '--json').json();
+    await workspace.run('stop', '--json').json();
     await workspace.spawn('start', '--json').json();
 
     const states = async () => {
@@ -220,7 +231,7 @@ describe.skipIf(none)('a single node in Docker', () => {
     await expect
       .poll(states, { timeout: 30_000 })
       .toEqual(['TASK_KILLED', 'TASK_KILLED', 'TASK_RUNNING', 'TASK_RUNNING']);
-    expect((await workspace.spawn('apps')).stdout).not.toContain('exited with 0');
+    expect((await workspace.run('apps')).stdout).not.toContain('exited with 0');
   });
 
   it('shows in its status why it has ended', async () => {
@@ -229,7 +240,7 @@ describe.skipIf(none)('a single node in Docker', () => {
     // From its next start on, this container's host has an unhandled error on SIGUSR2.
     const fault = `process.on('SIGUSR2', () => { throw new Error('a bug'); });`;
     await testEngine.exec(Id, ['/bin/sh', '-c', 'printf "\\n%s\\n" "$0" >> "$1"', fault, imagePaths.host]);
-    const killed = await workspace.spawn('node', 'kill', 'node-1', '--json').json<StatusDocument>();
+    const killed = await workspace.run('node', 'kill', 'node-1', '--json').json<StatusDocument>();
     expect(killed.nodes[0]?.failure).toMatchObject({ cause: 'killed', restart: 'none' });
     expect((await workspace.spawn('start', '--json').json<StatusDocument>()).nodes[0]).not.toHaveProperty('failure');
 
@@ -307,7 +318,7 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
   });
 
   it('starts at the same ports right after it was stopped', async () => {
-    await workspace.spawn('stop', '--json').json();
+    await workspace.run('stop', '--json').json();
     expect((await workspace.spawn('up', '--no-samples', '--json').json<StatusDocument>()).endpoints).toEqual(
       status.endpoints,
     );

@@ -98,8 +98,8 @@ describe.skipIf(none).each(['on this machine', 'in a virtual machine'])(
       // No app has this name, so the response doesn't depend on which tasks are paused.
       const url = `https://unknown.${new URL(apps.find(({ balancerUrl }) => balancerUrl)!.balancerUrl!).host}/`;
       expect(await fetchLocalStatus(workspace, url)).toBe(503);
-      await workspace.spawn('node', 'pause', 'node-1', '--json').json();
-      onTestFinished(() => workspace.spawn('node', 'resume', 'node-1', '--json').json<void>());
+      await workspace.run('node', 'pause', 'node-1', '--json').json();
+      onTestFinished(() => workspace.run('node', 'resume', 'node-1', '--json').json<void>());
       const readStatus = async () => (await workspace.run('status')).stdout.replace(/\s+/g, ' ');
       if (engine) await expect.poll(readStatus, { interval: 500 }).toContain('publishes that port only for node-1');
       else await expect.poll(() => fetchLocalStatus(workspace, url), { interval: 500 }).toBe(503);

@@ -121,7 +121,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
       join(workspace.folder, `${id.slice(1)}.json`),
       JSON.stringify({ ...definition, constraints: [['node', 'UNIQUE']] }),
     );
-    return workspace.spawn('deploy', `${id.slice(1)}.json`, '--json').json<{ deployments: { state: string }[] }>();
+    return workspace.run('deploy', `${id.slice(1)}.json`, '--json').json<{ deployments: { state: string }[] }>();
   };
 
   beforeAll(async () => {
@@ -280,7 +280,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
       healthChecks: [{ protocol: 'MESOS_TCP', portIndex: 0, intervalSeconds: 1, gracePeriodSeconds: 60 }],
     };
     await writeFile(join(workspace.folder, 'boxed.json'), JSON.stringify(definition));
-    await workspace.spawn('deploy', 'boxed.json', '--json').json();
+    await workspace.run('deploy', 'boxed.json', '--json').json();
     const boxed = await app('/boxed');
     expect(boxed?.tasks).toHaveLength(2);
     for (const { host, ports } of boxed?.tasks ?? [])
@@ -293,7 +293,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
       const { answers } = await workspace.spawn('dns', 'boxed.marathon.mesos', '--json').json<{ answers: unknown[] }>();
       expect(answers).toHaveLength(2);
     });
-    await workspace.spawn('remove', '/boxed', '--json').json();
+    await workspace.run('remove', '/boxed', '--json').json();
   });
 
   it.skipIf(withoutMesos)("keeps a Docker app's persistent volume when its task restarts", async () => {
@@ -301,7 +301,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
       id: '/data/stateful',
       role: 'data',
       // It counts the starts that the volume has seen, by its absolute path and through the sandbox.
-      cmd: 'echo start >>/state/log; echo "starts: $(grep -c . /state/log) $(grep -c . $MESOS_SANDBOX/data/log)"; exec sleep 3600',
+      cmd: 'echo start >>/state/log; echo "starts: $(grep -c . /state/log) $(grep -c . $MESOS_SANDBOX/data/log)"; trap exit TERM; sleep 3600 & wait',
       cpus: 0.1,
       mem: 32,
       taskKillGracePeriodSeconds: 1,
@@ -317,19 +317,19 @@ describe.skipIf(none)('a cluster of real programs', () => {
     };
     await writeFile(join(workspace.folder, 'stateful.json'), JSON.stringify(definition));
     const logs = async () => (await workspace.spawn('logs', '/data/stateful')).stdout;
-    await workspace.spawn('deploy', 'stateful.json', '--json').json();
+    await workspace.run('deploy', 'stateful.json', '--json').json();
     await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
-    await workspace.spawn('restart-app', '/data/stateful', '--json').json();
+    await workspace.run('restart-app', '/data/stateful', '--json').json();
     await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
-    await workspace.spawn('remove', '/data/stateful', '--json').json();
+    await workspace.run('remove', '/data/stateful', '--json').json();
   });
 
   it.skipIf(withoutGiven)("changes a group with subgroups, and removes apps that aren't listed any more", async () => {
     const app = (id: string, more = {}) => ({ id, cmd: 'exec sleep 3600', cpus: 0.1, mem: 32, ...more });
     const deployTree = async (groups: object[]) => {
       await writeFile(join(workspace.folder, 'tree.json'), JSON.stringify({ id: '/tree', groups }));
-      await workspace.spawn('deploy', 'tree.json', '--json').json();
-      const apps = await workspace.spawn('apps', '--json').json<(App & { instances: number })[]>();
+      await workspace.run('deploy', 'tree.json', '--json').json();
+      const apps = await workspace.run('apps', '--json').json<(App & { instances: number })[]>();
       return apps.filter(({ id }) => id.startsWith('/tree/')).map(({ id, instances }) => `${id} ${instances}`);
     };
     await deployTree([
@@ -338,7 +338,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     ]);
     const apps = await deployTree([{ id: 'a', apps: [app('one', { instances: 2 }), app('four')] }]);
     expect(apps.sort()).toEqual(['/tree/a/four 1', '/tree/a/one 2']);
-    await workspace.spawn('remove', '/tree', '--json').json();
+    await workspace.run('remove', '/tree', '--json').json();
   });
 
   it.skipIf(withoutStandIns)("connects Docker tasks of a real agent to the cluster's network", async () => {

@@ -49,7 +49,7 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
   });
 
   it('recovers after a node was killed and started', async () => {
-    await workspace.spawn('node', 'kill', 'node-2');
+    await workspace.run('node', 'kill', 'node-2');
     expect(stateOf(await observed.status(), 'node-2')).toBe('failed');
     const { code, stderr } = await workspace.spawn('start', 'node-2');
     expect(code, stderr).toBe(0);
@@ -57,9 +57,9 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
   });
 
   it('recovers a disconnected node with all of its programs', async () => {
-    await workspace.spawn('node', 'partition', 'node-3');
+    await workspace.run('node', 'partition', 'node-3');
     expect(stateOf(await observed.status(), 'node-3')).toBe('partitioned');
-    await workspace.spawn('node', 'heal', 'node-3');
+    await workspace.run('node', 'heal', 'node-3');
     await observed.statusUntil(({ state }) => state === 'running');
   });
 
@@ -99,8 +99,8 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
   it('keeps its data when it is stopped and started', async () => {
     const file = join(workspace.folder, 'app.json');
     await writeFile(file, JSON.stringify({ id: '/kept', cmd: 'sleep 1000', cpus: 0.1, mem: 32 }));
-    expect((await workspace.spawn('deploy', file)).code).toBe(0);
-    await workspace.spawn('stop');
+    expect((await workspace.run('deploy', file)).code).toBe(0);
+    await workspace.run('stop');
     expect((await workspace.spawn('start')).code).toBe(0);
     expect((await observed.apps()).map(({ id }) => id)).toEqual(['/kept']);
   });

@@ -70,7 +70,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it("has a console, which reaches services that the laptop can't", async () => {
-    const { url } = await workspace.spawn('open', '--json').json<{ url: string }>();
+    const { url } = await workspace.run('open', '--json').json<{ url: string }>();
     const look = async () => ((await (await fetch(`${url}/api/cluster`)).json()) as ConsoleCluster).nodes;
     const states = async () => (await look()).flatMap(({ services }) => services.map(({ state }) => state));
     await expect.poll(states).toEqual(Array(18).fill('running'));
@@ -166,11 +166,11 @@ describe.skipIf(none)('a cluster in Docker', () => {
     });
     const said = [...(await session.text()).matchAll(/"data":"([^"]*)"/g)].map(([, data = '']) => atob(data));
     expect(said.join('')).toBe('nobody\n/users\n');
-    await workspace.spawn('remove', '/users', '--json').json();
+    await workspace.run('remove', '/users', '--json').json();
   });
 
   it('is degraded while a node is down, and recovers when it is started', async () => {
-    await workspace.spawn('node', 'kill', 'node-2');
+    await workspace.run('node', 'kill', 'node-2');
     expect(nodeOf(await observed.status(), 'node-2').state).toBe('failed');
     expect((await workspace.spawn('start', 'node-2')).code).toBe(0);
     await whole();
@@ -178,7 +178,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it('stops and starts a single service, and only copies the status file of nodes with a silent one', async () => {
-    await workspace.spawn('stop', 'node-1/mesos-dns');
+    await workspace.run('stop', 'node-1/mesos-dns');
     const copies: string[] = [];
     const note = (message: unknown) => {
       const { path } = (message as { request: ClientRequest }).request;
@@ -217,7 +217,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
 
   it('starts a node that was stopped while disconnected', async () => {
     for (const command of [['node', 'partition'], ['stop'], ['start']])
-      expect((await workspace.spawn(...command, 'node-1')).code).toBe(0);
+      expect((await workspace.run(...command, 'node-1')).code).toBe(0);
     await whole();
   });
 
@@ -394,7 +394,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
 async function deploy(workspace: DockerWorkspace, app: object): Promise<void> {
   const file = join(workspace.folder, 'app.json');
   await writeFile(file, JSON.stringify(app));
-  const { code, stdout, stderr } = await workspace.spawn('deploy', file);
+  const { code, stdout, stderr } = await workspace.run('deploy', file);
   expect(code, stdout + stderr).toBe(0);
 }
 

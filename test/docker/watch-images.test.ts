@@ -40,7 +40,7 @@ it.skipIf(none)('deploy --watch removes only those of its own images that nothin
   await project.spawn('up', '--no-samples', '--json').json();
   await project.spawn('up', '-c', otherCluster, '--no-samples', '--json').json();
   save('earlier');
-  await project.spawn('deploy', '--json').json();
+  await project.run('deploy', '--json').json();
   const [earlier] = listNames();
 
   const { child, ended } = project.spawn('deploy', '--watch');
@@ -61,8 +61,8 @@ it.skipIf(none)('deploy --watch removes only those of its own images that nothin
   const committed = await deploy('committed');
   expect(await deploy('earlier')).toBe(earlier);
   const shared = await deploy('shared');
-  await project.spawn('deploy', '-c', otherCluster, '--json').json();
+  await project.run('deploy', '-c', otherCluster, '--json').json();
   await deploy('obsolete');
   const inHistory = [await deploy('previous'), await deploy('current')];
-  await expect.poll(listNames).toEqual([earlier, committed, shared, ...inHistory].sort());
+  await expect.poll(listNames, { interval: 250 }).toEqual([earlier, committed, shared, ...inHistory].sort());
 });
