@@ -7,7 +7,7 @@ import { httpJson } from '../../src/support/http/client.ts';
 import { signalPid } from '../../src/support/processes/process.ts';
 import { until } from '../support/eventually.ts';
 import { processesBelow } from '../support/task-processes.ts';
-import { type AppDocument, observe, type Status } from './observe.ts';
+import { type AppDocument, observe, type Status, untilSlowly } from './observe.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
@@ -52,7 +52,7 @@ async function failLeader(fault: string): Promise<Status> {
     app.tasks.filter(({ node, state }) => state === 'TASK_RUNNING' && node !== victim.name);
   const runningOf = (apps: readonly AppDocument[], name: string) =>
     apps.flatMap((app) => (app.id === name ? elsewhere(app) : [])).map(({ id }) => id);
-  const apps = await until(
+  const apps = await untilSlowly(
     // For a moment, no Marathon may lead.
     () => observed.apps().catch(() => []),
     (found) =>

@@ -1,17 +1,9 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
-import { observe } from './observe.ts';
+import { observe, untilSlowly } from './observe.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
-
-let workspace: Workspace;
-
-beforeAll(async () => {
-  workspace = await createWorkspace();
-  await workspace.run('up', '--no-samples', '--json').json();
-});
-afterAll(() => workspace.close());
 
 /** Each task adds its number to those of earlier tasks. */
 const keeper = {
@@ -23,67 +15,78 @@ const keeper = {
   container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
 };
 
-it('an app that is changed while its node is away has its data when the node is back', async () => {
-  // A new master would give the agents time to come back before it calls one unreachable.
-  const constraints = [['node', 'UNLIKE', await observe(workspace).leader('mesos-master')]];
-  await writeFile(join(workspace.folder, 'keeper.json'), JSON.stringify({ ...keeper, constraints }));
-  const deployed = await workspace.run('deploy', 'keeper.json');
-  expect(deployed.code, deployed.stderr).toBe(0);
-  const apps = () => workspace.run('apps', '--json').json<{ tasks: { node: string; state: string }[] }[]>();
-  const [before] = await apps();
-  const home = before!.tasks[0]!.node;
-  expect((await workspace.run('node', 'kill', home)).code).toBe(0);
-  await until(apps, ([app]) => app?.tasks[0]?.state === 'TASK_UNREACHABLE');
+describe('on a cluster of three nodes', () => {
+  let workspace: Workspace;
 
-  const restart = await workspace.spawn('restart-app', '/data/keeper', '--timeout', '3');
-  const why = `/data/keeper: its data is on ${home}, which is down: `;
-  expect([restart.code, restart.stderr]).toEqual([7, expect.stringContaining(why)]);
-  await writeFile(
-    join(workspace.folder, 'other.json'),
-    JSON.stringify({ ...keeper, constraints, env: { COLOR: 'red' } }),
-  );
-  const rolledBack = await workspace.run('deploy', 'other.json', '--rollback', '--timeout', '3');
-  const restored = `What ran before is restored, but waits. ${why}`;
-  expect([rolledBack.code, rolledBack.stderr]).toEqual([7, expect.stringContaining(restored)]);
-  for (const command of ['apps', 'status']) expect((await workspace.run(command)).stdout).toContain(why);
-  expect((await workspace.run('start', home)).code).toBe(0);
-  await until(apps, ([app]) => app?.tasks[0]?.state === 'TASK_RUNNING');
-  const output = await until(
-    () => workspace.spawn('logs', '/data/keeper'),
-    ({ stdout }) => stdout.includes('  2'),
-  );
-  expect(output.stdout.match(/(?<= {2})\d+$/gm)).toEqual(['1', '2']);
+  beforeAll(async () => {
+    workspace = await createWorkspace();
+    await workspace.run('up', '--no-samples', '--json').json();
+  });
+  afterAll(() => workspace.close());
+
+  it('an app that is changed while its node is away has its data when the node is back', async () => {
+    // A new master would give the agents time to come back before it calls one unreachable.
+    const constraints = [['node', 'UNLIKE', await observe(workspace).leader('mesos-master')]];
+    await writeFile(join(workspace.folder, 'keeper.json'), JSON.stringify({ ...keeper, constraints }));
+    const deployed = await workspace.run('deploy', 'keeper.json');
+    expect(deployed.code, deployed.stderr).toBe(0);
+    const apps = () => workspace.run('apps', '--json').json<{ tasks: { node: string; state: string }[] }[]>();
+    const [before] = await apps();
+    const home = before!.tasks[0]!.node;
+    expect((await workspace.run('node', 'kill', home)).code).toBe(0);
+    await untilSlowly(apps, ([app]) => app?.tasks[0]?.state === 'TASK_UNREACHABLE');
+
+    const restart = await workspace.spawn('restart-app', '/data/keeper', '--timeout', '3');
+    const why = `/data/keeper: its data is on ${home}, which is down: `;
+    expect([restart.code, restart.stderr]).toEqual([7, expect.stringContaining(why)]);
+    await writeFile(
+      join(workspace.folder, 'other.json'),
+      JSON.stringify({ ...keeper, constraints, env: { COLOR: 'red' } }),
+    );
+    const rolledBack = await workspace.run('deploy', 'other.json', '--rollback', '--timeout', '3');
+    const restored = `What ran before is restored, but waits. ${why}`;
+    expect([rolledBack.code, rolledBack.stderr]).toEqual([7, expect.stringContaining(restored)]);
+    for (const command of ['apps', 'status']) expect((await workspace.run(command)).stdout).toContain(why);
+    expect((await workspace.run('start', home)).code).toBe(0);
+    await until(apps, ([app]) => app?.tasks[0]?.state === 'TASK_RUNNING');
+    const output = await until(
+      () => workspace.spawn('logs', '/data/keeper'),
+      ({ stdout }) => stdout.includes('  2'),
+    );
+    expect(output.stdout.match(/(?<= {2})\d+$/gm)).toEqual(['1', '2']);
+  });
+
+  it('an app with data on three nodes goes on with two of them, and has the third one back with its data', async () => {
+    const trio = { ...keeper, id: '/data/trio', instances: 3, constraints: [['hostname', 'UNIQUE']] };
+    await writeFile(join(workspace.folder, 'trio.json'), JSON.stringify(trio));
+    const deployed = await workspace.run('deploy', 'trio.json');
+    expect(deployed.code, deployed.stderr).toBe(0);
+    const leader = await observe(workspace).leader('mesos-master');
+    const lost = ['node-1', 'node-2', 'node-3'].find((name) => name !== leader)!;
+    expect((await workspace.run('node', 'kill', lost)).code).toBe(0);
+    const states = async () => {
+      const apps = await workspace.run('apps', '--json').json<{ id: string; tasks: { state: string }[] }[]>();
+      return apps.find(({ id }) => id === trio.id)!.tasks.map(({ state }) => state);
+    };
+    await untilSlowly(states, (all) => all.includes('TASK_UNREACHABLE'));
+
+    expect(await workspace.run('scale', trio.id, '0')).toMatchObject({ code: 0 });
+    const back = await workspace.run('scale', trio.id, '3', '--timeout', '5');
+    expect([back.code, back.stderr]).toEqual([7, expect.stringContaining(`its data is on ${lost}, which is down: `)]);
+    expect((await states()).filter((state) => state === 'TASK_RUNNING')).toHaveLength(2);
+
+    expect((await workspace.run('start', lost)).code).toBe(0);
+    await until(states, (all) => all.filter((state) => state === 'TASK_RUNNING').length === 3);
+    const output = await until(
+      () => workspace.spawn('logs', trio.id),
+      ({ stdout }) => (stdout.match(/ {2}2$/gm) ?? []).length === 3,
+    );
+    expect(output.stdout.match(/(?<= {2})1$/gm)).toHaveLength(3);
+  });
 });
 
-it('an app with data on three nodes goes on with two of them, and has the third one back with its data', async () => {
-  const trio = { ...keeper, id: '/data/trio', instances: 3, constraints: [['hostname', 'UNIQUE']] };
-  await writeFile(join(workspace.folder, 'trio.json'), JSON.stringify(trio));
-  const deployed = await workspace.run('deploy', 'trio.json');
-  expect(deployed.code, deployed.stderr).toBe(0);
-  const leader = await observe(workspace).leader('mesos-master');
-  const lost = ['node-1', 'node-2', 'node-3'].find((name) => name !== leader)!;
-  expect((await workspace.run('node', 'kill', lost)).code).toBe(0);
-  const states = async () => {
-    const apps = await workspace.run('apps', '--json').json<{ id: string; tasks: { state: string }[] }[]>();
-    return apps.find(({ id }) => id === trio.id)!.tasks.map(({ state }) => state);
-  };
-  await until(states, (all) => all.includes('TASK_UNREACHABLE'));
-
-  expect(await workspace.run('scale', trio.id, '0')).toMatchObject({ code: 0 });
-  const back = await workspace.run('scale', trio.id, '3', '--timeout', '5');
-  expect([back.code, back.stderr]).toEqual([7, expect.stringContaining(`its data is on ${lost}, which is down: `)]);
-  expect((await states()).filter((state) => state === 'TASK_RUNNING')).toHaveLength(2);
-
-  expect((await workspace.run('start', lost)).code).toBe(0);
-  await until(states, (all) => all.filter((state) => state === 'TASK_RUNNING').length === 3);
-  const output = await until(
-    () => workspace.spawn('logs', trio.id),
-    ({ stdout }) => (stdout.match(/ {2}2$/gm) ?? []).length === 3,
-  );
-  expect(output.stdout.match(/(?<= {2})1$/gm)).toHaveLength(3);
-});
-
-it('`up` without the node that has the data of an app says so, and with it has the data again', async () => {
+// These tests have their own clusters, and much of their time is waiting.
+it.concurrent('`up` without the node that has the data of an app says so, and with it has the data again', async () => {
   const own = await createWorkspace();
   try {
     const configure = (...nodes: object[]) =>
@@ -108,7 +111,7 @@ it('`up` without the node that has the data of an app says so, and with it has t
   }
 });
 
-it('Ctrl-C while `up` deploys keeps the data that `down --keep-data` kept, and `down` removes read-only folders', async () => {
+it.concurrent('Ctrl-C while `up` deploys keeps the data that `down --keep-data` kept, and `down` removes read-only folders', async (test) => {
   // Root can remove anything.
   const own = await createWorkspace(process.getuid?.() === 0 ? { uid: 54322 } : {});
   const write = (name: string, content: object) => writeFile(join(own.folder, name), JSON.stringify(content));
@@ -124,7 +127,7 @@ it('Ctrl-C while `up` deploys keeps the data that `down --keep-data` kept, and `
     const { child, ended } = own.spawn('up');
     let said = '';
     child.stderr?.on('data', (text) => (said += text));
-    await expect.poll(() => said).toMatch(/\/waits.*waits:/);
+    await test.expect.poll(() => said).toMatch(/\/waits.*waits:/);
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
     expect(own.leftovers()).toEqual([]);
@@ -142,7 +145,7 @@ it('Ctrl-C while `up` deploys keeps the data that `down --keep-data` kept, and `
   }
 });
 
-it('`down --keep-data` and `up` apply `network.addresses` and `network.publish`, and keep the data', async () => {
+it.concurrent('`down --keep-data` and `up` apply `network.addresses` and `network.publish`, and keep the data', async () => {
   const own = await createWorkspace();
   const upWith = async (network: object) => {
     const nodes = [{ control: true }, { control: false }];

@@ -1,3 +1,4 @@
+import { sleep } from '../../src/support/async/retry.ts';
 import { until } from '../support/eventually.ts';
 import type { Workspace } from './workspace.ts';
 
@@ -17,6 +18,15 @@ export interface AppDocument {
   tasksRunning: number;
   tasksHealthy: number;
   tasks: { id: string; node?: string; state: string }[];
+}
+
+/** Like `until`, with longer pauses, for a change that takes seconds, such as a node's timeout. */
+export async function untilSlowly<T>(query: () => Promise<T>, satisfied: (result: T) => boolean): Promise<T> {
+  for (;;) {
+    const result = await query();
+    if (satisfied(result)) return result;
+    await sleep(500);
+  }
 }
 
 /** What tests look at while a cluster changes. */
