@@ -24,7 +24,7 @@ describe.skipIf(
 
   beforeAll(async () => {
     workspace = await createWorkspace();
-    [browser] = await Promise.all([startBrowser(), workspace.spawn('up', '--no-samples', '--json').json()]);
+    [browser] = await Promise.all([startBrowser(), workspace.run('up', '--no-samples', '--json').json()]);
     const { endpoints } = await workspace.run('status', '--json').json<{ endpoints: { marathon: string } }>();
     const headers = { 'Content-Type': 'application/json' };
     const made = await fetch(`${endpoints.marathon}/v2/apps`, {
@@ -211,7 +211,7 @@ describe.skipIf(
     await page.getByRole('link', { name: 'Cluster', exact: true }).click();
     const nodes = page.getByRole('listitem', { name: /^node-/ }).filter({ hasNotText: hostname });
     const other = nodes.filter({ has: page.getByRole('button', { name: 'Kill' }), hasNotText: 'failed' });
-    await workspace.spawn('node', 'kill', (await other.getAttribute('aria-label'))!, '--json').json();
+    await workspace.run('node', 'kill', (await other.getAttribute('aria-label'))!, '--json').json();
     await page.getByRole('region', { name: 'Outage' }).getByText('quorum').waitFor();
     await page.getByRole('link', { name: 'Apps' }).click();
     await page.getByText('No Marathon leads').waitFor();

@@ -52,8 +52,8 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     await write('devcluster.yml', { ...config, patches });
     await write('shop.json', { id: '/shop', apps: [web, ...others] });
     browser = await startBrowser();
-    await workspace.spawn('up', '--nodes', '1', '--json').json();
-    await workspace.spawn('deploy', 'shop.json', '--json').json();
+    await workspace.run('up', '--nodes', '1', '--json').json();
+    await workspace.run('deploy', 'shop.json', '--json').json();
     ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
     ({ balancerUrl } = await workspace.run('open', '/shop/web', '--json').json<{ balancerUrl: string }>());
     page = await (await newContext(browser)).newPage();
@@ -137,7 +137,7 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
 
     await write('devcluster.yml', config);
     await write('shop.json', { id: '/shop', apps: [{ ...web, mem: 32, constraints: [] }, ...others] });
-    await workspace.spawn('deploy', 'shop.json', '--json').json();
+    await workspace.run('deploy', 'shop.json', '--json').json();
     await expect.poll(listFacts).toEqual(names);
   });
 });

@@ -52,7 +52,7 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
   expect(outputOf('status')).toContain('node-3');
   expect(outputOf('devcluster env')).toContain('MARATHON_URL=');
 
-  await workspace.spawn('up', '--json').json();
+  await workspace.run('up', '--json').json();
   expect(await workspace.run('apps', '--json').json()).toContainEqual(expect.objectContaining({ id: '/my-app' }));
   expect(follow(block('openAndDown'))('open')).toContain('http://');
   expect(workspace.leftovers()).toEqual([]);
@@ -85,6 +85,7 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
       await save('app.json', definition);
       await workspace.run('deploy', join(workspace.folder, 'app.json'), '--json').json();
     };
+    const remove = async (id: string) => void (await workspace.run('remove', id, '--json').json());
     const logsOf = async (id: string) => (await workspace.spawn('logs', id)).stdout;
 
     beforeAll(async () => {
@@ -95,7 +96,10 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
     afterAll(() => workspace.close());
 
     it('the first app is deployed, changed and rolled back', async () => {
-      onTestFinished(() => void shell.run('rm -rf .git .gitignore && devcluster remove /hello'));
+      onTestFinished(() => {
+        shell.run('rm -rf .git .gitignore');
+        return remove('/hello');
+      });
       // The workspace also holds the cluster's state, which isn't a part of the reader's project.
       await save('.gitignore', '*\n!marathon.json\n!server.js\n');
       shell.run('git init -q && git -c user.name=t -c user.email=t@localhost commit -qm first --allow-empty');
@@ -124,14 +128,14 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
     });
 
     it('an app that is too large says what it needs, and runs once it is smaller', async () => {
-      onTestFinished(() => void shell.run('devcluster remove /large'));
+      onTestFinished(() => remove('/large'));
       await save('large.json', block('largeDefinition'));
       shell.replay(block('waitingApp'));
     });
 
     it('a deployment fails with the reason when its app crashes', async () => {
       await save('crash.json', block('crashDefinition'));
-      onTestFinished(() => void shell.run('devcluster remove /crash'));
+      onTestFinished(() => remove('/crash'));
       shell.replay(block('crashingApp'));
     });
 

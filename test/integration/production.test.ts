@@ -87,7 +87,7 @@ describe.skipIf(skippedWithout('python3', 'the guide to production definitions')
 
     it('is told of definitions in a subfolder that it has not named', async () => {
       await save('top', {});
-      const warningsOf = async (...paths: string[]) => (await workspace.spawn('init', '--from', ...paths)).stderr;
+      const warningsOf = async (...paths: string[]) => (await workspace.run('init', '--from', ...paths)).stderr;
       expect(await warningsOf('.')).toContain('count only if you name them or add --build:\n  marathon/api.json');
       expect(await warningsOf('.', 'marathon')).not.toContain('count only');
     });
@@ -95,7 +95,7 @@ describe.skipIf(skippedWithout('python3', 'the guide to production definitions')
     it('keeps its devcluster.yml, and is told what a further app needs', async () => {
       const before = await readConfig();
       const file = await save('extra', { requirePorts: true, ports: [31_400, 7777] });
-      const { code, stderr } = await workspace.spawn('init', '--from', file);
+      const { code, stderr } = await workspace.run('init', '--from', file);
       expect(code).toBe(6);
       expect(stderr).toContain('apps: [extra.json]\n\nnetwork:\n  fixedPorts:\n    - 7777 # for /extra\n');
       expect(await readConfig()).toBe(before);

@@ -73,32 +73,32 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
     const services = found.nodes.flatMap((node) => node.services);
     for (const { component, engine } of services) expect(engine).toBe(component === 'zookeeper' ? 'mesos' : 'embedded');
     expect(services.filter(({ component, leader }) => component === 'zookeeper' && leader)).toHaveLength(1);
-    expect((await workspace.spawn('deploy', 'app.json')).code).toBe(0);
+    expect((await workspace.run('deploy', 'app.json')).code).toBe(0);
     await untilTasksRun();
   });
 
   it('writes to the log of its service', async () => {
-    const { stdout } = await workspace.spawn('logs', 'node-1/zookeeper');
+    const { stdout } = await workspace.run('logs', 'node-1/zookeeper');
     expect(stdout).toContain('org.apache.zookeeper.server.quorum.QuorumPeerConfig');
   });
 
   it("can't be cut off from its peers: exit code 3", async () => {
-    const result = await workspace.spawn('node', 'partition', 'node-2', '--json');
+    const result = await workspace.run('node', 'partition', 'node-2', '--json');
     expect([result.code, JSON.parse(result.stdout).error.code]).toEqual([3, 'PARTITION_NOT_POSSIBLE']);
     expect((await status()).state).toBe('running');
   });
 
   it('is stopped and started with its node', async () => {
     const java = javaOf('node-3')!;
-    expect((await workspace.spawn('node', 'pause', 'node-3')).code).toBe(0);
+    expect((await workspace.run('node', 'pause', 'node-3')).code).toBe(0);
     expect(readStat(java)?.state).toBe('T');
-    expect((await workspace.spawn('node', 'resume', 'node-3')).code).toBe(0);
+    expect((await workspace.run('node', 'resume', 'node-3')).code).toBe(0);
     expect(readStat(java)?.state).not.toBe('T');
     await observed.statusUntil(({ state }) => state === 'running');
   });
 
   it('ends with its node, the others continue, and up repairs it', async () => {
-    expect((await workspace.spawn('node', 'kill', 'node-2')).code).toBe(0);
+    expect((await workspace.run('node', 'kill', 'node-2')).code).toBe(0);
     expect(javaOf('node-2')).toBeUndefined();
     const found = await observed.statusUntil(({ nodes }) =>
       ['zookeeper', 'mesos-master', 'marathon'].every((component) =>
@@ -129,7 +129,7 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
   });
 
   it('keeps its data while the cluster is stopped', async () => {
-    expect((await workspace.spawn('stop')).code).toBe(0);
+    expect((await workspace.run('stop')).code).toBe(0);
     expect(javaOf('node-1')).toBeUndefined();
     const { code, stderr } = await workspace.spawn('start');
     expect(code, stderr).toBe(0);
@@ -138,7 +138,7 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
 
   it("can't be replaced by another server in an existing cluster: exit code 6", async () => {
     await writeFile(join(workspace.folder, 'devcluster.yml'), 'version: 1\nsamples: false\n');
-    const other = await workspace.spawn('up', '--json');
+    const other = await workspace.run('up', '--json');
     await writeFile(join(workspace.folder, 'devcluster.yml'), configuration);
     expect([other.code, JSON.parse(other.stdout).error.code]).toEqual([6, 'CLUSTER_DIFFERS']);
   });
@@ -160,7 +160,7 @@ describe('where there is no Java', () => {
       expect([result.code, error.code]).toEqual([3, 'ZOOKEEPER_MISSING']);
       expect(error.message).toContain("no 'java'");
       expect(error.hint).toContain('ZOOKEEPER_HOME');
-      expect(JSON.parse((await bare.spawn('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
+      expect(JSON.parse((await bare.run('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
     } finally {
       await bare.close();
     }

@@ -115,7 +115,7 @@ describe('other data', () => {
     while (!(await restoreUntil(changes))) changes++;
     expect(changes).toBeGreaterThan(8);
     expect(await wordsOn(1)).toEqual(words);
-    expect(await workspace.spawn('trash', 'list', '/pods', '--json').json()).toMatchObject({
+    expect(await workspace.run('trash', 'list', '/pods', '--json').json()).toMatchObject({
       removals: [{ reason: 'replaced', nodes: ['node-2'], state: 'complete' }],
     });
   });
@@ -261,7 +261,7 @@ describe('other data', () => {
     await workspace.run('trash', '--json').json();
     await workspace.run('node', 'kill', 'node-2', '--json').json();
     expect((await workspace.run('trash', 'restore', '/unknown')).stderr).toContain('not all nodes could be asked');
-    expect((await workspace.spawn('trash', 'empty')).stdout).toMatch(/^Deleted from the trash: .*\/pods\/pair/);
+    expect((await workspace.run('trash', 'empty')).stdout).toMatch(/^Deleted from the trash: .*\/pods\/pair/);
     const { nodes } = (await open(new AbortController().signal)).destination.cluster.plan;
     for (const { allocation } of nodes)
       expect(await readdir(join(allocation.dataDir, 'mesos-agent/trash'))).toEqual([]);
