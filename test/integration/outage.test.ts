@@ -2,7 +2,8 @@ import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { launch, program } from '../support/chromium.mjs';
+import { startBrowser } from '../browser/browser.ts';
+import { program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
 import { observe } from './observe.ts';
 import type { Result } from './shell.ts';
@@ -124,9 +125,9 @@ it('without a quorum, commands say which nodes are down', async () => {
 it.skipIf(
   skipped(program !== undefined, 'an outage in the console', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
 )('every page of the console says which nodes are down', async ({ onTestFinished }) => {
-  const browser = await launch(program);
+  const browser = await startBrowser();
   onTestFinished(() => browser.close());
-  const page = await browser.newPage({ viewport: { width: 1100, height: 500 } });
+  const page = await browser.newPage({ viewport: { width: 1100, height: 500 }, reducedMotion: 'reduce' });
   const { nodes } = await workspace
     .run('status', '--json')
     .json<{ nodes: { services: { component: string; url: string }[] }[] }>();
