@@ -151,8 +151,7 @@ describe("the console's patched fields", () => {
   });
 });
 
-// Each has apps of its own, and most of their time is waiting.
-describe.concurrent("an app's life", () => {
+describe("an app's life", () => {
   it('is deployed from an ordinary definition, scaled, updated, rolled back and removed', async () => {
     const serve =
       "require('http').createServer((q, s) => s.end(process.env.WORD)).listen(process.env.PORT0, process.env.HOST)";
