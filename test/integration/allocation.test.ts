@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
-import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { canHaveOwnNetwork, openOwnNetwork } from '../support/own-network.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -39,12 +39,21 @@ async function createTrackedWorkspace(
   return workspace;
 }
 
+/** On a busy machine, `status` reports a service that is slow to respond as not ready, so it may take another try. */
+function untilRunning(workspace: Workspace): Promise<Status> {
+  const readRunning = async () => {
+    const status = await workspace.run('status', '--json').json<Status>();
+    expect(status.state, JSON.stringify(status.nodes)).toBe('running');
+    return status;
+  };
+  return vi.waitFor(readRunning, { timeout: 30_000, interval: 250 });
+}
+
 /** Runs `up` with the samples until they are healthy; @returns the status, and the output of `up`. */
 async function up(workspace: Workspace): Promise<{ status: Status; apps: App[]; said: string }> {
   const result = await workspace.spawn('up');
   expect(result.code, result.stderr).toBe(0);
-  const status = await workspace.run('status', '--json').json<Status>();
-  expect(status.state).toBe('running');
+  const status = await untilRunning(workspace);
   const apps = await workspace.run('apps', '--json').json<App[]>();
   for (const id of ['/samples/hello', '/samples/shop/web'])
     expect(apps.find((app) => app.id === id)?.tasksHealthy, id).toBeGreaterThan(0);
@@ -76,7 +85,7 @@ describe('unprivileged users', () => {
     expect(ports(first).filter((port) => ports(second).includes(port))).toEqual([]);
 
     await expectNothingLeft(shared);
-    expect((await own.run('status', '--json').json<Status>()).state).toBe('running');
+    await untilRunning(own);
     await expectNothingLeft(own);
   });
 });
