@@ -41,7 +41,7 @@ export interface ImageMatch {
 }
 
 /** The kinds of evidence for a match, from the weakest to the strongest. */
-const evidence = { none: 0, sole: 1, plural: 2, similarName: 3, folder: 4, name: 5, service: 6, repository: 7, tag: 8 };
+const evidence = { none: 0, sole: 1, similarName: 2, folder: 3, name: 4, service: 5, repository: 6, tag: 7 };
 
 interface Option {
   use: ImageUse;
@@ -161,12 +161,9 @@ function scoreLocation(use: ImageUse, dockerfile: Dockerfile, isOwn: boolean, is
   const contains = (a: string, b: string) => `-${a}-`.includes(`-${b}-`);
   const isSimilar = appNames.some((name) => contains(name, names[0]!) || contains(names[0]!, name));
   // Several services may share an image's name, and differ in its tag.
-  const tagWords = splitWords(parseImage(use.image).tag);
+  const isInTag = splitWords(parseImage(use.image).tag).includes(names[0]!);
   // Every service of a project may have the project's name in its own, so that says less than a subfolder's name.
-  if (folder !== '.' || names.length > 1) {
-    if (isSimilar || tagWords.includes(names[0]!)) return evidence.similarName;
-    if (names[0] && tagWords.map((word) => toServiceName(word)).includes(names[0])) return evidence.plural;
-  }
+  if ((isSimilar || isInTag) && (folder !== '.' || names.length > 1)) return evidence.similarName;
   return isSole || isSimilar || extendsImage ? evidence.sole : evidence.none;
 }
 

@@ -67,6 +67,14 @@ describe('the only image', () => {
     expect(await findPaths({ web: one }, paths)).toEqual({ web: paths[0] });
   });
 
+  it.for([
+    ['update-docs', 'docs/Dockerfile'],
+    ['jenkins-42', 'jenkins/Dockerfile'],
+    ['fix-tests', 'Dockerfile.tests'],
+  ])("keeps the root's Dockerfile with the tag %s of a branch or build, beside %s", async ([tag, other]) => {
+    expect(await findPaths({ web: `r.io/one:${tag}` }, ['Dockerfile', other!])).toEqual({ web: 'Dockerfile' });
+  });
+
   it('prefers the Dockerfile that a script builds, among equals', async () => {
     const files = { ...plain('a/Dockerfile', 'b/Dockerfile'), 'ship.sh': 'docker build -t $NAME b' };
     expect(await findPaths({ web: one }, files)).toEqual({ web: 'b/Dockerfile' });
@@ -86,7 +94,7 @@ describe('an image among others', () => {
     ['r.io/shop-orders', ['Dockerfile', 'orders/Dockerfile'], 'orders/Dockerfile'],
     ['r.io/shop-orders', ['Dockerfile', 'Dockerfile.orders'], 'Dockerfile.orders'],
     ['r.io/code:billing-1', ['Dockerfile', 'billing/Dockerfile'], 'billing/Dockerfile'],
-    ['r.io/code:orders-1', ['Dockerfile', 'orders/Dockerfile'], 'orders/Dockerfile'],
+    ['r.io/varnishd:with-tools', ['tools/Dockerfile'], undefined],
     ['r.io/code:billing-emails', ['billing/Dockerfile', 'emails/Dockerfile'], 'billing/Dockerfile'],
     ['r.io/reorders', ['orders/Dockerfile'], undefined],
     ['r.io/redis', ['redis/Dockerfile'], 'redis/Dockerfile'],
