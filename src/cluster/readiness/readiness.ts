@@ -32,6 +32,7 @@ export interface Readiness {
 /** A service that exits this often before it is ready won't become ready by another attempt. */
 const maxExits = 3;
 const probeTimeoutMs = 2_000;
+const listedAgentTimeoutMs = 500;
 
 /** Starts to wait for the services. All timers and probes end when there is a result. */
 export function awaitReady(options: ReadinessOptions): Readiness {
@@ -149,7 +150,7 @@ function onEvent(wait: ReadinessWait, event: UnitEvent): void {
 
 /** Probes a service repeatedly, for as long as its response is needed. */
 async function pollService(wait: ReadinessWait, check: ServiceCheck): Promise<void> {
-  const { options, scope, startedMs } = wait;
+  const { scope, startedMs } = wait;
   if (scope.closed || !needsProbe(wait, check)) return;
   // If a probe is under way, its result may be outdated, so the next probe follows it without a pause.
   check.probeAgain = check.isProbing;
@@ -157,16 +158,24 @@ async function pollService(wait: ReadinessWait, check: ServiceCheck): Promise<vo
   clearTimeout(check.timer);
   check.isProbing = true;
   const probedMs = performance.now();
-  const wasListed = registersItself(check) && isListed(wait, check);
-  const health = await options.probe(check.service, check.node, { timeoutMs: probeTimeoutMs, signal: scope.signal });
+  const health = await probeService(wait, check);
   if (scope.closed) return;
-  // An agent that has registered is running. If it can't be asked from here, the master's list decides alone.
-  const isOutOfReach = wasListed && !health.ready && !health.isRegistering;
-  applyProbeResult(wait, check, isOutOfReach ? { ready: true, leader: false } : health, probedMs);
+  applyProbeResult(wait, check, health, probedMs);
   check.isProbing = false;
   // The pause is 1% of the time so far: a quick start is noticed quickly, and a slow program isn't slowed by probes.
   const pauseMs = Math.min(Math.max(25, (performance.now() - startedMs) / 100), 200);
   check.timer = setTimeout(() => void pollService(wait, check), check.probeAgain ? 0 : pauseMs);
+}
+
+/** An agent is asked only when the leading master lists it. If it can't be reached from here, that list decides alone. */
+async function probeService(wait: ReadinessWait, check: ServiceCheck): Promise<Health> {
+  const { registration } = componentDefinitions[check.service.component];
+  const probe = (timeoutMs: number) =>
+    wait.options.probe(check.service, check.node, { timeoutMs, signal: wait.scope.signal });
+  if (!registration?.each) return probe(probeTimeoutMs);
+  if (!isListed(wait, check)) return { ready: false, reason: registration.missing };
+  const health = await probe(listedAgentTimeoutMs);
+  return health.ready || health.isRegistering ? health : { ready: true, leader: false };
 }
 
 function pollAllServices(wait: ReadinessWait): void {

@@ -88,13 +88,23 @@ describe('waiting until a cluster is ready', () => {
 
   it("accepts an agent that can't be reached from here, as soon as the leading master lists it", async () => {
     const unlisted = new Map([['node-3/mesos-agent', 'unknown']]);
-    let asked = 0;
-    const probe = answerAsAgents((node) => {
-      if (node === 'node-3' && ++asked === 5) unlisted.clear();
-      return { ready: false, reason: 'it does not listen yet' };
-    }, unlisted);
+    const probe = answerAsAgents(() => ({ ready: false, reason: 'it does not listen yet' }), unlisted);
+    expect(await wait({ timeoutSeconds: 0.7, probe }).result).toMatchObject({
+      failure: { node: 'node-3', reason: 'it is not registered with the leading master' },
+    });
+    unlisted.clear();
     expect(await wait({ timeoutSeconds: 10, probe }).result).toMatchObject({ ready: true });
-    expect(asked).toBeGreaterThan(5);
+  });
+
+  it('spends at most half a second on a listed agent whose port never answers', async () => {
+    const spentMs: number[] = [];
+    const probe: ReadinessOptions['probe'] = async (service, node, limits) => {
+      if (service.component !== 'mesos-agent') return fakeProbe(() => plan)(service, node, limits);
+      if (node.name === 'node-3') spentMs.push(limits.timeoutMs);
+      return { ready: false, reason: 'it does not answer' };
+    };
+    expect(await wait({ probe }).result).toMatchObject({ ready: true });
+    expect(spentMs).toEqual([500]);
   });
 
   it('waits until the leading master lists the agents and Marathon', async () => {
