@@ -277,7 +277,7 @@ describe('intercept', () => {
         await terminal.sees('paused');
         await getFromTasks('/shop/api');
         terminal.type(ctrlC);
-        expect(await typist.finish(terminal, 143)).toMatch(/is no longer intercepted$/);
+        expect(await typist.finish(terminal, 130)).toMatch(/is no longer intercepted$/);
       });
 
       it.for(['SIGINT', 'SIGTERM'])('ends that command when a program sends one %s', async (signal) => {

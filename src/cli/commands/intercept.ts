@@ -55,7 +55,8 @@ async function runCommand(context: Context<'intercept'>, { plan }: CliCluster, {
     // A server that outlived its launcher would keep the port, and go on with addresses that lead nowhere.
     await command.endProcesses();
     failed.throwIfAborted();
-    return await command.exitCode;
+    // Two presses end every command of devcluster with this code.
+    return ctrlC?.signal.reason === 'pressed twice' ? exitCodes.interrupted : await command.exitCode;
   } finally {
     ctrlC?.close();
   }

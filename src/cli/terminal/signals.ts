@@ -54,7 +54,7 @@ export function installSignalHandlers({ cleansUp, onCleanUp, onExit }: Interrupt
 /**
  * Leaves Ctrl-C to a child process that shares the terminal, since a debugger only pauses. Node.js can't tell who has
  * sent a signal, so a shell serves as a witness: the terminal signals the whole process group, and `kill` only this process.
- * @returns a signal that aborts at two presses in quick succession, or at a SIGINT from another program
+ * @returns a signal that aborts at two quick presses, with the reason `'pressed twice'`, or at another program's SIGINT
  */
 export function leaveCtrlCToChild(): { signal: AbortSignal; close(): void } {
   const controller = new AbortController();
@@ -64,7 +64,7 @@ export function leaveCtrlCToChild(): { signal: AbortSignal; close(): void } {
   // If the witness can't start, every SIGINT aborts.
   witness.on('error', () => {});
   witness.stdout?.on('data', (lines: Buffer) => {
-    if (lines.length > 1 || performance.now() - pressedAt < doublePressMs) controller.abort();
+    if (lines.length > 1 || performance.now() - pressedAt < doublePressMs) controller.abort('pressed twice');
     pressedAt = performance.now();
     clearTimeout(timer);
   });
