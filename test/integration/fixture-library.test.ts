@@ -230,11 +230,15 @@ describe('a cluster of three nodes', () => {
 
   it('deploys an app that crashes on purpose, if that is expected', async () => {
     const crash = job('crash', { cmd: 'exit 3' });
+    const removeCrash = async () => {
+      await cluster.marathon.removeApp('/crash', { force: true });
+      await cluster.waitFor(async () => (await cluster.marathon.deployments()).length === 0);
+    };
     expect((await errorOf(cluster.deploy({ ...crash, backoffSeconds: 0 }))).code).toBe('DEPLOYMENT_FAILED');
-    await cluster.marathon.removeApp('/crash', { force: true });
+    await removeCrash();
     expect(await cluster.deploy(crash, { mayEnd: true })).toMatchObject([{ state: 'success', apps: ['/crash'] }]);
     await cluster.waitFor(async () => (await cluster.marathon.app('/crash'))?.lastTaskFailure);
-    await cluster.marathon.removeApp('/crash', { force: true });
+    await removeCrash();
   });
 
   it("keeps a value from the shell out of reports and of a crashing app's diagnosis", async ({ onTestFinished }) => {
