@@ -117,9 +117,11 @@ async function waitUntilStable(state: DeploymentState, stayUpMs: number): Promis
   const { progress, deadline, signal } = state;
   const hasStayedUp = () => progress.upMs() >= stayUpMs;
   for (;;) {
+    // The time that the check itself takes doesn't count, since an instance may crash after Marathon has answered.
+    const hadStayedUp = hasStayedUp();
     const { allRunning, allHaveHealthChecks } = await checkApps(state);
     // Passed health checks are enough. Instances without one have to stay up for a while instead.
-    if (allRunning && (allHaveHealthChecks || hasStayedUp())) return;
+    if (allRunning && (allHaveHealthChecks || (hadStayedUp && hasStayedUp()))) return;
     // While all apps run, skip further checks until an event arrives, they have stayed up, or the deadline passes.
     while (
       !(await waitForUpdate(state, allRunning ? tickMs : checkIntervalMs)) &&

@@ -87,6 +87,14 @@ it('an app without a health check succeeds soon after it has stayed up', async (
   expect(await deploy({ apps: [web(unchecked)], stayUpMs: 0.001 }).outcomeAfter(100)).toBe('success');
 });
 
+it("an app that crashes while Marathon's answer is delayed hasn't stayed up", async () => {
+  const { client, state, outcomeAfter } = deploy({ apps: [web(unchecked)], stayUpMs: 0.001 });
+  vi.spyOn(client, 'queue').mockImplementationOnce(() => new Promise((resolve) => setTimeout(resolve, 300, [])));
+  await outcomeAfter(0);
+  state.apps = [web({ ...unchecked, ...crashed(127) })];
+  expect(await outcomeAfter(1000)).toMatchObject({ code: 'DEPLOYMENT_FAILED' });
+});
+
 it.each([
   ['every 700 ms while one is down', down, 4],
   ['only once more while all run', unchecked, 1],
