@@ -83,11 +83,11 @@ it('keeps a thrown value that is no error', async () => {
 
 /** Records a cluster of three nodes. The first ones run, and report that an overload has cost them five seconds. */
 async function recordRunningNodes(count: number) {
+  const project = await createProject({ 'devcluster.yml': { name: 'test', nodes: 3 } });
+  await recordCluster(project, await startServer());
   // The nodes must count as responsive however busy the machine is.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
-  const project = await createProject({ 'devcluster.yml': { name: 'test', nodes: 3 } });
-  await recordCluster(project, await startServer());
   const controlSocket = join(project.env.HOME, 'host.sock');
   const host = createServer((_request, response) => response.end(JSON.stringify({ services: [], lostMs: 5000 })));
   await once(host.listen(controlSocket), 'listening');
