@@ -121,7 +121,8 @@ async function waitUntilStable(state: DeploymentState, stayUpMs: number): Promis
     const hadStayedUp = hasStayedUp();
     const { allRunning, allHaveHealthChecks } = await checkApps(state);
     // Passed health checks are enough. Instances without one have to stay up for a while instead.
-    if (allRunning && (allHaveHealthChecks || (hadStayedUp && hasStayedUp()))) return;
+    if (allRunning && allHaveHealthChecks) return;
+    if (allRunning && hasStayedUp() && (hadStayedUp || (await confirmRunning(state))) && hasStayedUp()) return;
     // While all apps run, skip further checks until an event arrives, they have stayed up, or the deadline passes.
     while (
       !(await waitForUpdate(state, allRunning ? tickMs : checkIntervalMs)) &&
@@ -132,6 +133,14 @@ async function waitUntilStable(state: DeploymentState, stayUpMs: number): Promis
       signal.throwIfAborted();
     signal.throwIfAborted();
   }
+}
+
+/** Repeats a check that found all apps running. If the deadline passes without a sign of trouble, its result stands. */
+function confirmRunning(state: DeploymentState): Promise<boolean> {
+  return withDeadline(checkApps(state), state.deadline, () => createDeploymentError('DEPLOYMENT_TIMEOUT', state)).then(
+    ({ allRunning }) => allRunning,
+    (error: unknown) => state.last.troubles.length === 0 || Promise.reject(error),
+  );
 }
 
 function waitForUpdate({ progress, deadline }: DeploymentState, ms: number): Promise<boolean> {

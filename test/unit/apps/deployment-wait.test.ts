@@ -96,6 +96,16 @@ it("an app that crashes while Marathon's answer is delayed hasn't stayed up", as
 });
 
 it.each([
+  ['just after the deadline', 600],
+  ['long after the deadline', 60_000],
+])('an app that has stayed up succeeds if the confirming answer comes %s', async (_, secondMs) => {
+  const { client, outcomeAfter } = deploy({ apps: [web(unchecked)], stayUpMs: 0.001, options: { timeoutMs: 1000 } });
+  const answerAfter = (ms: number) => () => new Promise<[]>((resolve) => setTimeout(resolve, ms, []));
+  vi.spyOn(client, 'queue').mockImplementationOnce(answerAfter(600)).mockImplementationOnce(answerAfter(secondMs));
+  expect(await outcomeAfter(10_000)).toBe('success');
+});
+
+it.each([
   ['every 700 ms while one is down', down, 4],
   ['only once more while all run', unchecked, 1],
 ])('after the end, the apps are checked %s', async (_, fields, checks) => {
