@@ -117,12 +117,11 @@ async function waitUntilStable(state: DeploymentState, stayUpMs: number): Promis
   const { progress, deadline, signal } = state;
   const hasStayedUp = () => progress.upMs() >= stayUpMs;
   for (;;) {
-    // The time that the check itself takes doesn't count, since an instance may crash after Marathon has answered.
-    const hadStayedUp = hasStayedUp();
+    // A task that fails during the check makes Marathon's answer outdated.
+    const { failedTask } = progress;
     const { allRunning, allHaveHealthChecks } = await checkApps(state);
     // Passed health checks are enough. Instances without one have to stay up for a while instead.
-    if (allRunning && allHaveHealthChecks) return;
-    if (allRunning && hasStayedUp() && (hadStayedUp || (await confirmRunning(state))) && hasStayedUp()) return;
+    if (allRunning && (allHaveHealthChecks || (hasStayedUp() && progress.failedTask === failedTask))) return;
     // While all apps run, skip further checks until an event arrives, they have stayed up, or the deadline passes.
     while (
       !(await waitForUpdate(state, allRunning ? tickMs : checkIntervalMs)) &&
@@ -133,14 +132,6 @@ async function waitUntilStable(state: DeploymentState, stayUpMs: number): Promis
       signal.throwIfAborted();
     signal.throwIfAborted();
   }
-}
-
-/** Repeats a check that found all apps running. If the deadline passes without a sign of trouble, its result stands. */
-function confirmRunning(state: DeploymentState): Promise<boolean> {
-  return withDeadline(checkApps(state), state.deadline, () => createDeploymentError('DEPLOYMENT_TIMEOUT', state)).then(
-    ({ allRunning }) => allRunning,
-    (error: unknown) => state.last.troubles.length === 0 || Promise.reject(error),
-  );
 }
 
 function waitForUpdate({ progress, deadline }: DeploymentState, ms: number): Promise<boolean> {

@@ -88,21 +88,18 @@ it('an app without a health check succeeds soon after it has stayed up', async (
 });
 
 it("an app that crashes while Marathon's answer is delayed hasn't stayed up", async () => {
-  const { client, state, outcomeAfter } = deploy({ apps: [web(unchecked)], stayUpMs: 0.001 });
+  const { client, state, emit, outcomeAfter } = deploy({ apps: [web(unchecked)], stayUpMs: 0.001 });
   vi.spyOn(client, 'queue').mockImplementationOnce(() => new Promise((resolve) => setTimeout(resolve, 300, [])));
   await outcomeAfter(0);
   state.apps = [web({ ...unchecked, ...crashed(127) })];
+  emit({ eventType: 'status_update_event', appId: '/shop/web', taskId: 'task', taskStatus: 'TASK_FAILED' });
   expect(await outcomeAfter(1000)).toMatchObject({ code: 'DEPLOYMENT_FAILED' });
 });
 
-it.each([
-  ['just after the deadline', 600],
-  ['long after the deadline', 60_000],
-])('an app that has stayed up succeeds if the confirming answer comes %s', async (_, secondMs) => {
+it('an app that stays up during a slow check needs no second one before the deadline', async () => {
   const { client, outcomeAfter } = deploy({ apps: [web(unchecked)], stayUpMs: 0.001, options: { timeoutMs: 1000 } });
-  const answerAfter = (ms: number) => () => new Promise<[]>((resolve) => setTimeout(resolve, ms, []));
-  vi.spyOn(client, 'queue').mockImplementationOnce(answerAfter(600)).mockImplementationOnce(answerAfter(secondMs));
-  expect(await outcomeAfter(10_000)).toBe('success');
+  vi.spyOn(client, 'queue').mockImplementation(() => new Promise((resolve) => setTimeout(resolve, 600, [])));
+  expect(await outcomeAfter(600)).toBe('success');
 });
 
 it.each([
