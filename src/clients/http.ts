@@ -120,7 +120,9 @@ function createUnreachableError(
   const isReset = ({ url, error }: FailedAttempt) =>
     systemCode(error) === 'ECONNRESET' && url.startsWith('http://127.');
   const hint = failures.some(isReset) && !lastResponsiveUrl.has(endpoint.urls) ? otherUserHint : endpoint.hint;
-  const unanswered = failures.some(({ error }) => mayBeProcessed(error, call));
+  // An embedded Marathon responds with this message if the leader fails while it has the forwarded request.
+  const wasForwarded = (call.method ?? 'GET') !== 'GET' && reasons.includes('Connection to leader failed');
+  const unanswered = wasForwarded || failures.some(({ error }) => mayBeProcessed(error, call));
   return new DevclusterError('missing', 'SERVICE_UNREACHABLE', `${service} does not answer: ${reasons}`, {
     hint: hint ?? adaptCommands('See `devcluster status`; `devcluster up` repairs what failed.'),
     ...(unanswered && { details: { unanswered } }),

@@ -142,4 +142,27 @@ describe('a change whose Marathon fails before it responds', () => {
     ).toBe(result);
     server.close();
   });
+
+  /** Removes an app through a Marathon that doesn't lead, and that first responds with this 502. */
+  async function removeThroughProxy(message: string) {
+    const responses = [{ status: 502, body: { message } as object }];
+    const server = createServer((_, response) => {
+      const { status, body } = responses.shift() ?? { status: 200, body: result };
+      response.writeHead(status, { connection: 'close' }).end(JSON.stringify(body));
+    });
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const marathon = createMarathonClient({ urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] });
+    return submitWhenUnlocked(marathon, { kind: 'removeApp', id: '/a' }, () => false).finally(() => server.close());
+  }
+
+  it('is also repeated if another Marathon had forwarded it to the leader', async () => {
+    expect(await removeThroughProxy('Connection to leader failed: socket hang up')).toEqual(result);
+  });
+
+  it('fails at once if there was no leader to forward it to', async () => {
+    await expect(removeThroughProxy('Could not determine the current leader')).rejects.toMatchObject({
+      code: 'SERVICE_UNREACHABLE',
+      details: undefined,
+    });
+  });
 });
