@@ -1,4 +1,5 @@
 /** The server as a program: with what it refuses to start, and what it doesn't let clients do. */
+import { execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -9,7 +10,8 @@ import { recoverFromDisk } from '../../../src/embedded/zookeeper/storage/recover
 import { listSnapshots, readSnapshot, writeSnapshot } from '../../../src/embedded/zookeeper/storage/snapshots.ts';
 import { opCodes } from '../../../src/protocols/zookeeper/constants.ts';
 import { parseDataProblems } from '../../../src/protocols/zookeeper/four-letter-word.ts';
-import { encodeRequest } from '../../../src/protocols/zookeeper/records.ts';
+import { encodeFrame } from '../../../src/protocols/zookeeper/framing.ts';
+import { ConnectRequest, encodeRequest } from '../../../src/protocols/zookeeper/records.ts';
 import { sleep } from '../../../src/support/async/retry.ts';
 import { createLogger } from '../../../src/support/logging/logger.ts';
 import { systemClock } from '../../../src/support/time/clock.ts';
@@ -65,6 +67,22 @@ test('a client is disconnected as soon as its session has expired', async () => 
   clock.advance(5000);
   expect(await observer.until(2)).toContain('event 2 /silent');
   await expect(silent.call('getData', { path: '/', watch: false })).rejects.toThrow('the connection was closed');
+});
+
+test.each([
+  ['another server', 1],
+  ['its own server', 0],
+])('a client keeps its connection when %s finds an attempt that the client has given up', async (_, index) => {
+  const { servers } = await begin();
+  const client = await openRaw(servers[0]!.port);
+  const { port } = servers[index]!;
+  const attempt = encodeFrame((writer) => ConnectRequest.write(writer, { ...client.session!, lastZxidSeen: 0n }));
+  // The servers run in this process, so they hang while the system accepts the attempt and its end.
+  const giveUp = `const s = net.connect(${port}, '127.0.0.1'); s.write(Buffer.from(process.argv[1], 'hex'), () => s.destroy())`;
+  execFileSync(process.execPath, ['-e', giveUp, attempt.toString('hex')]);
+  // The server handles this later client's write after the attempt.
+  await (await openRaw(port)).ok('create', node('/later'));
+  expect(await client.code('create', node('/still-connected'))).toBe(0);
 });
 
 describe('a server starts', () => {

@@ -97,7 +97,7 @@ export function resumeAfterElection(connection: ClientConnection): void {
 }
 
 function onConnectRequest(connection: ClientConnection, frame: Buffer): void {
-  const { port } = connection;
+  const { port, socket } = connection;
   const { replica } = port;
   const request = ConnectRequest.read(new JuteReader(frame));
   if (!replica.serving && isElecting(replica)) {
@@ -114,8 +114,14 @@ function onConnectRequest(connection: ClientConnection, frame: Buffer): void {
     runOrDisconnect(connection, () =>
       sendConnectResponse(connection, request, outcome.kind === 'session' ? outcome.session : undefined),
     );
-  if (!isServed || !submitCommand(port, buildSessionCommand(connection, request), onApplied))
-    destroyConnection(connection);
+  const submit = () => {
+    if (!isServed || socket.readableEnded || connection.phase !== 'connecting') destroyConnection(connection);
+    else if (!submitCommand(port, buildSessionCommand(connection, request), onApplied)) destroyConnection(connection);
+  };
+  // A server that was paused finds requests that their clients have given up, and mustn't take a session from its new
+  // connection. The end of the request's connection shows in the next turn of the event loop.
+  if (request.sessionId === 0n) submit();
+  else setImmediate(() => setImmediate(() => runOrDisconnect(connection, submit)));
 }
 
 function buildSessionCommand(connection: ClientConnection, request: ConnectRequest): Command {

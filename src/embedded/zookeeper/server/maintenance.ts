@@ -1,7 +1,6 @@
 /** Periodic work: timeouts of clients and, on the leader, the expiry of sessions, of empty containers and of TTL nodes. */
 import { formatSessionId } from '../../../protocols/zookeeper/constants.ts';
 import { proposeCommand, reportSessionsToLeader } from '../replica/commands.ts';
-import type { Session } from '../state/machine.ts';
 import { destroyConnection, getLastActivity } from './flow.ts';
 import { type ClientConnection, type ClientPort, now } from './state.ts';
 
@@ -47,13 +46,9 @@ export function reportActiveSessions(port: ClientPort, since: number): void {
 /** On the leader: extends the sessions that `server` has reported as active. */
 export function extendSessions(port: ClientPort, sessions: readonly bigint[], server: number): void {
   for (const id of sessions) {
-    const session = sessionOf(port, id);
+    const session = port.replica.machine.state.sessions.get(id);
     if (session) port.sessionDeadlines.touch(id, session.timeoutMs, now(port), server);
   }
-}
-
-function sessionOf({ replica }: ClientPort, id: bigint): Session | undefined {
-  return replica.machine.state.sessions.get(id);
 }
 
 function closeIdleConnections({ connections, clock, replica }: ClientPort): void {
@@ -76,7 +71,7 @@ function expireSessions(port: ClientPort): void {
   const gracePeriodFor = (server?: number) =>
     server !== undefined && replica.links.connected(server) ? gracePeriodMs : 0;
   for (const id of sessionDeadlines.takeExpired(now(port), gracePeriodFor)) {
-    const session = sessionOf(port, id);
+    const session = replica.machine.state.sessions.get(id);
     if (!session) continue;
     log.info('session expired', { session: formatSessionId(id) });
     proposeCommand(replica, { kind: 'expireSession', sessionId: id, attachments: session.attachments });
