@@ -176,6 +176,18 @@ describe('the files to begin with in docs/guides/tests-and-ci.md', () => {
     await untilNothingIsLeft();
   });
 
+  it("pass with vitest and the shop's own program", async () => {
+    await createGuideProject('own-program');
+    await writeFile(join(project, 'package.json'), JSON.stringify({ scripts: { start: 'node server.js' } }));
+    await writeFile(join(project, 'server.js'), block('shopServer').replace('hello', 'edited'));
+    const spec = block('vitest')
+      .replace(/^ +cmd: .*\n/m, () => block('ownProgram'))
+      .replace('toBe("hello")', 'toBe("edited\\n")');
+    await writeFile(join(project, 'web.spec.js'), spec);
+    expect(await startVitest().ended).toMatchObject({ code: 0, output: expect.stringMatching(/Tests +1 passed/) });
+    await untilNothingIsLeft();
+  });
+
   it('pass with node:test', async () => {
     await createGuideProject('first-node-test');
     const { NODE_TEST_CONTEXT, ...env } = process.env;

@@ -53,7 +53,7 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
     save('my-app.json', block('firstApp'));
     const url = /http:\/\/my-app\.[\w-]+\.localhost:\d+\//;
     for (const command of commandsOf(block('firstCommands')).filter(
-      (line) => !/^devcluster (env|stop|node)/.test(line),
+      (line) => !/^devcluster (env|stop|node|start)/.test(line),
     )) {
       const text = await typist.run(command);
       if (/ (deploy|apps|open)\b/.test(command)) expect(text).toMatch(url);

@@ -69,6 +69,7 @@ export const runBlocks = {
   setupScript: [team, 'onboard --yes'],
   runSetup: [team, 'sh setup.sh'],
   vitest: [testsAndCi, 'npx vitest run'],
+  ownProgram: [testsAndCi, 'exec npm start'],
   nodeTest: [testsAndCi, 'node --test'],
   runCommand: [testsAndCi, '/ping'],
   e2eTest: [testsAndCi, 'tasksHealthy'],
