@@ -11,8 +11,8 @@ const takeoverMs = 30_000;
 
 /**
  * Sends a change to Marathon. If running deployments lock its apps and all of them are abandoned, they are cancelled.
- * If Marathon fails before it responds, the change is repeated on the next leader, where it does nothing if it was
- * already applied. If no Marathon responds in the end, the error says that the change may still take effect.
+ * If Marathon fails before it responds, the change is repeated on the next leader; only a restart can take effect
+ * twice that way. If no Marathon responds in the end, the error says that the change may still take effect.
  * @param force cancels the locking deployments even if they aren't abandoned
  * @throws DevclusterError conflict / MARATHON_CONFLICT if somebody still waits for a locking deployment
  */
