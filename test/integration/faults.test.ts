@@ -226,12 +226,16 @@ describe('stop and start', () => {
     it('does not wait out the timeout for a task that was unhealthy before', async () => {
       const sick = join(workspace.folder, 'sick');
       const command = { value: `test ! -e '${sick}'` };
-      const check = { protocol: 'COMMAND', command, intervalSeconds: 1, delaySeconds: 0, maxConsecutiveFailures: 0 };
+      // The task must stay. For a check that Mesos runs, a limit of 0 would kill it at its first failure.
+      const check = { protocol: 'COMMAND', command, intervalSeconds: 1, delaySeconds: 0, maxConsecutiveFailures: 999 };
       await deploy({ id: '/sick', cmd: 'exec sleep 999', cpus: 0.1, mem: 32, healthChecks: [check] });
       await writeFile(sick, '');
       await expect.poll(async () => (await workspace.run('apps')).stdout, { interval: 250 }).toMatch(/\/sick: /);
       const { code, stderr } = await workspace.run('start', '-q', '--timeout', '3600');
-      expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringMatching(/^warning: \/sick is not back/) });
+      expect({ code, stderr }).toEqual({
+        code: 0,
+        stderr: expect.stringMatching(/^warning: \/sick is not back: unhealthy/),
+      });
       await workspace.run('remove', '/sick', '--yes', '--json').json();
     });
 
