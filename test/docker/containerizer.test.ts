@@ -460,8 +460,9 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
     "sends SIGTERM to every process of a Mesos container %s GNU's env, and waits until they have ended",
     async (variant, path) => {
       const id = `tree-${variant}-env`;
+      // The last process to start says "ready", since one that starts after the signal would never get it.
       const child = (name: string) =>
-        `sh -c 'trap "sleep 0.3; echo ${name} >> ended; exit" TERM; echo ready; sleep 1000 & wait'`;
+        `sh -c 'trap "sleep 0.3; echo ${name} >> ended; exit" TERM; sh -c "echo ready; exec sleep 1000" & wait'`;
       const value = `PATH=/usr/bin:/bin; perl -e 'setpgrp; exec @ARGV' ${child('daemon')} & ${child('child')}; echo unreached`;
       const container = { type: 'MESOS', mesos: { image: { type: 'DOCKER', docker: { name: tinyImage } } } } as const;
       master.launch(id, '', {
