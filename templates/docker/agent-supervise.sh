@@ -86,7 +86,7 @@ while :; do
   until read -r _ <&9; do :; done
   child=$starting
   # A signal may have come before there was a child to end.
-  if [ -n "$wanted$asked" ]; then end_child; fi
+  if [ -n "$wanted$asked" ]; then asked=1 && end_child; fi
   wait "$child"
   code=$?
   # A signal ends the waiting before the child ends.

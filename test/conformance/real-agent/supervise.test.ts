@@ -35,9 +35,10 @@ const agent = 'echo "$$" >>started; trap "exit 0" TERM; while :; do sleep 0.02; 
 describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 'no POSIX shell')).each(shells)(
   'the supervisor of real agents, run by $name',
   ({ command: [program, ...first] }) => {
-    const supervise = (script: string, ...flags: string[]) => {
+    const supervise = (script: string, ...flags: string[]) => superviseWith(readAgentSupervisorScript(), script, flags);
+    const superviseWith = (supervisor: string, script: string, flags: string[] = []) => {
       const file = join(folder, 'supervise');
-      writeFileSync(file, readAgentSupervisorScript().replaceAll('/tmp/', `${folder}/`));
+      writeFileSync(file, supervisor.replaceAll('/tmp/', `${folder}/`));
       const child = spawn(program, [...first, file, '/bin/sh', '-c', script, ...flags], {
         stdio: 'ignore',
         cwd: folder,
@@ -101,6 +102,15 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
         return agentsOf(child).join() === starts().at(-1) && !stoppedFile();
       };
       await expect.poll(isStarted, eventually).toBe(true);
+    });
+
+    it('starts the agent again if a stop just before its start is taken back while it ends', async () => {
+      // The supervisor signals itself at those two moments.
+      const supervisor = readAgentSupervisorScript()
+        .replace(/^ {2}asked=$/m, (line) => `[ -e resumed ] || kill -USR1 $$\n${line}`)
+        .replace(/^ {2}child=$/m, (line) => `${line}\n: >resumed; kill -USR2 $$`);
+      const endsOnceResumed = 'until [ -e resumed ]; do sleep 0.02; done; exit 4';
+      expect(await ended(superviseWith(supervisor, endsOnceResumed))).toBe(4);
     });
 
     it('replaces the pids of earlier executors by unused ones', async () => {
