@@ -2,10 +2,12 @@ import { fileURLToPath } from 'node:url';
 
 const nothing = fileURLToPath(new URL('nothing.cjs', import.meta.url));
 
-/**
- * What the Docker client could load for uses that devcluster has not (engines over SSH, BuildKit's sessions): large, in
- * part native, and loaded before anything is asked for. The bundles hold an empty module instead.
- */
+/** The Docker client loads these for engines over SSH and for BuildKit's sessions. They are large, and in part native. */
+const unusedByDockerode = ['ssh2', '@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs'];
+/** Only the default renderer of listr2 loads these. */
+const unusedByListr = ['log-update', 'cli-truncate', 'wrap-ansi'];
+
+/** The packages for features that devcluster doesn't use. The bundles hold an empty module in their place. */
 export const stubbedPackages = Object.fromEntries(
-  ['ssh2', '@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs'].map((name) => [name, nothing]),
+  [...unusedByDockerode, ...unusedByListr].map((name) => [name, nothing]),
 );

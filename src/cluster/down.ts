@@ -2,7 +2,7 @@ import { verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { removeAbandonedTickets } from '../support/files/lock.ts';
 import { removeTree } from '../support/files/remove-tree.ts';
-import { runAsStep } from '../support/logging/progress.ts';
+import { runSteps } from '../support/steps/run-steps.ts';
 import type { ClusterContext } from './context.ts';
 import { uninstallResolver } from './dns/system-resolver.ts';
 import { withClusterLock } from './state/lock.ts';
@@ -36,20 +36,30 @@ export async function down(context: ClusterContext, name: string, options: DownO
         return false;
       }
       if (options.keepData) await assertOwnStateFolder(records.paths);
-      await uninstallResolver(context, name);
-      await runAsStep(context.progress, `Removing the cluster '${name}'`, async () => {
-        if (record) await (await context.runtime(record.runtime)).remove(name, options);
-        else await removeEverywhere(context, name, options.keepData);
-        await removeTree(records.paths.cluster(name).interceptDir);
-        if (!options.keepData) await records.remove(name);
-        else if (record) await records.write({ ...record, phase: 'kept' });
-      });
-      // An `up` that was killed may have held other locks than the cluster's, such as that of the image.
-      await removeAbandonedTickets(records.paths.locksDir);
+      await runSteps(context.progress, [
+        { run: () => uninstallResolver(context, name) },
+        { title: `Removing the cluster '${name}'`, run: () => removeCluster(context, name, record, options) },
+        // An `up` that was killed may have held other locks than the cluster's, such as that of the image.
+        { run: () => removeAbandonedTickets(records.paths.locksDir) },
+      ]);
       // After an earlier `down --keep-data`, only data was left, which doesn't count as a removed cluster.
       return record?.phase !== 'kept';
     },
   );
+}
+
+async function removeCluster(
+  context: ClusterContext,
+  name: string,
+  record: ClusterRecord | undefined,
+  options: DownOptions,
+): Promise<void> {
+  const { records } = context;
+  if (record) await (await context.runtime(record.runtime)).remove(name, options);
+  else await removeEverywhere(context, name, options.keepData);
+  await removeTree(records.paths.cluster(name).interceptDir);
+  if (!options.keepData) await records.remove(name);
+  else if (record) await records.write({ ...record, phase: 'kept' });
 }
 
 /** Without a record, the cluster's runtime is unknown, so the cluster is removed from both runtimes. */

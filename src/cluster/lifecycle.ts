@@ -5,7 +5,7 @@ import type { UnitStatus } from '../runtime/types.ts';
 import { settleAll } from '../support/async/promises.ts';
 import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { runAsStep } from '../support/logging/progress.ts';
+import { runStep } from '../support/steps/run-steps.ts';
 import { type ClusterContext, type OpenCluster, openCluster } from './context.ts';
 import { findNode, findParts } from './nodes/parts.ts';
 import { repairMissingParts } from './nodes/repair.ts';
@@ -149,7 +149,7 @@ async function stopParts(
   const { plan } = record;
   const parts = findParts(plan, part);
   const wholeNodes = parts.flatMap(({ node, component }) => (component ? [] : node));
-  await runAsStep(progress, `Stopping ${part ?? `the cluster '${plan.name}'`}`, async () => {
+  await runStep(progress, `Stopping ${part ?? `the cluster '${plan.name}'`}`, async () => {
     await settleAll([
       stopNodes(runtime, plan, wholeNodes),
       ...parts.map(async ({ node, component }) => {

@@ -3,6 +3,7 @@
 // container with some of a node's services.
 import { verbatim } from '../support/command-lines.ts';
 import { trace } from '../support/logging/trace.ts';
+import { runStages } from '../support/steps/run-steps.ts';
 import type { ClusterContext, OpenCluster } from './context.ts';
 import type { Leaders } from './readiness/state.ts';
 import { withClusterLock } from './state/lock.ts';
@@ -13,10 +14,11 @@ import { type PlannedCluster, planCluster, savePlan, stopRemovedNodes } from './
 import { prepareRun } from './up/prepare.ts';
 import type { UpOptions, UpRun } from './up/run.ts';
 import {
+  createStartup,
   findPendingWork,
-  type PendingWork,
   pullMissingImages,
   restartOutdatedUnits,
+  type Startup,
   startAndWaitUntilReady,
 } from './up/start.ts';
 import { cleanUpAfterFailure, type ExistingState } from './up/undo.ts';
@@ -63,46 +65,47 @@ export async function up(context: ClusterContext, options: UpOptions): Promise<U
 async function planAndStart(run: UpRun): Promise<UpResult> {
   const allocated = await allocateAddresses(run);
   const cluster = planCluster(run, allocated);
-  await stopRemovedNodes(run, cluster);
-  await savePlan(run, cluster);
-  const { name, config } = run.record;
-  if (config.loadBalancer) await ensureAuthority(name, run.context.records.paths.cluster(name).folder);
-  await pullMissingImages(run, cluster);
-  const pending = await findPendingWork(run, cluster);
-  const remainingActions = await restartOutdatedUnits(run, cluster, pending);
-  const leaders = await startAndWaitUntilReady(run, cluster, pending, remainingActions);
-  return markClusterUp(run, cluster, pending, leaders);
+  const startup = createStartup();
+  await runStages([
+    () => stopRemovedNodes(run, cluster),
+    () => savePlan(run, cluster),
+    () => prepareLoadBalancer(run),
+    () => pullMissingImages(run, cluster),
+    () => findPendingWork(run, cluster, startup),
+    () => restartOutdatedUnits(run, cluster, startup),
+    () => startAndWaitUntilReady(run, cluster, startup),
+  ]);
+  return markClusterUp(run, cluster, startup);
+}
+
+async function prepareLoadBalancer({ context, record: { name, config } }: UpRun): Promise<void> {
+  if (config.loadBalancer) await ensureAuthority(name, context.records.paths.cluster(name).folder);
 }
 
 /** Stores that the cluster is ready, and builds the result of `up`. */
-async function markClusterUp(
-  run: UpRun,
-  cluster: PlannedCluster,
-  pending: PendingWork,
-  leaders: Leaders,
-): Promise<UpResult> {
+async function markClusterUp(run: UpRun, cluster: PlannedCluster, startup: Startup): Promise<UpResult> {
   const { startedMs, pullSeconds } = run.timings;
   const seconds = Math.round(performance.now() - startedMs - pullSeconds * 1000) / 1000;
-  const outcome = determineOutcome(run, cluster, pending);
+  const outcome = determineOutcome(run, cluster, startup);
 
   // `hasData` only matters until the cluster is first ready. Of the outdated units, only the deferred ones remain: they
   // run a newer devcluster, which this one doesn't restart.
   const { outdatedUnits: _, hasData: __, ...lastingFields } = cluster.record;
   const record: PlannedRecord = { ...lastingFields, phase: 'up' };
-  if (pending.deferredUnits.length > 0) record.outdatedUnits = pending.deferredUnits;
+  if (startup.deferredUnits.length > 0) record.outdatedUnits = startup.deferredUnits;
   if (outcome !== 'unchanged') record.readyInSeconds = seconds;
   await run.context.records.write(record);
 
-  return { record, runtime: cluster.runtime, leaders, outcome, existing: run.existing, seconds };
+  return { record, runtime: cluster.runtime, leaders: startup.leaders, outcome, existing: run.existing, seconds };
 }
 
-function determineOutcome({ previous }: UpRun, cluster: PlannedCluster, pending: PendingWork): UpResult['outcome'] {
+function determineOutcome({ previous }: UpRun, cluster: PlannedCluster, startup: Startup): UpResult['outcome'] {
   // The phase `creating` means that the cluster has never been ready.
   if (!previous || previous.phase === 'creating') return 'created';
   const { addedNodes, removedNodes } = cluster.changes;
   const hasAddedOrRemovedNodes = addedNodes.length > 0 || removedNodes.length > 0;
   // The deferred units are a subset of the outdated ones. All other outdated units now run with the new plan.
-  const hasReconfiguredUnits = cluster.record.outdatedUnits.length > pending.deferredUnits.length;
-  if (hasAddedOrRemovedNodes || hasReconfiguredUnits || pending.restarts.length > 0) return 'changed';
-  return pending.actions.length > 0 ? 'repaired' : 'unchanged';
+  const hasReconfiguredUnits = cluster.record.outdatedUnits.length > startup.deferredUnits.length;
+  if (hasAddedOrRemovedNodes || hasReconfiguredUnits || startup.restarts.length > 0) return 'changed';
+  return startup.actions.length > 0 ? 'repaired' : 'unchanged';
 }

@@ -10,7 +10,7 @@ import type { AppInfo } from '../protocols/marathon/types.ts';
 import { graceMs, withDeadline } from '../support/async/deadline.ts';
 import { untilAborted } from '../support/async/promises.ts';
 import { sleep } from '../support/async/retry.ts';
-import type { Step } from '../support/logging/progress.ts';
+import { runStep, type StepHandle } from '../support/steps/run-steps.ts';
 import { readCpuContention } from '../support/time/cpu-contention.ts';
 import type { OperationContext } from './context.ts';
 import { type ClusterDestination, createClusterDestination, createDestinationEvidence } from './destination.ts';
@@ -80,25 +80,31 @@ async function pollApps(context: OperationContext, cluster: StartedCluster, dead
     );
   const isWorthWaiting = createWaitFilter(deadline);
   let state: AppsState | undefined;
-  let step: Step | undefined;
-  let wasComplete = false;
-  do {
+  const check = async () => {
     const latestState = await fetchInTime().catch(() => undefined);
     state = latestState ?? state;
     const awaitedNames = latestState?.missing.filter(isWorthWaiting).map(({ id }) => id) ?? ['Marathon'];
-    const isComplete: boolean = awaitedNames.length === 0;
-    const pauseMs = isComplete ? (latestState?.stayUpMs ?? 0) : pollMs;
-    // When all apps run, one more pause and check shows whether their youngest tasks stay up.
-    if (isComplete && (wasComplete || pauseMs === 0)) break;
-    signal.throwIfAborted();
-    if (!step && !isComplete && (await isLeaderless(cluster))) return [];
-    wasComplete = isComplete;
-    step ??= progress.steps(['Waiting for the apps'])[0];
-    step?.update(awaitedNames.join(', '));
-    await sleep(Math.max(0, Math.min(pauseMs, deadline - performance.now())), signal);
-  } while (performance.now() < deadline);
-  if (state?.missing.length === 0) step?.done();
-  else step?.fail();
+    const isComplete = awaitedNames.length === 0;
+    return { awaitedNames, isComplete, pauseMs: isComplete ? (latestState?.stayUpMs ?? 0) : pollMs };
+  };
+  let latest = await check();
+  if (latest.pauseMs === 0) return state?.missing ?? [];
+  signal.throwIfAborted();
+  if (!latest.isComplete && (await isLeaderless(cluster))) return [];
+  const poll = async (step: StepHandle) => {
+    for (;;) {
+      step.update(latest.awaitedNames.join(', '));
+      await sleep(Math.max(0, Math.min(latest.pauseMs, deadline - performance.now())), signal);
+      if (performance.now() >= deadline) break;
+      const wasComplete = latest.isComplete;
+      latest = await check();
+      // When all apps run, one more pause and check shows whether their youngest tasks stay up.
+      if (latest.isComplete && (wasComplete || latest.pauseMs === 0)) break;
+      signal.throwIfAborted();
+    }
+    if (state?.missing.length !== 0) step.setFailure();
+  };
+  await runStep(progress, 'Waiting for the apps', poll, { signal });
   return state?.missing ?? [];
 }
 

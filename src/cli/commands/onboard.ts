@@ -7,6 +7,7 @@ import { findFile } from '../../config/load.ts';
 import { storeSecrets } from '../../operations/secrets.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
+import { runSteps } from '../../support/steps/run-steps.ts';
 import { configSources, readConfiguration } from '../cluster/configuration.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -27,6 +28,16 @@ interface StepCommand<Arguments> {
   run: (context: CommandContext<Record<never, never>, Arguments>) => Promise<number> | Promise<void>;
 }
 
+/** What the stages of one `onboard` share. */
+interface Onboarding {
+  context: Context<'onboard'>;
+  reports: StepReport[];
+  /** The exit code of the stage that has failed, or 0. */
+  exitCode: number;
+  /** The paths of the repository's definitions, if the user has agreed to run them. */
+  from?: string[] | undefined;
+}
+
 const firstApp = {
   id: '/hello',
   cmd: 'while true; do echo "hello from $HOST"; sleep 5; done',
@@ -41,64 +52,91 @@ const firstApp = {
  * terminal, it asks before it writes files. It keeps what already exists, so it can be run again.
  */
 export async function run(context: Context<'onboard'>): Promise<number> {
-  const reports: StepReport[] = [];
-  const heading = (text: string) => context.progress.note(`\n${context.output.style.bold(text)}`);
-  const step = async <Arguments>(name: string, command: StepCommand<Arguments>, given: Arguments, options = {}) => {
-    const { output, texts, documents } = captureOutput(context.output);
-    const work = async () => (await command.run({ ...context, arguments: given, options, output })) ?? 0;
-    const code = await work().catch(async (error: unknown) => {
-      if (!(error instanceof DevclusterError && error.code === 'SECRET_MISSING' && canPrompt(context))) throw error;
-      await promptForSecrets(context, (error.details as { secrets: string[] }).secrets);
-      return work();
-    });
-    for (const text of texts) context.progress.note(text);
-    reports.push({ step: name, state: code === 0 ? 'done' : 'failed', result: documents[0] });
-    return code;
-  };
+  const onboarding: Onboarding = { context, reports: [], exitCode: exitCodes.ok };
+  const stages = [checkMachine, configureProject, pullUpstreamImages, startCluster, deployFirstApp].map((stage) => ({
+    isEnabled: () => onboarding.exitCode === exitCodes.ok,
+    run: () => stage(onboarding),
+  }));
+  await runSteps(context.progress, stages);
+  return printConclusion(context, onboarding.reports, onboarding.exitCode);
+}
 
-  heading('1. This machine');
-  const unhealthy = await step('doctor', await import('./doctor.ts'), {});
-  if (unhealthy !== 0) return printConclusion(context, reports, unhealthy);
+async function checkMachine(onboarding: Onboarding): Promise<void> {
+  printHeading(onboarding, '1. This machine');
+  onboarding.exitCode = await runCommand(onboarding, 'doctor', await import('./doctor.ts'), {});
+}
 
-  heading('2. Configuration');
+async function configureProject(onboarding: Onboarding): Promise<void> {
+  const { context, reports } = onboarding;
+  printHeading(onboarding, '2. Configuration');
   const configuration = await findFile(configSources(context));
   const from = configuration ? undefined : await offerDefinitions(context);
+  onboarding.from = from;
   if (configuration) {
     context.progress.note(`${configuration.path} already exists.`);
     reports.push({ step: 'init', state: 'skipped' });
   } else if (from || (await confirmOrAssumeYes(context, 'Write a devcluster.yml into this folder?'))) {
     const init = await import('./init.ts');
     const run: StepCommand<object>['run'] = (stepContext) => init.run(stepContext, () => confirmProposals(context));
-    await step('init', { run }, {}, { from, build: from !== undefined });
+    await runCommand(onboarding, 'init', { run }, {}, { from, build: from !== undefined });
   } else reports.push({ step: 'init', state: 'skipped' });
+}
 
-  if (context.options.images === true) {
-    heading('Docker images of the upstream Mesos, Marathon and ZooKeeper');
-    const missing = await step('images', await import('./images.ts'), { action: 'pull' });
-    if (missing !== 0) return printConclusion(context, reports, missing);
-  }
+async function pullUpstreamImages(onboarding: Onboarding): Promise<void> {
+  if (onboarding.context.options.images !== true) return;
+  printHeading(onboarding, 'Docker images of the upstream Mesos, Marathon and ZooKeeper');
+  onboarding.exitCode = await runCommand(onboarding, 'images', await import('./images.ts'), { action: 'pull' });
+}
 
-  heading('3. Cluster');
+async function startCluster(onboarding: Onboarding): Promise<void> {
+  const { context, from } = onboarding;
+  printHeading(onboarding, '3. Cluster');
   const up = await import('./up.ts');
-  const definition = from ? undefined : findProjectDefinition(context);
-  const upOptions = { labelledFile: definition, suggestsCommands: false, startedAt: performance.now() };
-  const firstAttempt = {};
-  const down = await step('up', { run: (each) => up.run(each, { ...upOptions, firstAttempt }) }, {});
-  if (down !== 0) return printConclusion(context, reports, down);
-  if (canPrompt(context)) await promptForSecrets(context);
+  const labelledFile = from ? undefined : findProjectDefinition(context);
+  const options = { labelledFile, suggestsCommands: false, startedAt: performance.now(), firstAttempt: {} };
+  onboarding.exitCode = await runCommand(onboarding, 'up', { run: (each) => up.run(each, options) }, {});
+  if (onboarding.exitCode === exitCodes.ok && canPrompt(context)) await promptForSecrets(context);
+}
 
+async function deployFirstApp(onboarding: Onboarding): Promise<void> {
+  const { context, reports, from } = onboarding;
+  const definition = findProjectDefinition(context);
   // `up` has deployed the configuration's apps, so a project that has some needs no example.
   const hasOnlyConfiguredApps = !definition && (await readConfiguration(context)).config.apps.length > 0;
-  if (from || hasOnlyConfiguredApps)
-    return printConclusion(context, [...reports, { step: 'deploy', state: 'skipped' }], 0);
-
-  heading('4. First app');
+  if (from || hasOnlyConfiguredApps) {
+    reports.push({ step: 'deploy', state: 'skipped' });
+    return;
+  }
+  printHeading(onboarding, '4. First app');
   if (!definition && (await confirmOrAssumeYes(context, 'Write a small example app into marathon.json, and run it?')))
     await writeFile(join(context.cwd, 'marathon.json'), `${JSON.stringify(firstApp, undefined, 2)}\n`, { flag: 'wx' });
-  let code = 0;
-  if (findProjectDefinition(context)) code = await step('deploy', await import('./deploy.ts'), { file: [] });
+  if (findProjectDefinition(context))
+    onboarding.exitCode = await runCommand(onboarding, 'deploy', await import('./deploy.ts'), { file: [] });
   else reports.push({ step: 'deploy', state: 'skipped' });
-  return printConclusion(context, reports, code);
+}
+
+function printHeading({ context }: Onboarding, text: string): void {
+  context.progress.note(`\n${context.output.style.bold(text)}`);
+}
+
+/** Runs another command, and runs it again once the user has entered its missing secrets. @returns its exit code */
+async function runCommand<Arguments>(
+  { context, reports }: Onboarding,
+  name: string,
+  command: StepCommand<Arguments>,
+  given: Arguments,
+  options = {},
+): Promise<number> {
+  const { output, texts, documents } = captureOutput(context.output);
+  const work = async () => (await command.run({ ...context, arguments: given, options, output })) ?? 0;
+  const code = await work().catch(async (error: unknown) => {
+    if (!(error instanceof DevclusterError && error.code === 'SECRET_MISSING' && canPrompt(context))) throw error;
+    await promptForSecrets(context, (error.details as { secrets: string[] }).secrets);
+    return work();
+  });
+  for (const text of texts) context.progress.note(text);
+  reports.push({ step: name, state: code === 0 ? 'done' : 'failed', result: documents[0] });
+  return code;
 }
 
 async function printConclusion(

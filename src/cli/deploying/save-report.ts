@@ -15,8 +15,6 @@ export interface SaveReport {
   onPlanned(changes: readonly PlannedChange[]): void;
   onDeployed(outcome: Deployed, roots: readonly string[]): void;
   onFinished(outcomes: readonly Deployed[]): Promise<void>;
-  /** Removes the spinners that an error has left. */
-  close(): void;
 }
 
 /** @param signal aborts when a newer save replaces the deployment */
@@ -70,7 +68,6 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
         if (newUrls.length > 0) progress.note(formatAppUrls(Object.fromEntries(newUrls), renderer.style));
         if (output.json) for (const deployment of outcomes) output.event({ deployment, appUrls }, '');
       },
-      close: brief.close,
     };
   };
 }
@@ -85,15 +82,15 @@ function printSteps({ progress, globals }: CommandContext, titles: string[], res
 /** Steps leave a line only if they fail, and messages only if they are new. A replaced deployment says nothing more. */
 function createBriefProgress(original: Progress, knownMessages: ReadonlySet<string>, signal: AbortSignal) {
   const messages = new Set<string>();
-  const startedSteps: Step[] = [];
   const printIfNew = (print: (text: string) => void) => (text: string) => {
     messages.add(text);
     if (!knownMessages.has(text) && !signal.aborted) print(text);
   };
-  const toBriefStep = (step: Step): Step => {
-    startedSteps.push(step);
-    return { ...step, done: step.dismiss, fail: (text) => (signal.aborted ? step.dismiss() : step.fail(text)) };
-  };
+  const toBriefStep = (step: Step): Step => ({
+    ...step,
+    done: step.dismiss,
+    fail: (text) => (signal.aborted ? step.dismiss() : step.fail(text)),
+  });
   const progress: Progress = {
     isBrief: true,
     steps: (titles) => original.steps(titles).map(toBriefStep),
@@ -101,8 +98,5 @@ function createBriefProgress(original: Progress, knownMessages: ReadonlySet<stri
     warn: printIfNew(original.warn),
     detail: original.detail,
   };
-  const close = () => {
-    for (const step of startedSteps) step.dismiss();
-  };
-  return { progress, messages, close };
+  return { progress, messages };
 }

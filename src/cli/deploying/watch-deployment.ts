@@ -121,7 +121,7 @@ async function deployAndReport(
   const attempt = async () => {
     // The project's commands and builds don't run again before Marathon responds.
     if (hasFailed) await retry(() => destination.marathon.deployments(), { signal });
-    return deployAgain(briefContext, destination, watch, { saved, report }).finally(report.close);
+    return deployAgain(briefContext, destination, watch, { saved, report });
   };
   const retryable = (error: unknown) => {
     const code = error instanceof DevclusterError ? error.code : '';

@@ -3,7 +3,7 @@ import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { electedComponents } from '../../protocols/components.ts';
 import type { Runtime, UnitStatus } from '../../runtime/types.ts';
 import { settleAll } from '../../support/async/promises.ts';
-import { runAsStep } from '../../support/logging/progress.ts';
+import { runStep } from '../../support/steps/run-steps.ts';
 import type { ClusterContext } from '../context.ts';
 
 /** Stops whole nodes with their tasks. */
@@ -46,6 +46,6 @@ export async function stopIfFirstReleaseRuns(
   progress.note(
     `the nodes of '${plan.name}' run a devcluster that can't work together with this one, so all of them restart, with their apps`,
   );
-  await runAsStep(progress, `Stopping the cluster '${plan.name}'`, () => stopNodes(runtime, plan, plan.nodes));
+  await runStep(progress, `Stopping the cluster '${plan.name}'`, () => stopNodes(runtime, plan, plan.nodes));
   return true;
 }

@@ -10,7 +10,9 @@ import type { UnitEvent } from '../../runtime/types.ts';
 import { withResolvers } from '../../support/async/promises.ts';
 import { createScope } from '../../support/async/scope.ts';
 import { trace } from '../../support/logging/trace.ts';
+import { runComponentSteps } from './component-steps.ts';
 import {
+  awaitedChecksOf,
   failWait,
   isPending,
   type ReadinessOptions,
@@ -40,13 +42,10 @@ export function awaitReady(options: ReadinessOptions): Readiness {
   const { signal, eventsOnlyMs } = options;
   const scope = createScope();
   const checks = createChecks(options);
-  const awaitedComponents = components.filter((component) => awaitedChecksOf(checks, component).length > 0);
-  const progressSteps = options.progress.steps(awaitedComponents.map((component) => componentTable[component].title));
-  const steps = new Map(awaitedComponents.map((component, i) => [component, progressSteps[i]!]));
+  const listeners = new Set<() => void>();
   const cleanUp = () => {
-    for (const step of steps.values()) (signal.aborted ? step.dismiss : step.fail)();
-    steps.clear();
     void scope.close();
+    for (const listener of listeners) listener();
   };
   const finish = (result: ReadinessResult) => {
     resolve(result);
@@ -57,7 +56,16 @@ export function awaitReady(options: ReadinessOptions): Readiness {
     cleanUp();
   };
   const initialState = { reported: new Set<string>(), register: undefined, isStarting: false };
-  const wait: ReadinessWait = { options, startedMs: performance.now(), checks, steps, scope, finish, ...initialState };
+  const wait: ReadinessWait = {
+    options,
+    startedMs: performance.now(),
+    checks,
+    listeners,
+    scope,
+    finish,
+    ...initialState,
+  };
+  const stepsEnded = runComponentSteps(wait);
   signal.addEventListener('abort', onAbort, { signal: scope.signal });
   if (signal.aborted) onAbort();
   const pollingTimer = setTimeout(() => pollAllServices(wait), eventsOnlyMs);
@@ -67,7 +75,7 @@ export function awaitReady(options: ReadinessOptions): Readiness {
   startTimeoutChecks(wait);
   reportProgress(wait);
   return {
-    result,
+    result: result.finally(() => stepsEnded),
     event: (event) => onEvent(wait, event),
     starting(work) {
       wait.isStarting = true;
@@ -111,10 +119,6 @@ const registersItself = ({ service }: ServiceCheck) => componentDefinitions[serv
 
 const isListed = ({ register }: ReadinessWait, { service, node }: ServiceCheck) =>
   register && componentDefinitions[service.component].registration?.isIn(register, node.allocation);
-
-function awaitedChecksOf(checks: readonly ServiceCheck[], component: Component): ServiceCheck[] {
-  return checks.filter((check) => check.awaited && check.service.component === component);
-}
 
 function onEvent(wait: ReadinessWait, event: UnitEvent): void {
   const { checks, scope } = wait;
@@ -264,26 +268,9 @@ function updateReadiness(wait: ReadinessWait, check: ServiceCheck, probedMs: num
 }
 
 /** Shows what each component is waiting for, and ends the wait when all services are ready. */
-function reportProgress({ checks, steps, finish, options }: ReadinessWait): void {
-  for (const [component, step] of steps) {
-    const componentChecks = awaitedChecksOf(checks, component);
-    const pendingCheck = componentChecks.find(isPending);
-    if (pendingCheck) step.update(`${pendingCheck.id}: ${pendingCheck.reason}`);
-    else {
-      if (options.progress.isBrief) step.dismiss();
-      else step.done(summarizeComponent(component, componentChecks));
-      steps.delete(component);
-    }
-  }
+function reportProgress({ checks, listeners, finish }: ReadinessWait): void {
+  for (const listener of listeners) listener();
   if (checks.some(isPending)) return;
   const leaders = checks.filter(({ leads }) => leads).map(({ service, node }) => [service.component, node.name]);
   finish({ ready: true, leaders: Object.fromEntries(leaders), checks });
-}
-
-function summarizeComponent(component: Component, checks: readonly ServiceCheck[]): string {
-  const leader = checks.find(({ leads }) => leads)?.node.name;
-  const { length } = checks;
-  if (leader) return `${length === 1 ? 'on' : 'led by'} ${leader}`;
-  if (componentDefinitions[component].registration?.each) return `${length} registered`;
-  return `on ${length} node${length === 1 ? '' : 's'}`;
 }

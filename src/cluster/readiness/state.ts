@@ -2,7 +2,7 @@ import type { Health, MasterRegistry, ProbeLimits } from '../../components/defin
 import type { ClusterPlan, NodePlan, ServicePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import type { Scope } from '../../support/async/scope.ts';
-import type { Progress, Step } from '../../support/logging/progress.ts';
+import type { Progress } from '../../support/logging/progress.ts';
 
 export interface ReadinessOptions {
   plan: ClusterPlan;
@@ -57,8 +57,8 @@ export interface ReadinessWait {
   readonly startedMs: number;
   /** Dependencies first, so that a cause comes before its consequences. */
   readonly checks: readonly ServiceCheck[];
-  /** The progress steps of the components that aren't ready yet. */
-  readonly steps: Map<Component, Step>;
+  /** They are called whenever a check has changed, and when the wait has ended. */
+  readonly listeners: Set<() => void>;
   /** Closed when there is a result. */
   readonly scope: Scope;
   readonly finish: (result: ReadinessResult) => void;
@@ -97,6 +97,10 @@ export interface ServiceCheck {
 
 export function isPending({ awaited, readyMs }: ServiceCheck): boolean {
   return awaited && readyMs === undefined;
+}
+
+export function awaitedChecksOf(checks: readonly ServiceCheck[], component: Component): ServiceCheck[] {
+  return checks.filter((check) => check.awaited && check.service.component === component);
 }
 
 export function failWait({ checks, finish }: ReadinessWait, failure: Omit<ReadinessFailure, 'pending'>): void {

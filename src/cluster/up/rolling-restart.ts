@@ -5,6 +5,7 @@ import { settleAll } from '../../support/async/promises.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { noProgress, type Progress } from '../../support/logging/progress.ts';
 import { describeBuild, thisBuild } from '../../support/package/build-info.ts';
+import { runSteps } from '../../support/steps/run-steps.ts';
 import { defectDescriptions } from '../nodes/node-failure.ts';
 import { resumeNodes, runStartActions, type StartAction } from '../nodes/start-actions.ts';
 import { startAndWait, type WaitOptions } from '../readiness/wait.ts';
@@ -86,17 +87,19 @@ export async function runRollingRestart(
     ...actionsOfKind('start'),
     ...unreachableRestarts.map(({ unit }): StartAction => ({ kind: 'start', unit })),
   ];
-  for (const { unit, title } of restarts) {
+  const restartUnit = async (unit: UnitPlan) => {
     const node = nodeOf(plan, unit);
-    const [step] = progress.steps([title]);
     await runtime.stop(plan, node, unit);
     await startAndWait({ ...options, nodes: [node], progress: withoutSteps(progress) }, async (limitedRuntime) => {
       await settleAll([runStartActions(limitedRuntime, plan, pendingStarts, { signal }), runtime.start(plan, unit)]);
     });
     pendingStarts = [];
-    step?.done();
-    await onRestarted(unit);
-  }
+  };
+  const steps = restarts.flatMap(({ unit, title }) => [
+    { title, run: () => restartUnit(unit) },
+    { run: () => onRestarted(unit) },
+  ]);
+  await runSteps(progress, steps, { signal });
   return actionsOfKind('start-services');
 }
 

@@ -11,14 +11,21 @@ import { pullImages } from './pull-images.ts';
 import { findUnitsToRestart, runRollingRestart, type UnitRestart, withoutSteps } from './rolling-restart.ts';
 import type { UpRun } from './run.ts';
 
-/** How the running cluster differs from its plan. */
-export interface PendingWork {
+/** How the running cluster differs from its plan, and how far its start has come. The steps below fill it in. */
+export interface Startup {
   /** What has to be started, resumed or reconnected. */
   actions: readonly StartAction[];
   /** The running units that have to be restarted. */
   restarts: readonly UnitRestart[];
   /** The ids of outdated units that run a newer devcluster, and are left for that version's next `up`. */
   deferredUnits: readonly string[];
+  /** The actions that weren't carried out along with the restarts. */
+  remainingActions: readonly StartAction[];
+  leaders: Leaders;
+}
+
+export function createStartup(): Startup {
+  return { actions: [], restarts: [], deferredUnits: [], remainingActions: [], leaders: {} };
 }
 
 export async function pullMissingImages(
@@ -29,14 +36,16 @@ export async function pullMissingImages(
   timings.imagesMs = performance.now();
 }
 
-export async function findPendingWork(run: UpRun, cluster: PlannedCluster): Promise<PendingWork> {
+export async function findPendingWork(run: UpRun, cluster: PlannedCluster, startup: Startup): Promise<void> {
   const { plan, outdatedUnits } = cluster.record;
   const statuses = await inspectAfterStoppingIncompatibleNodes(run, cluster);
   const { restarts, unitsOfNewerBuild } = findUnitsToRestart(plan, statuses, outdatedUnits);
   const deferredUnits = outdatedUnits.filter((id) => unitsOfNewerBuild.includes(id));
   if (deferredUnits.length > 0)
     run.context.progress.note(`${deferredUnits.join(', ')} of a newer devcluster: changed by its next \`up\``);
-  return { actions: findStartActions(plan.nodes, statuses), restarts, deferredUnits };
+  startup.actions = findStartActions(plan.nodes, statuses);
+  startup.restarts = restarts;
+  startup.deferredUnits = deferredUnits;
 }
 
 /**
@@ -53,18 +62,11 @@ async function inspectAfterStoppingIncompatibleNodes(
   return wereStopped ? runtime.inspect(record.plan) : statuses;
 }
 
-/**
- * Restarts units one at a time. The record is updated after each, so that an interrupted `up` can be continued.
- * @returns the actions that weren't carried out along the way
- */
-export function restartOutdatedUnits(
-  run: UpRun,
-  cluster: PlannedCluster,
-  { actions, restarts }: PendingWork,
-): Promise<readonly StartAction[]> {
+/** Restarts units one at a time. The record is updated after each, so that an interrupted `up` can be continued. */
+export async function restartOutdatedUnits(run: UpRun, cluster: PlannedCluster, startup: Startup): Promise<void> {
   const waitOptions = buildWaitOptions(run.context, cluster, run.options.loaded.givenTimeout);
   const stillOutdated = new Set(cluster.record.outdatedUnits);
-  return runRollingRestart(restarts, actions, waitOptions, async ({ id }) => {
+  startup.remainingActions = await runRollingRestart(startup.restarts, startup.actions, waitOptions, async ({ id }) => {
     stillOutdated.delete(id);
     await run.context.records.write({ ...cluster.record, outdatedUnits: [...stillOutdated] });
     run.timings.imagesMs = performance.now();
@@ -72,15 +74,10 @@ export function restartOutdatedUnits(
 }
 
 /** Starts what doesn't run, and waits for all services. If nothing was down, the user sees no progress steps. */
-export async function startAndWaitUntilReady(
-  run: UpRun,
-  cluster: PlannedCluster,
-  pending: PendingWork,
-  remainingActions: readonly StartAction[],
-): Promise<Leaders> {
+export async function startAndWaitUntilReady(run: UpRun, cluster: PlannedCluster, startup: Startup): Promise<void> {
   const { progress, signal } = run.context;
   const { plan } = cluster.record;
-  const wasAnythingDown = pending.actions.length > 0;
+  const wasAnythingDown = startup.actions.length > 0;
   const options = {
     ...buildWaitOptions(run.context, cluster, run.options.loaded.givenTimeout),
     nodes: plan.nodes,
@@ -92,7 +89,7 @@ export async function startAndWaitUntilReady(
 
   const { leaders, checks } = await startAndWait(options, (runtime) => {
     const startedMs = performance.now();
-    return runStartActions(runtime, plan, remainingActions, {
+    return runStartActions(runtime, plan, startup.remainingActions, {
       signal,
       onBeforeStart() {
         firstStartMs = performance.now();
@@ -110,5 +107,5 @@ export async function startAndWaitUntilReady(
     const breakdown = analyzeStartup({ imagesMs, firstStartMs, readyMs: performance.now(), services });
     for (const line of formatStartupReport(breakdown)) progress.detail(line);
   }
-  return leaders;
+  startup.leaders = leaders;
 }

@@ -2,6 +2,7 @@
 import { readdir } from 'node:fs/promises';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { messageOf } from '../../support/errors.ts';
+import { runStep } from '../../support/steps/run-steps.ts';
 import type { ClusterContext } from '../context.ts';
 import { down } from '../down.ts';
 import type { ClusterRecord } from '../state/record.ts';
@@ -54,15 +55,15 @@ async function rollBack(context: ClusterContext, record: ClusterRecord, existing
   const keepData = existing === 'data';
   const latestRecord = await context.records.read(record.name).catch(() => undefined);
   const title = `Removing the failed cluster${keepData ? ', except for its data' : ''}`;
-  const [step] = latestRecord?.plan ? context.progress.steps([title]) : [];
-  try {
+  const remove = async () => {
     const runtime = await context.runtime((latestRecord ?? record).runtime);
     await runtime.remove(record.name, { keepData });
     if (keepData) await context.records.write({ ...(latestRecord ?? record), phase: 'kept' });
     else await context.records.remove(record.name);
-    step?.done();
-  } catch (error) {
-    step?.fail(messageOf(error));
+  };
+  try {
+    await runStep(context.progress, latestRecord?.plan && title, remove, { describeError: messageOf });
+  } catch {
     context.progress.warn(`something may be left; run \`${downCommand(record.name, existing)}\``);
   }
 }

@@ -10,9 +10,9 @@ import { findCheckout, isUnversioned, readGitInfo } from '../../apps/source/git.
 import type { GitInfo } from '../../apps/source/git-info.ts';
 import { findDockerfile, type ImageSource, imageName } from '../../apps/source/image.ts';
 import type { Build } from '../../config/types.ts';
-import { createLimiter } from '../../support/async/limiter.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { isWithin } from '../../support/files/links.ts';
+import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
 import { runBeforeCommands } from './before-commands.ts';
 import { folderOf, type LocalSettings } from './local-settings.ts';
@@ -172,52 +172,55 @@ export function useBuiltImages<D extends Definitions>({ names, images, local, op
 export async function buildImages({ context, options, images, local }: ImageSet): Promise<void> {
   const failure = new AbortController();
   const signal = AbortSignal.any([context.signal, failure.signal]);
-  const limit = createLimiter(maxParallelBuilds);
-  const build = (image: BuiltImage) => limit(() => buildOne({ ...context, signal }, image, options, !local));
-  await Promise.all(images.map((image) => build(image).catch((error: unknown) => failure.abort(error))));
+  const { progress } = context;
+  const stoppableContext = { ...context, signal };
+  const steps = images.map((image) => {
+    if (options.build === 'never') return { run: () => inspectOne(stoppableContext, image) };
+    return {
+      title: `image ${progress.isBrief ? image.name.replace(/:[^:/]*$/, '') : image.name}`,
+      isEnabled: () => !signal.aborted,
+      run: (step: StepHandle) =>
+        buildOne(stoppableContext, image, { ...options, isPushed: !local }, step).catch((error: unknown) => {
+          // A build that was stopped because another one has failed is no failure of its own.
+          if (signal.aborted) step.dismiss();
+          failure.abort(error);
+          throw signal.reason;
+        }),
+    };
+  });
+  await runSteps(progress, steps, { concurrency: maxParallelBuilds });
   signal.throwIfAborted();
+}
+
+/** Notes whether a build would change the image. Showing the changes must also work without Docker. */
+async function inspectOne({ env, progress, signal }: OperationContext, image: BuiltImage): Promise<void> {
+  signal.throwIfAborted();
+  const { existing, isCurrent } = (await inspectBuild(image.name, image, { env, signal }).catch(() => {})) ?? {};
+  image.content = existing?.content ?? '';
+  if (existing && !isCurrent)
+    progress.note(`${image.name} will be built again, and its apps' tasks are replaced if that changes it`);
 }
 
 async function buildOne(
   { env, progress, signal }: OperationContext,
   image: BuiltImage,
-  options: ImageOptions,
-  isPushed: boolean,
-) {
-  const { build: policy } = options;
-  signal.throwIfAborted();
-  if (policy === 'never') {
-    // Showing the changes must work without Docker.
-    const { existing, isCurrent } = (await inspectBuild(image.name, image, { env, signal }).catch(() => {})) ?? {};
-    image.content = existing?.content ?? '';
-    if (existing && !isCurrent)
-      progress.note(`${image.name} will be built again, and its apps' tasks are replaced if that changes it`);
-    return;
-  }
-  const [step] = progress.steps([`image ${progress.isBrief ? image.name.replace(/:[^:/]*$/, '') : image.name}`]);
-  try {
-    const onLine = (line: string) => step?.update(line);
-    const { result, content, id, previous } = await buildImage(image.name, image, {
-      rebuild: policy !== 'missing',
-      env,
-      pull: policy === 'pull',
-      signal,
-      onLine,
-      isPushed,
-      warn: progress.warn,
-    });
-    if (result !== 'present') options.onBuilt?.({ name: image.name, id, previous });
-    image.isRebuilt = result === 'rebuilt';
-    image.content = content;
-    if (progress.isBrief && (result === 'present' || (result === 'same' && policy === 'missing')))
-      return step?.dismiss();
-    step?.done(
-      { present: 'already exists', built: 'built', rebuilt: 'built again', same: 'built again, the same' }[result],
-    );
-  } catch (error) {
-    // A build that was stopped because another one has failed is no failure of its own.
-    if (signal.aborted) step?.dismiss();
-    else step?.fail();
-    throw error;
-  }
+  { build: policy, isPushed, onBuilt }: ImageOptions & { isPushed: boolean },
+  step: StepHandle,
+): Promise<void> {
+  const { result, content, id, previous } = await buildImage(image.name, image, {
+    rebuild: policy !== 'missing',
+    env,
+    pull: policy === 'pull',
+    signal,
+    onLine: step.update,
+    isPushed,
+    warn: progress.warn,
+  });
+  if (result !== 'present') onBuilt?.({ name: image.name, id, previous });
+  image.isRebuilt = result === 'rebuilt';
+  image.content = content;
+  if (progress.isBrief && (result === 'present' || (result === 'same' && policy === 'missing'))) return step.dismiss();
+  step.setResult(
+    { present: 'already exists', built: 'built', rebuilt: 'built again', same: 'built again, the same' }[result],
+  );
 }

@@ -6,6 +6,7 @@ import { defaultCommandSeconds } from '../../config/settings.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { signalPid } from '../../support/processes/process.ts';
+import { runStep } from '../../support/steps/run-steps.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import { maxTimerMs } from '../../support/time/timer-limit.ts';
 import type { OperationContext } from '../context.ts';
@@ -32,10 +33,17 @@ const drainMs = 1000;
  * @throws DevclusterError deployment / REPOSITORY_COMMAND_FAILED with the end of its log
  */
 export async function runRepositoryCommand(context: OperationContext, options: RepositoryCommand): Promise<Buffer> {
+  const { progress, signal } = context;
+  signal.throwIfAborted();
+  // Control characters could hide a part of the command from the user.
+  progress.note(`$ ${sanitizeForTerminal(options.command, false)}`);
+  const title = progress.isBrief ? options.command : undefined;
+  return runStep(progress, title, (step) => runInShell(context, options).finally(step.dismiss));
+}
+
+async function runInShell(context: OperationContext, options: RepositoryCommand): Promise<Buffer> {
   const { command, folder, timeoutSeconds = defaultCommandSeconds, printsDefinitions } = options;
   context.signal.throwIfAborted();
-  // Control characters could hide a part of the command from the user.
-  context.progress.note(`$ ${sanitizeForTerminal(command, false)}`);
   const child = spawn('/bin/sh', ['-c', command], {
     cwd: folder,
     env: context.env,
@@ -63,7 +71,6 @@ export async function runRepositoryCommand(context: OperationContext, options: R
   const ended = new AbortController();
   context.signal.addEventListener('abort', () => stop('was interrupted'), { signal: ended.signal });
   context.runningCommands?.add(command);
-  const [step] = context.progress.isBrief ? context.progress.steps([command]) : [];
   try {
     const closed = new Promise((resolve) => child.once('close', resolve));
     const [code, signal] = await once(child, 'exit');
@@ -75,7 +82,6 @@ export async function runRepositoryCommand(context: OperationContext, options: R
     result.failure = `can't be started in ${folder}: ${messageOf(error)}`;
   } finally {
     clearTimeout(timer);
-    step?.dismiss();
     context.runningCommands?.delete(command);
     ended.abort();
     child.stdout.destroy();

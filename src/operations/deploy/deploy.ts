@@ -18,7 +18,7 @@ import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { retry } from '../../support/async/retry.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import type { Step } from '../../support/logging/progress.ts';
+import { runStep, type StepHandle } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence, type Destination } from '../destination.ts';
 import { warnOfInterceptions } from '../intercept/warning.ts';
@@ -75,14 +75,16 @@ interface DeploymentRun {
   destination: Destination;
   deployment: Deployment;
   options: DeployOptions;
-  step: Step | undefined;
+  step: StepHandle;
+  /** What ran before, if a failed deployment is to be rolled back. */
+  snapshot: DefinitionSnapshot | undefined;
   /** On the clock of `performance.now()`. */
   deadline: number;
   /** Tells a user who presses Ctrl-C that Marathon continues. */
   interruptMessage: string;
   /** The id of the latest deployment that Marathon has accepted in this run. */
   deploymentId?: string;
-  /** Whether the step is marked as done or failed. A response or an event can still arrive after that. */
+  /** Whether the wait has ended. A response can still arrive after that. */
   hasEnded?: boolean;
 }
 
@@ -96,26 +98,47 @@ export async function runDeployment(
   deployment: Deployment,
   options: DeployOptions,
 ): Promise<Deployed> {
-  const [step] = context.progress.steps([deployment.title]);
+  let run: DeploymentRun | undefined;
+  let deployed: Deployed;
+  try {
+    deployed = await runStep(context.progress, deployment.title, async (step) => {
+      run = await prepareRun({ context, destination, deployment, options, step });
+      return submitAndFinish(run);
+    });
+  } catch (error) {
+    // A rollback is a step of its own, which follows the failed one.
+    throw run ? await handleFailure(run, error) : error;
+  } finally {
+    destination.timeout?.restart();
+    if (run) context.interruptMessages?.delete(run.interruptMessage);
+  }
+  if (options.throwsIfReplaced) assertNotReplaced(deployed);
+  return deployed;
+}
+
+async function prepareRun(
+  request: Pick<DeploymentRun, 'context' | 'destination' | 'deployment' | 'options' | 'step'>,
+): Promise<DeploymentRun> {
+  const { destination, deployment, options } = request;
   const snapshot = options.rollback ? await readSnapshot(destination.marathon) : undefined;
   // With --timeout, the requests that prepared this deployment count too. `restart` returns the time that they took.
   const preparationMs = destination.timeout?.restart() ?? 0;
   const deadline = performance.now() + Math.max(0, options.timeoutSeconds * 1000 - preparationMs);
   const interruptMessage = adaptCommands`'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
-  const run: DeploymentRun = { context, destination, deployment, options, step, deadline, interruptMessage };
-  void warnOfInterceptions(context, destination, deployment.apps);
-  let outcome: DeploymentOutcome;
-  try {
-    if (options.wait === false) return await submitWithoutWaiting(run);
-    outcome = await failIfClusterRemoved(context, destination.cluster, () => submitAndWait(run));
-  } catch (error) {
-    markFailed(run);
-    throw await handleFailure(run, error, snapshot);
-  } finally {
-    destination.timeout?.restart();
-    context.interruptMessages?.delete(interruptMessage);
-  }
-  return finishDeployment(run, outcome);
+  return { ...request, snapshot, deadline, interruptMessage };
+}
+
+async function submitAndFinish(run: DeploymentRun): Promise<Deployed> {
+  const { context, destination, step } = run;
+  void warnOfInterceptions(context, destination, run.deployment.apps);
+  if (run.options.wait === false) return submitWithoutWaiting(run);
+  const outcome = await failIfClusterRemoved(context, destination.cluster, () => submitAndWait(run));
+  run.hasEnded = true;
+  if (run.deploymentId) destination.ownDeployments.end(run.deploymentId);
+  if (outcome.state !== 'success') step.setFailure(outcome.reason);
+  else if (context.progress.isBrief && outcome.apps.length === 0) step.dismiss();
+  else step.setResult(`in ${outcome.seconds} s`);
+  return outcome;
 }
 
 /** Submits a change, and records that this process waits for its deployment. A run can submit several changes. */
@@ -137,7 +160,7 @@ async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Prom
 async function submitWithoutWaiting(run: DeploymentRun): Promise<DeploymentResult> {
   const timeoutError = () => createUnconfirmedChangeError(run.options.timeoutSeconds * 1000);
   const result = await withDeadline(submitAndRecord(run, run.deployment.change), run.deadline + graceMs, timeoutError);
-  run.step?.done('submitted');
+  run.step.setResult('submitted');
   return result;
 }
 
@@ -191,28 +214,20 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
     verification: { apps: verifiedApps, stayUpMs, mayEnd, evidence, findProblems },
     onProgress: (text) => context.progress.note(`  ${text}`),
     onInstance: (text, summary) => {
-      if (!run.hasEnded) step?.update(summary);
+      step.update(summary);
       if (logsInstanceChanges) context.progress.note(`  ${text}`);
     },
   };
-}
-
-function markFailed(run: DeploymentRun): void {
-  run.hasEnded = true;
-  if (run.deploymentId) run.destination.ownDeployments.leave(run.deploymentId);
-  run.step?.fail();
 }
 
 /**
  * Rolls a failed deployment back if there is a snapshot, and otherwise adds advice to its error.
  * @returns the error to throw
  */
-async function handleFailure(
-  run: DeploymentRun,
-  error: unknown,
-  snapshot: DefinitionSnapshot | undefined,
-): Promise<unknown> {
-  const { context, destination, options, deploymentId } = run;
+async function handleFailure(run: DeploymentRun, error: unknown): Promise<unknown> {
+  const { context, destination, options, deploymentId, snapshot } = run;
+  run.hasEnded = true;
+  if (deploymentId) destination.ownDeployments.leave(deploymentId);
   if (!isFailedDeployment(error))
     return deploymentId ? withNoteIfUnreachable(error, acceptedNote, { deployment: deploymentId }) : error;
   if (snapshot) {
@@ -225,18 +240,9 @@ async function handleFailure(
   return withDeadline(withStartAdvice(error, marathon, cluster.plan.runtime), performance.now() + graceMs, () => error);
 }
 
-/** Ends the step. An outcome other than success means that another deployment has replaced this one. */
-function finishDeployment(run: DeploymentRun, outcome: DeploymentOutcome): DeploymentOutcome {
-  const { destination, options, step, deploymentId } = run;
-  run.hasEnded = true;
-  if (deploymentId) destination.ownDeployments.end(deploymentId);
-  if (outcome.state === 'success') {
-    if (run.context.progress.isBrief && outcome.apps.length === 0) step?.dismiss();
-    else step?.done(`in ${outcome.seconds} s`);
-    return outcome;
-  }
-  step?.fail(outcome.reason);
-  if (!options.throwsIfReplaced) return outcome;
+/** An outcome other than success means that another deployment has replaced this one. */
+function assertNotReplaced(outcome: Deployed): void {
+  if (!('state' in outcome) || outcome.state === 'success') return;
   const message = `The deployment of ${outcome.apps.join(', ')} failed: ${outcome.reason}`;
   throw new DevclusterError('deployment', 'DEPLOYMENT_FAILED', message, { details: outcome });
 }

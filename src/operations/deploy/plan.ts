@@ -4,6 +4,7 @@ import { describeUntrackedSources } from '../../apps/deployments/plan-changes.ts
 import type { Finding } from '../../apps/preflight/types.ts';
 import { pushImage } from '../../apps/source/build-image.ts';
 import { type DataLoss, isRestorable } from '../../apps/trash/loss.ts';
+import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
 import { checkDefinitions } from '../definitions/check.ts';
 import { clusterValuesOf } from '../definitions/cluster-values.ts';
@@ -84,9 +85,10 @@ export async function pushImages(
   images: readonly BuiltImage[],
 ): Promise<void> {
   if (cluster) return;
-  for (const { name: image } of images) {
-    const [step] = context.progress.steps([`push ${image}`]);
-    await pushImage(image, { signal: context.signal, onLine: (line) => step?.update(line) });
-    step?.done();
-  }
+  const { progress, signal } = context;
+  const steps = images.map(({ name }) => ({
+    title: `push ${name}`,
+    run: (step: StepHandle) => pushImage(name, { signal, onLine: step.update }),
+  }));
+  await runSteps(progress, steps, { signal });
 }

@@ -10,6 +10,7 @@ import type { AppInput, MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, type DevclusterError, ifFound, messageOf } from '../../support/errors.ts';
+import { runStep } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence, type Destination } from '../destination.ts';
 import { replaceOutdatedRole } from './outdated-role.ts';
@@ -44,21 +45,21 @@ export async function rollBack(
   const { details } = error;
   // There is nothing to undo if no app was changed.
   if (details.apps.length === 0) return error;
-  const [step] = context.progress.steps(['roll back']);
   const waiting: string[] = [];
   const earlierVersions = details.apps.flatMap((id) => options.before.get(id) ?? []);
   const fileWarnings = await describeOtherFiles(earlierVersions);
-  try {
+  const restore = async () => {
     for (const stored of earlierVersions) await restoreImageTags(context, destination, stored);
     await revert({ ...options, context, destination, waiting }, details);
-    step?.done();
+  };
+  try {
+    await runStep(context.progress, 'roll back', restore, { describeError: messageOf });
     const subject = fileWarnings.length > 0 ? 'The earlier definition' : 'What ran before';
     const restoredText = waiting.length > 0 ? `${subject} is restored, but waits. ${waiting}` : `${subject} runs again`;
     const outcomeText = earlierVersions.length > 0 ? restoredText : 'It was removed again';
     const hint = [`${outcomeText}. Correct the app, then deploy it again.`, ...fileWarnings].join('\n');
     return amendError(error, { code: 'ROLLED_BACK', hint });
   } catch (failure) {
-    step?.fail(messageOf(failure));
     // The step isn't shown with --quiet, so the hint repeats the reason.
     const failureText = adaptCommands`It could not be rolled back either; see \`devcluster apps\`. ${messageOf(failure)}`;
     return amendError(error, { hint: [failureText, ...fileWarnings].join('\n') });

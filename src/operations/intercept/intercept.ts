@@ -14,7 +14,7 @@ import { retry, sleep } from '../../support/async/retry.ts';
 import { createScope } from '../../support/async/scope.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { runAsStep } from '../../support/logging/progress.ts';
+import { runStep } from '../../support/steps/run-steps.ts';
 import { formatEngineOption, nameStatusCommand } from '../../support/wording.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterDestination } from '../destination.ts';
@@ -68,7 +68,7 @@ export async function withInterception<T>(
     if (app.instances === 0) progress.warn(`${id} has no instances, so its addresses lead nowhere until you scale it`);
     failIfClusterRemoved(context, cluster, () => holdInterception(session)).catch((error) => failure.abort(error));
     const signal = AbortSignal.any([context.signal, failure.signal]);
-    await runAsStep(progress, `Intercepting ${id}`, () => waitForRelays(destination, session, app, signal));
+    await runStep(progress, `Intercepting ${id}`, () => waitForRelays(destination, session, app, signal));
     return await work({ variables, ports, failed: failure.signal });
   } finally {
     const isHeld = session.leader?.control.destroyed === false && !failure.signal.aborted;

@@ -37,7 +37,7 @@ import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { retry } from '../../support/async/retry.ts';
 import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { amendError, DevclusterError } from '../../support/errors.ts';
-import { runAsStep } from '../../support/logging/progress.ts';
+import { runStep } from '../../support/steps/run-steps.ts';
 import { withAppLock } from '../app-lock.ts';
 import type { OperationContext } from '../context.ts';
 import { type DeployOptions, runDeployment } from '../deploy/deploy.ts';
@@ -152,9 +152,7 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
   const { signal, progress } = context;
   const entries = removal.entries.map((entry) => ({ ...entry, restore: { ...entry.restore, ...mark } }));
   for (const { node, ...entry } of entries) await putEntry(trashOn(trash, node), entry, signal);
-  const { current, holders } = await runAsStep(progress, `find volumes for ${removal.app}`, () =>
-    awaitVolumes(restore),
-  );
+  const { current, holders } = await runStep(progress, `find volumes for ${removal.app}`, () => awaitVolumes(restore));
   const volumesByEntryId = assignVolumes(entries, holders);
   if (!volumesByEntryId)
     throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${removal.app} was changed meanwhile`);
@@ -163,7 +161,7 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
   const stop = { title: `stop ${removal.app}`, apps: [], change: asInterim(planScaling(current, 0)) };
   await runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true });
   const replaced = { removedAt: mark.startedAt, volumes: volumesByEntryId.size, definition: current.definition };
-  await runAsStep(progress, `restore the data of ${removal.app}`, async () => {
+  await runStep(progress, `restore the data of ${removal.app}`, async () => {
     for (const [id, { node, volume }] of volumesByEntryId) {
       const copies = entries.filter((entry) => entry.id === id);
       await moveEntryTo(restore, copies, node);

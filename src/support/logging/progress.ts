@@ -13,7 +13,7 @@ export interface Step {
 export interface Progress {
   /** Whether a person reads the messages as they come, and wants only what has changed. A log gets everything. */
   isBrief?: boolean;
-  /** Starts parallel steps, which are shown in this order. */
+  /** Shows steps, in this order. Operations call `runSteps`, which also runs their work and ends them. */
   steps(titles: readonly string[]): Step[];
   /** Shows a sentence, whatever is in progress. */
   note(text: string): void;
@@ -21,19 +21,6 @@ export interface Progress {
   warn(text: string): void;
   /** Only shown with --verbose. */
   detail(text: string): void;
-}
-
-/** Shows work as a step. */
-export async function runAsStep<T>(progress: Progress, title: string, work: () => Promise<T>): Promise<T> {
-  const [step] = progress.steps([title]);
-  try {
-    const result = await work();
-    step?.done();
-    return result;
-  } catch (error) {
-    step?.fail();
-    throw error;
-  }
 }
 
 const noStep: Step = { update() {}, done() {}, fail() {}, dismiss() {} };

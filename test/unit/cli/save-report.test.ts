@@ -1,11 +1,10 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { createSaveReporter } from '../../../src/cli/deploying/save-report.ts';
 import type { CommandContext } from '../../../src/cli/table/spec.ts';
 import { createOutput } from '../../../src/cli/terminal/output.ts';
 import { createRenderer } from '../../../src/cli/terminal/renderer.ts';
 import { createStyle } from '../../../src/cli/terminal/style.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
-import { noProgress } from '../../../src/support/logging/progress.ts';
 import { startStubServer } from '../../support/stub-server.ts';
 import { createProject, recordCluster } from './recorded-cluster.ts';
 
@@ -133,17 +132,5 @@ describe('the report of one save', () => {
     const save = createReporter({ destination });
     expect(await save('update')).toEqual(['✔ deploy /web in TIME', '  /web  http://web.test.localhost:8000/']);
     expect(await save('update')).toEqual(['✔ deploy /web in TIME']);
-  });
-
-  it('removes the spinners that an error has left', () => {
-    const step = { update() {}, done() {}, fail() {}, dismiss: vi.fn() };
-    const context = { progress: { ...noProgress, steps: () => [step] }, globals: {}, cwd: '/project' };
-    const report = createSaveReporter(context as unknown as CommandContext, {} as Destination)(
-      [],
-      new AbortController().signal,
-    );
-    report.progress.steps(['build']);
-    report.close();
-    expect(step.dismiss).toHaveBeenCalledOnce();
   });
 });

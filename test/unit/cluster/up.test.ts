@@ -16,6 +16,7 @@ import { openSecretStore } from '../../../src/operations/secrets.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skipped } from '../../support/skipped.ts';
+import { recordProgress } from '../operations/recorded-progress.ts';
 import { type FakeRuntime, fakeProbe, fakeRuntime } from './fakes.ts';
 
 let folder: string;
@@ -284,6 +285,20 @@ describe('up', () => {
       ]);
       expect(notes).toContainEqual(expect.stringContaining('all of them restart, with their apps'));
     }
+  });
+
+  it('shows at which node a rolling restart has failed', async () => {
+    await bringUp();
+    const { progress, steps } = recordProgress();
+    context = { ...context, progress };
+    runtime.onStart = (unit) => {
+      if (unit === 'node-2') throw new DevclusterError('missing', 'DISK_FULL', 'no room');
+    };
+    await expect(bringUp({ timing: 'production' })).rejects.toMatchObject({ code: 'DISK_FULL' });
+    expect(steps).toEqual([
+      'Restarting node-1 with its new configuration: done',
+      'Restarting node-2 with its new configuration: fail',
+    ]);
   });
 
   it('goes on where an interrupted change left off', async () => {

@@ -16,7 +16,7 @@ import { statePaths } from '../../../src/runtime/paths.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../support/skipped.ts';
-import { recordProgress } from './recorded-progress.ts';
+import { createRecordingContext, recordProgress } from './recorded-progress.ts';
 
 it('a failure names what was not deployed after it', async () => {
   const warnings: string[] = [];
@@ -150,4 +150,14 @@ it("built images aren't pushed for the user's own cluster", async () => {
   const steps = () => expect.unreachable('a push has begun');
   const pushing = pushImages({ progress: { steps } } as never, { cluster: {} } as never, [{ name: 'web:1' }] as never);
   await expect(pushing).resolves.toBeUndefined();
+});
+
+it('a failed push is shown as failed, and no further image is pushed', async () => {
+  const { context, steps } = await createRecordingContext();
+  await writeFile(join(context.cwd, 'docker'), '#!/bin/sh\necho denied; exit 1', { mode: 0o755 });
+  vi.stubEnv('PATH', context.cwd);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const pushing = pushImages(context as never, {} as never, [{ name: 'web:1' }, { name: 'api:1' }] as never);
+  await expect(pushing).rejects.toMatchObject({ code: 'IMAGE_PUSH_FAILED' });
+  expect(steps).toEqual(['push web:1: update denied', 'push web:1: fail']);
 });

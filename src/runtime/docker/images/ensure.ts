@@ -1,8 +1,8 @@
 import type Docker from 'dockerode';
-import { createLimiter } from '../../../support/async/limiter.ts';
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
-import type { Progress, Step } from '../../../support/logging/progress.ts';
+import type { Progress } from '../../../support/logging/progress.ts';
+import { runSteps, type StepHandle } from '../../../support/steps/run-steps.ts';
 import { formatEngineOption } from '../../../support/wording.ts';
 import type { PullPolicy } from '../../types.ts';
 import { credentialsFor } from './credentials.ts';
@@ -79,32 +79,39 @@ async function pullAll(job: PullJob, images: readonly RequiredImage[]): Promise<
   const { signal } = job;
   const results = new Map<string, PulledImage>();
   if (images.length === 0) return results;
-  const steps = job.progress.steps(images.map(({ reference }) => `Pulling ${reference}`));
-  const failures: unknown[] = [];
   const unreachableRegistries = new Set<string>();
-  const pull = async (image: RequiredImage, step: Step) => {
-    if (signal.aborted) return;
+  const pull = async (image: RequiredImage, step: StepHandle) => {
+    if (signal.aborted) return step.dismiss();
     const { registry } = parseReference(image.reference);
-    if (unreachableRegistries.has(registry)) return step.fail();
-    try {
-      const pulled = await pullOne(job, image, (text) => step.update(text));
-      results.set(image.reference, pulled);
-      step.done(`${megabytes(pulled.bytes)} MB, ${pulled.platform}`);
-    } catch (error) {
-      // The final error explains an unreachable registry, so the steps don't repeat that for each image.
-      const isUnreachable = error instanceof DevclusterError && error.code === 'REGISTRY_UNREACHABLE';
-      if (isUnreachable) unreachableRegistries.add(registry);
-      step.fail(isUnreachable ? undefined : messageOf(error).split('\n')[0]);
-      failures.push(error);
-    }
+    if (unreachableRegistries.has(registry)) return step.setFailure();
+    const pulled = await pullOne(job, image, step.update).catch((error: unknown) => {
+      if (isRegistryUnreachable(error)) unreachableRegistries.add(registry);
+      throw error;
+    });
+    results.set(image.reference, pulled);
+    step.setResult(`${megabytes(pulled.bytes)} MB, ${pulled.platform}`);
   };
-  const limit = createLimiter(maxParallelPulls);
-  await Promise.all(images.map((image, i) => limit(() => pull(image, steps[i]!))));
+  const steps = images.map((image) => ({
+    title: `Pulling ${image.reference}`,
+    run: (step: StepHandle) => pull(image, step),
+  }));
+  const options = { concurrency: maxParallelPulls, showsQueued: true, describeError: describePullError };
+  // The images that have arrived are pinned, even if others have failed.
+  const [pulls] = await Promise.allSettled([runSteps(job.progress, steps, options)]);
   await updatePins(job.pinsFile, job.pins, results, job.update);
   signal.throwIfAborted();
   await warnAboutPlatforms(job.docker, results, job);
-  if (failures.length > 0) throw failures[0];
+  if (pulls.status === 'rejected') throw pulls.reason;
   return results;
+}
+
+function isRegistryUnreachable(error: unknown): boolean {
+  return error instanceof DevclusterError && error.code === 'REGISTRY_UNREACHABLE';
+}
+
+/** The final error explains an unreachable registry, so the steps don't repeat that for each image. */
+function describePullError(error: unknown): string | undefined {
+  return isRegistryUnreachable(error) ? undefined : messageOf(error).split('\n')[0];
 }
 
 /**
