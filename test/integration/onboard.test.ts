@@ -181,3 +181,12 @@ it('`init --build` leaves a running cluster of processes as it is', async ({ wor
   await writeFile(join(workspace.folder, 'Dockerfile'), 'FROM base\nCOPY . .\n');
   expect(await workspace.run('init', '--from', '.', '--build', '--json').json()).toMatchObject({ runtime: 'auto' });
 });
+
+it("doesn't deploy a marathon.json that the project's own command has generated", async ({ workspace }) => {
+  const app = { id: '/web', cmd: 'exec sleep 1000', cpus: 0.1, mem: 32, env: { STAGE: 'production' } };
+  const apps = [{ command: 'cp template marathon.json && sed s/production/local/ marathon.json' }];
+  await writeFile(join(workspace.folder, 'template'), JSON.stringify(app));
+  await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ nodes: 1, samples: false, apps }));
+  const { steps } = await workspace.spawn('onboard', '--yes', '--json').json<{ steps: unknown[] }>();
+  expect(steps.at(-1)).toEqual({ step: 'deploy', state: 'skipped' });
+});

@@ -36,6 +36,8 @@ interface Onboarding {
   exitCode: number;
   /** The paths of the repository's definitions, if the user has agreed to run them. */
   from?: string[] | undefined;
+  /** The folder's marathon.json, if it was there before `up`. One that the project's commands generate doesn't count. */
+  definition?: string | undefined;
 }
 
 const firstApp = {
@@ -93,14 +95,14 @@ async function startCluster(onboarding: Onboarding): Promise<void> {
   printHeading(onboarding, '3. Cluster');
   const up = await import('./up.ts');
   const labelledFile = from ? undefined : findProjectDefinition(context);
+  onboarding.definition = labelledFile;
   const options = { labelledFile, suggestsCommands: false, startedAt: performance.now(), firstAttempt: {} };
   onboarding.exitCode = await runCommand(onboarding, 'up', { run: (each) => up.run(each, options) }, {});
   if (onboarding.exitCode === exitCodes.ok && canPrompt(context)) await promptForSecrets(context);
 }
 
 async function deployFirstApp(onboarding: Onboarding): Promise<void> {
-  const { context, reports, from } = onboarding;
-  const definition = findProjectDefinition(context);
+  const { context, reports, from, definition } = onboarding;
   // `up` has deployed the configuration's apps, so a project that has some needs no example.
   const hasOnlyConfiguredApps = !definition && (await readConfiguration(context)).config.apps.length > 0;
   if (from || hasOnlyConfiguredApps) {
