@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
 import { readApp } from '../../apps/find-pod.ts';
 import type { AppTarget } from '../../apps/targets.ts';
@@ -14,6 +13,7 @@ import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import { startStandaloneConsole } from '../../runtime/process/standalone-console.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { loadExeca } from '../../support/processes/load-execa.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { findSelectedTarget } from '../deploying/destination.ts';
@@ -140,20 +140,15 @@ async function serveTarget(context: Context<'open'>, target: AppTarget & { name:
   throw new DevclusterError('unexpected', 'CONSOLE_FAILED', `The console has stopped: ${await ended}`);
 }
 
-function openInBrowser(url: string): Promise<void> {
+/** Returns once the program has started, since it may run for as long as the browser does. */
+async function openInBrowser(url: string): Promise<void> {
   const program = process.platform === 'darwin' ? 'open' : 'xdg-open';
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, [url], { stdio: 'ignore', detached: true });
-    child.once('error', () =>
-      reject(
-        new DevclusterError('missing', 'NO_BROWSER', `There is no '${program}' to open ${url} with`, {
-          hint: 'Open the address yourself.',
-        }),
-      ),
-    );
-    child.once('spawn', () => {
-      child.unref();
-      resolve();
+  const execa = await loadExeca();
+  const child = execa(program, [url], { stdio: 'ignore', detached: true, reject: false });
+  if (child.pid === undefined)
+    throw new DevclusterError('missing', 'NO_BROWSER', `There is no '${program}' to open ${url} with`, {
+      hint: 'Open the address yourself.',
+      cause: (await child).cause,
     });
-  });
+  child.unref();
 }

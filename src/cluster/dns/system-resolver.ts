@@ -1,6 +1,5 @@
 // `devcluster resolver`: configures the host machine's DNS resolver to send the cluster's domain to Mesos-DNS. The
 // changes are shell scripts that run as root, and `resolver.json` in the cluster's folder remembers what to undo.
-import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
@@ -9,6 +8,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { readTextIfExists } from '../../support/files/file-io.ts';
 import { splitAddress } from '../../support/net/server-address.ts';
+import { loadExeca } from '../../support/processes/load-execa.ts';
 import type { ClusterContext } from '../context.ts';
 import type { RecordStore } from '../state/record.ts';
 
@@ -195,12 +195,10 @@ export async function uninstallResolver({ records, progress }: ClusterContext, c
 }
 
 /** Asks for root's password if there is a terminal. @returns whether all of it succeeded */
-function runAsRoot(script: string): Promise<boolean> {
+async function runAsRoot(script: string): Promise<boolean> {
   const sudo = process.getuid?.() === 0 ? [] : ['sudo', ...(process.stdin.isTTY ? [] : ['-n'])];
   const [file = 'sh', ...args] = [...sudo, 'sh', '-e', '-c', script];
-  return new Promise((resolve) => {
-    const child = spawn(file, args, { stdio: ['inherit', 2, 2] });
-    child.once('error', () => resolve(false));
-    child.once('close', (code) => resolve(code === 0));
-  });
+  const execa = await loadExeca();
+  const { failed } = await execa(file, args, { stdio: ['inherit', 2, 2], reject: false });
+  return !failed;
 }

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { access, constants, stat, statfs } from 'node:fs/promises';
 import { availableParallelism, freemem, loadavg, totalmem } from 'node:os';
 import { applyDefaults } from '../../config/defaults.ts';
@@ -11,6 +10,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { messageOf } from '../../support/errors.ts';
 import { findNearestExisting } from '../../support/files/file-io.ts';
 import { openFileView } from '../../support/files/file-view.ts';
+import { loadExeca } from '../../support/processes/load-execa.ts';
 import { describeContention } from '../../support/time/cpu-contention.ts';
 import { describeMissingUdp } from '../dns/udp-check.ts';
 import { describeFullDisk, findFullDisk, fullDiskHint } from '../state/full-disk.ts';
@@ -97,9 +97,10 @@ async function checkDisk({ root, trashBytes = async () => 0 }: DoctorInput): Pro
 }
 
 /** On macOS, `freemem` counts only pages that hold nothing, and the system uses nearly all of them for files. */
-function availableMemory(): number {
+async function measureAvailableMemory(): Promise<number> {
   if (process.platform !== 'darwin') return freemem();
-  return readVmStat(execFileSync('vm_stat', { encoding: 'utf8' }));
+  const execa = await loadExeca();
+  return readVmStat((await execa('vm_stat')).stdout);
 }
 
 /** The memory that macOS can give to programs, from what its vm_stat prints. @internal */
@@ -109,8 +110,8 @@ export function readVmStat(text: string): number {
   return numberAfter('page size of') * pages.reduce((sum, count) => sum + count);
 }
 
-function checkMemory(): DoctorFinding {
-  const available = Math.round(availableMemory() / megabyte);
+async function checkMemory(): Promise<DoctorFinding> {
+  const available = Math.round((await measureAvailableMemory()) / megabyte);
   const title = `${available} MB of ${Math.round(totalmem() / megabyte)} MB memory free`;
   if (available >= 400) return { state: 'ok', title };
   return { state: 'warning', title, hint: 'A cluster of three nodes needs about 250 MB, plus what its apps use.' };

@@ -1,10 +1,12 @@
-import { execFile } from 'node:child_process';
 import type { AuthConfig } from 'dockerode';
 import { dockerHubKey, findRegistryCredentials } from '../../../protocols/docker-auth.ts';
 import { DevclusterError, valueOr } from '../../../support/errors.ts';
+import { loadExeca } from '../../../support/processes/load-execa.ts';
 import { isMissingProgram } from '../../../support/processes/program-path.ts';
 import type { Variables } from '../../../support/processes/variables.ts';
 import { type DockerConfig, dockerConfigFolder, readDockerConfig } from '../engine/docker-config.ts';
+
+const helperTimeoutMs = 10_000;
 
 /**
  * The credentials for a registry, where the docker command looks for them: in DOCKER_AUTH_CONFIG, by a credential
@@ -32,36 +34,29 @@ function findAuthEntry({ auths }: DockerConfig, key: string): AuthConfig | undef
 }
 
 /** Runs a credential helper: `get` reads the registry from standard input and writes JSON to standard output. */
-function runCredentialHelper(name: string, registry: string, env: Variables): Promise<AuthConfig | undefined> {
-  if (!/^[\w.-]+$/.test(name)) return Promise.resolve(undefined);
-  return new Promise((resolve, reject) => {
-    const child = execFile(
-      `docker-credential-${name}`,
-      ['get'],
-      { timeout: 10_000, env: env as NodeJS.ProcessEnv },
-      (error, stdout) => {
-        if (isMissingProgram(error, `docker-credential-${name}`, env.PATH))
-          return reject(
-            new DevclusterError('missing', 'NO_CREDENTIAL_HELPER', `docker-credential-${name} is not on the PATH`, {
-              hint: "The docker command's config.json names it (credsStore or credHelpers): install it, or remove the line.",
-            }),
-          );
-        // A helper without credentials for the registry fails.
-        if (error) return resolve(undefined);
-        try {
-          const { Username: username, Secret: secret } = JSON.parse(stdout) as { Username?: string; Secret?: string };
-          if (!username || !secret) return resolve(undefined);
-          resolve(
-            username === '<token>'
-              ? ({ identitytoken: secret, serveraddress: registry } as unknown as AuthConfig)
-              : { username, password: secret, serveraddress: registry },
-          );
-        } catch {
-          resolve(undefined);
-        }
-      },
-    );
-    child.stdin?.on('error', () => {});
-    child.stdin?.end(registry);
-  });
+async function runCredentialHelper(name: string, registry: string, env: Variables): Promise<AuthConfig | undefined> {
+  if (!/^[\w.-]+$/.test(name)) return undefined;
+  const program = `docker-credential-${name}`;
+  const execa = await loadExeca();
+  const child = execa(program, ['get'], { input: registry, env, extendEnv: false, stderr: 'ignore', reject: false });
+  // execa's own timeout would keep waiting while a child of the helper, such as gpg, holds the pipe open.
+  const timer = setTimeout(() => {
+    child.stdout.destroy();
+    child.kill();
+  }, helperTimeoutMs);
+  const { cause, exitCode, stdout } = await child.finally(() => clearTimeout(timer));
+  if (isMissingProgram(cause, program, env.PATH))
+    throw new DevclusterError('missing', 'NO_CREDENTIAL_HELPER', `${program} is not on the PATH`, {
+      hint: "The docker command's config.json names it (credsStore or credHelpers): install it, or remove the line.",
+    });
+  // A helper without credentials for the registry fails.
+  return exitCode === 0 ? valueOr(() => parseHelperOutput(stdout, registry), undefined) : undefined;
+}
+
+function parseHelperOutput(stdout: string, registry: string): AuthConfig | undefined {
+  const { Username: username, Secret: secret } = JSON.parse(stdout) as { Username?: string; Secret?: string };
+  if (!username || !secret) return undefined;
+  return username === '<token>'
+    ? ({ identitytoken: secret, serveraddress: registry } as unknown as AuthConfig)
+    : { username, password: secret, serveraddress: registry };
 }

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
-import { promisify } from 'node:util';
 import { DevclusterError } from '../../../support/errors.ts';
+import { loadExeca } from '../../../support/processes/load-execa.ts';
 import { formatRuntimeOption } from '../../../support/wording.ts';
 
 /** A file of this machine, and its path in an image. */
@@ -71,9 +70,8 @@ function listImagePaths(library: string, program: ImageFile): ImageFile[] {
 async function runLdd(programs: readonly string[]): Promise<Map<string, string[]>> {
   // Containers don't have these variables.
   const { LD_LIBRARY_PATH: _, LD_PRELOAD: __, ...env } = process.env;
-  const { stdout } = await promisify(execFile)('ldd', programs, { env, maxBuffer: 16 << 20 }).catch(
-    (error: { stdout?: string }) => ({ stdout: error.stdout ?? '' }),
-  );
+  const execa = await loadExeca();
+  const { stdout = '' } = await execa('ldd', programs, { env, extendEnv: false, reject: false });
   const librariesByProgram = new Map(programs.map((program): [string, string[]] => [program, []]));
   // A single program has no heading.
   let current = librariesByProgram.get(programs[0] ?? '');

@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { DevclusterError, valueOr } from '../../../support/errors.ts';
+import { loadExeca } from '../../../support/processes/load-execa.ts';
 import { formatRuntimeOption } from '../../../support/wording.ts';
 import type { TarEntry } from '../engine/archive.ts';
 import { findSharedLibraries } from './libraries.ts';
@@ -107,7 +106,8 @@ async function withoutSymbols(program: string): Promise<Buffer | undefined> {
   const scratch = await mkdtemp(join(tmpdir(), 'devcluster-image-'));
   try {
     const copy = join(scratch, 'program');
-    await promisify(execFile)('strip', ['--strip-all', '-o', copy, program]);
+    const execa = await loadExeca();
+    await execa('strip', ['--strip-all', '-o', copy, program]);
     return await readFile(copy);
   } catch {
     return undefined;
