@@ -2,10 +2,9 @@ import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
 import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
+import { describeRunningStart } from '../cluster/running-start.ts';
 import type { Context } from '../commands.ts';
-import { withAppUrls } from '../status/app-urls.ts';
 import { withDisk } from '../status/disk.ts';
-import { formatStatus } from '../status/text.ts';
 
 /** `status`: prints the cluster's state. For a cluster that doesn't exist, it prints a status too, and exits with 5. */
 export async function run(context: Context<'status'>): Promise<number> {
@@ -15,7 +14,11 @@ export async function run(context: Context<'status'>): Promise<number> {
   const status = await withDisk(context, await fetchClusterStatus(toClusterContext(context), name, fetchDiagnoses));
   const record =
     output.json && status.state === 'running' ? await toClusterContext(context).records.read(name) : undefined;
+  const { withAppUrls } = await import('../status/app-urls.ts');
+  const { formatStatus } = await import('../status/text.ts');
   output.result(record ? await withAppUrls(status, record.plan) : status, formatStatus(status, output.style));
+  const runningStart = status.state !== 'running' && (await describeRunningStart(context));
+  if (runningStart) context.progress.warn(`${runningStart}; wait until it is done`);
   return exitCodeOf(status);
 }
 

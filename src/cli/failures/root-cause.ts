@@ -8,15 +8,20 @@ import { amendError, DevclusterError } from '../../support/errors.ts';
 import { describeMachineLoad } from '../../support/time/cpu-contention.ts';
 import { describeOverload } from '../../support/time/lag-aware-clock.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
+import { describeRunningStart } from '../cluster/running-start.ts';
 import { findSelectedTarget } from '../deploying/destination.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { findFullClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.ts';
 
 const usesTarget = (context: CommandContext) => 'target' in context.options && findSelectedTarget(context);
 
-/** Replaces a command's error by one that names the root cause: a stopped cluster, lost nodes or a full disk. */
+/** Replaces a command's error by one that names the root cause: a starting or stopped cluster, lost nodes or a full disk. */
 export async function explainRootCause(thrown: unknown, context: CommandContext): Promise<unknown> {
-  const error = await explainOverload(await explainUnreachable(withLockOption(thrown, context), context), context);
+  // The lock is read before the nodes, so that a start which ends in between isn't taken for an outage.
+  const runningStart = await findRunningStart(thrown, context).catch(() => undefined);
+  const explained = await explainUnreachable(withLockOption(thrown, context), context);
+  if (runningStart) return withRunningStart(explained as DevclusterError, thrown as DevclusterError, runningStart);
+  const error = await explainOverload(explained, context);
   if (!mayComeFromFullDisk(error)) return error;
   try {
     if (await usesTarget(context)) return error;
@@ -26,6 +31,23 @@ export async function explainRootCause(thrown: unknown, context: CommandContext)
   } catch {
     return error;
   }
+}
+
+/** A cluster causes these errors until it has started. */
+const notStartedCodes = ['NO_SUCH_CLUSTER', 'NODE_NOT_RUNNING', 'SERVICE_UNREACHABLE'];
+
+async function findRunningStart(error: unknown, context: CommandContext): Promise<string | undefined> {
+  if (!(error instanceof DevclusterError) || !notStartedCodes.includes(error.code)) return undefined;
+  return (await usesTarget(context)) ? undefined : describeRunningStart(context);
+}
+
+/** Replaces the cause and the hint. The code, exit code and details of `explained` stay, since scripts use them. */
+function withRunningStart(explained: DevclusterError, thrown: DevclusterError, runningStart: string): DevclusterError {
+  const [, ...outcome] = thrown.message.split('\n');
+  const hint = mayHaveBeenProcessed(thrown)
+    ? adaptCommands('Wait until it is done. After that, `devcluster apps` shows whether the change was stored.')
+    : 'Wait until it is done, then try again.';
+  return amendError(explained, { message: [runningStart, ...outcome].join('\n'), hint });
 }
 
 /** Adds to a timeout on the user's own cluster that the machine is overloaded, by its load or by a node's report. */

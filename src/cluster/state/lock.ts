@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import type { StatePaths } from '../../runtime/paths.ts';
 import { DevclusterError, systemCode } from '../../support/errors.ts';
-import { withLock } from '../../support/files/lock.ts';
+import { findLockHolder, withLock } from '../../support/files/lock.ts';
 import { toStateFolderError } from './record.ts';
 
 export interface LockOptions {
@@ -20,6 +20,8 @@ export interface LockOptions {
 /** How long `--wait` waits for one command. */
 export const waitTimeoutMs = 10 * 60_000;
 
+const lockNameOf = (cluster: string) => `cluster ${cluster}`;
+
 /**
  * Runs `work` while no other command can change the cluster.
  * @throws DevclusterError conflict, naming the holder; missing when the state folder can't be written
@@ -36,7 +38,7 @@ export async function withClusterLock<T>(
     return work();
   };
   try {
-    return await withLock(paths.locksDir, `cluster ${name}`, runLocked, {
+    return await withLock(paths.locksDir, lockNameOf(name), runLocked, {
       timeoutMs: options.wait ? waitTimeoutMs : 0,
       holder: `${options.command}, pid ${process.pid}`,
       signal: options.signal,
@@ -55,4 +57,9 @@ export async function withClusterLock<T>(
       { hint: 'Wait until it is done, then try again.', details: { cluster: name, ...(holder ? { holder } : {}) } },
     );
   }
+}
+
+/** Describes the command that is changing the cluster, if any, such as `devcluster up, pid 123`. */
+export function findClusterLockHolder(paths: StatePaths, name: string): Promise<string | undefined> {
+  return findLockHolder(paths.locksDir, lockNameOf(name));
 }

@@ -52,6 +52,20 @@ export async function withLock<T>(
   }
 }
 
+/** Describes the process that holds a lock, if any. It draws no ticket, which would make others fail to get the lock. */
+export async function findLockHolder(folder: string, name: string): Promise<string | undefined> {
+  const entries = await readdir(folder).catch(() => []);
+  for (const ticket of entries.filter((entry) => entry.startsWith(`${hashLockName(name)}.`)).sort()) {
+    const holder = await waitForRelease(folder, ticket, { timeoutMs: 0 }).catch(() => undefined);
+    if (holder !== undefined) return holder;
+  }
+  return undefined;
+}
+
+function hashLockName(name: string): string {
+  return createHash('sha256').update(name).digest('hex').slice(0, 12);
+}
+
 interface Ticket {
   /** The tickets before this one, in order. */
   before: string[];
@@ -64,7 +78,7 @@ interface Ticket {
  * the lower ticket sees the higher one, and draws again.
  */
 async function drawTicket(folder: string, name: string, { holder = '', signal }: LockOptions): Promise<Ticket> {
-  const lock = createHash('sha256').update(name).digest('hex').slice(0, 12);
+  const lock = hashLockName(name);
   const listTickets = () =>
     readdirSync(folder)
       .filter((entry) => entry.startsWith(`${lock}.`))

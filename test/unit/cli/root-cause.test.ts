@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { explainRootCause } from '../../../src/cli/failures/root-cause.ts';
 import type { CommandContext } from '../../../src/cli/table/spec.ts';
+import { withClusterLock } from '../../../src/cluster/state/lock.ts';
 import { writeHostRecord } from '../../../src/protocols/host-record.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
 import type { KnownErrorCode } from '../../../src/support/error-codes.ts';
@@ -14,7 +15,7 @@ import { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { identifyProcess } from '../../../src/support/processes/process.ts';
 import { startStubServer } from '../../support/stub-server.ts';
-import { createProject, type Project, recordCluster, useDockerRuntime } from './recorded-cluster.ts';
+import { createProject, type Project, recordCluster, startCommand, useDockerRuntime } from './recorded-cluster.ts';
 
 const unreachable = () => new DevclusterError('missing', 'SERVICE_UNREACHABLE', "Marathon doesn't answer");
 const startServer = () => startStubServer(() => ({ status: 503, json: {} }));
@@ -148,4 +149,44 @@ it.each([
   });
   const error = await explain(failing(code), await createProject(), options);
   expect(error).toMatchObject({ code, message: expect.stringMatching(message) });
+});
+
+describe('a cluster that another command is starting', () => {
+  const whileLocked = <T>({ env }: Project, command: string, work: () => Promise<T>) =>
+    withClusterLock(statePaths(env), 'test', { command, wait: false }, work);
+  const message = `\`up\` is still starting the cluster 'test' (devcluster up, pid ${process.pid})`;
+  const hint = 'Wait until it is done, then try again.';
+
+  it.each([
+    ['stopped', 0, 'CLUSTER_STOPPED'],
+    ['broken', 1, 'SERVICE_UNREACHABLE'],
+  ])("isn't called %s, and the error keeps its code", async (_, runningNodes, code) => {
+    const project = await recordRunningNodes(runningNodes);
+    const error = await whileLocked(project, 'devcluster up', () => explain(unreachable(), project));
+    expect(error).toMatchObject({ kind: 'missing', code, message, hint });
+  });
+
+  it.each(['apps', 'status'])('is reported by `%s` before it has a record', async (command) => {
+    const project = await createProject();
+    await whileLocked(project, 'devcluster up', async () => {
+      const { output, exitCode } = startCommand(project, command);
+      expect(await exitCode).toBe(5);
+      expect(output.stderr).toContain(message);
+    });
+  });
+
+  it.each([
+    ["is recognised by its record if the lock's holder names no command", 'node', /^`up` is still starting/],
+    ["isn't assumed while `down` holds the lock", 'devcluster down', /is stopped$/],
+  ])('%s', async (_, holder, expected) => {
+    const project = await createProject();
+    await recordCluster(project, await startServer(), (record) => Object.assign(record, { phase: 'creating' }));
+    const error = await whileLocked(project, holder, () => explain(unreachable(), project));
+    expect(error).toMatchObject({ message: expect.stringMatching(expected) });
+  });
+
+  it("isn't blamed for a target's error", async () => {
+    const [project, target, error] = [await createProject(), await startServer(), unreachable()];
+    expect(await whileLocked(project, 'devcluster up', () => explain(error, project, { target }))).toBe(error);
+  });
 });
