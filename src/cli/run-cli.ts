@@ -18,7 +18,7 @@ import type { CommandContext, CommandSpec, OutputStream } from './table/spec.ts'
 import { createOutput, jsonText } from './terminal/output.ts';
 import { createRenderer, type Renderer } from './terminal/renderer.ts';
 import type { InterruptHandlers } from './terminal/signals.ts';
-import { createStyle, createTextWriter, wantsColor } from './terminal/style.ts';
+import { columnsOf, createStyle, createTextWriter, wantsColor } from './terminal/style.ts';
 
 /** What `runCli` needs from the process that it runs in. */
 export interface CliIo {
@@ -55,7 +55,7 @@ export async function runCli(argv: readonly string[], io: CliIo): Promise<number
   try {
     // The adapter rewrites the command lines in hints. The parser's errors already need the program's name in them.
     io.setCommandAdapter(createCommandAdapter(io));
-    const request = parseArguments(argv, commands);
+    const request = parseArguments(argv, commands, columnsOf(io.stdout));
     if (request.kind === 'text') return printHelp(io, request.text);
     call.request = request;
     // Now that the line is parsed, hints also repeat its -c and --target.

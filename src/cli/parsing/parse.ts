@@ -54,9 +54,14 @@ export const globalOptions: readonly OptionSpec[] = [
 
 /**
  * @param argv without the node binary and the script
+ * @param columns the width of the terminal that shows the help; a pipe has no limit
  * @throws DevclusterError usage, with the nearest known word as its hint
  */
-export function parseArguments(argv: readonly string[], commands: readonly CommandSpec[]): CliRequest {
+export function parseArguments(
+  argv: readonly string[],
+  commands: readonly CommandSpec[],
+  columns = Infinity,
+): CliRequest {
   let helpText = '';
   let request: CommandRequest | undefined;
   const program = createProgram((chunk) => {
@@ -66,7 +71,7 @@ export function parseArguments(argv: readonly string[], commands: readonly Comma
     const command = program.command(spec.name).description(spec.summary).helpGroup(`${commandGroups[spec.group]}:`);
     // Commands that the line doesn't name are only listed, since declaring hundreds of options would slow every start.
     if (!argv.includes(spec.name)) continue;
-    declareCommand(command, spec).action(() => {
+    declareCommand(command, spec, columns).action(() => {
       request = readRequest(program, command, spec);
     });
   }
@@ -80,7 +85,7 @@ export function parseArguments(argv: readonly string[], commands: readonly Comma
     const name = findCommandName(argv);
     const isKnown = name === undefined || commands.some((spec) => spec.name === name);
     if (!isKnown && (wantsHelp || error.code === 'commander.unknownCommand')) throw unknownCommandError(name, commands);
-    if (!wantsHelp) throw toParseError(error, name, commands);
+    if (!wantsHelp) throw toParseError(error, name, commands, suggestForNodeAction(program));
   }
   return request ?? { kind: 'text', text: helpText || program.helpInformation() };
 }
@@ -116,14 +121,25 @@ function addGlobalOptions(command: Command): Command {
   return command;
 }
 
-function declareCommand(command: Command, spec: CommandSpec): Command {
+function declareCommand(command: Command, spec: CommandSpec, columns: number): Command {
   for (const option of spec.options ?? []) command.addOption(makeOption(option));
   addGlobalOptions(command).helpOption('-h, --help', 'show help');
   for (const argument of spec.arguments ?? []) addArgument(command, argument);
-  if (spec.details) command.addHelpText('after', `\n${spec.details}`);
+  const { details } = spec;
+  if (details) command.addHelpText('after', () => `\n${formatDetails(details, columns)}`);
   if (spec.examples)
     command.addHelpText('after', `\nExamples:\n${spec.examples.map((each) => `  ${each}`).join('\n')}`);
   return command;
+}
+
+/** Longer lines are hard to read. */
+const maxParagraphWidth = 120;
+
+/** Fills a terminal's lines with each paragraph. A pipe gets the line breaks that the table of commands has. */
+function formatDetails(details: string, columns: number): string {
+  if (columns === Infinity) return details;
+  const paragraphs = details.split('\n\n').map((paragraph) => paragraph.replaceAll('\n', ' '));
+  return wrapText(adaptCommands(paragraphs.join('\n\n')), Math.min(columns, maxParagraphWidth), 0);
 }
 
 function readRequest(program: Command, command: Command, spec: CommandSpec): CommandRequest {
@@ -217,6 +233,12 @@ const listCommandEquivalents = (): Readonly<Record<string, string>> => ({
   shell: 'exec',
   config: 'generate config',
   info: 'status',
+  nodes: 'status',
+  kill: 'node kill NODE',
+  pause: 'node pause NODE',
+  resume: 'node resume NODE',
+  partition: 'node partition NODE',
+  heal: 'node heal NODE',
 });
 
 /** Commander would treat `devcluster pu --help` as a request for the general help, and suggest `start` for `stat`. */
@@ -232,6 +254,17 @@ function suggestCommand(word: string, commands: readonly CommandSpec[]): string 
   return guess ? `Did you mean ${guess}?` : adaptCommands('See `devcluster --help`.');
 }
 
+/** `node` only injects faults. If it was given an action that another command does, this returns a hint at that command. */
+function suggestForNodeAction(program: Command): string | undefined {
+  const [action = '', word] = program.commands.find((command) => command.name() === 'node')?.args ?? [];
+  const node = word === undefined || word.startsWith('-') ? 'NODE' : word;
+  const { cluster } = program.opts<{ cluster?: string }>();
+  const clusterOption = cluster === undefined ? '' : `-c ${cluster} `;
+  const suggest = (line: string) => adaptCommands`Here that is \`devcluster ${clusterOption}${line}\`.`;
+  if (['start', 'stop', 'restart', 'logs', 'exec'].includes(action)) return suggest(`${action} ${node}`);
+  return ['list', 'ls', 'status'].includes(action) ? suggest('status') : undefined;
+}
+
 /**
  * Keeps Commander's message, and turns its suggestion into the hint. Commander names the suggestion, the option and the
  * missing argument only in that message, so this is the one function that reads it.
@@ -240,10 +273,12 @@ function toParseError(
   error: CommanderError,
   command: string | undefined,
   commands: readonly CommandSpec[],
+  preferredHint: string | undefined,
 ): ParseError {
   const [message = '', ...rest] = error.message.replace(/^error: /, '').split('\n');
   const optionPattern = error.code === 'commander.unknownOption' ? /'(.*)'/ : /^option '([^ ,']+)/;
   const option = optionPattern.exec(message)?.[1];
+  if (preferredHint) return new ParseError(message, preferredHint, option);
   const guess = /Did you mean (.*)\?/.exec(rest.join(' '))?.[1];
   if (guess) return new ParseError(message, `Did you mean ${guess}?`, option);
   const help = command ? adaptCommands`devcluster ${command} --help` : adaptCommands('devcluster --help');

@@ -24,7 +24,7 @@ export function createStyle(isEnabled: boolean, stream?: OutputStream): Style {
 }
 
 /** The present width of a terminal. Lines in a pipe have no limit. */
-function columnsOf(stream: OutputStream | undefined): number {
+export function columnsOf(stream: OutputStream | undefined): number {
   return (stream?.isTTY && stream.columns) || Infinity;
 }
 

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
+import { commands } from '../../../src/cli/commands.ts';
 import { runCli } from '../../../src/cli/run-cli.ts';
 import { joinTemplate, setCommandAdapter } from '../../../src/support/command-lines.ts';
 
@@ -16,3 +17,34 @@ it.each(['npx devcluster', '/home/anna/projects/tools/devcluster/bin/devcluster.
     expect(introduction.match(/`.*?`/g)).toEqual([`\`${programName} up\``, `\`${programName} onboard\``]);
   },
 );
+
+/** @param columns undefined for a pipe */
+async function printHelp(command: string, columns?: number): Promise<string> {
+  let help = '';
+  const stdout = { write: (text: string) => (help += text), ...(columns && { isTTY: true, columns }) };
+  const handleInterrupts = () => new AbortController().signal;
+  const io = { programName: 'devcluster', cwd: '/', env: {}, stdout, stderr: stdout, handleInterrupts };
+  await runCli([command, '--help'], { ...io, setCommandAdapter() {} });
+  return help;
+}
+
+const explainedCommands = commands.flatMap((command) => ('details' in command ? [command] : []));
+
+it.each([60, 80, 90, 100])("fills %i columns with the paragraphs of each command's help", async (columns) => {
+  for (const { name, details } of explainedCommands) {
+    const printed = (await printHelp(name, columns)).trimEnd().split('\n\n');
+    for (const paragraph of details.split('\n\n')) {
+      const lines = printed.find((each) => each.replaceAll('\n', ' ') === paragraph.replaceAll('\n', ' '))?.split('\n');
+      expect(lines, paragraph).toBeDefined();
+      for (const [i, line] of lines!.slice(0, -1).entries()) {
+        const nextWord = /^(`.*?`|\S)+/.exec(lines![i + 1]!)![0];
+        expect(line.length, line).toBeLessThanOrEqual(columns);
+        expect(`${line} ${nextWord}`.length, line).toBeGreaterThan(columns);
+      }
+    }
+  }
+});
+
+it("keeps the help's own line breaks in a pipe", async () => {
+  for (const { name, details } of explainedCommands) expect(await printHelp(name)).toContain(details);
+});

@@ -118,3 +118,17 @@ describe('the table of commands', () => {
     for (const { name } of commands) expect(typeof (await loadCommand(name)).run, name).toBe('function');
   });
 });
+
+it.each([
+  ['node start node-2', 'start node-2'],
+  ['node stop node-2 -c demo', '-c demo stop node-2'],
+  ['node restart', 'restart NODE'],
+  ['node logs node-1 --follow', 'logs node-1'],
+  ['node list', 'status'],
+  ['pause node-2', 'node pause NODE'],
+])('points from `%s` to `%s`', (line, equivalent) => {
+  expect(failure(...line.split(' '))).toMatchObject({
+    code: 'USAGE',
+    hint: `Here that is \`devcluster ${equivalent}\`.`,
+  });
+});
