@@ -14,7 +14,7 @@ import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
 import { formatDiagnoses } from '../status/text.ts';
 import type { Style } from '../table/spec.ts';
-import { formatTable } from '../terminal/table.ts';
+import { fitsWindow, formatTable } from '../terminal/table.ts';
 
 type Row = AppListing & { restarts?: Restarts | undefined; url?: string | undefined; balancerUrl?: string | undefined };
 
@@ -95,6 +95,22 @@ async function createTaskLocator({ mesos, cluster }: Destination, needsAllNodes:
 export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style: Style, isTerminal = false): string {
   if (apps.length === 0)
     return adaptCommands('No apps. Try `devcluster samples deploy` or `devcluster deploy my-app.json`.');
+  const rows = buildRows(apps, withTasks, style, isTerminal);
+  const urlRows = apps.flatMap(({ document, url }) => (url === undefined ? [] : [[document.id, url]]));
+  // A URL can't be shortened or wrapped, so in a narrow window the URLs get a table of their own.
+  const separatesUrls = isTerminal && urlRows.length > 0 && !fitsWindow(rows, style);
+  const appsWithoutUrls = apps.map((app) => ({ ...app, url: undefined }));
+  const tables = separatesUrls
+    ? [buildRows(appsWithoutUrls, withTasks, style, isTerminal), [['APP', 'URL'].map(style.bold), ...urlRows]]
+    : [rows];
+  const diagnoses = formatDiagnoses(
+    apps.flatMap(({ document }) => document.trouble ?? []),
+    style,
+  );
+  return [...tables.map((table) => formatTable(table, style)), diagnoses.join('\n')].filter(Boolean).join('\n\n');
+}
+
+function buildRows(apps: readonly Row[], withTasks: boolean, style: Style, isTerminal: boolean): string[][] {
   // The RESTARTS column is only shown if an app has restarted.
   const hasRestarts = apps.some(({ restarts }) => restarts);
   const withRestarts = (row: string[], count: string, cause = '') => {
@@ -107,12 +123,8 @@ export function formatAppsTable(apps: readonly Row[], withTasks: boolean, style:
     withRestarts(appRow(app, isTerminal ? app.url : app.balancerUrl, style), ...formatRestarts(app.restarts, style)),
     ...(withTasks ? app.document.tasks.map((task) => withRestarts(taskRow(task, style), '')) : []),
   ]);
-  const diagnoses = formatDiagnoses(
-    apps.flatMap(({ document }) => document.trouble ?? []),
-    style,
-  );
   const heading = withRestarts(['APP', 'RUNNING', 'HEALTH', 'WHERE', ''], 'RESTARTS').map(style.bold);
-  return [formatTable([heading, ...rows], style), ...(diagnoses.length > 0 ? ['', ...diagnoses] : [])].join('\n');
+  return [heading, ...rows];
 }
 
 function appRow(

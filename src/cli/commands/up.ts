@@ -15,8 +15,6 @@ import { loadConfigOrRecorded } from '../cluster/recorded-configuration.ts';
 import { findNameConflict, shouldWaitForCtrlC, waitBeforeChangingOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { settingValues } from '../parsing/setting-options.ts';
-import { fetchAppUrls, withAppUrls } from '../status/app-urls.ts';
-import { formatUpSummary } from '../status/up-summary.ts';
 
 /** What differs when `up` runs as a step of `onboard`. */
 interface StepOptions extends Pick<BringUpOptions, 'firstAttempt'> {
@@ -69,12 +67,14 @@ async function printResult(
   result: BringUpResult,
   { suggestsCommands = true, startedAt = 0 }: StepOptions,
 ): Promise<void> {
+  const { fetchAppUrls, withAppUrls } = await import('../status/app-urls.ts');
   if (output.json) {
     // `troubles` is the JSON field with the apps' diagnoses. `ready` allows slow responses, since all services just
     // worked.
     const status = await inspectCluster(result.record, result.runtime, { ready: true, troubles: fetchDiagnoses });
     output.result(await withAppUrls(status, result.record.plan), '');
   } else {
+    const { formatUpSummary } = await import('../status/up-summary.ts');
     const [diagnoses, urls] = await Promise.all([diagnoseExistingApps(result), fetchAppUrls(result.record.plan)]);
     const seconds = (performance.now() - startedAt) / 1000;
     output.result(undefined, formatUpSummary({ ...result, seconds }, { diagnoses, urls, suggestsCommands }, output));

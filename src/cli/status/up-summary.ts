@@ -36,7 +36,10 @@ export function formatUpSummary(
   const endpoints = formatEndpoints(endpointsByLeaders(record.plan, leaders), leaders, style);
   const servers = [endpoints, ...formatAccessNotes(accessNotesOf(record, runtime), style)];
   const appTable = formatAppUrls(urls, style, isTerminal ? apps : []);
-  const changes = [removed.length > 0 ? [formatList('Removed:', removed)] : [], formatDiagnoses(diagnoses, style)];
+  const changes = [
+    removed.length > 0 ? [formatList('Removed:', removed, style.columns)] : [],
+    formatDiagnoses(diagnoses, style),
+  ];
   const suggestions = suggestsCommands ? [style.bold('Try next:'), ...suggestCommands(result, apps[0])] : [];
   const join = (...paragraphs: string[][]) =>
     paragraphs

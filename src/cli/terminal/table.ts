@@ -14,12 +14,21 @@ const minWrappedWidth = 24;
  */
 export function formatTable(rows: Rows, { columns }: Pick<Style, 'columns'>, indent = ''): string {
   const unlimited = layOutTable(rows, Infinity, indent);
-  if (unlimited.split('\n').every((line) => measureWidth(line) <= columns)) return unlimited;
+  if (fitsWidth(unlimited, columns)) return unlimited;
   // A long first cell gets a line of its own, so that it doesn't push all other cells out of the window.
   const splitRows = rows.flatMap(([first = '', ...others]) =>
     measureWidth(first) > columns * 0.6 && others.length > 0 ? [[first], ['', ...others]] : [[first, ...others]],
   );
   return layOutTable(splitRows, columns, indent);
+}
+
+/** Whether each row fits on one line of the window. */
+export function fitsWindow(rows: Rows, { columns }: Pick<Style, 'columns'>): boolean {
+  return fitsWidth(layOutTable(rows, Infinity, ''), columns);
+}
+
+function fitsWidth(text: string, columns: number): boolean {
+  return text.split('\n').every((line) => measureWidth(line) <= columns);
 }
 
 function layOutTable(rows: Rows, columns: number, indent: string): string {
@@ -48,13 +57,14 @@ function pad(text: string, columns: number): string {
   return text + ' '.repeat(Math.max(0, columns - measureWidth(text)));
 }
 
-/** Words separated by commas, in lines of at most 80 columns. */
-export function formatList(heading: string, words: readonly string[], indent = '  '): string {
+/** Words separated by commas, in lines of at most 80 columns, or fewer in a narrower window. */
+export function formatList(heading: string, words: readonly string[], columns = Infinity): string {
+  const indent = '  ';
   const lines: string[] = [];
   let line = `${indent}${heading}`;
   for (const [i, word] of words.entries()) {
     const text = i < words.length - 1 ? `${word},` : word;
-    if (measureWidth(line) + 1 + measureWidth(text) > 80) {
+    if (measureWidth(line) + 1 + measureWidth(text) > Math.min(columns, 80)) {
       lines.push(line);
       line = `${indent}${' '.repeat(measureWidth(heading))}`;
     }

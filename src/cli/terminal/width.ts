@@ -1,10 +1,11 @@
 import { stripVTControlCharacters } from 'node:util';
+import measureTruncated from 'fast-string-truncated-width';
 
-/** The blocks of East Asian characters and emoji, which take two columns. */
-const wide =
-  /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\uff00-\uff60\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}]/gu;
+/** ASCII and devcluster's own marks take one column each. Such text skips the library, whose patterns compile slowly. */
+const narrowText = /^[ -~✔✖…–·→]*$/;
 
-/** How many columns a text takes. ANSI colours have no width. */
+/** How many columns a text takes. ANSI colours and combining accents take none, emoji and East Asian characters two. */
 export function measureWidth(text: string): number {
-  return stripVTControlCharacters(text).replace(wide, '..').length;
+  const visible = stripVTControlCharacters(text);
+  return narrowText.test(visible) ? visible.length : measureTruncated(visible).width;
 }

@@ -87,7 +87,29 @@ it('continues a list below its first word after 80 columns', () => {
   expect(formatList('Apps:', [a, b, c])).toBe(`  Apps: ${a}, ${b},\n        ${c}`);
 });
 
+it('wraps a list only once in a window of fewer than 80 columns', () => {
+  expect(formatList('Apps:', ['/shop/web', '/shop/api'], 20)).toBe('  Apps: /shop/web,\n        /shop/api');
+});
+
 it("wraps a page's paragraphs, but not its code and lists", () => {
   const verbatim = '    one two three\n\n- one two three\n- four';
   expect(formatPage(`one **two** three\n\n${verbatim}`, 8, { bold: String })).toBe(`one two\nthree\n\n${verbatim}`);
+});
+
+it.each([
+  ['a combining accent', 'e\u0301', 1],
+  ['an emoji among the symbols', '✅', 2],
+  ['an emoji with a skin tone', '👍🏽', 2],
+  ['joined emoji', '👩‍💻', 2],
+  ['a flag', '🇸🇪', 2],
+])('aligns the column after %s', (_, cell, width) => {
+  expect(
+    formatTable(
+      [
+        [cell, 'a'],
+        ['wide', 'b'],
+      ],
+      { columns: 80 },
+    ),
+  ).toBe(`${cell}${' '.repeat(6 - width)}a\nwide  b`);
 });
