@@ -127,16 +127,24 @@ describe.skipIf(skippedWithout('python3', 'the guides'))(
       await expect.poll(() => logsOf('/debugged'), { timeout: 30_000 }).toContain('Debugger listening on ws://');
     });
 
-    it('an app that is too large says what it needs, and runs once it is smaller', async () => {
-      onTestFinished(() => remove('/large'));
-      await save('large.json', block('largeDefinition'));
-      shell.replay(block('waitingApp'));
-    });
+    describe('the examples of troubleshooting.md', () => {
+      beforeAll(() => void shell.follow(block('startScratch')));
 
-    it('a deployment fails with the reason when its app crashes', async () => {
-      await save('crash.json', block('crashDefinition'));
-      onTestFinished(() => remove('/crash'));
-      shell.replay(block('crashingApp'));
+      it('an app that is too large says what it needs, and runs once it is smaller', async () => {
+        await save('large.json', block('largeDefinition'));
+        shell.replay(block('waitingApp'));
+      });
+
+      it('a deployment fails with the reason when its app crashes', async () => {
+        await save('crash.json', block('crashDefinition'));
+        shell.replay(block('crashingApp'));
+      });
+
+      it("leave the reader's usual cluster alone", async () => {
+        shell.follow(block('removeScratch'));
+        expect(await workspace.run('status', '--json').json()).toMatchObject({ state: 'running' });
+        expect(shell.run('devcluster apps')).not.toMatch(/\/large|\/crash/);
+      });
     });
 
     it('removed data comes back from the trash', async () => {

@@ -75,6 +75,8 @@ export const runBlocks = {
   e2eTest: [testsAndCi, 'tasksHealthy'],
   runE2eTest: [testsAndCi, 'npm pkg set'],
   gitlab: [testsAndCi, 'when: on_failure'],
+  startScratch: [troubleshooting, '--no-samples'],
+  removeScratch: [troubleshooting, 'devcluster down'],
   largeDefinition: [troubleshooting, '"id": "/large"'],
   waitingApp: [troubleshooting, 'deploy large.json'],
   crashDefinition: [troubleshooting, '"id": "/crash"'],

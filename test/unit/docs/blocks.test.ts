@@ -45,3 +45,7 @@ it('docs/guides/team.md installs the file that npm pack writes', () => {
   const { name, version } = JSON.parse(read('package.json'));
   expect(read('docs/guides/team.md')).toContain(`/${name}-${version}.tgz`);
 });
+
+it('docs/guides/troubleshooting.md names the cluster in each `devcluster down`', () => {
+  expect(read('docs/guides/troubleshooting.md')).not.toMatch(/devcluster down(?! -c scratch)/);
+});
