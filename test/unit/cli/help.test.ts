@@ -28,7 +28,7 @@ async function printHelp(command: string, columns?: number): Promise<string> {
   return help;
 }
 
-const explainedCommands = commands.flatMap((command) => ('details' in command ? [command] : []));
+const explainedCommands = commands.flatMap(({ name, details }) => (details ? [{ name, details }] : []));
 
 it.each([60, 80, 90, 100])("fills %i columns with the paragraphs of each command's help", async (columns) => {
   for (const { name, details } of explainedCommands) {
