@@ -1,10 +1,11 @@
 // Small programs that were written against a release. They need a cluster in Docker.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findProgram } from '../support/find-program.mjs';
+import { packBusybox } from './busybox.mjs';
 
 const docker = (...args) => execFileSync('docker', args, { encoding: 'utf8' }).trim();
 
@@ -12,18 +13,8 @@ const docker = (...args) => execFileSync('docker', args, { encoding: 'utf8' }).t
 export function createWorkbench(folder) {
   const busybox = findProgram('busybox');
   if (!busybox) return undefined;
-  const files = join(folder, 'image');
-  for (const name of ['bin', 'tmp']) mkdirSync(join(files, name), { recursive: true });
-  copyFileSync(busybox, join(files, 'bin/busybox'));
-  for (const library of spawnSync('ldd', [busybox], { encoding: 'utf8' }).stdout?.match(/\/\S+/g) ?? []) {
-    mkdirSync(join(files, dirname(library)), { recursive: true });
-    copyFileSync(library, join(files, library));
-  }
-  for (const name of ['sh', 'env', 'sleep', 'timeout', 'httpd', 'wget', 'touch'])
-    symlinkSync('busybox', join(files, 'bin', name));
-  execFileSync('tar', ['-C', files, '-cf', `${files}.tar`, '.']);
   const [image, network] = [`devcluster-test/busybox:${process.pid}`, `released-compose-${process.pid}`];
-  docker('import', `${files}.tar`, image);
+  docker('import', packBusybox(busybox, folder), image);
   docker('network', 'create', network);
   return {
     folder,

@@ -4,18 +4,20 @@
 // Docker where an engine answers; running, stopped, and removed with their data kept) and checks after `up` of this
 // version that everything is there. In Docker, it also runs the programs of behaviours.mjs with this version, and with
 // the release that they were written against. The programs of init-programs.mjs run likewise, without Docker.
-import { execFile, execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+// The last release is also compared with this version, as by compare.mjs.
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { behaviours, createWorkbench } from './behaviours.mjs';
+import { compareBuilds } from './comparison/compare-builds.mjs';
 import { check, fill, tasksOf } from './contents.mjs';
 import { listInitPrograms } from './init-programs.mjs';
+import { exitOnSignals, runInterruptibly } from './interruption.mjs';
+import { hasEngine } from './programs.mjs';
+import { buildCommit, listReleases, root } from './releases.mjs';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
-const page = readFileSync(join(root, 'docs/releases.md'), 'utf8');
-const released = [...page.matchAll(/^\| `([0-9a-f]{7,40})` /gm)].map(([, commit]) => commit);
+const released = listReleases();
 const wanted = process.argv.slice(2);
 const unknown = wanted.find((commit) => !released.includes(commit));
 if (unknown) {
@@ -25,7 +27,7 @@ if (unknown) {
 
 const work = mkdtempSync(join(tmpdir(), 'devcluster-released-'));
 process.on('exit', () => rmSync(work, { recursive: true, force: true }));
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
+exitOnSignals();
 
 /** What the old version does to a cluster, and what this one does to open it. */
 const meetings = {
@@ -34,11 +36,12 @@ const meetings = {
   kept: { left: ['down', '--keep-data'], opened: ['up'] },
   'without node-2': { left: ['node', 'kill', 'node-2'], opened: ['start'] },
 };
-const runtimes = ['process', ...(hasEngine() ? ['docker'] : [])];
+const runtimes = ['process', ...((await hasEngine()) ? ['docker'] : [])];
 if (runtimes.length === 1) console.log('- Docker: skipped, since no engine answers');
 
 for (const commit of wanted.length > 0 ? wanted : released) {
-  const clone = build(commit);
+  const clone = await runInterruptibly((signal) => buildCommit(commit, join(work, commit), signal));
+  if (commit === released.at(-1)) await compareWithThisVersion(clone);
   for (const runtime of runtimes)
     for (const [state, meeting] of Object.entries(meetings))
       await report(`${commit} ${runtime}, ${state}`, () => open(clone, runtime, meeting, commit));
@@ -73,22 +76,9 @@ async function checkBehaviours(folder, version, programs) {
   }
 }
 
-function hasEngine() {
-  try {
-    execFileSync('docker', ['version'], { stdio: 'ignore' });
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-function build(commit) {
-  const clone = join(work, commit);
-  console.log(`Building ${commit}`);
-  execFileSync('git', ['clone', '--quiet', '--no-checkout', root, clone]);
-  execFileSync('git', ['-C', clone, 'checkout', '--quiet', commit]);
-  execFileSync('npm', ['ci', '--no-audit', '--no-fund'], { cwd: clone, stdio: 'pipe' });
-  return clone;
+async function compareWithThisVersion(clone) {
+  const results = await runInterruptibly((signal) => compareBuilds([clone, root], { work, signal }));
+  if (results.some(({ state }) => state === 'failed')) process.exitCode = 1;
 }
 
 async function open(clone, runtime, { left, opened }, commit) {

@@ -1,0 +1,25 @@
+// Finds the releases in this repository's history, and builds them.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { readOutput, succeeds } from './programs.mjs';
+
+export const root = fileURLToPath(new URL('../..', import.meta.url));
+
+/** Returns the commits in docs/releases.md, the oldest first. */
+export function listReleases() {
+  const page = readFileSync(join(root, 'docs/releases.md'), 'utf8');
+  return [...page.matchAll(/^\| `([0-9a-f]{7,40})` /gm)].map(([, commit]) => commit);
+}
+
+export const hasCommit = (commit) => succeeds('git', ['-C', root, 'cat-file', '-e', `${commit}^{commit}`]);
+
+/** Clones a commit into the folder, builds it there, and returns the folder. */
+export async function buildCommit(commit, folder, signal) {
+  console.log(`Building ${commit}`);
+  const hash = await readOutput('git', ['-C', root, 'rev-parse', `${commit}^{commit}`]);
+  await readOutput('git', ['clone', '--quiet', '--no-checkout', root, folder], { signal });
+  await readOutput('git', ['-C', folder, 'checkout', '--quiet', hash], { signal });
+  await readOutput('npm', ['ci', '--no-audit', '--no-fund', '--prefer-offline'], { cwd: folder, signal });
+  return folder;
+}
