@@ -13,6 +13,9 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
+        with:
+          # The last release is built from the history.
+          fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
           node-version: 22
@@ -20,7 +23,7 @@ jobs:
       # Only root gets these from .ci/run. Runners have Docker, Chrome and PostgreSQL.
       - run: >-
           sudo apt-get update && sudo apt-get install --yes --no-install-recommends
-          busybox fish openjdk-17-jre-headless python3-kazoo redis-server shellcheck socat zookeeper zsh
+          busybox docker-registry fish openjdk-17-jre-headless python3-kazoo redis-server shellcheck socat zookeeper zsh
       - run: .ci/run
         env:
           DEVCLUSTER_CHROMIUM: /usr/bin/google-chrome
