@@ -48,7 +48,7 @@ export default defineConfig({
         test: {
           name: 'main',
           include: ['test/{unit,conformance,fuzz,smoke}/**/*.test.ts'],
-          setupFiles: ['test/support/seed.ts'],
+          setupFiles: ['test/support/seed.ts', 'test/support/load-steps.ts'],
         },
       },
       {
