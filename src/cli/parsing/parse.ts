@@ -234,7 +234,6 @@ const listCommandEquivalents = (): Readonly<Record<string, string>> => ({
   config: 'generate config',
   info: 'status',
   nodes: 'status',
-  kill: 'node kill NODE',
   pause: 'node pause NODE',
   resume: 'node resume NODE',
   partition: 'node partition NODE',
@@ -261,7 +260,8 @@ function suggestForNodeAction(program: Command): string | undefined {
   const { cluster } = program.opts<{ cluster?: string }>();
   const clusterOption = cluster === undefined ? '' : `-c ${cluster} `;
   const suggest = (line: string) => adaptCommands`Here that is \`devcluster ${clusterOption}${line}\`.`;
-  if (['start', 'stop', 'restart', 'logs', 'exec'].includes(action)) return suggest(`${action} ${node}`);
+  if (action === 'exec') return suggest(`exec ${node} -- COMMAND`);
+  if (['start', 'stop', 'restart', 'logs'].includes(action)) return suggest(`${action} ${node}`);
   return ['list', 'ls', 'status'].includes(action) ? suggest('status') : undefined;
 }
 

@@ -126,6 +126,7 @@ it.each([
   ['node logs node-1 --follow', 'logs node-1'],
   ['node list', 'status'],
   ['pause node-2', 'node pause NODE'],
+  ['node exec node-1', 'exec node-1 -- COMMAND'],
 ])('points from `%s` to `%s`', (line, equivalent) => {
   expect(failure(...line.split(' '))).toMatchObject({
     code: 'USAGE',
