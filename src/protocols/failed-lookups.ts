@@ -1,0 +1,12 @@
+/** The route of the embedded Mesos-DNS that lists its {@link FailedLookup}s. */
+export const failedLookupsPath = '/devcluster/failed';
+
+/** A name that a client has asked for in vain, and that hasn't resolved since. Blocked names aren't among them. */
+export interface FailedLookup {
+  /** The name as the program gave it: in lowercase, without a search domain or a final dot. */
+  name: string;
+  /** The IP address from which the query came. */
+  client: string;
+  /** When the look-up last failed, in milliseconds since 1970. */
+  lastAt: number;
+}

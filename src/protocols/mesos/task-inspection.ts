@@ -1,0 +1,68 @@
+/** What an embedded agent can see of one of its tasks. It only looks when it is asked, and upstream agents have no such routes. */
+
+/** `GET ?task=ID` responds with a {@link TaskInspection}. With `&only=sockets`, it leaves out `output` and `program`. */
+export const taskInspectionPath = '/devcluster/inspect';
+
+/** `GET ?task=ID&port=PORT&path=PATH` sends a GET to a port of the task, and responds with a {@link TaskProbe}. */
+export const taskProbePath = '/devcluster/probe';
+
+/** A field is absent if the agent can't know it. Texts are free of secrets and control characters. */
+export interface TaskInspection {
+  isRunning: boolean;
+  /** In milliseconds since 1970, as is `endedAt`. */
+  startedAt?: number;
+  endedAt?: number;
+  /** Whose `localhost` the task has: that of its own container or pod, of its node's container, or of the host machine. */
+  network: 'own' | 'node' | 'machine';
+  /** The IP addresses that only this task or its pod had. */
+  addresses?: readonly string[];
+  /** The TCP sockets on which the task's own processes listen. Of an ended task, they are those that were seen last. */
+  sockets?: readonly ListeningSocket[];
+  /** The last lines of both streams, without those that the agent wrote. */
+  output?: { stdout: readonly string[]; stderr: readonly string[] };
+  program?: TaskProgram;
+  /** Whether the kernel has killed one of the task's processes at its memory limit. */
+  wasOutOfMemory?: boolean;
+  /** The names of the processes that still ran when the task's command had ended. */
+  backgroundProcesses?: readonly string[];
+  /** Why parts of the inspection have failed. */
+  failures?: readonly string[];
+}
+
+export interface ListeningSocket {
+  /** Such as `0.0.0.0`, `127.0.0.1`, `::` or `::1`. An IPv4-mapped address is written as IPv4. */
+  address: string;
+  port: number;
+}
+
+/** How the task's program was started. */
+export interface TaskProgram {
+  /** The command line that resulted from the definition and the image. */
+  argv: readonly string[];
+  /** The image's ENTRYPOINT, even if `argv` doesn't use it. */
+  entrypoint?: readonly string[];
+  /** The file that `argv`, or its simple shell command, executes. It is only examined for a task that has failed. */
+  file?: ProgramFile;
+}
+
+export interface ProgramFile {
+  /** The path or name as the command has it. */
+  path: string;
+  /** `text` is a file that is neither a binary nor begins with `#!`. */
+  type: 'missing' | 'folder' | 'script' | 'text' | 'binary';
+  isExecutable?: boolean;
+  /** Whether a script's first line ends with CR LF. */
+  hasCrlf?: boolean;
+  hasByteOrderMark?: boolean;
+  /** The interpreter of a script, or the dynamic loader of a binary, if it doesn't exist where the task runs. */
+  missingInterpreter?: string;
+  /** The architectures of a binary and of the node, such as `arm64` and `amd64`, if they differ. */
+  architectures?: { file: string; node: string };
+}
+
+export interface TaskProbe {
+  /** The HTTP status, if the task has responded. */
+  status?: number;
+  /** Whether the connection was refused. */
+  isRefused?: boolean;
+}
