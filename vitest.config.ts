@@ -6,6 +6,8 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 // With this variable, Node.js parses all trusted certificates at each start, which takes longer than most commands. No
 // test contacts a server outside of this machine.
 delete process.env.NODE_EXTRA_CA_CERTS;
+// With this variable, an error of programming fails a test even where a command would survive it.
+process.env.DEVCLUSTER_TEST_STRICT = '1';
 
 /**
  * The order of folders and files. Those of a project stay together, since a worker only keeps its modules if the next file

@@ -2,7 +2,7 @@ import { join, resolve } from 'node:path';
 import { withMaskedMessages } from '../apps/definitions/masked-messages.ts';
 import { listShellValues } from '../apps/definitions/variables.ts';
 import type { Evidence } from '../apps/diagnosis/diagnose.ts';
-import { createEvidence } from '../apps/diagnosis/fetch.ts';
+import { createEvidence, type EvidenceOptions } from '../apps/diagnosis/fetch.ts';
 import type { SecretSources } from '../apps/secrets/configured.ts';
 import { type AppTarget, isThisMachine } from '../apps/targets.ts';
 import type { ServiceEndpoint } from '../clients/http.ts';
@@ -22,6 +22,7 @@ import { hideUriCredentials } from '../support/secrets/uri-credentials.ts';
 import type { OperationContext } from './context.ts';
 import type { LocalSettings } from './definitions/local-settings.ts';
 import { type OwnDeployments, trackOwnDeployments } from './deploy/own-deployments.ts';
+import { createEvidenceOptions } from './diagnoses.ts';
 
 /** The Marathon that an operation acts on: that of the user's own cluster, or a target, which is any other Marathon. */
 export interface Destination {
@@ -36,6 +37,8 @@ export interface Destination {
   cluster?: OpenCluster & { plan: ClusterPlan };
   /** Returns the sources from which secrets are reread before a check. If it is undefined, the store is up to date. */
   secretSources?: (() => Promise<SecretSources>) | undefined;
+  /** Lists the values of the cluster's stored secrets, which diagnoses must not quote. */
+  listSecretValues?: Evidence['secrets'];
   /** Reads the configuration's patches, builds and variables as they are now. A target never has any. */
   readLocalSettings?: () => Promise<LocalSettings>;
   /** Whether changes affect people besides this machine's users. */
@@ -62,6 +65,7 @@ export function createClusterDestination(
     ownDeployments: trackOwnDeployments(join(statePaths(env).cluster(name).folder, 'deployments'), false),
     cluster: { plan, record, runtime },
     secretSources,
+    listSecretValues: createEvidenceOptions({ env }, name).secrets,
     remote: false,
   };
 }
@@ -75,8 +79,11 @@ export function withTimeout<D extends Destination>(destination: D, seconds: numb
 }
 
 /** Returns the sources of information about nodes and tasks that a diagnosis uses. */
-export function createDestinationEvidence({ mesos, cluster }: Destination): Evidence {
-  return createEvidence(mesos, cluster?.plan, cluster && createLostNodesQuery(cluster));
+export function createDestinationEvidence(
+  { mesos, cluster, listSecretValues: secrets }: Destination,
+  options?: EvidenceOptions,
+): Evidence {
+  return createEvidence(mesos, cluster?.plan, cluster && createLostNodesQuery(cluster), { secrets, ...options });
 }
 
 /** @throws DevclusterError missing / NO_MESOS */

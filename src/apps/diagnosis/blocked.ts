@@ -27,6 +27,6 @@ export function selectBlockedLookups(
   return lookups.filter(({ name, lastAt }) => lastAt >= app.deployedAt && !allNames.has(name)).slice(0, maxNames);
 }
 
-function listWords(text: string): Set<string> {
+export function listWords(text: string): Set<string> {
   return new Set(text.toLowerCase().match(/[\w-]+(?:\.[\w-]+)*/g));
 }

@@ -32,7 +32,7 @@ export type Cause =
   /** The app's tasks exit. `starts` counts the starts of the instance whose task exited last. */
   | { kind: 'ended'; end: string; taskId: string; starts: number; nextTrySeconds: number; lines: readonly string[] }
   /**
-   * A health check fails. If Mesos runs the check, `answer` is empty, and `checked` names the task whose stderr may
+   * A health check fails. If Mesos runs the check, `answer` is empty, and `checkedTaskId` names the task whose stderr may
    * have the reason.
    */
   | { kind: 'unhealthy'; check: string; answer: string; host: string; checkedTaskId?: string }
@@ -54,8 +54,8 @@ export type Cause =
   /** The app's deployment has to start or stop other apps first. */
   | { kind: 'held'; deployment: string; by: readonly string[] }
   /**
-   * There is no sign of a problem yet. `on` is the task that is starting, and `first` the health check that it hasn't
-   * passed yet.
+   * There is no sign of a problem yet. `startingTask` is the task that is starting, and `firstCheck` the health check
+   * that it hasn't passed yet.
    */
   | {
       kind: 'starting';
@@ -160,20 +160,34 @@ export function findAppCause(
   );
 }
 
-/** Finds a running task that hasn't passed its COMMAND health check yet. */
-function findUncheckedTask({ healthChecks = [], tasks = [] }: AppInfo): string | undefined {
-  if (!healthChecks[0]?.command) return undefined;
-  return tasks.find((task) => task.state === 'TASK_RUNNING' && !task.healthCheckResults.some(({ alive }) => alive))?.id;
+/** Returns the first health check that a task doesn't pass. */
+export function findPendingCheck({ healthChecks = [] }: AppInfo, task: Task | undefined): AppHealthCheck | undefined {
+  return healthChecks.find((_, i) => !task?.healthCheckResults[i]?.alive);
 }
 
-/** Returns the request of the app's first HTTP health check, if the host machine can repeat it. */
+/** Finds the running task whose health check is awaited, and that check. Tasks of the current version come first. */
+function findAwaitedCheck(app: AppInfo): { task: Task | undefined; check: AppHealthCheck | undefined } {
+  const running = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
+  const pending = running.filter((each) => findPendingCheck(app, each));
+  const task = pending.find(({ version }) => isCurrent(app, version)) ?? pending[0] ?? running[0];
+  return { task, check: findPendingCheck(app, task) ?? app.healthChecks?.[0] };
+}
+
+/** Finds a running task that hasn't passed its COMMAND health check yet. */
+function findUncheckedTask(app: AppInfo): string | undefined {
+  const { task } = findAwaitedCheck(app);
+  return findPendingCheck(app, task)?.command && task?.id;
+}
+
+/** Returns the request of the awaited HTTP health check, if the host machine can repeat it. */
 function findFirstCheck(app: AppInfo): FirstCheck | undefined {
-  const { healthChecks: [check] = [], tasks = [], container } = app;
-  const task = tasks.find(({ state }) => state === 'TASK_RUNNING');
+  const { task, check } = findAwaitedCheck(app);
   if (!task || !check || !/^(MESOS_)?HTTP$/.test(check.protocol)) return undefined;
-  if (container?.portMappings?.some(({ hostPort }) => hostPort === undefined)) return undefined;
+  if (app.container?.portMappings?.some(({ hostPort }) => hostPort === undefined)) return undefined;
   const port = findCheckedHostPort(app, task, check);
-  return port ? { host: task.host, port, path: check.path ?? '/', graceSeconds: check.gracePeriodSeconds } : undefined;
+  if (!port) return undefined;
+  const { path = '/', gracePeriodSeconds: graceSeconds } = check;
+  return { host: task.host, port, containerPort: containerPortOf(app, check), path, graceSeconds };
 }
 
 function findCheckedHostPort({ container }: AppInfo, task: Task, check: AppHealthCheck): number | undefined {
@@ -363,9 +377,8 @@ function findBlockingDeployment(app: AppInfo, deployments: readonly DeploymentIn
 }
 
 function describeAwaited(app: AppInfo, queued: QueueItem | undefined): string {
-  const tasks = app.tasks ?? [];
-  const [check] = app.healthChecks ?? [];
-  if (check && tasks.some(({ state }) => state === 'TASK_RUNNING')) {
+  const { task, check } = findAwaitedCheck(app);
+  if (check && task) {
     const port = portOf(app, check);
     return `its first health check: ${describeCheck(check)}${port === undefined ? '' : ` on ${port}`}`;
   }

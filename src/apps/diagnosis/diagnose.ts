@@ -2,7 +2,9 @@
 // Marathon's responses, adds evidence from Mesos, and puts the result into one sentence.
 
 import type { BlockedLookup } from '../../protocols/blocked-names.ts';
+import type { FailedLookup } from '../../protocols/failed-lookups.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import type { TaskInspection, TaskProbe } from '../../protocols/mesos/task-inspection.ts';
 import { listTextsFromShell, maskMessages } from '../definitions/masked-values.ts';
 import { describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
 import { explainPortShortage, explainResourceShortage, fixedPorts, type NodeCapacity } from './capacity.ts';
@@ -11,6 +13,7 @@ import { diagnoseLostNode, type FindTaskNode } from './lost-nodes.ts';
 import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
 import { demandOfPod, findPodCause } from './pod-cause.ts';
 import type { HttpCheck } from './readiness.ts';
+import type { Observation } from './rules/types.ts';
 import { type Demand, describeCause } from './text.ts';
 
 /** The sources of information besides Marathon. The optional ones aren't available everywhere. */
@@ -34,6 +37,32 @@ export interface Evidence {
   checkFailure?(taskId: string): Promise<string | undefined>;
   /** Lists the names that `network.blocked` has kept from resolving. */
   blockedLookups?(): Promise<readonly BlockedLookup[]>;
+  /** Lists the other names that haven't resolved. */
+  failedLookups?(): Promise<readonly FailedLookup[]>;
+  /** The domain of Mesos-DNS. */
+  domain?: string | undefined;
+  /** Asks a task's agent what it sees. It returns undefined for an agent that can't tell. */
+  inspect?(taskId: string, only?: 'sockets'): Promise<TaskInspection | undefined>;
+  /** Lets a task's agent send a GET to one of the task's own ports. */
+  probe?(taskId: string, port: number, path: string): Promise<TaskProbe | undefined>;
+  /** Lists the values that must not be quoted. */
+  secrets?: (() => Promise<readonly string[]>) | undefined;
+  /** Is told of evidence that couldn't be gathered. */
+  onFailure?(what: string, error: unknown): void;
+}
+
+/** Reads one piece of evidence. A failure is reported, and leaves the diagnosis without that piece. */
+export async function gather<T>(
+  evidence: Pick<Evidence, 'onFailure'>,
+  what: string,
+  read: () => Promise<T> | undefined,
+): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    evidence.onFailure?.(what, error);
+    return undefined;
+  }
 }
 
 /** Why one app or pod doesn't run. JSON output has this object as `trouble` or in `diagnoses`, with all its fields. */
@@ -43,20 +72,31 @@ export type Diagnosis = Cause & {
   sentence: string;
   /** Whether further retries are unlikely to help. */
   hopeless: boolean;
+  /** What the cluster has seen of the failing task, and the edits that would fix it. */
+  observations?: readonly Observation[];
 };
 
 /** After this many crashes, an app isn't just waiting for something that it needs, such as its database. */
 const hopelessCrashes = 5;
 
 /** Returns one diagnosis for each app or pod that doesn't run as it should. */
-export async function diagnoseApps(responses: MarathonResponses, evidence: Evidence): Promise<Diagnosis[]> {
+export async function diagnoseApps(
+  responses: MarathonResponses,
+  evidence: Evidence,
+  findCauseOfPod = findPodCause,
+): Promise<Diagnosis[]> {
   const queued = new Map(responses.queue.flatMap((item) => ('pod' in item ? [[item.pod.id, item] as const] : [])));
   const hasOnlyFirstStarts = ({ tasks = [] }: AppInfo) => tasks.every(({ id }) => startsOf(id) === 1);
   const mayHaveCrashed = !responses.apps.every(hasOnlyFirstStarts) || responses.pods.length > 0;
-  const endOf = mayHaveCrashed ? await evidence.ends?.().catch(() => undefined) : undefined;
+  const endOf = mayHaveCrashed
+    ? await gather(evidence, 'the ends of earlier tasks', () => evidence.ends?.())
+    : undefined;
   const causes = [
     ...responses.apps.map((app) => ({ demand: app, cause: findAppCause(app, responses, endOf) })),
-    ...responses.pods.map((pod) => ({ demand: demandOfPod(pod), cause: findPodCause(pod, queued.get(pod.id), endOf) })),
+    ...responses.pods.map((pod) => ({
+      demand: demandOfPod(pod),
+      cause: findCauseOfPod(pod, queued.get(pod.id), endOf),
+    })),
   ];
   const diagnoses = await Promise.all(
     causes.map(
@@ -67,10 +107,11 @@ export async function diagnoseApps(responses: MarathonResponses, evidence: Evide
   const all = [...responses.apps, ...responses.pods].flatMap(
     (item, i) => (findNode && diagnoseLostNode(item, diagnoses[i], findNode)) ?? diagnoses[i] ?? [],
   );
-  // A task's last lines may have a value from the user's shell.
+  // A task's last lines may have a secret, or a value from the user's shell.
+  const secrets = (all.length > 0 && (await evidence.secrets?.())) || [];
   const definitions = [...responses.apps, ...responses.pods.map(({ spec }) => spec)];
   const masked = all.map((each) =>
-    maskMessages(each, listTextsFromShell(definitions.find(({ id }) => id === each.app))),
+    maskMessages(each, [...secrets, ...listTextsFromShell(definitions.find(({ id }) => id === each.app))]),
   );
   return withBlockedLookups(masked, definitions, evidence);
 }
@@ -97,7 +138,10 @@ async function withBlockedLookups(
 async function withEvidence(cause: Cause, demand: Demand, evidence: Evidence): Promise<Cause> {
   switch (cause.kind) {
     case 'ended':
-      return { ...cause, lines: await evidence.lines(cause.taskId).catch(() => []) };
+      return {
+        ...cause,
+        lines: (await gather(evidence, `the output of ${cause.taskId}`, () => evidence.lines(cause.taskId))) ?? [],
+      };
     case 'starting':
       return explainStart(cause, evidence);
     case 'unhealthy': {
@@ -118,7 +162,7 @@ type UnschedulableCause = Extract<Cause, { kind: 'unplaced' }>;
 
 /** Adds whether any node could ever run the app, and which nodes are down. */
 async function explainShortage(cause: UnschedulableCause, demand: Demand, evidence: Evidence): Promise<Cause> {
-  const nodes = await evidence.nodes().catch(() => []);
+  const nodes = (await gather(evidence, "the nodes' resources", evidence.nodes)) ?? [];
   const totals = nodes.map(({ total }) => total);
   const tooLarge = explainResourceShortage(demand, totals) ?? explainPortShortage(fixedPorts(demand), nodes);
   const absent = await evidence.absent?.();
@@ -135,7 +179,7 @@ async function explainUnreachableNode(
   evidence: Evidence,
 ): Promise<Cause> {
   const { host, ports } = boundNode;
-  const nodes = await evidence.nodes().catch(() => []);
+  const nodes = (await gather(evidence, "the nodes' resources", evidence.nodes)) ?? [];
   const node = evidence.nodeAt?.(host, ports);
   // The node's agent is back, and will soon make an offer or report what became of the task.
   if (nodes.some((each) => each.host === host && !explainPortShortage(ports, [each])))

@@ -1,5 +1,5 @@
-// Fetches what a diagnosis needs from Marathon, Mesos and the apps themselves. The other files of this folder do no
-// I/O.
+// Fetches what a diagnosis needs from Marathon, Mesos and the apps themselves. Only this file and
+// fetch-observations.ts do I/O in this folder.
 
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
@@ -8,19 +8,23 @@ import { servicesOf } from '../../plan/services.ts';
 import { nodeOfTask, offersPort, taskHost } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { readServerSettings } from '../../protocols/server-settings.ts';
-import { systemCode } from '../../support/errors.ts';
+import { withDeadline } from '../../support/async/deadline.ts';
+import { messageOf, systemCode } from '../../support/errors.ts';
 import { httpCall } from '../../support/http/client.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
+import { exposeProgrammingError } from '../../support/tolerated-error.ts';
 import { fetchBlockedLookups } from '../blocked-lookups.ts';
 import { lastCheckFailure } from '../tasks/files.ts';
 import { lastTaskLines } from '../tasks/logs.ts';
 import { readerOf } from '../tasks/stream-reader.ts';
 import { listNodeCapacities } from './capacity.ts';
 import type { MarathonResponses } from './cause.ts';
-import { type Diagnosis, diagnoseApps, type Evidence } from './diagnose.ts';
+import { type Diagnosis, diagnoseApps, type Evidence, gather } from './diagnose.ts';
+import { addStuckVersions, explainApps } from './explain.ts';
+import { createObservationSources } from './fetch-observations.ts';
 import type { FindTaskNode } from './lost-nodes.ts';
 import { indexPastEnds } from './past-ends.ts';
-import type { HttpCheck } from './readiness.ts';
+import { describeCheckFault, type HttpCheck } from './readiness.ts';
 
 /** How many of a failing task's last lines are shown. */
 const outputLineCount = 10;
@@ -41,7 +45,14 @@ export async function fetchMarathonState(
   return { apps, pods, queue, deployments };
 }
 
-type Nodes = Pick<ClusterPlan, 'nodes' | 'runtime'>;
+type Nodes = Pick<ClusterPlan, 'nodes' | 'runtime'> & Partial<Pick<ClusterPlan, 'domain'>>;
+
+export interface EvidenceOptions extends Pick<Evidence, 'secrets'> {
+  /** Is given a sentence for each piece of evidence that couldn't be gathered, for --verbose. */
+  detail?: ((text: string) => void) | undefined;
+  /** Ends the inspections that are under way. */
+  signal?: AbortSignal | undefined;
+}
 
 /**
  * Finds the names of unresponsive nodes, and of stopped agents on other nodes, such as `node-2/mesos-agent`.
@@ -59,29 +70,41 @@ export function createEvidence(
   mesos: () => Promise<MesosClient | undefined>,
   plan?: Nodes,
   lost?: LostNodes | FindLost,
+  { secrets, detail, signal }: EvidenceOptions = {},
 ): Evidence {
   const findLost = typeof lost === 'function' ? lost : lost && (async () => lost);
   let clientPromise: Promise<MesosClient | undefined> | undefined;
-  const queryMesos = async <T>(query: (client: MesosClient) => Promise<readonly T[]>): Promise<readonly T[]> => {
+  const queryMesos = async <T>(query: (client: MesosClient) => Promise<T>): Promise<T | undefined> => {
     clientPromise ??= mesos();
     const client = await clientPromise;
-    if (!client) return [];
-    const timeout = AbortSignal.timeout(readTimeoutMs * readCpuContention());
-    const emptyAfterTimeout = new Promise<T[]>((resolve) => timeout.addEventListener('abort', () => resolve([])));
-    return Promise.race([query(client), emptyAfterTimeout]);
+    const deadline = performance.now() + readTimeoutMs * readCpuContention();
+    return client && withDeadline(query(client), deadline, () => new Error("Mesos didn't answer in time"));
+  };
+  const fetchMasterState = () => queryMesos((client) => client.state());
+  const onFailure = (what: string, error: unknown) => {
+    exposeProgrammingError(error);
+    if (!signal?.aborted) detail?.(`The diagnosis lacks ${what}: ${messageOf(error)}`);
   };
   return {
-    lines: (taskId) => queryMesos((client) => lastTaskLines(client, taskId, outputLineCount)),
-    nodes: () => queryMesos(async (client) => listNodeCapacities((await client.state()).slaves)),
-    ends: async () => indexPastEnds(await queryMesos(async (client) => completedTasks(await client.state()))),
+    // On a target, nothing is inspected.
+    ...(plan && createObservationSources(plan, queryMesos, { onFailure, signal })),
+    domain: plan?.domain,
+    secrets,
+    onFailure,
+    lines: async (taskId) => (await queryMesos((client) => lastTaskLines(client, taskId, outputLineCount))) ?? [],
+    nodes: async () => listNodeCapacities((await fetchMasterState())?.slaves ?? []),
+    async ends() {
+      const state = await gather({ onFailure }, 'the ends of earlier tasks', fetchMasterState);
+      return indexPastEnds(state ? completedTasks(state) : []);
+    },
     nodeAt: (host, ports) => plan && nodeOfTask(plan, host, ports)?.name,
     hasLeft: (host, ports) => plan !== undefined && hasLeft(plan, host, ports),
     async createNodeFinder() {
       if (!plan || !findLost) return undefined;
       const lostNodes = await findLost(false);
-      const listAwaited = async (client: MesosClient) => (await client.state()).recovered_slaves ?? [];
       const mayWait = lostNodes.size > 0 && waitsLongForAgents(plan);
-      const awaitedAgents = mayWait ? await queryMesos(listAwaited).catch(() => []) : [];
+      const state = mayWait ? await gather({ onFailure }, 'the awaited agents', fetchMasterState) : undefined;
+      const awaitedAgents = state?.recovered_slaves ?? [];
       return createTaskNodeFinder(plan, lostNodes, new Set(awaitedAgents.map(({ id }) => id)));
     },
     async absent() {
@@ -94,12 +117,10 @@ export function createEvidence(
       };
     },
     blockedLookups: async () => (plan ? fetchBlockedLookups(plan) : []),
-    faultOf: (check) => probeHttpCheck(check, plan),
-    async checkFailure(taskId) {
-      const read = async (client: MesosClient) => [
-        await lastCheckFailure(readerOf(client, await client.sandbox(taskId))),
-      ];
-      return (await queryMesos(read).catch(() => []))[0];
+    faultOf: (check) => gather({ onFailure }, `the response to GET ${check.path}`, () => probeHttpCheck(check, plan)),
+    checkFailure(taskId) {
+      const read = async (client: MesosClient) => lastCheckFailure(readerOf(client, await client.sandbox(taskId)));
+      return gather({ onFailure }, `the failed check of ${taskId}`, () => queryMesos(read));
     },
   };
 }
@@ -139,23 +160,20 @@ function createTaskNodeFinder(plan: Nodes, lost: LostNodes, awaitedAgentIds: Rea
 /**
  * Repeats a health or readiness check of a local app. Returns what is wrong, or undefined if nothing is known to be.
  */
-async function probeHttpCheck(
-  { host, port, path, statuses }: HttpCheck,
-  plan: Nodes | undefined,
-): Promise<string | undefined> {
+async function probeHttpCheck(check: HttpCheck, plan: Nodes | undefined): Promise<string | undefined> {
+  const { host, port, path } = check;
   const address = plan ? taskHost(plan, host) : host;
   // Without a plan this is a remote target, whose tasks are only probed if they run on this machine.
   if (!plan && !address.startsWith('127.')) return undefined;
   try {
-    const { status } = await httpCall(`http://${address}:${port}${path}`, {
+    const { status } = await httpCall(`http://${address}:${port}${path.replace(/^\/?/, '/')}`, {
       timeoutMs: readTimeoutMs * readCpuContention(),
     });
-    const passes = statuses?.includes(status) ?? (status >= 200 && status < 400);
-    return passes ? undefined : `answers ${status}`;
+    return describeCheckFault(check, { status });
   } catch (error) {
     // A port forwarder resets the connection if nothing listens inside the container.
-    const isNotListening = ['ECONNREFUSED', 'ECONNRESET'].includes(systemCode(error) ?? '');
-    return isNotListening ? `finds nothing that listens on port ${port}` : undefined;
+    if (!['ECONNREFUSED', 'ECONNRESET'].includes(systemCode(error) ?? '')) throw error;
+    return describeCheckFault(check, { isRefused: true });
   }
 }
 
@@ -170,20 +188,30 @@ export async function explainAppState(
   mesos: () => Promise<MesosClient | undefined>,
   plan?: Nodes,
   lost?: FindLost,
+  options?: EvidenceOptions,
 ): Promise<string | undefined> {
-  const diagnoses = await diagnoseApps(await fetchMarathonState(marathon), createEvidence(mesos, plan, lost));
+  const diagnoses = await diagnoseApps(await fetchMarathonState(marathon), createEvidence(mesos, plan, lost, options));
   return diagnoses.find(({ app }) => app === id)?.sentence;
 }
 
-/** Diagnoses all apps and pods of a cluster that don't run as they should. */
+/** Diagnoses all apps and pods of a cluster that don't run as they should. It is quick, since it inspects no tasks. */
 export async function fetchDiagnoses(
   marathon: MarathonClient,
   mesos: MesosClient,
   plan: Nodes,
   lost?: LostNodes | FindLost,
+  options?: EvidenceOptions,
 ): Promise<Diagnosis[]> {
-  return diagnoseApps(
-    await fetchMarathonState(marathon),
-    createEvidence(async () => mesos, plan, lost),
-  );
+  const responses = await fetchMarathonState(marathon);
+  const evidence = createEvidence(async () => mesos, plan, lost, options);
+  return addStuckVersions(responses, await diagnoseApps(responses, evidence), evidence);
+}
+
+/** Like `fetchDiagnoses`, and also inspects the failing tasks of the selected apps. */
+export async function fetchExplanations(
+  { marathon, mesos, plan }: { marathon: MarathonClient; mesos: MesosClient; plan: Nodes },
+  { lost, isSelected, ...options }: EvidenceOptions & { lost?: FindLost; isSelected?: (app: string) => boolean },
+): Promise<Diagnosis[]> {
+  const evidence = createEvidence(async () => mesos, plan, lost, options);
+  return explainApps(await fetchMarathonState(marathon), evidence, isSelected);
 }

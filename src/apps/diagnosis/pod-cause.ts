@@ -52,7 +52,11 @@ function findUpgradeCause(pod: PodStatus, queued: QueuePodItem | undefined, endO
   return findDeclinedOffers(queued) ?? findPodCrash({ ...pod, instances, terminationHistory }, queued, endOf);
 }
 
-function locateInstance({ agentHostname: host = '', containers, localVolumes }: PodInstanceStatus): InstanceLocation {
+export function locateInstance({
+  agentHostname: host = '',
+  containers,
+  localVolumes,
+}: PodInstanceStatus): InstanceLocation {
   const ports = containers.flatMap(({ endpoints = [] }) =>
     endpoints.map(({ allocatedHostPort = 0 }) => allocatedHostPort),
   );

@@ -1,8 +1,10 @@
 import type { AppInfo, DeclinedOfferStep } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { findErrorLine } from '../../support/text/error-line.ts';
+import { isStackFrame } from '../../support/text/stack-trace.ts';
 import { fixedPorts, type PortDemand } from './capacity.ts';
 import type { Cause, UnreachableNode } from './cause.ts';
+import type { Observation } from './rules/types.ts';
 
 /** The resources that an app needs on a node. */
 export type Demand = Pick<AppInfo, 'cpus' | 'mem' | 'disk' | 'gpus' | 'role'> &
@@ -25,6 +27,25 @@ export function describeCause(app: Demand, cause: Cause): string {
     case 'starting':
       return `waits for ${cause.awaits}`;
   }
+}
+
+/** Lists the facts and then the edits, one for each line. */
+export function listObservationTexts(observations: readonly Observation[] = []): string[] {
+  return [
+    ...observations.flatMap(({ fact }) => fact ?? []),
+    ...observations.flatMap(({ remedy }) => (remedy ? `Fix: ${remedy}` : [])),
+  ];
+}
+
+/** Formats a diagnosis' sentence, with its observations in indented lines below it. */
+export function formatReason({
+  sentence,
+  observations,
+}: {
+  sentence: string;
+  observations?: readonly Observation[];
+}): string {
+  return [sentence, ...listObservationTexts(observations)].join('\n  ');
 }
 
 /** Formats how many nodes were declined for this reason, unless it is the only reason and applies to all nodes. */
@@ -87,7 +108,8 @@ function describeEnding({ end, starts, nextTrySeconds, lines }: Extract<Cause, {
 function quoteOutput(lines: readonly string[]): string {
   const last = lines.at(-1);
   const errorLine = findErrorLine(lines);
-  if (errorLine === undefined) return '';
+  // A trace's last frame says nothing. Its error is among the observations.
+  if (errorLine === undefined || isStackFrame([errorLine], 0)) return '';
   return errorLine === last ? `, last line: \`${last}\`` : `, it wrote: \`${errorLine}\``;
 }
 

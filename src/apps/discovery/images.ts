@@ -1,6 +1,7 @@
 // Matches the images of apps to the Dockerfiles from which the repository builds them.
 import { basename, dirname } from 'node:path';
 import type { Build } from '../../config/types.ts';
+import { splitWords } from '../../support/text/split-words.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { valueAt } from '../../support/values/value-at.ts';
@@ -8,15 +9,7 @@ import type { Candidate } from './candidates.ts';
 import type { ComposeService } from './compose.ts';
 import { type Dockerfile, findJavaOutput, listMissingSources, locateBuild } from './dockerfiles.ts';
 import { type KnownBuild, listKnownBuilds } from './known-builds.ts';
-import {
-  isOfficialImage,
-  isOnDockerHub,
-  isToolImage,
-  isWellKnownImage,
-  parseImage,
-  splitWords,
-  toServiceName,
-} from './names.ts';
+import { isOfficialImage, isOnDockerHub, isToolImage, isWellKnownImage, parseImage, toServiceName } from './names.ts';
 import type { Repository } from './repository.ts';
 
 /** An app, or a container of a pod, that runs an image. Placeholders are written as `${NAME}`. */

@@ -1,6 +1,8 @@
 // What the names of files, folders, apps and images say about their stage and their service.
 import { basename, dirname } from 'node:path';
 import { isValidSegment, splitPathId } from '../../protocols/marathon/definition/path-id.ts';
+import { splitWords } from '../../support/text/split-words.ts';
+import { findKindByName, type ServiceKind } from './service-kinds.ts';
 
 /** The words for stages, from the most to the least suitable for a local cluster. The empty pattern is no stage. */
 const stages = [
@@ -16,16 +18,6 @@ export const productionStage = 4;
 /** These words say what kind of file or folder it is, but not which service it belongs to. */
 const genericWord =
   /^(marathon|dcos|dc|os|mesos|docker(files?)?|containerfile|deploy(ments?)?|conf(igs?)?|json|ya?ml|templates?|te?mpl|tpl|j2|mustache|hbs|erb|in|dist|example|sample|src|main|resources|build|ci|cd|ops|devops|infra|scripts?|etc|env(ironment)?s?|packag(e|ing)|release|definitions?|image)$/;
-
-/** Splits a name at punctuation and at capitals: `DockerfileBundled` is `dockerfile` and `bundled`. */
-export function splitWords(name: string): string[] {
-  return (
-    name
-      .replace(/([a-z])([A-Z])/g, '$1 $2')
-      .toLowerCase()
-      .match(/[\p{L}\d]+/gu) ?? []
-  );
-}
 
 /** Returns the rank of the last stage that a name mentions. A lower rank suits a local cluster better. */
 export function findStage(name: string): number {
@@ -104,4 +96,10 @@ export function repairId(id: string, folderName: string): string {
   const repair = (part: string) => (/^[A-Z_-]+$/.test(part) ? folderName : toIdPart(part));
   const parts = splitPathId(id).map((part) => (isValidSegment(part) ? part : repair(part)));
   return `/${parts.join('/') || folderName}`;
+}
+
+/** An image such as `cp-kafka` or `mysql-server` runs the server, but `kafka-consumer` only uses it. */
+export function findKindByImage(image: string): ServiceKind | undefined {
+  const words = splitWords(parseImage(image).name).filter((word) => !/^(server|db|oss|alpine|docker|\d+)$/.test(word));
+  return words.length <= 2 ? findKindByName(words.at(-1) ?? '') : undefined;
 }

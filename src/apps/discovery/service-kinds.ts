@@ -1,5 +1,5 @@
 // The servers that apps commonly expect, and how to recognise them. The catalog's READMEs have the same ports and users.
-import { parseImage, splitWords } from './names.ts';
+import { splitWords } from '../../support/text/split-words.ts';
 
 export interface ServiceKind {
   /** The name of the catalog's entry, or of the cluster's own component. */
@@ -57,9 +57,3 @@ export function findKindByName(name: string): ServiceKind | undefined {
 /** Web servers use 9000 and 5050 too, so those ports are no evidence. */
 export const findKindByPort = (port: number | undefined) =>
   kinds.find((kind) => kind.port === port && port !== 9000 && port !== 5050);
-
-/** An image such as `cp-kafka` or `mysql-server` runs the server, but `kafka-consumer` only uses it. */
-export function findKindByImage(image: string): ServiceKind | undefined {
-  const words = splitWords(parseImage(image).name).filter((word) => !/^(server|db|oss|alpine|docker|\d+)$/.test(word));
-  return words.length <= 2 ? findKindByName(words.at(-1) ?? '') : undefined;
-}

@@ -3,7 +3,8 @@ import { type Address, findAddresses, findAddressesInVariable } from '../preflig
 import type { Workload } from '../preflight/types.ts';
 import { appOf, formatExec, podContainersOf } from '../preflight/workloads.ts';
 import type { ComposeService } from './compose.ts';
-import { findKindByImage, findKindByName, findKindByPort, type ServiceKind } from './service-kinds.ts';
+import { findKindByImage } from './names.ts';
+import { findKindByName, findKindByPort, type ServiceKind } from './service-kinds.ts';
 
 /** One place in which an app names a server. */
 export interface ServiceNeed extends Partial<Address> {

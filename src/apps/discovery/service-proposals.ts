@@ -1,6 +1,7 @@
 // Proposes a catalog entry, or the cluster's own server, for each server that apps expect and no app provides.
 import { isIPv4 } from 'node:net';
 import type { ClusterConfig } from '../../config/types.ts';
+import { splitWords } from '../../support/text/split-words.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { imagesOf } from '../definitions/definition.ts';
 import { patchDefinition } from '../definitions/patches.ts';
@@ -10,8 +11,8 @@ import { isValidFix } from '../preflight/propose.ts';
 import { createServiceFinder } from '../preflight/service-names.ts';
 import type { Finding, Fix, Workload } from '../preflight/types.ts';
 import type { ComposeService } from './compose.ts';
-import { isOfficialImage, isWellKnownImage, parseImage, splitWords } from './names.ts';
-import { catalogPassword, findKindByImage, type ServiceKind } from './service-kinds.ts';
+import { findKindByImage, isOfficialImage, isWellKnownImage, parseImage } from './names.ts';
+import { catalogPassword, type ServiceKind } from './service-kinds.ts';
 import { listServiceNeeds, type ServiceNeed } from './service-needs.ts';
 import { type Connection, findPath, findScheme, listCompanions, rewriteVariables } from './service-variables.ts';
 

@@ -1,9 +1,10 @@
 // Chooses one file for each app, where a repository defines the app for several stages.
 import { basename } from 'node:path';
 import { splitPathId, validatePathId } from '../../protocols/marathon/definition/path-id.ts';
+import { splitWords } from '../../support/text/split-words.ts';
 import { imagesOf } from '../definitions/definition.ts';
 import type { Candidate, LeftOut } from './candidates.ts';
-import { findStage, isWellKnownImage, noStage, parseImage, splitWords, toServiceName } from './names.ts';
+import { findStage, isWellKnownImage, noStage, parseImage, toServiceName } from './names.ts';
 import type { Repository } from './repository.ts';
 
 /** What identifies an app across stages. A name is empty if placeholders hide it. */

@@ -1,7 +1,7 @@
-import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
 import type { ClusterContext } from '../../cluster/context.ts';
 import type { LifecycleOptions, LifecycleResult } from '../../cluster/lifecycle.ts';
 import { inspectCluster } from '../../cluster/status.ts';
+import { createDiagnoser } from '../../operations/diagnoses.ts';
 import type { Context } from '../commands.ts';
 import { withAppUrls } from '../status/app-urls.ts';
 import type { CommandContext } from '../table/spec.ts';
@@ -34,6 +34,6 @@ export async function printLifecycleResult(
   text: string,
 ): Promise<void> {
   const { record, runtime } = result;
-  const status = context.output.json && (await inspectCluster(record, runtime, { troubles: fetchDiagnoses }));
+  const status = context.output.json && (await inspectCluster(record, runtime, { troubles: createDiagnoser(context) }));
   context.output.result(status && (await withAppUrls(status, record.plan)), text);
 }

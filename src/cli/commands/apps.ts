@@ -1,7 +1,7 @@
 import { partialActivity } from '../../apps/activity/partial.ts';
 import { type Restarts, restartsOf } from '../../apps/activity/restarts.ts';
 import { describeAge } from '../../apps/activity/text.ts';
-import { diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
+import { explainApps } from '../../apps/diagnosis/explain.ts';
 import { createEvidence, fetchMarathonState } from '../../apps/diagnosis/fetch.ts';
 import { type AppListing, type ListedTask, type LocateTask, toAppListing, toPodListing } from '../../apps/listing.ts';
 import { findAppUrls, findBalancerUrls } from '../../cluster/access/app-urls.ts';
@@ -9,6 +9,7 @@ import { locateTask } from '../../cluster/access/task-location.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import type { Progress } from '../../support/logging/progress.ts';
 import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -25,8 +26,8 @@ const causeLength = 40;
 export async function run(context: Context<'apps'>): Promise<void> {
   const withTasks = context.options.tasks === true;
   const withUrls = context.output.json || context.output.isTerminal;
-  const apps = (await fetchRows(await openDestination(context), withTasks, withUrls)).toSorted((a, b) =>
-    a.document.id < b.document.id ? -1 : 1,
+  const apps = (await fetchRows(context.progress, await openDestination(context), withTasks, withUrls)).toSorted(
+    (a, b) => (a.document.id < b.document.id ? -1 : 1),
   );
   const documents = apps.map(({ document, restarts, url, balancerUrl }) => ({
     ...document,
@@ -37,8 +38,13 @@ export async function run(context: Context<'apps'>): Promise<void> {
   context.output.result(documents, formatAppsTable(apps, withTasks, context.output.style, context.output.isTerminal));
 }
 
-async function fetchRows(destination: Destination, withTasks: boolean, withUrls: boolean): Promise<Row[]> {
-  const { marathon, mesos, cluster } = destination;
+async function fetchRows(
+  { detail }: Progress,
+  destination: Destination,
+  withTasks: boolean,
+  withUrls: boolean,
+): Promise<Row[]> {
+  const { marathon, mesos, cluster, listSecretValues: secrets } = destination;
   const queryLostNodes = cluster && createLostNodesQuery(cluster);
   const [responses, locate, lostNodes, recordedCrashes] = await Promise.all([
     fetchMarathonState(marathon),
@@ -50,7 +56,8 @@ async function fetchRows(destination: Destination, withTasks: boolean, withUrls:
   const activity = recordedCrashes ?? partialActivity(responses.apps, {});
   // The quick query above is reused. Only a thorough one, which also finds stopped agents, asks the runtime again.
   const findLostNodes = lostNodes && (async (thorough: boolean) => (thorough ? queryLostNodes!(true) : lostNodes));
-  const diagnosisList = await diagnoseApps(responses, createEvidence(mesos, cluster?.plan, findLostNodes));
+  const evidence = createEvidence(mesos, cluster?.plan, findLostNodes, { secrets, detail });
+  const diagnosisList = await explainApps(responses, evidence);
   const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
   const [urls, balancerUrls] = await Promise.all([
     cluster && findAppUrls(cluster.plan, withUrls ? responses.apps : []),

@@ -2,6 +2,7 @@ import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
 import { clusterEnvironment } from '../../cluster/access/environment.ts';
 import { describeMissingUdp } from '../../cluster/dns/udp-check.ts';
 import { createLostNodesQuery, inspectCluster } from '../../cluster/status.ts';
+import { createEvidenceOptions } from '../../operations/diagnoses.ts';
 import { fetchEntryVariables } from '../../operations/environment.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
@@ -34,7 +35,13 @@ async function fetchCatalogVariables(context: Context<'env'>, cluster: CliCluste
   const { plan, marathon, mesos } = cluster;
   try {
     return await fetchEntryVariables(plan, async (missing) => {
-      const diagnoses = await fetchDiagnoses(marathon, mesos, plan, createLostNodesQuery(cluster)).catch(() => []);
+      const diagnoses = await fetchDiagnoses(
+        marathon,
+        mesos,
+        plan,
+        createLostNodesQuery(cluster),
+        createEvidenceOptions(context, plan.name),
+      ).catch(() => []);
       for (const { name, id } of missing) {
         const { app = id, sentence = 'no task runs' } = diagnoses.find((each) => isWithin(each.app, id)) ?? {};
         context.progress.warn(`${name} is left out. ${app}: ${sentence}`);

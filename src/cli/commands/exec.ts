@@ -4,6 +4,7 @@ import type { Sandbox } from '../../clients/mesos.ts';
 import { findNode } from '../../cluster/nodes/parts.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import { publishedAddress } from '../../components/context.ts';
+import { createEvidenceOptions } from '../../operations/diagnoses.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -42,9 +43,14 @@ async function pickRunningTask(context: Context<'exec'>, cluster: CliCluster, id
   const runningTasks = tasks.filter(({ state }) => state === 'TASK_RUNNING').sort((a, b) => (a.host < b.host ? -1 : 1));
   const [first, ...others] = runningTasks;
   if (!first) {
-    const reason = await explainAppState(id, marathon, async () => mesos, plan, createLostNodesQuery(cluster)).catch(
-      () => undefined,
-    );
+    const reason = await explainAppState(
+      id,
+      marathon,
+      async () => mesos,
+      plan,
+      createLostNodesQuery(cluster),
+      createEvidenceOptions(context, plan.name),
+    ).catch(() => undefined);
     throw new DevclusterError('notFound', 'NO_RUNNING_TASK', `${id} has no running task`, {
       hint: reason === undefined ? adaptCommands`See \`devcluster logs ${id}\`.` : `Why: ${reason}`,
     });

@@ -2,6 +2,7 @@ import { explainAppState } from '../../apps/diagnosis/fetch.ts';
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { Destination } from '../../operations/destination.ts';
+import { createEvidenceOptions } from '../../operations/diagnoses.ts';
 import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../../operations/logs.ts';
 import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import type { LogLine, LogQuery } from '../../runtime/types.ts';
@@ -77,7 +78,14 @@ async function printTaskLogs(
   if (query.since !== undefined) return context.progress.note(`${name} has written nothing since.`);
   const { marathon, mesos, cluster } = destination;
   const explainState = async () =>
-    explainAppState(name, marathon, mesos, cluster?.plan, cluster && createLostNodesQuery(cluster));
+    explainAppState(
+      name,
+      marathon,
+      mesos,
+      cluster?.plan,
+      cluster && createLostNodesQuery(cluster),
+      cluster && createEvidenceOptions(context, cluster.plan.name),
+    );
   const reason = 'app' in selection ? await explainState().catch(() => undefined) : undefined;
   const noOutputText = `${name} has no output, or none that its agents still list.`;
   context.progress.note(reason === undefined ? noOutputText : `${name} has no output: ${reason}`);

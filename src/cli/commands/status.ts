@@ -1,5 +1,5 @@
-import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
 import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
+import { createDiagnoser } from '../../operations/diagnoses.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import { describeRunningStart } from '../cluster/running-start.ts';
@@ -11,7 +11,10 @@ export async function run(context: Context<'status'>): Promise<number> {
   const name = await resolveClusterName(context);
   const { output } = context;
   if (context.options.watch === true) return (await import('../status/watch.ts')).watchStatus(context, name);
-  const status = await withDisk(context, await fetchClusterStatus(toClusterContext(context), name, fetchDiagnoses));
+  const status = await withDisk(
+    context,
+    await fetchClusterStatus(toClusterContext(context), name, createDiagnoser(context)),
+  );
   const record =
     output.json && status.state === 'running' ? await toClusterContext(context).records.read(name) : undefined;
   const { withAppUrls } = await import('../status/app-urls.ts');

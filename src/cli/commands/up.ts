@@ -1,10 +1,11 @@
 import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
-import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
+import { fetchExplanations } from '../../apps/diagnosis/fetch.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { warnOfLostResolver } from '../../cluster/dns/system-resolver.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
+import { createDiagnoser, createEvidenceOptions } from '../../operations/diagnoses.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../operations/up.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { exitCodes } from '../../support/errors.ts';
@@ -63,31 +64,43 @@ function toBringUpOptions({ options }: Context<'up'>, loaded: LoadedConfig): Bri
 
 /** Prints the full status with --json, and otherwise a summary, which saves a request to every service. */
 async function printResult(
-  { output }: Context<'up'>,
+  context: Context<'up'>,
   result: BringUpResult,
   { suggestsCommands = true, startedAt = 0 }: StepOptions,
 ): Promise<void> {
+  const { output } = context;
   const { fetchAppUrls, withAppUrls } = await import('../status/app-urls.ts');
   if (output.json) {
     // `troubles` is the JSON field with the apps' diagnoses. `ready` allows slow responses, since all services just
     // worked.
-    const status = await inspectCluster(result.record, result.runtime, { ready: true, troubles: fetchDiagnoses });
+    const status = await inspectCluster(result.record, result.runtime, {
+      ready: true,
+      troubles: createDiagnoser(context),
+    });
     output.result(await withAppUrls(status, result.record.plan), '');
   } else {
     const { formatUpSummary } = await import('../status/up-summary.ts');
-    const [diagnoses, urls] = await Promise.all([diagnoseExistingApps(result), fetchAppUrls(result.record.plan)]);
+    const [diagnoses, urls] = await Promise.all([
+      diagnoseExistingApps(context, result),
+      fetchAppUrls(result.record.plan),
+    ]);
     const seconds = (performance.now() - startedAt) / 1000;
     output.result(undefined, formatUpSummary({ ...result, seconds }, { diagnoses, urls, suggestsCommands }, output));
   }
 }
 
 /** Finds out why apps that the cluster already had aren't running. It takes one request if the launch queue is empty. */
-async function diagnoseExistingApps({ record: { plan, config }, outcome, seconds }: UpResult): Promise<Diagnosis[]> {
+async function diagnoseExistingApps(
+  context: Context<'up'>,
+  { record: { plan, config }, outcome, seconds }: UpResult,
+): Promise<Diagnosis[]> {
   if (outcome === 'created' || plan.endpoints.marathon.length === 0) return [];
   const { marathon, mesos } = createClusterClients(plan);
   const diagnosesPromise = marathon
     .queue()
-    .then((queue) => (queue.length > 0 ? fetchDiagnoses(marathon, mesos, plan) : []));
+    .then((queue) =>
+      queue.length > 0 ? fetchExplanations({ marathon, mesos, plan }, createEvidenceOptions(context, plan.name)) : [],
+    );
   const deadline = performance.now() + Math.max(graceMs, (config.timeouts.up - seconds) * 1000);
   // The cluster is ready either way, so a failure here is ignored.
   const diagnoses = await withDeadline(diagnosesPromise, deadline, () => new Error('no answer')).catch(() => []);

@@ -1,5 +1,6 @@
 /** Formats a cluster's status as text. `up`, `apps` and `catalog` reuse the parts for endpoints and diagnoses. */
 
+import { formatReason } from '../../apps/diagnosis/text.ts';
 import { timeoutReason } from '../../cluster/readiness/probes.ts';
 import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts';
 import type { AppDiagnosisSummary, Endpoints, NodeReport } from '../../cluster/status.ts';
@@ -101,9 +102,11 @@ function formatFailure({ name, failure }: NodeReport, style: Style): string[] {
   return [`${mark} ${name}: ${failure.message}`, `  ${style.dim(failure.hint)}`];
 }
 
-/** Formats why apps aren't running, one line each. Apps that only need more time aren't marked as errors. */
+/** Formats why apps aren't running. Apps that only need more time aren't marked as errors. */
 export function formatDiagnoses(diagnoses: readonly AppDiagnosisSummary[], style: Style): string[] {
-  return diagnoses.map((diagnosis) => `${markDiagnosis(diagnosis, style)} ${diagnosis.app}: ${diagnosis.sentence}`);
+  return diagnoses.map(
+    (diagnosis) => `${markDiagnosis(diagnosis, style)} ${diagnosis.app}: ${formatReason(diagnosis)}`,
+  );
 }
 
 export function markDiagnosis({ kind }: AppDiagnosisSummary, style: Style): string {

@@ -1,12 +1,15 @@
 import { diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
+import { addStuckVersions } from '../../apps/diagnosis/explain.ts';
 import { createEvidence, fetchMarathonState } from '../../apps/diagnosis/fetch.ts';
 import type { ClusterContext } from '../../cluster/context.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
+import { createEvidenceOptions } from '../../operations/diagnoses.ts';
 import { clusterRemovedError } from '../../operations/removed-cluster.ts';
 import type { QueueItem } from '../../protocols/marathon/types.ts';
 import { createAutoResetEvent } from '../../support/async/promises.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { exitCodes } from '../../support/errors.ts';
+import type { Variables } from '../../support/processes/variables.ts';
 import { type CliCluster, openCluster, toClusterContext } from '../cluster/open-cluster.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { sanitizeFor } from '../terminal/style.ts';
@@ -35,7 +38,7 @@ export async function watchStatus(context: CommandContext, name: string): Promis
   const show = isScreen ? createScreenPrinter(context) : createLinePrinter(context);
   let hasExisted = false;
   while (!context.signal.aborted) {
-    const { status, apps } = await fetchStatusAndApps(clusterContext, name);
+    const { status, apps } = await fetchStatusAndApps(clusterContext, name, context.env);
     if (hasExisted && status.state === 'absent') {
       if (isScreen) process.stdout.write('\n');
       throw clusterRemovedError(name);
@@ -48,7 +51,7 @@ export async function watchStatus(context: CommandContext, name: string): Promis
 }
 
 /** Fetches the status, and the apps that the screen lists. `apps` is undefined unless Marathon has responded. */
-async function fetchStatusAndApps(clusterContext: ClusterContext, name: string): Promise<StatusView> {
+async function fetchStatusAndApps(clusterContext: ClusterContext, name: string, env: Variables): Promise<StatusView> {
   let apps: StatusView['apps'];
   // The status calls this function for its diagnoses. They need the apps too, so keeping those saves a request.
   const status = await fetchClusterStatus(clusterContext, name, async (marathon, mesos, plan, lostNodes) => {
@@ -56,8 +59,8 @@ async function fetchStatusAndApps(clusterContext: ClusterContext, name: string):
     apps = responses.apps;
     // Diagnoses quote the launch delays, which would otherwise change with every update.
     const queue = responses.queue.map((item) => ({ ...item, delay: roundDelay(item.delay) }));
-    const evidence = createEvidence(async () => mesos, plan, lostNodes);
-    return diagnoseApps({ ...responses, queue }, evidence);
+    const evidence = createEvidence(async () => mesos, plan, lostNodes, createEvidenceOptions({ env }, name));
+    return addStuckVersions(responses, await diagnoseApps({ ...responses, queue }, evidence), evidence);
   });
   return { status, apps };
 }

@@ -7,9 +7,11 @@
 // 5. the cache of Mesos' tasks, and `diagnoseSnapshot`, which uses it as evidence.
 import { batch, computed, signal } from '@preact/signals';
 import { listNodeCapacities } from '../../apps/diagnosis/capacity.ts';
-import { type Diagnosis, diagnoseApps } from '../../apps/diagnosis/diagnose.ts';
+import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
+import { explainApps } from '../../apps/diagnosis/explain.ts';
 import { diagnoseLostNode, type FindTaskNode } from '../../apps/diagnosis/lost-nodes.ts';
 import { type FindPastEnd, indexPastEnds, taskBefore } from '../../apps/diagnosis/past-ends.ts';
+import { formatReason } from '../../apps/diagnosis/text.ts';
 import { lastCheckFailure } from '../../apps/tasks/files.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
@@ -18,12 +20,13 @@ import { keepEqual, withChanges } from '../model/changes.ts';
 import { absentAgents, type ClusterChange } from '../model/cluster.ts';
 import { createNodeFinder, markLostContainers, markLostTasks, toNodeState } from '../model/down-nodes.ts';
 import type { Stale } from '../model/staleness.ts';
-import { locateSandbox, type MesosTask } from '../model/tasks.ts';
+import { isTaskRunning, locateSandbox, type MesosTask } from '../model/tasks.ts';
 import { type Workload, workloadOfApp, workloadOfPod } from '../model/workloads.ts';
 import { agentNames, agents, readAgents } from './agents.ts';
 import { readApps, readDeployments, readInfo, readPods, readQueue, readSomeApps } from './marathon.ts';
+import { createObservationSources } from './observations.ts';
 import { getJson } from './requests.ts';
-import { fileReader, readLastLinesOfEndedTask, sandboxOf } from './sandbox.ts';
+import { fileReader, readLastLinesOfEndedTask, readLastLinesOfRunningTask, sandboxOf } from './sandbox.ts';
 
 type Queue = readonly (QueueItem | QueuePodItem)[];
 /** A diagnosis with the time at which it was made, in ms since 1970. */
@@ -197,12 +200,15 @@ async function diagnoseQueued(): Promise<void> {
 let lastPolledId = '';
 
 /**
- * Picks the next few diagnosed apps to poll, in rotation. Polling is needed because events report neither launch
- * delays, nor what apps wait for, nor that a task keeps running.
+ * Picks the next few diagnosed or deploying apps to poll, in rotation. Polling is needed because events report
+ * neither launch delays, nor what apps wait for, nor that a task keeps running.
  * @returns undefined if there is nothing to poll
  */
 export function pickAppsToPoll(): ReadonlySet<string> | undefined {
-  const all = [...marathonDiagnoses.peek().keys()].sort();
+  const deploying = deployments
+    .peek()
+    .flatMap(({ affectedApps, affectedPods = [] }) => [...affectedApps, ...affectedPods]);
+  const all = [...new Set([...marathonDiagnoses.peek().keys(), ...deploying])].sort();
   if (all.length === 0 && queue.peek().length === 0) return undefined;
   const next = [...all.filter((id) => id > lastPolledId), ...all].slice(0, maxSingleFetches);
   lastPolledId = next.at(-1) ?? '';
@@ -260,9 +266,13 @@ async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string,
       : undefined;
   };
   const evidence = {
+    ...createObservationSources(cluster.peek(), appList, podList),
     async lines(taskId: string) {
       const sandbox = findSandbox(taskId);
-      return sandbox ? readLastLinesOfEndedTask(taskId, sandbox) : [];
+      if (!sandbox) return [];
+      return isTaskRunning(taskId, appList, podList)
+        ? readLastLinesOfRunningTask(sandbox)
+        : readLastLinesOfEndedTask(taskId, sandbox);
     },
     async checkFailure(taskId: string) {
       const sandbox = findSandbox(taskId);
@@ -273,14 +283,14 @@ async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string,
     absent: async () => absentAgents(cluster.peek()),
     nodeAt: (host: string) => findNode.peek()(host)?.name,
   };
-  const current = await diagnoseApps({ ...snapshot, apps: appList, pods: podList }, evidence);
+  const current = await explainApps({ ...snapshot, apps: appList, pods: podList }, evidence);
   const before = marathonDiagnoses.peek();
   return new Map(
     current.map((diagnosis) => {
       const previous = before.get(diagnosis.app);
       return [
         diagnosis.app,
-        previous && previous.sentence === diagnosis.sentence ? previous : { ...diagnosis, foundAt },
+        previous && formatReason(previous) === formatReason(diagnosis) ? previous : { ...diagnosis, foundAt },
       ];
     }),
   );

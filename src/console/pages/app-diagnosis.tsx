@@ -2,6 +2,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { restartsOf } from '../../apps/activity/restarts.ts';
 import { type Activity, buildActivityPath } from '../../protocols/marathon/activity.ts';
 import type { AppInfo, QueueItem } from '../../protocols/marathon/types.ts';
+import { condenseStackTrace } from '../../support/text/stack-trace.ts';
 import { resetLaunchDelay } from '../data/actions.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { getJson } from '../data/requests.ts';
@@ -15,7 +16,7 @@ import { formatRoute } from '../model/routes.ts';
 import { lastVersionThatRan, type MesosTask } from '../model/tasks.ts';
 import { performAction } from '../parts/notices.tsx';
 import { restore } from '../parts/restore.ts';
-import { DiagnosisText, NextTry, toneOf } from '../parts/sentence.tsx';
+import { DiagnosisText, NextTry, Observations, toneOf } from '../parts/sentence.tsx';
 import { useResource } from '../parts/use-resource.ts';
 
 interface DiagnosisProps {
@@ -27,7 +28,7 @@ interface DiagnosisProps {
 /** Why an app doesn't run, with the last output of its latest task, and what can be done about it. */
 export function DiagnosisPanel({ id, mesosTasks }: DiagnosisProps) {
   const diagnosis = diagnoses.value.get(id);
-  if (!diagnosis || toneOf(diagnosis) === 'starting') return null;
+  if (!diagnosis || (toneOf(diagnosis) === 'starting' && !diagnosis.observations)) return null;
   return <Panel id={id} mesosTasks={mesosTasks} diagnosis={diagnosis} />;
 }
 
@@ -35,11 +36,12 @@ function Panel({ id, mesosTasks, diagnosis }: DiagnosisProps & { diagnosis: Time
   const box = useRef<HTMLElement>(null);
   useKeptHeight(box);
   const app = apps.value.get(id);
-  const lines = diagnosis.kind === 'ended' ? diagnosis.lines : [];
+  const lines = diagnosis.kind === 'ended' ? condenseStackTrace(diagnosis.lines) : [];
   return (
     <section ref={box} class={`why ${toneOf(diagnosis)}`} aria-label="Why it doesn’t run as it should">
       <p>
         <DiagnosisText diagnosis={diagnosis} />
+        <Observations diagnosis={diagnosis} />
       </p>
       {lines.length > 1 && <pre>{lines.join('\n')}</pre>}
       {app && diagnosis.kind === 'unplaced' && <DeclinedOffers app={app} />}

@@ -129,7 +129,7 @@ function Heading({ workload }: { workload: Workload }) {
         </span>
         {name && <Copyable text={name} />}
         <AppLink id={id} />
-        {diagnosis && toneOf(diagnosis) === 'starting' && (
+        {diagnosis && toneOf(diagnosis) === 'starting' && !diagnosis.observations && (
           <span class="soft">
             <DiagnosisText diagnosis={diagnosis} />
           </span>

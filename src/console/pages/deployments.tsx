@@ -10,7 +10,7 @@ import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { Meter } from '../parts/meter.tsx';
 import { performAction } from '../parts/notices.tsx';
 import { undo } from '../parts/restore.ts';
-import { DiagnosisText, toneOf } from '../parts/sentence.tsx';
+import { DiagnosisText, Observations, toneOf } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 
 export function DeploymentsPage() {
@@ -103,6 +103,7 @@ function Progress({ id }: { id: string }) {
       {diagnosis && (
         <span class={`step-reason ${toneOf(diagnosis)}`}>
           <DiagnosisText diagnosis={diagnosis} />
+          <Observations diagnosis={diagnosis} />
         </span>
       )}
     </>

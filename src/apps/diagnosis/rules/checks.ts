@@ -1,0 +1,55 @@
+// Explains health checks and readiness checks that fail.
+import type { Cause } from '../cause.ts';
+import type { RuleResult, Situation } from './types.ts';
+import { nameSubject, quote } from './wording.ts';
+
+/** Marathon and the agents report a check's result only as text. */
+function readCheckResult(cause: Cause): string {
+  if (cause.kind === 'starting') return cause.awaits;
+  return cause.kind === 'unhealthy' ? cause.answer : '';
+}
+
+export function readCheckStatus(cause: Cause): number | undefined {
+  return Number(/(?:answers|HTTP status) (\d{3})\b/.exec(readCheckResult(cause))?.[1]) || undefined;
+}
+
+export function findFailedCheckStatus({ cause, task, checkStatus: status }: Situation): RuleResult {
+  if (status === undefined || !task?.check) return undefined;
+  const { name, path = 'it' } = task.check;
+  const fact = readCheckStatus(cause) ? undefined : `${nameSubject(task)} answers GET ${path} with ${status}.`;
+  if (status === 404 || status === 405)
+    return { fact, remedy: `Set the ${name}'s \`path\` to one that the program serves, or make it serve ${path}.` };
+  if (status === 401 || status === 403)
+    return { fact, remedy: `Serve ${path} without a login, since the ${name} sends no credentials.` };
+  if (status < 400) return { fact, remedy: `Add ${status} to \`httpStatusCodesForReady\`, or use another \`path\`.` };
+  return { fact, remedy: `The ${name} reaches the program, so correct what makes it answer ${status}.` };
+}
+
+export function findFailedCheckCommand({ cause, task }: Situation): RuleResult {
+  const program = /exited with 127: .*?([^\s:]+): (?:command )?not found/.exec(readCheckResult(cause))?.[1];
+  if (!program) return undefined;
+  const where = task?.hasImage ? 'in the image' : 'on the node';
+  return { remedy: `Install ${quote(program)} ${where}, where the check runs, or use an HTTP or TCP check.` };
+}
+
+/** Marathon counts a killed task as a failure only if a health check was the reason. */
+export function wasKilledByCheck({ workload, cause }: Pick<Situation, 'workload' | 'cause'>): boolean {
+  if ('spec' in workload || workload.lastTaskFailure?.state !== 'TASK_KILLED') return false;
+  const { taskId, version } = workload.lastTaskFailure;
+  if (cause.kind === 'ended') return cause.taskId === taskId;
+  return cause.kind === 'unhealthy' && version >= workload.versionInfo.lastConfigChangeAt;
+}
+
+export function findShortGracePeriod(situation: Situation): RuleResult {
+  const { cause, task, workload } = situation;
+  const seconds = task?.check?.graceSeconds;
+  const wasKilled = wasKilledByCheck(situation);
+  // An app whose deployment is over has been healthy, so its grace period was long enough.
+  const wasHealthy = !('spec' in workload) && (workload.deployments ?? []).length === 0;
+  if (seconds === undefined || wasHealthy || (cause.kind !== 'unhealthy' && !wasKilled)) return undefined;
+  const consequence = wasKilled ? ', and was killed for that' : '';
+  return {
+    fact: `${nameSubject(task)} failed its health check after its grace period of ${seconds} s${consequence}.`,
+    remedy: 'If the program only needs longer to start, raise `gracePeriodSeconds`.',
+  };
+}

@@ -1,0 +1,121 @@
+// Explains why a task doesn't reach another service.
+import { mangleRfc1123 } from '../../../protocols/dns-labels.ts';
+import { hostnameOf, splitPathId } from '../../../protocols/marathon/definition/path-id.ts';
+import { adaptCommands } from '../../../support/command-lines.ts';
+import { editDistance } from '../../../support/text/closest-word.ts';
+import { findKindByName, findKindByPort } from '../../discovery/service-kinds.ts';
+import { listWords } from '../blocked.ts';
+import { listServedPorts } from '../task-profile.ts';
+import { listOutput } from './output.ts';
+import type { RuleResult, Situation } from './types.ts';
+import { nameSubject, quote } from './wording.ts';
+
+const localhost = /\blocalhost\b|\b127\.0\.0\.1\b|::1\b/;
+const localPort = /(?:localhost|127\.0\.0\.1|::1\]?)(?::|\W{1,4}port\W)(\d{2,5})\b/;
+const failedConnection = /refused|(can't|cannot|could not|couldn't|failed to|unable to) connect/i;
+const maxNames = 3;
+
+export function findLocalhostConnection(situation: Situation): RuleResult {
+  const { task, seen, workload } = situation;
+  const isInContainer = seen.network
+    ? seen.network !== 'machine'
+    : task?.ports.some(({ source }) => source === 'containerPort');
+  const lines = listOutput(situation).filter((line) => localhost.test(line) && failedConnection.test(line));
+  if (!task || !isInContainer || lines.length === 0) return undefined;
+  const readPort = (text: unknown) => Number(localPort.exec(String(text))?.[1]) || undefined;
+  const loggedPort = lines.map(readPort).findLast(Boolean);
+  const variables = Object.entries(task.env).filter(([, value]) => localhost.test(String(value)));
+  const withPort = variables.filter(([, value]) => readPort(value) && (!loggedPort || readPort(value) === loggedPort));
+  const [name, value] = withPort.length === 1 ? withPort[0]! : [];
+  const port = loggedPort ?? readPort(value);
+  // The containers of a pod reach each other at localhost, and a program may wait for its own port.
+  const ownPorts = [...listServedPorts(workload), ...(seen.sockets ?? []).map((socket) => socket.port)];
+  if (port !== undefined && ownPorts.includes(port)) return undefined;
+  const owner = seen.network === 'node' ? "its node's" : 'its own';
+  return {
+    fact: `${nameSubject(task)} failed to connect to localhost${port ? `:${port}` : ''}, which is ${owner} container.`,
+    remedy: proposeHost(situation, port, name ?? "the program's settings"),
+  };
+}
+
+function proposeHost({ peers, domain }: Situation, port: number | undefined, setting: string): string {
+  const replaceBy = (host: string) => `In ${setting}, replace localhost by ${host}`;
+  const servers = peers.filter((peer) => port !== undefined && listServedPorts(peer).includes(port)).slice(0, maxNames);
+  if (servers.length > 0)
+    return `${replaceBy(servers.map(({ id }) => `${toDnsName(id, domain)} (${id})`).join(' or '))}.`;
+  const kind = findKindByPort(port);
+  if (!kind) return `${replaceBy(`the other app's name, such as db.marathon.${domain} for /db`)}.`;
+  if (kind.isOwn) return `${replaceBy(`leader.${domain}`)}.`;
+  return adaptCommands`${replaceBy(toDnsName(`/catalog/${kind.name}`, domain))}, and start that server with \`devcluster catalog add ${kind.name}\`.`;
+}
+
+const toDnsName = (id: string, domain: string) => `${hostnameOf(id)}.marathon.${domain}`;
+
+/**
+ * A look-up is certainly the task's if it came from its own address while it ran, or if its output has the name. Tasks
+ * in their node's network share an address, so their other look-ups are reported without saying who made them.
+ */
+export function findFailedLookups(situation: Situation): RuleResult {
+  const { task, seen, peers } = situation;
+  const { startedAt, endedAt = Infinity, addresses = [] } = seen;
+  const recent = situation.lookups.filter(({ lastAt }) => startedAt !== undefined && lastAt >= startedAt);
+  if (!task || recent.length === 0) return undefined;
+  const loggedWords = listWords(
+    listOutput(situation)
+      .filter((line) => failedResolution.test(line))
+      .join('\n'),
+  );
+  const meanwhile = recent.filter(({ lastAt }) => lastAt <= endedAt);
+  const own = [
+    ...recent.filter(({ name }) => loggedWords.has(name)),
+    ...meanwhile.filter(({ client }) => addresses.includes(client)),
+  ];
+  const formatNames = (lookups: typeof own) =>
+    [...new Set(lookups.map(({ name }) => quote(name)))].slice(0, maxNames).sort().join(', ');
+  if (own[0])
+    return {
+      fact: `${task.container === undefined ? 'It' : 'The pod'} looked up ${formatNames(own)}, which didn't resolve.`,
+      remedy: proposeName(situation, own[0].name),
+    };
+  if (seen.network === 'own') return undefined;
+  const [ownWords, peerWords] = [listWords(JSON.stringify(task)), listWords(JSON.stringify(peers))];
+  const possible = meanwhile.filter(
+    ({ name, client }) =>
+      (client === task.host || client.startsWith('127.')) && (ownWords.has(name) || !peerWords.has(name)),
+  );
+  return (
+    possible[0] && {
+      fact: `While it ran, it or another program looked up ${formatNames(possible)}, which didn't resolve.`,
+      remedy: proposeName(situation, possible[0].name),
+    }
+  );
+}
+
+const failedResolution = /resol|look ?up|ENOTFOUND|EAI_|unknown ?host|bad address|not known|no such host|host ?name/i;
+
+function proposeName({ peers, domain }: Situation, name: string): string {
+  const condition = `If it needs ${quote(name)},`;
+  const ids = peers.map(({ id }) => id);
+  const suffix = `.marathon.${domain}`;
+  const label = mangleRfc1123(name.endsWith(suffix) ? name.slice(0, -suffix.length) : name.split('.')[0]!);
+  const labelOf = (id: string) => mangleRfc1123(hostnameOf(id));
+  const owner = name.endsWith(suffix) && ids.find((id) => labelOf(id) === label);
+  if (owner) return `${condition} list ${owner} in \`dependencies\`: that name only exists while ${owner} runs.`;
+  const sortWords = (text: string) => text.split('-').sort().join();
+  const similar =
+    ids.find((id) => sortWords(labelOf(id)) === sortWords(label)) ??
+    ids.find((id) => splitPathId(id).at(-1) === label) ??
+    ids.find((id) => label.length > 4 && editDistance(labelOf(id), label, 2) < 2);
+  const addAlias = (target: string) =>
+    adaptCommands`add ${quote(`${name}: ${target}`)} to \`network.aliases\` in devcluster.yml, and run \`devcluster up\``;
+  if (similar) return `To reach ${similar}, use the name ${toDnsName(similar, domain)}. Or ${addAlias(similar)}.`;
+  const kind = findKindByName(name.endsWith(`.${domain}`) ? name.slice(0, -domain.length) : name);
+  if (!kind) return `${condition} deploy an app for it, ${addAlias('/APP')}.`;
+  if (kind.isOwn) return `${condition} ${addAlias(`leader.${domain}`)}.`;
+  const entry = `/catalog/${kind.name}`;
+  const steps = [
+    ...(ids.includes(entry) ? [] : [adaptCommands`run \`devcluster catalog add ${kind.name}\``]),
+    ...(labelOf(entry) === label ? [] : [addAlias(kind.name)]),
+  ];
+  return `${condition} ${steps.join(', ')}.`;
+}

@@ -1,0 +1,36 @@
+import type { FailedLookup } from '../../../protocols/failed-lookups.ts';
+import type { PodStatus } from '../../../protocols/marathon/pods.ts';
+import type { AppInfo } from '../../../protocols/marathon/types.ts';
+import type { TaskInspection } from '../../../protocols/mesos/task-inspection.ts';
+import type { Cause } from '../cause.ts';
+import type { TaskProfile } from '../task-profile.ts';
+
+/** All that is known about an app or pod that doesn't work. Texts that a rule may quote are free of secrets. */
+export interface Situation {
+  cause: Cause;
+  workload: AppInfo | PodStatus;
+  /** The cluster's other apps and pods. */
+  peers: readonly (AppInfo | PodStatus)[];
+  /** The task that is stuck or has ended. An app that waits for a node has none. */
+  task?: TaskProfile | undefined;
+  /** What the task's agent saw. Of an upstream or older agent, only the output is known. */
+  seen: Partial<TaskInspection>;
+  /** The HTTP status with which the task fails its check. */
+  checkStatus?: number | undefined;
+  /** The failed look-ups of the whole cluster. */
+  lookups: readonly FailedLookup[];
+  /** The domain of Mesos-DNS. */
+  domain: string;
+}
+
+/** What a rule has found. JSON output has these in a diagnosis' `observations`. */
+export interface Observation {
+  /** The rule's name, which is stable. */
+  rule: string;
+  /** A sentence that says what was seen, and what is expected. It is absent if the diagnosis' sentence says that. */
+  fact?: string | undefined;
+  /** The edit that would fix it. It is left out while the task may still be starting. */
+  remedy?: string | undefined;
+}
+
+export type RuleResult = Omit<Observation, 'rule'> | undefined;

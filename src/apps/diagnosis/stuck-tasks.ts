@@ -1,0 +1,72 @@
+// Finds the tasks of the current version that don't get healthy. Marathon's counts hide them while old tasks serve,
+// and a pod counts as running whatever its health checks say.
+import type { PodContainerStatus, PodHealthCheck, PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo, DeploymentInfo, Task } from '../../protocols/marathon/types.ts';
+import { type Cause, findPendingCheck, isCurrent } from './cause.ts';
+import { usesResources } from './lost-nodes.ts';
+
+/** A task that takes longer than this to start is reported, with what it waits for. */
+export const usualStartMs = 5000;
+
+const isOverdue = (since: string | undefined, now: number) => now - Date.parse(since ?? '') >= usualStartMs;
+
+/** Finds a task of the current version that has failed a check, or is slow to start or to pass one. */
+export function findStuckTask(app: AppInfo, deployments: readonly DeploymentInfo[], now: number): Task | undefined {
+  const unreadyIds = deployments
+    .flatMap(({ currentActions = [] }) => currentActions)
+    .flatMap(({ readinessCheckResults = [] }) => readinessCheckResults)
+    .flatMap(({ ready, taskId }) => (ready ? [] : taskId));
+  return app.tasks?.find((task) => {
+    if (!isCurrent(app, task.version)) return false;
+    if (task.state === 'TASK_STAGING' || task.state === 'TASK_STARTING') return isOverdue(task.stagedAt, now);
+    if (task.state !== 'TASK_RUNNING') return false;
+    if (task.healthCheckResults.some(({ alive, lastFailure }) => !alive && lastFailure)) return true;
+    const isPending = findPendingCheck(app, task) !== undefined || unreadyIds.includes(task.id);
+    return isPending && isOverdue(task.startedAt, now);
+  });
+}
+
+/** Returns the app as Marathon would report it without the tasks of earlier versions. */
+export function withoutOldTasks(app: AppInfo): AppInfo {
+  const tasks = (app.tasks ?? []).filter((task) => isCurrent(app, task.version) && usesResources(task));
+  const running = tasks.filter(({ state }) => state === 'TASK_RUNNING');
+  const healthy = running.filter((task) => !findPendingCheck(app, task));
+  return { ...app, tasks, tasksRunning: running.length, tasksHealthy: healthy.length };
+}
+
+interface StuckContainer extends PodContainerStatus {
+  host: string;
+  /** Whether Mesos has reported a failed check, which it doesn't during the grace period. */
+  hasFailed: boolean;
+}
+
+/** Like `findStuckTask`, for a pod. */
+export function findStuckContainer({ instances, spec }: PodStatus, now: number): StuckContainer | undefined {
+  const current = instances.filter(({ specReference }) => specReference.endsWith(spec.version));
+  for (const { containers, agentHostname: host = '' } of current)
+    for (const container of containers) {
+      const condition = container.conditions.find(({ name, value }) => name === 'healthy' && value === 'false');
+      const isUnhealthy = container.status === 'TASK_RUNNING' && condition !== undefined;
+      const hasFailed = isUnhealthy && condition.reason === 'health-reported-by-mesos';
+      const isPending = isUnhealthy || container.status === 'TASK_STAGING' || container.status === 'TASK_STARTING';
+      if (hasFailed || (isPending && isOverdue(container.statusSince, now))) return { ...container, host, hasFailed };
+    }
+  return undefined;
+}
+
+export function findStuckPodCause(pod: PodStatus, now: number): Cause | undefined {
+  const container = findStuckContainer(pod, now);
+  if (!container) return undefined;
+  const { name, host, containerId: checkedTaskId = '' } = container;
+  const healthCheck = pod.spec.containers.find((each) => each.name === name)?.healthCheck;
+  if (!healthCheck || container.status !== 'TASK_RUNNING') return { kind: 'starting', awaits: `the start of ${name}` };
+  const check = describePodCheck(healthCheck);
+  return container.hasFailed
+    ? { kind: 'unhealthy', check: `${check} of ${name}`, answer: '', host, checkedTaskId }
+    : { kind: 'starting', awaits: `the first health check of ${name}: ${check}`, checkedTaskId };
+}
+
+function describePodCheck({ http, exec }: PodHealthCheck): string {
+  if (exec) return `\`${'shell' in exec.command ? exec.command.shell : exec.command.argv.join(' ')}\``;
+  return http ? `GET ${http.path ?? '/'}` : 'TCP';
+}

@@ -1,0 +1,137 @@
+// Describes what a definition expects of one task, in the same form for apps and for the containers of pods.
+import type { PodContainer, PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
+import { findPendingCheck } from './cause.ts';
+
+/** A port on which a task should listen. */
+export interface ExpectedPort {
+  /** The number as the task's own process sees it. It is undefined if it was assigned to a task that is gone. */
+  number: number | undefined;
+  /** Where the user finds it: a field such as `containerPort`, or a variable such as `$PORT0`. */
+  source: string;
+  /** The node's port that leads to it. */
+  hostPort?: number | undefined;
+}
+
+export interface TaskProfile {
+  id: string;
+  /** The container's name, if the task belongs to a pod. */
+  container?: string | undefined;
+  /** The value of the task's `$HOST`. */
+  host: string | undefined;
+  mem: number;
+  hasImage: boolean;
+  /** The command for a shell. */
+  cmd: string | undefined;
+  /** The command's words, if no shell reads them. */
+  args: readonly string[];
+  env: Readonly<Record<string, unknown>>;
+  ports: readonly ExpectedPort[];
+  /** The health check that the task has yet to pass, or else its readiness check. */
+  check: ExpectedCheck | undefined;
+}
+
+interface ExpectedCheck {
+  name: 'health check' | 'readiness check';
+  port: ExpectedPort | undefined;
+  /** It is only set for plain HTTP. */
+  path: string | undefined;
+  graceSeconds?: number;
+}
+
+export function describeTask(workload: AppInfo | PodStatus, taskId: string): TaskProfile | undefined {
+  return 'spec' in workload ? describePodTask(workload, taskId) : describeAppTask(workload, taskId);
+}
+
+function describeAppTask(app: AppInfo, id: string): TaskProfile {
+  const { mem, cmd, args = [], env = {} } = app;
+  const task = app.tasks?.find((each) => each.id === id);
+  const ports = listAppPorts(app, task);
+  const host = task?.host ?? app.lastTaskFailure?.host;
+  const hasImage = app.container?.docker !== undefined;
+  return { id, host, mem, hasImage, cmd, args, env, ports, check: findAppCheck(app, task, ports) };
+}
+
+function listAppPorts({ container, portDefinitions = [] }: AppInfo, task: Task | undefined): ExpectedPort[] {
+  const mappings = container?.portMappings;
+  if (!mappings) return portDefinitions.map((_, i) => ({ number: task?.ports[i], source: `$PORT${i}` }));
+  // A task lists the host ports in the order of the definition, without the mappings that have none.
+  const published = mappings.filter(({ hostPort }) => hostPort !== undefined);
+  return mappings.map((mapping, i) => {
+    const hostPort = task?.ports[published.indexOf(mapping)];
+    return mapping.containerPort
+      ? { number: mapping.containerPort, source: 'containerPort', hostPort }
+      : { number: hostPort, source: `$PORT${i}` };
+  });
+}
+
+function findAppCheck(app: AppInfo, task: Task | undefined, ports: readonly ExpectedPort[]): ExpectedCheck | undefined {
+  const health = findPendingCheck(app, task);
+  if (health) {
+    const port = health.port
+      ? { number: health.port, source: "the health check's port" }
+      : ports[health.portIndex ?? 0];
+    return {
+      name: 'health check',
+      port: health.command ? undefined : port,
+      path: health.protocol.endsWith('HTTP') ? (health.path ?? '/') : undefined,
+      graceSeconds: health.gracePeriodSeconds,
+    };
+  }
+  const [readiness] = app.readinessChecks ?? [];
+  if (!readiness) return undefined;
+  const names = (app.container?.portMappings ?? app.portDefinitions ?? []).map(({ name }) => name);
+  const path = readiness.protocol === 'HTTP' ? readiness.path : undefined;
+  return { name: 'readiness check', port: ports[names.indexOf(readiness.portName)], path };
+}
+
+function describePodTask({ spec, instances }: PodStatus, id: string): TaskProfile | undefined {
+  // Task ids of pods end in the container's name and, with newer Marathon versions, a number.
+  const container = spec.containers.find(({ name }) => id.replace(/\.\d+$/, '').endsWith(`.${name}`));
+  if (!container) return undefined;
+  const instance = instances.find(({ containers }) => containers.some(({ containerId }) => containerId === id));
+  const allocated = instance?.containers.flatMap(({ endpoints = [] }) => endpoints) ?? [];
+  const ports = (container.endpoints ?? []).map(({ name, containerPort }): ExpectedPort => {
+    const hostPort = allocated.find((each) => each.name === name)?.allocatedHostPort;
+    return containerPort
+      ? { number: containerPort, source: 'containerPort', hostPort }
+      : { number: hostPort, source: `$ENDPOINT_${name.toUpperCase()}` };
+  });
+  const command = container.exec?.command;
+  return {
+    id,
+    container: container.name,
+    host: instance?.agentHostname,
+    mem: container.resources.mem,
+    hasImage: container.image !== undefined,
+    cmd: command && 'shell' in command ? command.shell : undefined,
+    args: command && 'argv' in command ? command.argv : [],
+    env: { ...spec.environment, ...container.environment },
+    ports,
+    check: findPodCheck(container, ports),
+  };
+}
+
+function findPodCheck(
+  { healthCheck, endpoints = [] }: PodContainer,
+  ports: readonly ExpectedPort[],
+): ExpectedCheck | undefined {
+  if (!healthCheck) return undefined;
+  const { http, tcp, gracePeriodSeconds: graceSeconds } = healthCheck;
+  const port = ports[endpoints.findIndex(({ name }) => name === (http ?? tcp)?.endpoint)];
+  const path = http && http.scheme !== 'HTTPS' ? (http.path ?? '/') : undefined;
+  return { name: 'health check', port, path, graceSeconds };
+}
+
+/** Lists the fixed ports at which other tasks reach an app or a pod by its name. */
+export function listServedPorts(workload: AppInfo | PodStatus): number[] {
+  if ('spec' in workload)
+    return workload.spec.containers.flatMap(({ endpoints = [] }) =>
+      endpoints.flatMap((each) => each.containerPort || each.hostPort || []),
+    );
+  const { container, portDefinitions = [], requirePorts } = workload;
+  return (
+    container?.portMappings?.map(({ containerPort }) => containerPort) ??
+    (requirePorts ? portDefinitions.map(({ port }) => port) : [])
+  );
+}

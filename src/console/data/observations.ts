@@ -1,0 +1,77 @@
+// Fetches what the cluster's own agents and nameservers have seen of failing tasks.
+import type { Evidence } from '../../apps/diagnosis/diagnose.ts';
+import { describeCheckFault } from '../../apps/diagnosis/readiness.ts';
+import type { ConsoleCluster } from '../../protocols/console.ts';
+import { type FailedLookup, failedLookupsPath } from '../../protocols/failed-lookups.ts';
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import {
+  type TaskInspection,
+  type TaskProbe,
+  taskInspectionPath,
+  taskProbePath,
+} from '../../protocols/mesos/task-inspection.ts';
+import { locateSandbox } from '../model/tasks.ts';
+import { getJson } from './requests.ts';
+
+const requestTimeoutMs = 5000;
+/** A diagnosis waits this long for a response, and then goes on with the previous one. */
+const waitMs = 300;
+/** The page diagnoses its apps after every event, so a response is used for this long. */
+const maxAgeMs = 2000;
+const maxCachedResponses = 200;
+
+const responses = new Map<string, { path: string; requestedAt: number; value?: unknown }>();
+
+/** @param key names a series of requests, in which a response stands in for the next one while that is under way */
+async function fetchRecent<T>(key: string, path: string): Promise<T | undefined> {
+  const cached = responses.get(key);
+  if (cached?.path === path && Date.now() - cached.requestedAt < maxAgeMs) return cached.value as T;
+  if (responses.size >= maxCachedResponses) responses.clear();
+  const entry = { path, requestedAt: Infinity, value: cached?.value };
+  responses.set(key, entry);
+  const request = getJson<T>(path, AbortSignal.timeout(requestTimeoutMs))
+    .catch(() => undefined)
+    .then((value) => Object.assign(entry, { value, requestedAt: Date.now() }));
+  await Promise.race([request, new Promise((resolve) => setTimeout(resolve, waitMs))]);
+  return entry.value as T;
+}
+
+export function createObservationSources(
+  cluster: ConsoleCluster | undefined,
+  apps: readonly AppInfo[],
+  pods: readonly PodStatus[],
+): Partial<Evidence> {
+  const listNodesWith = (component: string) =>
+    (cluster?.nodes ?? []).filter(({ services }) =>
+      services.some((each) => each.component === component && each.engine === 'embedded' && each.state !== 'down'),
+    );
+  if (cluster?.target !== undefined || listNodesWith('mesos-agent').length === 0) return {};
+  const queryAgent = async <T>(path: string, query: { task: string } & Record<string, string>) => {
+    const agentId = locateSandbox(query.task, apps, pods)?.agentId;
+    // The tasks of an instance differ only in their last number.
+    const key = `${path} ${query.task.replace(/\d+$/, '')}`;
+    return agentId === undefined
+      ? undefined
+      : fetchRecent<T>(key, `agents/${agentId}${path}?${new URLSearchParams(query)}`);
+  };
+  const probe = (task: string, port: number, path: string) =>
+    queryAgent<TaskProbe>(taskProbePath, { task, port: String(port), path });
+  return {
+    domain: cluster?.dns?.domain,
+    inspect: (task) => queryAgent<TaskInspection>(taskInspectionPath, { task }),
+    probe,
+    async faultOf(check) {
+      const task = apps
+        .flatMap(({ tasks = [] }) => tasks)
+        .find(({ host, ports }) => host === check.host && ports.includes(check.port));
+      const result = task && (await probe(task.id, check.containerPort || check.port, check.path));
+      return result && describeCheckFault(check, result);
+    },
+    async failedLookups() {
+      const paths = listNodesWith('mesos-dns').map(({ name }) => `dns/${name}${failedLookupsPath}`);
+      const lists = await Promise.all(paths.map((path) => fetchRecent<FailedLookup[]>(path, path)));
+      return lists.flatMap((list) => list ?? []);
+    },
+  };
+}
