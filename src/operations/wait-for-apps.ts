@@ -1,3 +1,4 @@
+import { defaultStayUpMs, lacksHealthCheck, listTasks } from '../apps/deployments/stay-up.ts';
 import type { MarathonResponses } from '../apps/diagnosis/cause.ts';
 import { type Diagnosis, diagnoseApps } from '../apps/diagnosis/diagnose.ts';
 import { fetchMarathonState } from '../apps/diagnosis/fetch.ts';
@@ -10,6 +11,7 @@ import type { AppInfo } from '../protocols/marathon/types.ts';
 import { graceMs, withDeadline } from '../support/async/deadline.ts';
 import { untilAborted } from '../support/async/promises.ts';
 import { sleep } from '../support/async/retry.ts';
+import { fallBackTo } from '../support/ignored-errors.ts';
 import { runStep, type StepHandle } from '../support/steps/run-steps.ts';
 import { readCpuContention } from '../support/time/cpu-contention.ts';
 import type { OperationContext } from './context.ts';
@@ -37,8 +39,6 @@ interface AppsState {
 }
 
 const pollMs = 100;
-/** How long a task without a health check must stay up, as for `deploy`. */
-const stayUpMs = 1000;
 /**
  * How long to wait for an app that no node takes. The offers of newly started nodes reach Marathon within this time.
  */
@@ -81,7 +81,7 @@ async function pollApps(context: OperationContext, cluster: StartedCluster, dead
   const isWorthWaiting = createWaitFilter(deadline);
   let state: AppsState | undefined;
   const check = async () => {
-    const latestState = await fetchInTime().catch(() => undefined);
+    const latestState = await fetchInTime().catch(fallBackTo(undefined));
     state = latestState ?? state;
     const awaitedNames = latestState?.missing.filter(isWorthWaiting).map(({ id }) => id) ?? ['Marathon'];
     const isComplete = awaitedNames.length === 0;
@@ -128,7 +128,7 @@ function createWaitFilter(deadline: number): (app: MissingApp) => boolean {
 
 /** Starting one node of a stopped cluster leaves Marathon without a quorum, so nobody could start the apps. */
 async function isLeaderless({ record: { plan }, runtime }: OpenCluster): Promise<boolean> {
-  const units = await runtime.inspect(plan).catch(() => undefined);
+  const units = await runtime.inspect(plan).catch(fallBackTo(undefined));
   return units === undefined || (outageOf(plan, units)?.leaderless ?? false);
 }
 
@@ -161,7 +161,7 @@ async function fetchAppsState(
     const app = apps.find((each) => each.id === id);
     return { id, diagnosis, stuckLimitMs: app && computeUnhealthyLimitMs(app, liveIds, commandStartedAt) };
   });
-  return { missing, stayUpMs: computeStayUpMs(responses) };
+  return { missing, stayUpMs: computeStayUpMs(responses, Date.now()) };
 }
 
 /** How long to wait for an app whose tasks all run and have had their time to become healthy; undefined for others. */
@@ -182,13 +182,8 @@ function computeUnhealthyLimitMs(
   return Math.min(retriedChecks * intervalMs * readCpuContention(), maxUnhealthyMs);
 }
 
-function computeStayUpMs({ apps, pods }: MarathonResponses): number {
-  const starts = [
-    ...apps.flatMap(({ healthChecks = [], tasks = [] }) =>
-      healthChecks.length > 0 ? [] : tasks.map((task) => task.startedAt),
-    ),
-    ...pods.flatMap(({ instances }) => instances.map(({ statusSince }) => statusSince)),
-  ];
-  const latest = starts.reduce((most, start) => Math.max(most, Date.parse(start ?? '') || 0), 0);
-  return Math.min(stayUpMs, Math.max(0, latest + stayUpMs - Date.now()));
+function computeStayUpMs({ apps, pods }: MarathonResponses, now: number): number {
+  const tasks = listTasks({ apps: apps.filter(lacksHealthCheck), pods });
+  const latest = tasks.reduce((most, { startedAt = '' }) => Math.max(most, Date.parse(startedAt) || 0), 0);
+  return Math.min(defaultStayUpMs, Math.max(0, latest + defaultStayUpMs - now));
 }

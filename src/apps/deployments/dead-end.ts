@@ -1,5 +1,6 @@
-/** Decides when waiting for a deployment is useless. */
+/** Selects and words the preflight findings that show why waiting for a deployment is useless. */
 
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import type { Finding } from '../preflight/types.ts';
 import type { DeploymentState } from './deployment-state.ts';
@@ -10,28 +11,10 @@ export async function findExplanations(state: DeploymentState, diagnoses: readon
   const isWaiting = diagnoses.some(({ kind }) => kind === 'unplaced');
   const crashedApps = new Set(diagnoses.filter(({ kind }) => kind === 'ended').map(({ app }) => app));
   if (!isWaiting && crashedApps.size === 0) return [];
-  state.findings ??= await state.options.verification?.findProblems?.().catch(() => undefined);
+  state.findings ??= await state.options.verification?.findProblems?.().catch(fallBackTo(undefined));
   return (state.findings ?? []).filter(({ app, blocks }) =>
     blocks === 'placement' ? isWaiting : crashedApps.has(app),
   );
-}
-
-/**
- * Returns the error code for a deployment that can't succeed, or undefined if it still may. Released versions reported
- * most placement problems as a timeout, so those keep that code although the wait now ends early.
- */
-export function findFatalErrorCode(
-  diagnoses: readonly Diagnosis[],
-  explanations: readonly Finding[],
-  mayEnd: boolean,
-): 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT' | undefined {
-  // An app that is still starting may be what the others need.
-  if (diagnoses.some(({ kind }) => kind === 'starting')) return undefined;
-  // `mayEnd` means that the user allows apps to exit, so that crashes don't count.
-  const isFatal = ({ hopeless, kind }: Diagnosis) => hopeless && !(kind === 'ended' && mayEnd);
-  const cannotLaunch = !mayEnd && explanations.some(({ blocks }) => blocks === 'launch');
-  if (diagnoses.some(isFatal) || cannotLaunch) return 'DEPLOYMENT_FAILED';
-  return explanations.some(({ blocks }) => blocks === 'placement') ? 'DEPLOYMENT_TIMEOUT' : undefined;
 }
 
 export function hintOnFindings(findings: readonly Finding[], diagnoses: readonly Diagnosis[]): string {

@@ -6,6 +6,7 @@ import { hintOnFindings } from './dead-end.ts';
 import type { DeploymentState, DeploymentWaitOptions } from './deployment-state.ts';
 import type { FailedTask } from './failed-task.ts';
 import { type EarlierTasks, hintOnFailure } from './failure-hint.ts';
+import type { FailureCode } from './verdict.ts';
 
 /** The `details` of the error of a deployment that failed or timed out. */
 export interface FailedDeployment {
@@ -24,16 +25,11 @@ export function isFailedDeployment(error: unknown): error is DevclusterError & {
 }
 
 export function createDeploymentError(
-  code: 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT',
-  {
-    result,
-    affected,
-    progress: { failedTask, end },
-    last: { troubles: diagnoses, explanations, hasResponded },
-    options,
-  }: DeploymentState,
+  code: FailureCode,
+  { result, affected, progress: { failedTask, end }, lastCheck, hasResponded, options }: DeploymentState,
   earlierTasks?: EarlierTasks,
 ): DevclusterError {
+  const { diagnoses = [], explanations = [] } = lastCheck ?? {};
   const { timeoutMs, verification } = options;
   // Marathon may have finished the deployment before it was asked for its apps.
   const apps = affected.length > 0 ? affected : (end?.apps ?? []);

@@ -3,7 +3,8 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import type { Diagnosis, Evidence } from '../diagnosis/diagnose.ts';
 import type { Finding } from '../preflight/types.ts';
-import type { DeploymentEnd, DeploymentProgress } from './events.ts';
+import type { DeploymentProgress } from './events.ts';
+import type { AppCheck } from './verdict.ts';
 
 /** What must be verified before a deployment counts as done. */
 export interface DeploymentVerification {
@@ -31,8 +32,8 @@ export interface DeploymentWaitOptions {
   onProgress: (text: string, diagnosis?: Diagnosis) => void;
   /** Called when an instance changes or a step is done, with the numbers of running and healthy instances. */
   onInstance?: (text: string, summary: string) => void;
-  /** Runs when Marathon has ended the deployment, before the verification and within the timeout. */
-  afterEnd?: (end: DeploymentEnd) => Promise<DeploymentEnd>;
+  /** Returns how many processes compete for each core. By default, the machine's load is read. */
+  readLoad?: () => number;
   signal?: AbortSignal;
 }
 
@@ -40,17 +41,22 @@ export interface DeploymentWaitOptions {
 export interface DeploymentState {
   client: MarathonClient;
   options: DeploymentWaitOptions;
-  /** On the clock of `performance.now()`. */
+  /** This time and the deadline are on the clock of `performance.now()`. */
+  startedAt: number;
   deadline: number;
   /** Aborts when the caller's signal does, or when the wait has ended. */
   signal: AbortSignal;
+  /** Ends the wait, and closes the event stream. */
+  close(): void;
   result: DeploymentResult;
   affected: readonly string[];
   removed: readonly string[];
   isOurs: (app: string) => boolean;
   progress: DeploymentProgress;
-  /** The latest diagnoses and preflight findings, and whether Marathon responded to the latest check. */
-  last: { troubles: Diagnosis[]; explanations: Finding[]; hasResponded: boolean };
+  /** The latest check, from which the error is built. */
+  lastCheck?: AppCheck;
+  /** Whether Marathon has responded to the latest requests. */
+  hasResponded: boolean;
   /** All findings of the preflight check, once it has run. */
   findings?: Finding[] | undefined;
   /** The keys of the diagnoses that were passed to `onProgress`. */

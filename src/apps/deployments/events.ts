@@ -5,11 +5,13 @@ import { isTerminal, type TaskState } from '../../protocols/mesos/types.ts';
 import { createAutoResetEvent, withResolvers } from '../../support/async/promises.ts';
 import { sleep } from '../../support/async/retry.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { createLoadAdjustedStopwatch, readCpuContention } from '../../support/time/cpu-contention.ts';
 import type { Evidence } from '../diagnosis/diagnose.ts';
 import type { FindPastEnd, PastEnd } from '../diagnosis/past-ends.ts';
 import { type FailedTask, failedTaskIn } from './failed-task.ts';
 import { createInstanceProgress } from './instance-progress.ts';
+import type { ListedTask } from './stay-up.ts';
 
 /** How Marathon ended a deployment. */
 export interface DeploymentEnd {
@@ -50,6 +52,8 @@ export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: Abor
       }
     } catch (error) {
       attached.reject(error);
+      // After the subscription, an error only ends the stream, even if the listener threw it.
+      if (!signal.aborted) publishIgnoredError(error);
     }
     // This has no effect if Marathon has already confirmed the subscription.
     attached.reject(
@@ -73,10 +77,24 @@ export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: Abor
 }
 
 /** What the events have reported about a deployment so far. */
-export interface DeploymentProgress {
+export interface EventSummary {
   readonly end: DeploymentEnd | undefined;
   /** Whether events may have been lost, as happens when a change of the leader ends the stream. */
   readonly broken: boolean;
+  /** How many tasks have begun to run. */
+  readonly startCount: number;
+  /** How many tasks have exited or were killed. */
+  readonly endCount: number;
+  /** How long the most recently started instance has been up. Time on an overloaded machine counts less. */
+  readonly upMs: number;
+}
+
+/** A view of a deployment that is updated as events arrive. */
+export interface DeploymentProgress {
+  readonly end: DeploymentEnd | undefined;
+  summarize(): EventSummary;
+  /** Restarts the uptime if Marathon lists a task that began to run during the deployment, but whose event is missing. */
+  recordMissedStarts(tasks: readonly ListedTask[]): void;
   /** When an instance last began to run, by `performance.now()`. */
   readonly lastStartMs: number;
   /** How long the most recently started instance has been up. Time on an overloaded machine counts less. */
@@ -96,7 +114,7 @@ export interface DeploymentProgress {
  * The factor by which load extends the waits. They are generous already, so it only exceeds 1 if more than two
  * processes compete for a core.
  */
-const getLoadFactor = () => Math.max(1, readCpuContention() / 2);
+const toLoadFactor = (processesPerCore: number) => Math.max(1, processesPerCore / 2);
 
 interface FollowOptions {
   /** Whether an app or pod belongs to the deployment. */
@@ -104,6 +122,7 @@ interface FollowOptions {
   /** Called for each change of an instance and each finished step, with the numbers of instances in each state. */
   onInstance: (text: string, summary: string) => void;
   nodeAt?: Evidence['nodeAt'] | undefined;
+  readLoad?: (() => number) | undefined;
   /** Returns the milliseconds since its last call. By default, time on an overloaded machine counts less. */
   elapsedMs?: () => number;
 }
@@ -111,13 +130,20 @@ interface FollowOptions {
 /** Follows a deployment through Marathon's events. The result is updated as they arrive. */
 export function followDeployment(
   watch: EventWatch,
-  { deploymentId }: DeploymentResult,
-  { isOurs, onInstance, nodeAt, elapsedMs = createLoadAdjustedStopwatch(getLoadFactor) }: FollowOptions,
+  { deploymentId, version }: DeploymentResult,
+  {
+    isOurs,
+    onInstance,
+    nodeAt,
+    readLoad = readCpuContention,
+    elapsedMs = createLoadAdjustedStopwatch(() => toLoadFactor(readLoad())),
+  }: FollowOptions,
 ): DeploymentProgress {
   const instances = createInstanceProgress(isOurs, nodeAt);
   const progress = {
     end: undefined as DeploymentEnd | undefined,
     broken: false,
+    endCount: 0,
     lastStartMs: performance.now(),
     failedTask: undefined as FailedTask | undefined,
   };
@@ -128,11 +154,33 @@ export function followDeployment(
     runningMs += elapsedMs();
     return runningMs;
   };
+  const startedTaskIds = new Set<string>();
+  const recordStart = (taskId: string) => {
+    if (startedTaskIds.has(taskId)) return;
+    startedTaskIds.add(taskId);
+    progress.lastStartMs = performance.now();
+    // Restart the stopwatch: the call discards the time since the previous one.
+    elapsedMs();
+    runningMs = 0;
+  };
+  const recordMissedStarts = (tasks: readonly ListedTask[]) => {
+    for (const { id, state, startedAt = '' } of tasks) {
+      // The deployment's version is a time on Marathon's clock too, so this machine's clock may differ.
+      if (state === 'TASK_RUNNING' && startedAt >= version) recordStart(id);
+    }
+  };
+  const summarize = (): EventSummary => {
+    const { end, broken, endCount } = progress;
+    return { end, broken, startCount: startedTaskIds.size, endCount, upMs: upMs() };
+  };
   watch.follow((event) => {
     if (event === 'end') {
       progress.broken = true;
       return updates.set();
     }
+    // Starts are counted by task, because an instance seems to keep running if the event of its last end was lost.
+    if (event.eventType === 'status_update_event' && event.taskStatus === 'TASK_RUNNING' && isOurs(event.appId))
+      recordStart(event.taskId);
     ends.observe(event);
     const end = endIn(event, deploymentId);
     if (end) {
@@ -148,16 +196,19 @@ export function followDeployment(
     const transition = instances.observe(event);
     if (!transition) return;
     progress.failedTask = failedTaskIn(event) ?? progress.failedTask;
-    if (transition.state === 'running') {
-      progress.lastStartMs = performance.now();
-      // Restart the stopwatch: the call discards the time since the previous one.
-      elapsedMs();
-      runningMs = 0;
+    if (transition.state === 'ended' || transition.state === 'killed') {
+      progress.endCount++;
+      updates.set();
     }
-    if (transition.state === 'ended' || transition.state === 'killed') updates.set();
     onInstance(transition.text, instances.summary());
   });
-  return Object.assign(progress, { upMs, endOf: ends.endOf, waitForUpdate: updates.wait });
+  return Object.assign(progress, {
+    summarize,
+    recordMissedStarts,
+    upMs,
+    endOf: ends.endOf,
+    waitForUpdate: updates.wait,
+  });
 }
 
 /** Recorded running times are capped at this value, because a task that ran so long didn't fail to start. */

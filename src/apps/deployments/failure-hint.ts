@@ -3,6 +3,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { chooseWording } from '../../support/wording.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import { differInSourceOnly } from './restore-plan.ts';
@@ -30,7 +31,7 @@ export async function findEarlierTasks(
   const earlierVersion = app?.tasks?.find(isEarlier)?.version;
   if (!app || !earlierVersion) return undefined;
   const [earlier, current] = await Promise.all(
-    [earlierVersion, app.version].map((version) => client.version(app.id, version).catch(() => undefined)),
+    [earlierVersion, app.version].map((version) => client.version(app.id, version).catch(fallBackTo(undefined))),
   );
   if (!earlier || !current) return { canRollBack: false };
   return { canRollBack: !differInSourceOnly(current, { ...earlier, instances: current.instances }) };

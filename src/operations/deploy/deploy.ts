@@ -4,12 +4,20 @@
  */
 
 import type { MarathonChange } from '../../apps/deployments/change.ts';
-import { applyChange, type DeploymentOutcome } from '../../apps/deployments/deployment.ts';
+import {
+  applyChange,
+  type DeploymentOutcome,
+  finishDeployment,
+  startDeployment,
+  waitForEnd,
+  withinTimeout,
+} from '../../apps/deployments/deployment.ts';
 import { isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
 import type { DeploymentWaitOptions } from '../../apps/deployments/deployment-state.ts';
 import type { DeploymentEnd } from '../../apps/deployments/events.ts';
 import { findInterruptedUpgrades, listCancelledApps } from '../../apps/deployments/interrupted-upgrades.ts';
 import type { DefinitionSnapshot } from '../../apps/deployments/rollback-plan.ts';
+import { defaultStayUpMs } from '../../apps/deployments/stay-up.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from '../../apps/deployments/submit-when-unlocked.ts';
 import { isUnreachable } from '../../clients/http.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
@@ -63,9 +71,6 @@ export interface DeployOptions {
   /** Is given each change as it is sent. An abort doesn't stop the request. */
   onSubmit?: (submission: Promise<unknown>) => void;
 }
-
-/** This is short, but long enough to catch programs that crash at start-up. The help of `deploy` states it. */
-const defaultStayUpMs = 1000;
 
 const acceptedNote = 'Marathon has stored the change, and continues with it when it is back.';
 
@@ -168,10 +173,15 @@ async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
   const { marathon } = run.destination;
   const timeoutError = () => createNoResponseError('Marathon', run.options.timeoutSeconds * 1000);
   const earlierDeployments = await withDeadline(marathon.deployments(), run.deadline + graceMs, timeoutError);
-  return applyChange(marathon, () => submitAndRecord(run, run.deployment.change), {
-    ...createWaitOptions(run, run.deployment.apps),
-    afterEnd: (end) => restartCancelledUpgrades(run, earlierDeployments, end),
-  });
+  const submit = () => submitAndRecord(run, run.deployment.change);
+  const state = await startDeployment(marathon, submit, createWaitOptions(run, run.deployment.apps));
+  try {
+    const ownEnd = await waitForEnd(state);
+    const end = await withinTimeout(state, restartCancelledUpgrades(run, earlierDeployments, ownEnd));
+    return await finishDeployment(state, end);
+  } finally {
+    state.close();
+  }
 }
 
 /**

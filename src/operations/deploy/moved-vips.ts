@@ -4,6 +4,7 @@ import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { dcosDomain, listLabelledPorts, planVips } from '../../protocols/vips.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { selectClosestAddress } from '../../support/net/closest-address.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { chooseWording } from '../../support/wording.ts';
@@ -15,11 +16,11 @@ type Snapshot = Awaited<ReturnType<typeof fetchSnapshot>>;
 /** Records where the tasks run. @returns a function for after the deployments, which warns and never throws */
 export async function watchVips({ progress, signal }: OperationContext, { marathon, cluster }: Destination) {
   const config = cluster?.record.config;
-  const before = config?.platform === 'dcos' && (await fetchSnapshot(marathon).catch(() => undefined));
+  const before = config?.platform === 'dcos' && (await fetchSnapshot(marathon).catch(fallBackTo(undefined)));
   return async (): Promise<void> => {
     if (!before || signal.aborted) return;
     const texts = fetchSnapshot(marathon).then((after) => describeMovedVips(before, after, config));
-    for (const text of await withDeadline(texts, performance.now() + graceMs, Error).catch(() => []))
+    for (const text of await withDeadline(texts, performance.now() + graceMs, Error).catch(fallBackTo([])))
       progress.warn(text);
   };
 }

@@ -4,6 +4,7 @@ import { listImageContents, type StoredVersion } from '../../apps/deployments/re
 import { imageLabels } from '../../apps/source/image.ts';
 import { inspectImage } from '../../apps/source/inspect-image.ts';
 import { runDocker } from '../../apps/source/run-docker.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
 
@@ -26,5 +27,5 @@ export async function restoreImageTags(
       progress.warn(`${version.id} won't run that version's image: ${name} was rebuilt or removed since`);
   };
   // Marathon doesn't need the docker program, so a rollback goes on without it.
-  for (const name of imagesOf({ ...version })) await restore(name).catch(() => {});
+  for (const name of imagesOf({ ...version })) await restore(name).catch(fallBackTo(undefined));
 }

@@ -5,6 +5,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, type DevclusterError } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { formatShellLine, quoteShellWord } from '../../support/processes/shell-quoting.ts';
 
 /** Messages of interpreters, launchers and shells about a file that doesn't exist where they start. */
@@ -71,7 +72,7 @@ export async function withStartAdvice(
     const lacksFile = lacksFiles(output, runtime);
     const isDenied = runtime === 'process' && isOwnedByRoot && permissionDenied.test(output);
     if (!lacksFile && !isDenied) continue;
-    const app = await marathon.app(diagnosis.app).catch(() => undefined);
+    const app = await marathon.app(diagnosis.app).catch(fallBackTo(undefined));
     const changesFolder = runtime === 'process' && /^\s*cd ['"]?\//.test(app?.cmd ?? '');
     const topic = isDenied && app?.user ? 'user' : lacksFile && runtime;
     // The advice is only for a shell command without an image that doesn't already change to a folder of its own.

@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest';
-import { findExplanations, findFatalErrorCode } from '../../../src/apps/deployments/dead-end.ts';
+import { findExplanations } from '../../../src/apps/deployments/dead-end.ts';
 import type { DeploymentState } from '../../../src/apps/deployments/deployment-state.ts';
+import { findFatalErrorCode } from '../../../src/apps/deployments/verdict.ts';
 import type { Diagnosis } from '../../../src/apps/diagnosis/diagnose.ts';
 import type { Finding } from '../../../src/apps/preflight/types.ts';
 

@@ -1,6 +1,6 @@
 // How long `applyChange` waits, and what it reports meanwhile. Time is faked.
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { applyChange } from '../../../src/apps/deployments/deployment.ts';
+import { applyChange, finishDeployment, startDeployment } from '../../../src/apps/deployments/deployment.ts';
 import { createDeploymentError } from '../../../src/apps/deployments/deployment-error.ts';
 import type { DeploymentState, DeploymentWaitOptions } from '../../../src/apps/deployments/deployment-state.ts';
 import { crashed, createScriptedMarathon, healthyApp, idlePod, withOldTask } from './scripted-marathon.ts';
@@ -28,6 +28,7 @@ function deploy({ end, stayUpMs = 3_600_000, mayEnd, options, ...initial }: Scen
   applyChange(marathon.client, () => marathon.accept(['/shop/web'], end), {
     timeoutMs: 10_000,
     signal: controller.signal,
+    readLoad: () => 1,
     onProgress: (text) => reports.push(text),
     verification: { apps: ['/shop', '/other'], stayUpMs, mayEnd, evidence },
     ...options,
@@ -78,9 +79,29 @@ it("a replaced deployment doesn't wait for its apps", async () => {
   expect(await deploy({ apps: [web(down)], end: 'failed' }).outcomeAfter(0)).toBe('failed');
 });
 
-it('the end that `afterEnd` returns counts', async () => {
-  const afterEnd = async () => ({ state: 'failed' as const, apps: [] });
-  expect(await deploy({ apps: [web()], options: { afterEnd } }).outcomeAfter(0)).toBe('failed');
+it('the end that `finishDeployment` is given counts', async () => {
+  const { client, accept } = createScriptedMarathon();
+  const state = await startDeployment(client, () => accept([]), { timeoutMs: 10_000, onProgress() {} });
+  onTestFinished(state.close);
+  expect(await finishDeployment(state, { state: 'failed', apps: [] })).toMatchObject({ state: 'failed' });
+});
+
+it('a request that never returns ends in a timeout with the earlier diagnoses', async () => {
+  const { client, outcomeAfter } = deploy({ apps: [web(crashed(3))] });
+  await outcomeAfter(0);
+  client.queue = () => new Promise(() => {});
+  expect(await outcomeAfter(12_000)).toMatchObject({
+    code: 'DEPLOYMENT_TIMEOUT',
+    details: { troubles: [{ kind: 'ended' }] },
+  });
+});
+
+it.each([
+  [2, 1000],
+  [8, 4000],
+])('with %i processes for each core, an app has to stay up for %i ms', async (load, ms) => {
+  const { outcomeAfter } = deploy({ apps: [web(unchecked)], stayUpMs: 1000, options: { readLoad: () => load } });
+  expect([await outcomeAfter(ms - 1), await outcomeAfter(1)]).toEqual(['waiting', 'success']);
 });
 
 it('an app without a health check succeeds soon after it has stayed up', async () => {
@@ -184,7 +205,8 @@ describe('the error of a timeout', () => {
       result: {},
       affected,
       progress,
-      last: { troubles, explanations, hasResponded: true },
+      lastCheck: { diagnoses: troubles, explanations },
+      hasResponded: true,
       options: { timeoutMs: 1500, verification: { apps: ['/group'] } },
     } as unknown as DeploymentState);
   const failedTask = { what: 'it failed' };
