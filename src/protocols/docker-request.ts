@@ -67,6 +67,7 @@ export interface HostConfig {
   UsernsMode?: string;
   Runtime?: string;
   Isolation?: string;
+  AutoRemove?: boolean;
   Init?: boolean;
   ReadonlyRootfs?: boolean;
   CapAdd?: string[];

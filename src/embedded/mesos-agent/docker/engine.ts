@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ContainerProcesses, psArguments } from '../../../protocols/docker-network.ts';
-import type { ContainerRequest } from '../../../protocols/docker-request.ts';
+import type { ContainerRequest, HostConfig } from '../../../protocols/docker-request.ts';
 import { parseJsonLines } from '../../../support/text/json-lines.ts';
 import {
   type ContainerSummary,
@@ -14,15 +14,18 @@ import {
   responseTimeoutMs,
   streamFromEngine,
 } from '../../docker-engine.ts';
+import type { FileHead } from '../inspection/file-format.ts';
 import type { ExecSession, WindowSize } from '../processes/terminals.ts';
 import type { CommandResult } from '../tasks/probe.ts';
-import { execInTaskContainer, openExecSession } from './exec.ts';
+import { readContainerFileHead } from './archive.ts';
+import { captureExec, type ExecCommand, execInTaskContainer, openExecSession } from './exec.ts';
 
 /** The fields of GET /containers/{id}/json that are used here; the task's status includes all of them. */
 export interface ContainerInspect {
   Id: string;
   /** The id of its image. */
   Image: string;
+  Created?: string;
   State: {
     Status: string;
     Running: boolean;
@@ -34,8 +37,8 @@ export interface ContainerInspect {
     StartedAt: string;
     FinishedAt: string;
   };
-  Config: { Labels: Record<string, string> | null; Env: string[] | null; Tty: boolean };
-  HostConfig: { NetworkMode: string };
+  Config: ImageInspect['Config'] & { Labels: Record<string, string> | null; Env: string[] | null; Tty: boolean };
+  HostConfig: Partial<HostConfig> & { NetworkMode: string };
   NetworkSettings: { Networks: Record<string, { IPAddress?: string }> | null };
 }
 
@@ -104,6 +107,10 @@ export interface AgentDockerClient {
   exec(container: string, command: readonly string[], signal: AbortSignal): Promise<CommandResult>;
   /** Runs a command in the container with input and output attached. @param size of its terminal, if it has one */
   open(container: string, command: readonly string[], size: WindowSize | undefined): Promise<ExecSession>;
+  /** Runs a command in the container, and returns its whole standard output. */
+  captureExec(container: string, command: ExecCommand, signal: AbortSignal): Promise<string>;
+  /** Reads the first bytes of a file. @returns undefined when it doesn't exist */
+  readFileHead(container: string, path: string): Promise<FileHead | undefined>;
   stats(container: string): Promise<EngineStats>;
   /** Lists the container's processes, with the network namespace of each. */
   processes(container: string): Promise<ContainerProcesses>;
@@ -168,6 +175,8 @@ export function createAgentDockerClient(socketPath: string): AgentDockerClient {
     },
     exec: (container, command, signal) => execInTaskContainer(engine, container, command, signal),
     open: (container, command, size) => openExecSession(engine, container, command, size),
+    captureExec: (container, command, signal) => captureExec(engine, container, command, signal),
+    readFileHead: (container, path) => readContainerFileHead(engine, container, path),
     async stats(container) {
       const path = `${containerPath(container)}/stats?stream=false&one-shot=true`;
       return (await callEngine<EngineStats>(engine, 'GET', path, { timeoutMs: 2000 })) ?? {};

@@ -24,6 +24,38 @@ export async function execInTaskContainer(
   return { exitCode: await fetchExitCode(engine, path, signal), output };
 }
 
+export interface ExecCommand {
+  Cmd: string[];
+  /** The default is the container's user. */
+  User?: string;
+}
+
+/** Runs a command in the container, and returns its whole standard output. */
+export async function captureExec(
+  engine: EngineConnection,
+  container: string,
+  command: ExecCommand,
+  signal: AbortSignal,
+): Promise<string> {
+  // A library that the task preloads, such as a profiler, must not start with the command.
+  const path = await createExec(engine, container, { ...command, Env: ['LD_PRELOAD='], AttachStdout: true }, signal);
+  const json = { Detach: false, Tty: false };
+  return collectStdout(await streamFromEngine(engine, `${path}/start`, signal, { method: 'POST', json }));
+}
+
+const maxCollectedBytes = 8 << 20;
+
+/** Reads the standard output from the multiplexed stream of a command or a container. */
+export async function collectStdout(stream: AsyncIterable<Buffer>): Promise<string> {
+  const split = createDemultiplexer(false);
+  let output = '';
+  for await (const chunk of stream) {
+    output += Buffer.concat(split(chunk).stdout).toString('latin1');
+    if (output.length > maxCollectedBytes) throw new Error(`a command printed more than ${maxCollectedBytes >> 20} MB`);
+  }
+  return output;
+}
+
 /** Runs a command in the container with input and output attached. @param size of its terminal, if it has one */
 export async function openExecSession(
   engine: EngineConnection,

@@ -5,12 +5,15 @@ import type { Cancel } from '../../../support/time/clock.ts';
 import { maxTimerMs } from '../../../support/time/timer-limit.ts';
 import { type ContainerSummary, retryWhileEngineDown } from '../../docker-engine.ts';
 import type { ContainerStatistics } from '../http/statistics.ts';
+import { createContainerView } from '../inspection/container-view.ts';
+import type { InspectedTask, TaskView } from '../inspection/inspected-task.ts';
 import type { ExecSession, WindowSize } from '../processes/terminals.ts';
 import type { TaskRunner } from '../tasks/lifecycle.ts';
 import type { TaskTools } from '../tasks/prepare.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
 import { createAgentDockerClient } from './engine.ts';
 import { releaseGroupNetworks } from './group-network.ts';
+import { removeOldHelpers } from './helper-container.ts';
 import { createImagePuller } from './images.ts';
 import { toContainerStatistics } from './statistics.ts';
 import { createDockerTaskRunner } from './task.ts';
@@ -19,6 +22,8 @@ import { createContainerWatch } from './watch.ts';
 
 /** Runs tasks as containers of a Docker engine, which other agents may use too. */
 export interface DockerContainerizer {
+  /** Creates the view by which a task's container is inspected. */
+  createView(inspected: InspectedTask): TaskView;
   task(spec: TaskSpec): TaskRunner;
   /** Stops and removes a container whose task is no longer needed. */
   discard(containerId: string): void;
@@ -47,12 +52,7 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
   const engine = createAgentDockerClient(flags.socket);
   const lifetime = new AbortController();
   const removals = new Map<string, Cancel>();
-  const ownLabels = {
-    [dockerLabels.kind]: 'task',
-    [taskLabels.workDir]: tools.workDir,
-    ...(placement.cluster === undefined ? {} : { [dockerLabels.cluster]: placement.cluster }),
-    ...(placement.node === undefined ? {} : { [dockerLabels.node]: placement.node }),
-  };
+  const ownLabels = buildOwnLabels(options);
   const watch = createContainerWatch(engine, ownLabels, clock);
   const images = createImagePuller(engine, flags);
   const prefix = placement.cluster === undefined ? 'devcluster-task' : `devcluster-${placement.cluster}-task`;
@@ -67,7 +67,7 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
     });
   };
 
-  const scheduleRemoval = (container: string, finishedAt: string) => {
+  const scheduleRemoval = (container: string, finishedAt = '') => {
     if (lifetime.signal.aborted || removals.has(container)) return;
     const ageMs = clock.now() - Date.parse(finishedAt);
     const delayMs = Math.max(0, flags.removeDelayMs - (Number.isFinite(ageMs) ? Math.max(0, ageMs) : 0));
@@ -91,13 +91,14 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
     nameOf,
     fetchImage: images.fetch,
     groups: new Map(),
-    retire: ({ Id, State }) => scheduleRemoval(Id, State.FinishedAt),
+    retire: scheduleRemoval,
     discard: remove,
   };
 
   const cleanUpOldContainers = async (isKnown: (containerId: string) => boolean): Promise<void> => {
     const containers = await retryWhileEngineDown(() => engine.list(ownLabels), lifetime.signal);
     for (const each of containers) await cleanUpContainer(each, isKnown).catch(logCleanupFailure);
+    await removeOldHelpers(docker);
   };
 
   const logCleanupFailure = (error: unknown) => {
@@ -124,6 +125,7 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
   };
 
   return {
+    createView: (inspected) => createContainerView(tools, docker, inspected, lifetime.signal),
     task: (spec) => createDockerTaskRunner(tools, docker, spec),
     discard: (containerId) => remove(nameOf(containerId)),
     cleanUpOldContainers: (isKnown) => void cleanUpOldContainers(isKnown).catch(logCleanupFailure),
@@ -143,5 +145,14 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
       releaseGroupNetworks(docker);
       watch.close();
     },
+  };
+}
+
+function buildOwnLabels({ tools, placement }: DockerContainerizerOptions): Record<string, string> {
+  return {
+    [dockerLabels.kind]: 'task',
+    [taskLabels.workDir]: tools.workDir,
+    ...(placement.cluster === undefined ? {} : { [dockerLabels.cluster]: placement.cluster }),
+    ...(placement.node === undefined ? {} : { [dockerLabels.node]: placement.node }),
   };
 }

@@ -37,3 +37,8 @@ export function wrapToSignalTree(line: readonly string[]): readonly string[] {
   const [program = ''] = line;
   return shells.has(basename(program)) ? [program, '-c', script, program, ...line] : line;
 }
+
+/** Returns the command line that `wrapToSignalTree` was given. */
+export function unwrapSignalTree(line: readonly string[]): readonly string[] {
+  return line[2] === script ? line.slice(4) : line;
+}

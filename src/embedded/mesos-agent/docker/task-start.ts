@@ -69,7 +69,9 @@ export async function startTaskContainer(
         .catch(() => {})
         .then(() => {
           stopJobOutputCopy(spec.directory);
-          docker.discard(name);
+          // A container whose program can't be executed is kept like an ended one, so that it can be inspected.
+          if (error instanceof EngineError && /\bexec\b/.test(error.message)) docker.retire(name);
+          else docker.discard(name);
         });
     throw usesDockerContainerizer(spec.task) && !killed.aborted ? await toDockerRunError(spec, error) : error;
   }

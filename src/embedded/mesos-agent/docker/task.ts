@@ -13,6 +13,7 @@ import { withResolvers } from '../../../support/async/promises.ts';
 import { retry, sleep } from '../../../support/async/retry.ts';
 import { messageOf } from '../../../support/errors.ts';
 import { retryWhileEngineDown } from '../../docker-engine.ts';
+import { noteOutOfMemory } from '../inspection/task-notes.ts';
 import { usesDockerContainerizer } from '../tasks/infos.ts';
 import { inferKillCause, type StartedTask, type TaskEnd, type TaskRunner } from '../tasks/lifecycle.ts';
 import type { TaskTools } from '../tasks/prepare.ts';
@@ -153,7 +154,10 @@ async function superviseContainer(task: DockerTask, container: RunningContainer)
   whenAborted(
     signal,
     docker.watch.watch(id, (action) => {
-      if (action === 'oom') container.outOfMemory = true;
+      if (action === 'oom') {
+        container.outOfMemory = true;
+        noteOutOfMemory(spec.directory);
+      }
       void check();
     }),
   );
@@ -257,7 +261,7 @@ async function handleContainerExit(
     const timeoutAbort = new AbortController();
     await Promise.race([output?.finish(), sleep(lastOutputMs, timeoutAbort.signal).catch(() => {})]);
     timeoutAbort.abort();
-    if (!lifetime.signal.aborted) docker.retire(info);
+    if (!lifetime.signal.aborted) docker.retire(info.Id, FinishedAt);
   };
   const settled = finishOutputAndRetire();
   const commandEnd = (usesDockerContainerizer(spec.task) ? undefined : parseSignalStatus(status)) ?? { status };

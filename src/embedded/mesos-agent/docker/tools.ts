@@ -6,7 +6,7 @@ import type { DockerFlags } from '../flags.ts';
 import type { TaskEnd } from '../tasks/lifecycle.ts';
 import type { TaskTools } from '../tasks/prepare.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
-import type { AgentDockerClient, ContainerInspect } from './engine.ts';
+import type { AgentDockerClient } from './engine.ts';
 import type { Forwarder } from './forward.ts';
 import type { ImagePuller } from './images.ts';
 import type { LogFollower, LogSizes } from './logs.ts';
@@ -35,7 +35,7 @@ export interface DockerTools {
   /** Networks of task groups, by the ids of their executors. */
   readonly groups: Map<string, GroupNetwork>;
   /** Removes an ended container after `docker_remove_delay`. */
-  retire(container: ContainerInspect): void;
+  retire(container: string, finishedAt?: string): void;
   /** Removes a container at once, or as soon as the engine is back. */
   discard(container: string): void;
 }

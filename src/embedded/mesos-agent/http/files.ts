@@ -7,6 +7,7 @@ import { taskRecordFile } from '../../../protocols/mesos/task-record.ts';
 import { createLimiter } from '../../../support/async/limiter.ts';
 import { openRegularFile } from '../../../support/files/file-io.ts';
 import type { Clock } from '../../../support/time/clock.ts';
+import { isTaskNoteFile } from '../inspection/task-notes.ts';
 import type { AgentExecutor, AgentFramework, AgentRecords } from '../records.ts';
 import { resolveInside } from '../sandbox/resolve-inside.ts';
 import { getFirstKeptOffset, rewriteCount } from '../sandbox/trim.ts';
@@ -173,7 +174,7 @@ async function listFolder(resolved: ResolvedPath, path: string): Promise<FileInf
   const infos: FileInfo[] = [];
   for await (const { name } of await opendir(resolved.realPath).catch(notFound)) {
     if (infos.length === maxEntries) break;
-    if (name === taskRecordFile) continue;
+    if (name === taskRecordFile || isTaskNoteFile(name)) continue;
     // Entries that disappear meanwhile, or are broken links, are left out.
     const entry = await statEntry(resolved, name).catch(() => undefined);
     if (entry) infos.push(toInfo(join(path, name), entry, users));

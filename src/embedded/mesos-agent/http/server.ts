@@ -19,6 +19,7 @@ import type { Agent } from '../agent.ts';
 import { handleExecutorCall } from '../executors/http-api.ts';
 import { handleExecutorMessage } from '../executors/libprocess-api.ts';
 import type { AgentFlags } from '../flags.ts';
+import { inspectionRoutes } from '../inspection/routes.ts';
 import { runsInDocker } from '../tasks/tasks.ts';
 import { trashRoutes } from '../trash/routes.ts';
 import { type ContainerView, listContainerViews } from './container-views.ts';
@@ -105,6 +106,7 @@ export function createAgentHttp(agent: Agent): HttpServer {
       libprocessSwitchesRoute,
       ...fileRoutes(files),
       lastLineRoute(agent, files),
+      ...inspectionRoutes(agent, files),
       ...endedSandboxRoutes(agent, afterRecovery),
       ...trashRoutes(agent),
     ],

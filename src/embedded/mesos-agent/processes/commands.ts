@@ -12,8 +12,9 @@ import { readTaskRecord } from '../../../protocols/mesos/task-processes.ts';
 import { type CommandEnd, taskRecordFile } from '../../../protocols/mesos/task-record.ts';
 import { withResolvers } from '../../../support/async/promises.ts';
 import { identifyProcess, isAlive, type ProcessIdentity, signalPid } from '../../../support/processes/process.ts';
-import { findTreeMembers } from '../../../support/processes/process-tree.ts';
+import { findTreeMembers, type TaggedProcess } from '../../../support/processes/process-tree.ts';
 import type { Cancel, Clock } from '../../../support/time/clock.ts';
+import { noteBackgroundProcesses } from '../inspection/task-notes.ts';
 import { matchSandboxTag, type ProcessScans } from './scans.ts';
 import { type LaunchSpec, readWrappedCommandEnd, spawnWrapped, type Wrapper, writeWrapper } from './wrapper.ts';
 
@@ -81,6 +82,8 @@ interface CommandState {
   readonly identity: () => ProcessIdentity | undefined;
   /** When the command was launched, in monotonic milliseconds. It is -Infinity for an adopted command. */
   readonly startedAt: number;
+  /** A job's wrapper leaves processes of its own behind. */
+  readonly isJob?: boolean;
   /**
    * The processes that were sent a signal. They are remembered so that they are still found after leaving the session,
    * the process group and the tagged environment.
@@ -127,6 +130,7 @@ async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningComm
     pid,
     identity,
     startedAt: launcher.clock.monotonic(),
+    isJob: spec.job !== undefined,
   });
   child.once('exit', (code, signal) => {
     alive = false;
@@ -201,7 +205,9 @@ function poll(launcher: Launcher, check: () => void): Cancel {
 }
 
 /** Creates the state and the handle of a command, whether it was launched or adopted. */
-function createCommandHandle(fields: Pick<CommandState, 'launcher' | 'directory' | 'pid' | 'identity' | 'startedAt'>) {
+function createCommandHandle(
+  fields: Pick<CommandState, 'launcher' | 'directory' | 'pid' | 'identity' | 'startedAt' | 'isJob'>,
+) {
   const exited = withResolvers<CommandEnd | undefined>();
   const state: CommandState = {
     ...fields,
@@ -261,10 +267,17 @@ async function handleCommandEnd(
   if (state.over) return;
   stopWatching(state);
   const { launcher, directory, pid, signalled } = state;
+  const noteSurvivors = (members: readonly TaggedProcess[]) => {
+    if (!state.cancelKill && !state.isJob)
+      noteBackgroundProcesses(
+        directory,
+        members.filter((member) => member.pid !== pid),
+      );
+  };
   // The empty start time matches no process: the pid only identifies the group, unless a new process has it.
   const [end] = await Promise.all([
     commandEnd,
-    killSandboxProcesses(launcher, directory, [{ pid, startTime: '' }, ...signalled]),
+    killSandboxProcesses(launcher, directory, [{ pid, startTime: '' }, ...signalled], noteSurvivors),
   ]);
   if (!state.released) state.onExit(end);
 }
@@ -280,16 +293,18 @@ async function findSandboxProcesses({ scans }: Launcher, directory: string, lead
   return findTreeMembers(await scans.scan().catch(() => []), { leaders, tagged: matchSandboxTag(directory) });
 }
 
-/** Kills all processes of a sandbox until none is found. */
+/** Kills all processes of a sandbox until none is found. @param beforeKill gets the processes that are found first */
 async function killSandboxProcesses(
   launcher: Launcher,
   directory: string,
   leaders: readonly ProcessIdentity[],
+  beforeKill?: (members: readonly TaggedProcess[]) => void,
 ): Promise<void> {
   const deadline = launcher.clock.monotonic() + sweepTimeoutMs;
-  for (;;) {
+  for (let round = 0; ; round++) {
     const members = await findSandboxProcesses(launcher, directory, leaders);
     if (members.length === 0 || launcher.clock.monotonic() > deadline) return;
+    if (round === 0) beforeKill?.(members);
     for (const { pid } of members) trySignal(pid, 'SIGKILL');
   }
 }

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type { CommandInfo, ContainerStatus, NetworkInfo, TaskInfo } from '../../../protocols/mesos/types.ts';
 import type { AgentExecutor, AgentTask } from '../records.ts';
 import { nestedDirectory } from '../sandbox/folders.ts';
@@ -44,4 +45,8 @@ export function getTaskSandbox(task: AgentTask, executor: AgentExecutor): string
 /** The networks of an executor and its tasks; empty if they use the agent's. */
 export function getExecutorNetworks(executor: AgentExecutor): readonly NetworkInfo[] {
   return executor.info.container?.network_infos ?? [];
+}
+
+export function getSecretsFolder(workDir: string, { containerId }: AgentTask): string {
+  return join(workDir, 'meta', 'secrets', containerId);
 }

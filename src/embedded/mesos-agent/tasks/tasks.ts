@@ -1,5 +1,4 @@
 /** The tasks that an agent runs without a custom executor: command tasks, the tasks of groups, and those with an image. */
-import { join } from 'node:path';
 import { getOutputLimitBytes } from '../../../protocols/budgets.ts';
 import { readServerSettings } from '../../../protocols/server-settings.ts';
 import { withDeadline } from '../../../support/async/deadline.ts';
@@ -19,7 +18,7 @@ import { buildCommandEnvironment, buildExecutorEnvironment } from './environment
 import { buildContainerStatus, usesDockerContainerizer } from './infos.ts';
 import { superviseTask, type TaskLifecycleOptions } from './lifecycle.ts';
 import { isInJournal, sendStatusUpdate } from './statuses.ts';
-import { getExecutorNetworks, getTaskSandbox, type TaskSpec } from './task-spec.ts';
+import { getExecutorNetworks, getSecretsFolder, getTaskSandbox, type TaskSpec } from './task-spec.ts';
 
 /** Starts a task that is in the journal. */
 export function startTask(agent: Agent, task: AgentTask, executor: AgentExecutor): void {
@@ -95,8 +94,11 @@ function getContainerizers({ context, docker, flags }: Agent): Containerizers {
 }
 
 /** Whether the task runs in Docker, not as a process of the agent. */
-export function runsInDocker(agent: Agent, task: AgentTask): boolean {
-  const executor = findExecutor(agent.journal.records, task);
+export function runsInDocker(
+  agent: Agent,
+  task: AgentTask,
+  executor = findExecutor(agent.journal.records, task),
+): boolean {
   if (!executor || executor.kind === 'custom') return false;
   return needsDocker(task.info, getExecutorNetworks(executor), getContainerizers(agent));
 }
@@ -129,7 +131,7 @@ function buildTaskSpec(agent: Agent, task: AgentTask, executor: AgentExecutor): 
       await createRunDirectory(workDir, { agentId, frameworkId, executorId, containerId: executor.containerId });
       if (isInGroup) await createNestedDirectory(executor.directory, containerId, info.task_id.value);
     },
-    secretsFolder: join(workDir, 'meta', 'secrets', containerId),
+    secretsFolder: getSecretsFolder(workDir, task),
     networks: getExecutorNetworks(executor),
     parent: isInGroup ? parent : undefined,
     environment: buildCommandEnvironment(inherited, { resources: info.resources, variables }),

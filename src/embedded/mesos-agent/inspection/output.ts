@@ -1,0 +1,46 @@
+import { join } from 'node:path';
+import { checkFailurePrefix } from '../../../protocols/mesos/files.ts';
+import { sanitizeForTerminal } from '../../../support/text/terminal-text.ts';
+import { FilesError, type SandboxFiles } from '../http/files.ts';
+import type { InspectedTask } from './inspected-task.ts';
+
+/**
+ * Reads the end of a task's output, without empty lines and the agent's notes on fetches and checks. Only whole lines
+ * are returned, since a part of a secret wouldn't be redacted.
+ */
+export async function readOutputTail(
+  files: SandboxFiles,
+  { task, executor }: InspectedTask,
+  stream: 'stdout' | 'stderr',
+  maxBytes: number,
+): Promise<string> {
+  const { kind, directory } = executor;
+  const path = join(kind === 'command' ? directory : join(directory, 'tasks', task.info.task_id.value), stream);
+  try {
+    const { size } = await files.read(path, undefined, undefined);
+    const { data, offset } = await files.read(path, Math.max(0, size - maxBytes), Math.min(size, maxBytes));
+    const lines = sanitizeForTerminal(data.toString('utf8'), false).split('\n');
+    const isAgentNote = (line: string) => line.startsWith("Fetching URI '") || line.startsWith(checkFailurePrefix);
+    return lines
+      .slice(offset > 0 ? 1 : 0)
+      .filter((line) => line.trim() && !isAgentNote(line))
+      .join('\n');
+  } catch (error) {
+    // A task that never started has no output.
+    if (error instanceof FilesError && error.status === 404) return '';
+    throw error;
+  }
+}
+
+const maxLines = 200;
+/** The agent writes these errors to a task's `stderr`. */
+const agentError =
+  /^(?:Failed to (?:fetch|execute) '|docker: Error response from daemon: |The seccomp profile '|The output of the container can't be read: )/;
+
+/** Selects the last lines that the task itself wrote. They aren't cut, since the client has more values to mask. */
+export function selectTaskLines(text: string): string[] {
+  return text
+    .split('\n')
+    .filter((line) => line !== '' && !agentError.test(line))
+    .slice(-maxLines);
+}

@@ -1,0 +1,46 @@
+import { taskInspectionPath, taskProbePath } from '../../../protocols/mesos/task-inspection.ts';
+import { HttpError, type Route } from '../../../support/http/server.ts';
+import type { Agent } from '../agent.ts';
+import type { SandboxFiles } from '../http/files.ts';
+import { inspectTask } from './inspect.ts';
+import { findTaskById } from './inspected-task.ts';
+import { createInspector, type Observation, observeTask } from './inspector.ts';
+import { probeTask } from './probe.ts';
+
+const maxPathLength = 2048;
+
+/** The routes by which clients find out why a task doesn't work. */
+export function inspectionRoutes(agent: Agent, files: SandboxFiles): Route[] {
+  const inspector = createInspector(agent, files);
+  const createRoute = (
+    path: string,
+    respond: (observation: Observation, query: URLSearchParams) => Promise<object>,
+  ): Route => ({
+    method: 'GET',
+    path: new RegExp(`^${path}$`),
+    async handler({ query }) {
+      const inspected = findTaskById(agent.journal.records, query.get('task') ?? '');
+      if (!inspected) throw new HttpError(404, 'This agent has no such task');
+      return { status: 200, body: await respond(observeTask(inspector, inspected), query) };
+    },
+  });
+  return [
+    createRoute(taskInspectionPath, (observation, query) =>
+      inspectTask(inspector, observation, query.get('only') === 'sockets'),
+    ),
+    createRoute(taskProbePath, (observation, query) =>
+      probeTask(inspector, observation, parsePort(query.get('port') ?? ''), parsePath(query.get('path') ?? '')),
+    ),
+  ];
+}
+
+function parsePort(text: string): number {
+  if (!/^[1-9]\d*$/.test(text) || Number(text) > 65_535) throw new HttpError(400, "'port' must be from 1 to 65535");
+  return Number(text);
+}
+
+/** As in a health check, the leading slash is optional. */
+function parsePath(text: string): string {
+  if (text.length > maxPathLength) throw new HttpError(400, `'path' must have at most ${maxPathLength} characters`);
+  return text.startsWith('/') ? text : `/${text}`;
+}
