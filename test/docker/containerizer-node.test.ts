@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { ContainerInfo, NetworkInfo, Resource, TaskInfo } from '../../src/protocols/mesos/types.ts';
@@ -62,7 +62,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     await work?.remove();
   });
 
-  async function startOwn(folder = 'agent') {
+  async function startOwn(folder = 'agent', removeDelay = '0secs') {
     const agent = await startAgent(
       master,
       join(work.path, folder),
@@ -71,7 +71,7 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
         docker_socket: socketPath,
         ip: gateway,
         resources: 'cpus:8;mem:8192;disk:4096;ports:[1-65535]',
-        docker_remove_delay: '0secs',
+        docker_remove_delay: removeDelay,
         default_container_dns: JSON.stringify({
           docker: [{ network_mode: 'BRIDGE', dns: { nameservers: ['10.9.8.7'], search: ['mesos'] } }],
         }),
@@ -382,5 +382,71 @@ describe.skipIf(none)("an agent on a cluster's node", () => {
     await testEngine.call('POST', `/containers/${nodeContainer}/restart?t=0`);
     await startOwn();
     expect((await master.update('cut', 'TASK_FAILED')).message).toMatch(/^Container lost its network/);
+  });
+
+  test("removes a container whose program can't be executed after the delay", async () => {
+    await startOwn('removal');
+    const container = { type: 'DOCKER', docker: { image: tinyImage } } as const;
+    master.launch('noprogram', '', { command: { shell: false, value: '/no/such/program' }, container });
+    await master.update('noprogram', 'TASK_FAILED');
+    await eventually(async () => expect(await testEngine.withLabel(mine, 'devcluster.task=noprogram')).toEqual([]));
+  });
+
+  const expectInspection = (agent: TestAgent, id: string, expected: object) =>
+    eventually(async () => expect((await agent.get(`/devcluster/inspect?task=${id}`)).json).toMatchObject(expected));
+
+  test("inspects each container's own sockets, and leaves no helper", async () => {
+    const Labels = {
+      'devcluster.cluster': cluster,
+      'devcluster.node': 'node-1',
+      'devcluster.kind': 'inspection',
+      'devcluster.agent-dir': join(work.path, 'sockets'),
+    };
+    // An agent that was killed has left this helper.
+    await testEngine.call('POST', '/containers/create', { Image: tinyImage, Labels });
+    const agent = await startOwn('sockets');
+    const withoutCat = `perl -e 'unlink "/usr/bin/cat", "/bin/cat"'`;
+    const exceedMemory = `perl -e '$a = "x" x 400e6'`;
+    launch('seen', `${exceedMemory}; ${httpServer(8080, '')}`, { docker: { image: tinyImage, network: 'BRIDGE' } });
+    launchGroup(
+      'seen-pod',
+      { a: httpServer(8081, ''), b: `${withoutCat}; ${httpServer(8082, '')}` },
+      { networks: [{ name: 'mesos-bridge' }] },
+    );
+    for (const [id, port] of Object.entries({ seen: 8080, 'seen-pod.a': 8081, 'seen-pod.b': 8082 }))
+      await expectInspection(agent, id, {
+        network: 'own',
+        addresses: [expect.any(String)],
+        sockets: [{ address: '0.0.0.0', port }],
+        program: { argv: ['/bin/sh', '-c', expect.any(String)] },
+        ...(id === 'seen' && { isRunning: true, wasOutOfMemory: true }),
+      });
+    const probe = async (id: string, port: number) =>
+      (await agent.get(`/devcluster/probe?task=${id}&port=${port}`)).json;
+    expect(await probe('seen', 8081)).toEqual({ isRefused: true });
+    expect(await probe('seen-pod.a', 8081)).toEqual({ status: 200 });
+    expect(await probe('seen-pod.a', 8082)).toEqual({});
+    await eventually(async () => expect(await testEngine.withLabel(mine, 'devcluster.kind=inspection')).toEqual([]));
+  });
+
+  test("examines the program of a container that can't start, after its secrets were removed", async () => {
+    const agent = await startOwn('programs', '1mins');
+    await writeFile(join(work.path, 'start.py'), '#!/usr/bin/env python3\r\n');
+    await symlink('start.py', join(work.path, 'start'));
+    const secret = { type: 'VALUE', value: { data: 'c2VjcmV0' } } as const;
+    master.launch('unstartable', '', {
+      command: { shell: false, value: '/app/start' },
+      container: {
+        type: 'DOCKER',
+        docker: { image: tinyImage },
+        volumes: [
+          { host_path: work.path, container_path: '/app', mode: 'RO' },
+          { container_path: '/key', mode: 'RO', source: { type: 'SECRET', secret } },
+        ],
+      },
+    });
+    await master.update('unstartable', 'TASK_FAILED');
+    const file = { type: 'script', isExecutable: false, hasCrlf: true, missingInterpreter: 'python3' };
+    await expectInspection(agent, 'unstartable', { network: 'node', output: { stderr: [] }, program: { file } });
   });
 });

@@ -319,7 +319,9 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
     expect((await master.update('nonetwork', 'TASK_FAILED')).message).toMatch(
       /^Container exited with status 125: .*no-such-network/,
     );
-    await eventually(async () => expect(await testEngine.withLabel(mine, 'devcluster.task=noprogram')).toEqual([]));
+    await eventually(async () => expect(await testEngine.withLabel(mine, 'devcluster.task=nonetwork')).toEqual([]));
+    // This container stays for `docker_remove_delay`, so that its program can be inspected.
+    expect(await testEngine.withLabel(mine, 'devcluster.task=noprogram')).toHaveLength(1);
   });
 
   test('publishes the ports of a task in a network of its own, and checks its health there', async () => {

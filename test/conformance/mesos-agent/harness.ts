@@ -207,8 +207,8 @@ export async function startAgent(
   flags: Record<string, string> = {},
   env: Record<string, string> = {},
   clock: Clock = systemClock,
+  network = createNetwork(),
 ): Promise<TestAgent> {
-  const network = createNetwork();
   const all = {
     master: master.address,
     ip: '127.0.0.1',
@@ -236,7 +236,7 @@ export async function startAgent(
     network,
   });
   const call = async (path: string, options: object) => {
-    const reply = await httpCall(`http://127.0.0.1:${port}${path}`, options);
+    const reply = await httpCall(`http://${all.ip}:${port}${path}`, options);
     const text = reply.body.toString();
     let json: unknown;
     try {
@@ -248,7 +248,7 @@ export async function startAgent(
     service,
     workDir,
     port,
-    url: `http://127.0.0.1:${port}`,
+    url: `http://${all.ip}:${port}`,
     get: (path) => call(path, {}),
     post: (path, body) =>
       call(path, {

@@ -37,7 +37,12 @@ export interface ContainerInspect {
     StartedAt: string;
     FinishedAt: string;
   };
-  Config: ImageInspect['Config'] & { Labels: Record<string, string> | null; Env: string[] | null; Tty: boolean };
+  Config: ImageInspect['Config'] & {
+    Labels: Record<string, string> | null;
+    Env: string[] | null;
+    Tty: boolean;
+    User?: string;
+  };
   HostConfig: Partial<HostConfig> & { NetworkMode: string };
   NetworkSettings: { Networks: Record<string, { IPAddress?: string }> | null };
 }

@@ -68,5 +68,6 @@ function buildHelperRequest(
 /** Removes the helpers that an earlier run of the agent had created, but not yet started, when it was killed. */
 export async function removeOldHelpers(docker: DockerTools): Promise<void> {
   if (docker.placement.nodeContainer === undefined) return;
-  for (const { Id } of await docker.engine.list(buildHelperLabels(docker))) docker.discard(Id);
+  for (const { Id, Labels } of await docker.engine.list(buildHelperLabels(docker)))
+    if (Labels[dockerLabels.kind] === 'inspection') docker.discard(Id);
 }

@@ -96,7 +96,10 @@ async function runScript(
     if (isComplete(output)) return output;
     reader.lacksPrograms = true;
   }
-  const output = await runHelperContainer(docker, { target: info.Id, command, seesProcesses: sharesNetwork }, signal);
+  // The task's own user sees its descriptors at the first attempt, but the node's image doesn't know that user's name.
+  const User = /^\d+(?::\d+)?$/.exec(info.Config.User ?? '')?.[0];
+  const helper = { target: info.Id, command: { ...(User && { User }), ...command }, seesProcesses: sharesNetwork };
+  const output = await runHelperContainer(docker, helper, signal);
   if (!isComplete(output)) throw new Error('the helper container ended early');
   return output;
 }

@@ -18,7 +18,10 @@ export function inspectionRoutes(agent: Agent, files: SandboxFiles): Route[] {
   ): Route => ({
     method: 'GET',
     path: new RegExp(`^${path}$`),
-    async handler({ query }) {
+    async handler({ query, headers }) {
+      // Unlike other GETs, these have effects, so even a link on another page must not cause them.
+      if (/^(?:cross|same)-site$/.test(String(headers['sec-fetch-site'])))
+        throw new HttpError(403, 'Other web pages may not inspect tasks');
       const inspected = findTaskById(agent.journal.records, query.get('task') ?? '');
       if (!inspected) throw new HttpError(404, 'This agent has no such task');
       return { status: 200, body: await respond(observeTask(inspector, inspected), query) };

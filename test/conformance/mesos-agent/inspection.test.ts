@@ -1,0 +1,145 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { createOwnerAccess } from '../../../src/embedded/access/owner-access.ts';
+import { listSocketsByLsof } from '../../../src/embedded/mesos-agent/inspection/process-sockets.ts';
+import {
+  type TaskInspection,
+  taskInspectionPath,
+  taskProbePath,
+} from '../../../src/protocols/mesos/task-inspection.ts';
+import { basicAuthorization, httpCall } from '../../../src/support/http/client.ts';
+import { noLogger } from '../../../src/support/logging/logger.ts';
+import { createNetwork, type Network } from '../../../src/support/net/network.ts';
+import { eventually } from '../../support/eventually.ts';
+import { skippedWithout } from '../../support/skipped.ts';
+import { type FakeMaster, setScene, startAgent, type TestAgent, type WorkDir } from './harness.ts';
+
+let master: FakeMaster;
+let work: WorkDir;
+let agent: TestAgent;
+let webPort: number;
+
+const inspect = async (id: string, query = ''): Promise<TaskInspection> =>
+  (await agent.get(`${taskInspectionPath}?task=${id}${query}`)).json;
+const probe = (query: string) => agent.get(`${taskProbePath}?task=web&${query}`);
+
+/** Starts a server that responds with the status that the path names, and returns its port. */
+async function launchServer(id: string): Promise<number> {
+  const respond = '(q, r) => r.writeHead(Number(q.url.slice(1)) || 404, { location: "/200" }).end()';
+  const script = `s = http.createServer(${respond}).listen(0, "127.0.0.1", () => console.log(s.address().port))`;
+  master.launch(id, `${process.execPath} -e '${script}'`);
+  await eventually(async () =>
+    expect(await inspect(id)).toMatchObject({ sockets: [{}], output: { stdout: [expect.any(String)] } }),
+  );
+  return Number((await inspect(id)).output?.stdout[0]);
+}
+
+beforeAll(async () => {
+  const scene = await setScene();
+  ({ master, work } = scene);
+  await mkdir(join(work.path, 'secrets'));
+  await writeFile(join(work.path, 'secrets/db'), 'swordfish');
+  agent = await scene.start({ secrets_dir: join(work.path, 'secrets') });
+  webPort = await launchServer('web');
+  return scene.close;
+});
+
+describe('an inspection', () => {
+  test("lists only the task's own sockets, and remembers them after its end", async () => {
+    const sockets = [{ address: '127.0.0.1', port: await launchServer('other') }];
+    const common = { network: 'machine', startedAt: expect.any(Number), sockets };
+    expect(await inspect('other', '&only=sockets')).toEqual({ ...common, isRunning: true });
+    master.kill('other');
+    await master.update('other', 'TASK_KILLED');
+    expect(await inspect('other', '&only=sockets')).toEqual({
+      ...common,
+      isRunning: false,
+      endedAt: expect.any(Number),
+    });
+  });
+
+  test.skipIf(skippedWithout('lsof', 'sockets without /proc'))('finds sockets by lsof', async () => {
+    expect(await listSocketsByLsof([process.pid])).toContainEqual({ address: '127.0.0.1', port: agent.port });
+  });
+
+  test('quotes the last whole lines, without secrets and escape sequences', async () => {
+    master.launch('talks', String.raw`seq 300; printf '%070000d\n  at \033[31mswordfish\n' 0 >&2`);
+    await master.update('talks', 'TASK_FINISHED');
+    const { output, program, sockets } = await inspect('talks');
+    expect(output).toEqual({ stdout: Array.from({ length: 200 }, (_, i) => `${i + 101}`), stderr: ['  at (removed)'] });
+    expect(program?.argv[2]).toContain('(removed)');
+    expect(sockets).toBeUndefined();
+  });
+
+  test("examines a failed task's script once", async () => {
+    await writeFile(join(work.path, 'start.sh'), '#!/bin/sh\r\n', { mode: 0o755 });
+    master.launch('crlf', `cd ${work.path} && ./start.sh`);
+    await master.update('crlf', 'TASK_FAILED');
+    const file = { path: './start.sh', type: 'script', hasCrlf: true, hasByteOrderMark: false, isExecutable: true };
+    expect((await inspect('crlf')).program?.file).toEqual(file);
+    await writeFile(join(work.path, 'start.sh'), '#!/bin/sh\n');
+    expect((await inspect('crlf')).program?.file).toEqual(file);
+  });
+
+  test('names the processes that have outlived the command', async () => {
+    master.launch('daemon', 'mkfifo pipe; read line <pipe &');
+    await master.update('daemon', 'TASK_FINISHED');
+    expect((await inspect('daemon')).backgroundProcesses).toEqual([process.platform === 'linux' ? 'sh' : 'a program']);
+  });
+});
+
+describe('a probe', () => {
+  test('returns the status without following a redirect', async () => {
+    expect((await probe(`port=${webPort}&path=/302`)).json).toEqual({ status: 302 });
+  });
+
+  test("doesn't connect to another program's port", async () => {
+    expect((await probe(`port=${agent.port}&path=/health`)).json).toEqual({});
+  });
+
+  test('never takes the path for a host', async () => {
+    expect((await probe(`port=${webPort}&path=@127.0.0.1:${agent.port}/health`)).json).toEqual({ status: 404 });
+  });
+
+  test('rejects invalid ports and long paths', async () => {
+    for (const query of ['', 'port=0', 'port=65536', `port=${webPort}&path=${'a'.repeat(2049)}`])
+      expect((await probe(query)).status).toBe(400);
+  });
+});
+
+describe.each([taskInspectionPath, taskProbePath])('%s', (path) => {
+  const unknownTask = 'This agent has no such task';
+
+  async function startGuardedAgent(network: Network): Promise<TestAgent> {
+    const scene = await setScene();
+    const guarded = await startAgent(scene.master, scene.work.path, {}, {}, scene.clock, network);
+    onTestFinished(() => guarded.service.stop().then(scene.close));
+    await guarded.service.ready;
+    return guarded;
+  }
+
+  test('serves the owner, but no other user', async () => {
+    let uid = 1001;
+    const admit = createOwnerAccess({ uid: 1000, lookup: async () => ({ uid, inode: 1 }) })(noLogger);
+    const guarded = await startGuardedAgent(createNetwork(undefined, admit));
+    await expect(guarded.get(path)).rejects.toThrow();
+    uid = 1000;
+    expect(await guarded.get(path)).toMatchObject({ status: 404, text: expect.stringContaining(unknownTask) });
+  });
+
+  test('requires the credentials of a shared cluster', async () => {
+    const credentials = { user: 'owner', password: 'test' };
+    const guarded = await startGuardedAgent(createNetwork(undefined, undefined, undefined, credentials));
+    expect((await guarded.get(path)).status).toBe(401);
+    const { body } = await httpCall(guarded.url + path, {
+      headers: { Authorization: basicAuthorization(credentials) },
+    });
+    expect(String(body)).toContain(unknownTask);
+  });
+
+  test('rejects a link on another web page', async () => {
+    const headers = { 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Mode': 'navigate', 'Sec-Fetch-Dest': 'document' };
+    expect((await httpCall(`${agent.url}${path}?task=web&port=${webPort}`, { headers })).status).toBe(403);
+  });
+});
