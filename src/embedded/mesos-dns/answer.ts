@@ -4,6 +4,7 @@ import { shuffle } from '../../support/values/shuffle.ts';
 import type { Blocklist } from './blocklist.ts';
 import type { MesosDnsConfig } from './config.ts';
 import type { Records } from './generator.ts';
+import type { LookupHistory } from './lookup-history.ts';
 import { type DnsResponse, type Question, type ResourceRecord, rcodes, recordTypes } from './packet.ts';
 
 /** The records and settings that are currently served. */
@@ -14,6 +15,7 @@ export interface Zone {
   serial: number;
   extraNames?: ExtraNames | undefined;
   blocklist?: Blocklist;
+  history?: LookupHistory;
 }
 
 /** DC/OS' records live for five seconds. Aliases get the same limit, as their addresses change with the tasks. */

@@ -1,9 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { type BlockedLookup, findBlockingPattern } from '../../protocols/blocked-names.ts';
-import { valueOr } from '../../support/errors.ts';
 import type { Logger } from '../../support/logging/logger.ts';
 import { parseSearchDomains } from '../../support/net/resolv-conf.ts';
 import type { Clock } from '../../support/time/clock.ts';
+import { readSystemResolvConf } from './resolv-conf.ts';
 
 /** Decides which names of `network.blocked` a query is for, and remembers them. */
 export interface Blocklist {
@@ -21,7 +20,7 @@ const maxLookups = 1000;
 export function createBlocklist(
   patterns: readonly string[],
   { clock, log }: { clock: Pick<Clock, 'now'>; log: Logger },
-  readResolvConf = () => valueOr(() => readFileSync('/etc/resolv.conf', 'utf8'), ''),
+  readResolvConf = readSystemResolvConf,
 ): Blocklist {
   const lookups = new Map<string, BlockedLookup>();
   const record = (name: string, pattern: string) => {

@@ -11,7 +11,16 @@ import type { ServerAddress } from '../../support/net/server-address.ts';
 import { answerQuestion, isInZone, type Zone } from './answer.ts';
 import { parseResolver } from './config.ts';
 import type { DnsForwarder, DnsTransport } from './forward.ts';
-import { type DnsQuery, encodeDnsResponse, encodeFailure, maxUdpBytes, rcodes, readQuery } from './packet.ts';
+import type { Lookup } from './lookup-history.ts';
+import {
+  type DnsQuery,
+  encodeDnsResponse,
+  encodeFailure,
+  maxUdpBytes,
+  rcodes,
+  readQuery,
+  recordTypes,
+} from './packet.ts';
 import { createStreamSplitter, frameMessage } from './stream.ts';
 import { getActiveResolvers } from './system-resolvers.ts';
 
@@ -57,18 +66,40 @@ export async function respondToQuery(
   // The client's maximum size (EDNS0) is ignored. Upstream looks for it in its own response, which never has it.
   const maxBytes = transport === 'udp' ? maxUdpBytes : 0xffff;
   const isOwnName = (name: string) => isInZone(name, config.Domain) || isExtraName(name, zone.extraNames);
-  if (isOwnName(query.question.name))
-    return encodeDnsResponse(
-      query,
-      answerQuestion(query.question, zone, options.random),
-      maxBytes,
-      config.SetTruncateBit,
-    );
-  if (!query.optionCodes?.includes(unblockOptionCode) && zone.blocklist?.check(query.question.name, isOwnName))
-    return encodeEmptyResponse(query, rcodes.nameError);
-  const resolvers = selectResolvers(query.question.name, zone);
-  if (resolvers.length === 0) return encodeEmptyResponse(query, rcodes.refused);
-  return (await options.forward(message, resolvers, transport)) ?? encodeEmptyResponse(query, rcodes.serverFailure);
+  const { name } = query.question;
+  const recordAndReturn = (response: Buffer, outcome = readOutcome(response)) => {
+    if (client && outcome && isWorthRecording(query, transport, outcome)) zone.history?.record(name, client, outcome);
+    return response;
+  };
+  if (isOwnName(name)) {
+    const answer = answerQuestion(query.question, zone, options.random);
+    return recordAndReturn(encodeDnsResponse(query, answer, maxBytes, config.SetTruncateBit));
+  }
+  if (!isFromFetcher(query) && zone.blocklist?.check(name, isOwnName))
+    return recordAndReturn(encodeEmptyResponse(query, rcodes.nameError), 'blocked');
+  const resolvers = selectResolvers(name, zone);
+  if (resolvers.length === 0) return recordAndReturn(encodeEmptyResponse(query, rcodes.refused));
+  const reply = await options.forward(message, resolvers, transport);
+  return recordAndReturn(reply ?? encodeEmptyResponse(query, rcodes.serverFailure));
+}
+
+const isFromFetcher = ({ optionCodes }: DnsQuery) => optionCodes?.includes(unblockOptionCode) === true;
+
+/** Reads a response's header. A response with neither an error nor an answer has no outcome. */
+function readOutcome(response: Buffer): Lookup['outcome'] | undefined {
+  const rcode = response.readUInt8(3) & 0xf;
+  const answerCount = response.readUInt16BE(6);
+  if (rcode !== rcodes.ok) return 'failed';
+  return answerCount > 0 ? 'resolved' : undefined;
+}
+
+/**
+ * Only queries for IPv4 addresses count, since sound programs try other types in vain all the time. Failures over TCP
+ * are those of devcluster's own probes: resolvers use TCP only for an answer that is too long for UDP.
+ */
+function isWorthRecording(query: DnsQuery, transport: DnsTransport, outcome: Lookup['outcome']): boolean {
+  if (query.question.type !== recordTypes.A || isFromFetcher(query)) return false;
+  return transport === 'udp' || outcome === 'resolved';
 }
 
 function encodeEmptyResponse(query: DnsQuery, rcode: number): Buffer {

@@ -1,11 +1,15 @@
 import { hostname } from 'node:os';
 import { blockedLookupsPath } from '../../protocols/blocked-names.ts';
 import { componentTable } from '../../protocols/components.ts';
+import { type FailedLookup, failedLookupsPath } from '../../protocols/failed-lookups.ts';
 import { createHttpServer, HttpError, type HttpServer } from '../../support/http/server.ts';
 import type { Logger } from '../../support/logging/logger.ts';
+import { parseSearchDomains } from '../../support/net/resolv-conf.ts';
 import { splitAddress } from '../../support/net/server-address.ts';
 import { toRecordName, type Zone } from './answer.ts';
+import { selectFailedLookups } from './failed-lookups.ts';
 import type { RecordMap } from './generator.ts';
+import { readSystemResolvConf } from './resolv-conf.ts';
 import { getActiveResolvers } from './system-resolvers.ts';
 
 /** The HTTP API of Mesos-DNS. Source: its HTTP interface page, and recorded responses of the upstream server. */
@@ -75,7 +79,20 @@ export function createHttpApi(zone: (client?: string) => Zone, log: Logger): Htt
         path: new RegExp(`^${blockedLookupsPath}$`),
         handler: () => ({ status: 200, body: zone().blocklist?.listLookups() ?? [] }),
       },
+      {
+        method: 'GET',
+        path: new RegExp(`^${failedLookupsPath}$`),
+        handler: () => ({ status: 200, body: listFailedLookups(zone()) }),
+      },
     ],
+  });
+}
+
+function listFailedLookups({ history, records }: Zone): FailedLookup[] {
+  return selectFailedLookups(history?.list() ?? [], {
+    searchDomains: parseSearchDomains(readSystemResolvConf()),
+    hostname: hostname().toLowerCase(),
+    hasAddress: (name) => records.A.has(toRecordName(name)),
   });
 }
 

@@ -33,6 +33,7 @@ import { generateRecords, joinHostPort, type Records } from './generator.ts';
 import { createHostCache, type HostCache } from './host-cache.ts';
 import { createHostsWriter } from './hosts-file.ts';
 import { createHttpApi } from './http-api.ts';
+import { createLookupHistory, type LookupHistory } from './lookup-history.ts';
 import { createStateLoader, type LoadState } from './master-state.ts';
 import { listRunningTasks } from './running-tasks.ts';
 import type { MesosState } from './state.ts';
@@ -85,6 +86,7 @@ interface Server {
   /** The records for the host machine, with the addresses that Marathon reports first. Usually they are the same. */
   machineRecords: Records | undefined;
   readonly blocklist: Blocklist;
+  readonly history: LookupHistory;
   /** The masters as `ip:port`, with the leader first. */
   masters: readonly string[];
   /** Whether ZooKeeper says that nobody leads. */
@@ -129,6 +131,7 @@ function startServer(context: ServiceContext, config: MesosDnsConfig): RunningSe
     zone: undefined,
     machineRecords: undefined,
     blocklist: createBlocklist(readServerSettings(context.env).blockedNames ?? [], context),
+    history: createLookupHistory(clock),
     masters: config.Masters,
     leaderless: config.Zk !== '',
     recordSources: undefined,
@@ -250,14 +253,14 @@ async function loadStateAndUpdateZone(server: Server): Promise<void> {
 }
 
 function updateZone(server: Server, state: MesosState, masters: string): void {
-  const { context, config, blocklist, writeHosts } = server;
+  const { context, config, blocklist, history, writeHosts } = server;
   server.stale = false;
   server.recordSources = { state, masters };
   const { extraNames, gateway } = readServerSettings(context.env);
   const clusterState = gateway === undefined ? state : preferClusterAddresses(state, gateway);
   const records = buildRecords(server, clusterState);
   server.machineRecords = clusterState === state ? records : buildRecords(server, state);
-  server.zone = { config, records, serial: computeSerial(context.clock), extraNames, blocklist };
+  server.zone = { config, records, serial: computeSerial(context.clock), extraNames, blocklist, history };
   writeHosts(records);
   context.log.debug('records made', { names: records.A.size, services: records.SRV.size });
 }

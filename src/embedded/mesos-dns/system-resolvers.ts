@@ -1,9 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { valueOr } from '../../support/errors.ts';
 import { parseNameservers } from '../../support/net/resolv-conf.ts';
 import type { Zone } from './answer.ts';
+import { readSystemResolvConf } from './resolv-conf.ts';
 
 type Interfaces = Readonly<Record<string, readonly { address: string; scopeid?: number | undefined }[] | undefined>>;
 
@@ -11,7 +11,7 @@ type Interfaces = Readonly<Record<string, readonly { address: string; scopeid?: 
 export function getActiveResolvers(zone: Zone): string[] {
   const { ExternalOn, Resolvers } = zone.config;
   if (!ExternalOn || Resolvers.length > 0) return Resolvers;
-  const text = valueOr(() => readFileSync('/etc/resolv.conf', 'utf8'), '');
+  const text = readSystemResolvConf();
   return parseSystemResolvers(text, zone, () => valueOr(networkInterfaces, {}));
 }
 

@@ -13,11 +13,12 @@ import { createStreamSplitter, frameMessage } from '../../../src/embedded/mesos-
 import type { RunningService } from '../../../src/embedded/service.ts';
 import { unblockOptionCode } from '../../../src/protocols/blocked-names.ts';
 import { queryDns } from '../../../src/protocols/dns-query.ts';
+import { failedLookupsPath } from '../../../src/protocols/failed-lookups.ts';
 import { encodeMasterInfo, toMasterInfo } from '../../../src/protocols/mesos/leader.ts';
 import { encodeServerSettings } from '../../../src/protocols/server-settings.ts';
 import { createZooKeeperClient } from '../../../src/protocols/zookeeper/client.ts';
 import { createContender } from '../../../src/protocols/zookeeper/group.ts';
-import { httpCall } from '../../../src/support/http/client.ts';
+import { httpCall, httpJson } from '../../../src/support/http/client.ts';
 import { createHttpServer } from '../../../src/support/http/server.ts';
 import { noLogger } from '../../../src/support/logging/logger.ts';
 import { createNetwork } from '../../../src/support/net/network.ts';
@@ -106,7 +107,11 @@ interface Started {
   resolver: Resolver;
 }
 
-async function mesosDns(settings: object, env: Record<string, string> = {}): Promise<Started> {
+async function mesosDns(
+  settings: object,
+  env: Record<string, string> = {},
+  network = createNetwork(),
+): Promise<Started> {
   const folder = mkdtempSync(join(tmpdir(), 'mesos-dns-'));
   cleanUps.push(() => rmSync(folder, { recursive: true }));
   const [dns, http] = (await freePorts(2)) as [number, number];
@@ -120,7 +125,6 @@ async function mesosDns(settings: object, env: Record<string, string> = {}): Pro
     ttl: 1,
   };
   writeFileSync(file, JSON.stringify({ refreshSeconds: 1, externalOn: false, ...defaults, ...settings }));
-  const network = createNetwork();
   cleanUps.push(() => network.close());
   const service = await start({
     argv: [`-config=${file}`],
@@ -442,5 +446,62 @@ describe('Mesos-DNS on a real ZooKeeper', withUpstreamZooKeeper(), () => {
     await first.close();
     await eventually(async () => expect(await resolver.resolve4('leader.mesos')).toEqual(['127.0.0.2']));
     expect(await resolver.resolve4('master.mesos')).toEqual(['127.0.0.2']);
+  });
+});
+
+describe('the list of failed look-ups', () => {
+  async function startServer(settings: object = {}, network = createNetwork()) {
+    const master = await fakeMaster({});
+    master.answer = stateOf(`127.0.0.1:${master.port}`);
+    const env = encodeServerSettings({ blockedNames: ['blocked.test'] });
+    const { service, dns, http } = await mesosDns({ masters: [`127.0.0.1:${master.port}`], ...settings }, env, network);
+    await service.ready;
+    const query = (name: string, type: dnsPacket.RecordType = 'A', options: Parameters<typeof queryDns>[2] = {}) =>
+      queryDns({ host: '127.0.0.1', port: dns }, { name, type }, { transport: 'udp', ...options });
+    return { dns, query, list: () => httpJson(`http://127.0.0.1:${http}${failedLookupsPath}`, {}) };
+  }
+
+  it('has unknown names and those that could not be forwarded', async () => {
+    const upstream = await startServer({ domain: 'corp' });
+    const { query, list } = await startServer({ externalOn: true, resolvers: [`127.0.0.1:${upstream.dns}`] });
+    const failing = ['db.marathon.mesos', 'db.corp', 'refused.test'];
+    for (const name of [...failing, 'leader.mesos', 'leader.corp']) await query(name.toUpperCase());
+    const expected = failing.map((name) => ({ name, client: '127.0.0.1', lastAt: expect.any(Number) }));
+    expect((await list()).json).toEqual(expected);
+  });
+
+  it('has the names for which no resolver was reached', async () => {
+    const [port] = await freePorts(1);
+    const { query, list } = await startServer({ externalOn: true, resolvers: [`127.0.0.1:${port}`] });
+    await query('db.test');
+    expect((await list()).json).toMatchObject([{ name: 'db.test' }]);
+  });
+
+  it("leaves out other types, blocked names and devcluster's own queries", async () => {
+    const { query, list } = await startServer();
+    for (const type of ['AAAA', 'PTR', 'SRV'] as const) await query('db.test', type);
+    await query('blocked.test');
+    await query('blocked.test', 'A', { optionCode: unblockOptionCode });
+    await query('probe.mesos', 'A', { transport: 'tcp' });
+    expect((await list()).json).toEqual([]);
+  });
+
+  it('is refused to other users', async () => {
+    let isOwner = false;
+    const { list } = await startServer(
+      {},
+      createNetwork(undefined, async () => isOwner),
+    );
+    await expect(list()).rejects.toThrow();
+    isOwner = true;
+    expect((await list()).status).toBe(200);
+  });
+
+  it('needs the credentials of an opened cluster', async () => {
+    const { list } = await startServer(
+      {},
+      createNetwork(undefined, undefined, undefined, { user: 'me', password: 'secret' }),
+    );
+    expect((await list()).status).toBe(401);
   });
 });
