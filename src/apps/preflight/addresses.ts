@@ -8,7 +8,7 @@ import { dcosDomain, listLabelledPorts, type Vip } from '../../protocols/vips.ts
 import { adaptCommands } from '../../support/command-lines.ts';
 import { checkBlocklist, describeBlocking } from './blocked.ts';
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
-import { createFinding, describeFix, patch, setting } from './findings.ts';
+import { createFinding, describeFix, manualEditRemedy, patch, setting } from './findings.ts';
 import { dcosPlatform } from './roles.ts';
 import { balancerId, balancerSetting, servicesOf } from './routing.ts';
 import { createServiceFinder, indexTaskNames } from './service-names.ts';
@@ -147,7 +147,10 @@ function judgeClusterPort({ host, port }: Address, { ports, network }: LocalClus
   if (!actualPort || actualPort === port || !host.endsWith(`.${network.domain}`) || host.startsWith('slave.'))
     return undefined;
   if (!network.fixedPorts?.includes(port ?? 0)) return undefined;
-  return { problem: `the cluster's ${name} has moved from port ${port} to ${actualPort}` };
+  return {
+    problem: `the cluster's ${name} has moved from port ${port} to ${actualPort}`,
+    remedy: `Use ${host}:${actualPort}. ${manualEditRemedy}`,
+  };
 }
 
 /** The samples and the catalog's entries are deployed after the check. */

@@ -5,7 +5,7 @@ import { validateAttributeValue } from '../../protocols/mesos/attributes.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { limitInstances, listFixedPorts } from './demand.ts';
-import { createFinding, describeFix, itemPath, patch } from './findings.ts';
+import { createFinding, describeFix, itemPath, manualEditRemedy, patch } from './findings.ts';
 import type { AgentNode } from './nodes.ts';
 import { guessMatches } from './sample-values.ts';
 import type { Finding, Fix, Workload } from './types.ts';
@@ -82,7 +82,8 @@ export function checkPatterns(workload: Workload): Finding[] {
     const patternProblem = operator.endsWith('LIKE') ? findPatternProblem(pattern) : undefined;
     if (!patternProblem) return [];
     const problem = `its pattern ${patternProblem.reason}`;
-    return [createFinding(workload, { kind: 'constraint', field: pathOf(workload, constraint), problem })];
+    const remedy = `Rewrite the pattern without that, such as \`a|b\` for a list of values. ${manualEditRemedy}`;
+    return [createFinding(workload, { kind: 'constraint', field: pathOf(workload, constraint), problem, remedy })];
   });
 }
 

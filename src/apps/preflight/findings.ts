@@ -22,9 +22,12 @@ export function itemPath(list: string, selector: string): string {
   return /[[\]"]/.test(selector) ? `${list}[${JSON.stringify(selector)}]` : `${list}[${selector}]`;
 }
 
+/** Says where to make an edit that has no automatic fix. */
+export const manualEditRemedy = 'Correct the definition, or change the field with `patches` in devcluster.yml.';
+
 export function describeFix(fix: Fix | undefined, app: string): string {
   if (fix?.type === 'patch') return `Add \`${formatInline({ app, ...fix.edits })}\` to \`patches\` in devcluster.yml.`;
-  if (fix?.type !== 'setting') return 'Correct the definition, or change the field with `patches` in devcluster.yml.';
+  if (fix?.type !== 'setting') return manualEditRemedy;
   const [key, ...inner] = fix.path;
   const value = inner.reduceRight((nested, name) => ({ [name]: nested }), fix.value);
   const ifPresent = isObject(value) ? ` (merge it if \`${key}\` exists)` : '';

@@ -6,7 +6,7 @@ import { listBalancerServices } from '../../protocols/marathon-lb/services.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { groupBy } from '../../support/values/group-by.ts';
 import { type FixedPort, limitInstances, listFixedPorts } from './demand.ts';
-import { createFinding, describeFix, patch, setting } from './findings.ts';
+import { createFinding, describeFix, manualEditRemedy, patch, setting } from './findings.ts';
 import type { AgentNode } from './nodes.ts';
 import type { Finding, LocalCluster, Workload } from './types.ts';
 import { appOf } from './workloads.ts';
@@ -101,8 +101,10 @@ function checkBalancerYields({ workload, port, field }: Omit<Claim, 'release'>):
   if (!isBalancerPort || listFixedPorts(workload).some((fixed) => fixed.port === port)) return [];
   const isDeclared = appOf(workload)?.portDefinitions?.some((each) => each.port === port);
   const problem = `the load balancer listens on port ${port} unless an app requires it in portDefinitions`;
-  const fix = isDeclared ? patch({ set: { requirePorts: true } }) : undefined;
-  return [createFinding(workload, { kind: 'port', field, problem, fix })];
+  const solution = isDeclared
+    ? { fix: patch({ set: { requirePorts: true } }) }
+    : { remedy: `Add {"port": ${port}} to \`portDefinitions\`, and set \`requirePorts\` to true. ${manualEditRemedy}` };
+  return [createFinding(workload, { kind: 'port', field, problem, ...solution })];
 }
 
 /** Reports a port on which one of the cluster's own services listens. */
@@ -118,7 +120,12 @@ export function checkPortIsFree(
   if (name === undefined) return [];
   const details = { kind: 'port', field, problem: `the cluster's ${name} listens on port ${port}` } as const;
   // Resolvers expect DNS at its standard port.
-  if (name === 'dns') return [createFinding(workload, { ...details, fix: release && patch(release) })];
+  if (name === 'dns') {
+    const solution = release
+      ? { fix: patch(release) }
+      : { remedy: `Use a port other than ${port}. ${manualEditRemedy}` };
+    return [createFinding(workload, { ...details, ...solution })];
+  }
   const move = setting(['ports', name], standardPorts[name] + 10_000);
   const keepFree = setting(['network', 'fixedPorts'], [port]);
   const remedy = adaptCommands`Add \`ports: {${name}: ${standardPorts[name] + 10_000}}\` to devcluster.yml (merge it if \`ports\` exists), and ${port} to \`network.fixedPorts\`. Then run \`devcluster down --keep-data\` and \`devcluster up\`.`;

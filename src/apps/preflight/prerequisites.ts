@@ -90,7 +90,11 @@ function checkUri(workload: Workload, { uri, list }: Uri, missing: Prerequisites
   if (!isRemoteLogin && !isMissingFile) return [];
   const field = itemPath(list, list === 'uris' ? uri : `uri=${uri}`);
   const problem = isLogin ? 'it fetches a registry login from production' : `nodes have no file ${path}`;
-  return [createFinding(workload, { kind: 'uri', field, problem, fix: patch({ remove: [field] }) })];
+  const fix = patch({ remove: [field] });
+  const alternative = isLogin ? '' : ' If the app needs the file, correct its path or use an http URL instead.';
+  return [
+    createFinding(workload, { kind: 'uri', field, problem, fix, remedy: describeFix(fix, workload.id) + alternative }),
+  ];
 }
 
 /** Finds the Docker parameters that the embedded agent rejects or ignores. */

@@ -1,10 +1,12 @@
 /** Checks the labels by which production routes traffic to an app: those of marathon-lb, and DC/OS' VIPs. */
 
-import { listUnsupportedLabels } from '../../protocols/marathon-lb/labels.ts';
+import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
+import { findMistakenPart, listUnsupportedLabels } from '../../protocols/marathon-lb/labels.ts';
 import {
   type BalancerService,
   listBalancerServices,
   listDeadVirtualHosts,
+  listServicePorts,
 } from '../../protocols/marathon-lb/services.ts';
 import { listLabelledPorts, listVipLabels, parseVip, planVips, type Vip } from '../../protocols/vips.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
@@ -70,17 +72,33 @@ export function checkBalancerLabels(
         kind: 'balancer',
         field: `labels.${label}`,
         problem: `the load balancer ignores it, because ${reason}`,
-        remedy: 'If the app depends on that label, deploy the real marathon-lb as /marathon-lb.',
+        remedy: `${describeLabelEdit(label)}If the app depends on that label, deploy the real marathon-lb as /marathon-lb.`,
       }),
     ),
   ];
 }
 
+/** Begins the remedy for an ignored label that looks like a mistake, which the upstream marathon-lb wouldn't cure. */
+function describeLabelEdit(label: string): string {
+  const part = findMistakenPart(label);
+  if (part === 'name') return "Correct the label's name, which has the form HAPROXY_0_VHOST, or remove it. ";
+  return part === 'value' ? "Correct the label's value, or remove it. " : '';
+}
+
 function checkVirtualHosts(workload: Workload): Finding[] {
   const app = appOf(workload);
-  const remedy = 'Correct the label, as in "HAPROXY_0_VHOST": "shop.example.com,www.example.com".';
-  return (app ? listDeadVirtualHosts(app) : []).map(({ label, problem }) =>
-    createFinding(workload, { kind: 'balancer', field: `labels.${label}`, problem, remedy }),
+  if (!app) return [];
+  const portList = usesHostNetwork(app) ? 'portDefinitions' : 'container.portMappings';
+  const remedies = {
+    NO_GROUP: 'Add the label "HAPROXY_GROUP": "external".',
+    NO_PORT:
+      listServicePorts(app).length === 0
+        ? `Add the port on which the app listens to \`${portList}\`.`
+        : `Rename the label after its port's position in \`${portList}\`: HAPROXY_0_VHOST is for the first port.`,
+    INVALID_NAME: 'Correct the label, as in "HAPROXY_0_VHOST": "shop.example.com,www.example.com".',
+  };
+  return listDeadVirtualHosts(app).map(({ label, code, problem }) =>
+    createFinding(workload, { kind: 'balancer', field: `labels.${label}`, problem, remedy: remedies[code] }),
   );
 }
 
@@ -145,10 +163,7 @@ export function checkVips(workloads: readonly Workload[], vips: readonly Vip[], 
         field: `labels of port ${index}`,
         problem: `nothing serves the VIP ${name}`,
       } as const;
-      if (route.via === 'none') {
-        const remedy = `That is because ${route.reason}. Patch its callers to use the app's Mesos-DNS name.`;
-        return [createFinding(workload, { ...details, remedy })];
-      }
+      if (route.via === 'none') return [createFinding(workload, { ...details, remedy: describeUnservedVip(route) })];
       const needsBalancer = route.via === 'balancer' && !config.loadBalancer;
       const fixes = [
         ...(config.platform === 'dcos' ? [] : [dcosPlatform]),
@@ -159,4 +174,12 @@ export function checkVips(workloads: readonly Workload[], vips: readonly Vip[], 
       return [...fixes.map((fix) => createFinding(workload, { ...details, fix })), ...portFindings];
     }),
   );
+}
+
+function describeUnservedVip({ code, reason }: Extract<Vip['route'], { via: 'none' }>): string {
+  const edit =
+    code === 'INVALID_LABEL'
+      ? 'Correct the label, as in "VIP_0": "/db:5432".'
+      : "Patch its callers to use the app's Mesos-DNS name.";
+  return `That is because ${reason}. ${edit}`;
 }

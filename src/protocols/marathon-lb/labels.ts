@@ -79,13 +79,22 @@ export function readLabel(labels: Labels, index: number, name: string): string |
   return value !== undefined && supportedLabels.get(name)?.(value) ? value : undefined;
 }
 
+const labelPattern = /^HAPROXY_(?:(\d+)_)?(.*)$/;
+
 export function listUnsupportedLabels(labels: Labels = {}): UnsupportedLabel[] {
   return Object.entries(labels).flatMap(([label, value]) => {
-    const [, index, name] = /^HAPROXY_(?:(\d+)_)?(.*)$/.exec(label) ?? [];
+    const [, index, name] = labelPattern.exec(label) ?? [];
     if (name === undefined || label === 'HAPROXY_GROUP') return [];
     const isValidValue = index === undefined ? undefined : supportedLabels.get(name);
     if (isValidValue?.(value)) return [];
     const fallback = isValidValue ? 'its value is not understood' : 'marathon-lb has no such label';
     return [{ label, reason: ignoreReasons.find(([names]) => names.test(name))?.[1] ?? fallback }];
   });
+}
+
+/** Says which part of an unsupported label is wrong; undefined if the label asks for a feature that is missing here. */
+export function findMistakenPart(label: string): 'name' | 'value' | undefined {
+  const [, index, name = ''] = labelPattern.exec(label) ?? [];
+  if (ignoreReasons.some(([names]) => names.test(name))) return undefined;
+  return index !== undefined && supportedLabels.has(name) ? 'value' : 'name';
 }

@@ -56,21 +56,27 @@ export function listServicePorts({ container, portDefinitions = [] }: BalancedAp
   return mappings.length > 0 ? mappings.map(({ servicePort }) => servicePort) : portDefinitions.map(({ port }) => port);
 }
 
+export interface DeadVirtualHost {
+  label: string;
+  code: 'NO_PORT' | 'NO_GROUP' | 'INVALID_NAME';
+  problem: string;
+}
+
 /** Finds the `HAPROXY_{n}_VHOST` labels that get no requests, or not all that they seem to ask for. */
-export function listDeadVirtualHosts(app: BalancedApp): { label: string; problem: string }[] {
+export function listDeadVirtualHosts(app: BalancedApp): DeadVirtualHost[] {
   const { labels = {} } = app;
-  const findProblem = (label: string, index: number) => {
+  const checkLabel = (label: string, index: number): DeadVirtualHost[] => {
     if (label !== labelKey(index, 'VHOST') || index >= listServicePorts(app).length)
-      return 'the app has no port with this number; ports are counted from 0';
+      return [{ label, code: 'NO_PORT', problem: 'the app has no port with this number; ports are counted from 0' }];
     if (labels.HAPROXY_GROUP === undefined && labels[labelKey(index, 'GROUP')] === undefined)
-      return 'it has no effect without the label HAPROXY_GROUP';
+      return [{ label, code: 'NO_GROUP', problem: 'it has no effect without the label HAPROXY_GROUP' }];
     const name = parseVirtualHosts(labels[label]).find((each) => !isHostName(each));
-    return name && `'${name}' is not a plain host name; wildcards, ports, URLs and non-ASCII letters aren't served`;
+    const problem = `'${name}' is not a plain host name; wildcards, ports, URLs and non-ASCII letters aren't served`;
+    return name ? [{ label, code: 'INVALID_NAME', problem }] : [];
   };
   return Object.keys(labels).flatMap((label) => {
     const index = /^HAPROXY_(\d+)_VHOST$/.exec(label)?.[1];
-    const problem = index && labels[label] && findProblem(label, Number(index));
-    return problem ? [{ label, problem }] : [];
+    return index && labels[label] ? checkLabel(label, Number(index)) : [];
   });
 }
 

@@ -181,3 +181,21 @@ describe('addresses', () => {
     expect(JSON.stringify(findings)).not.toContain('hunter2');
   });
 });
+
+const balanced = (labels: object, fields: object = {}) =>
+  app({ labels: { HAPROXY_GROUP: 'external', ...labels }, ...fields });
+
+it.each([
+  ['Add the label "HAPROXY_GROUP": "external"', app({ labels: { HAPROXY_0_VHOST: 'shop.test' } })],
+  ["Rename the label after its port's position", balanced({ HAPROXY_1_VHOST: 'shop.test' })],
+  ['listens to `portDefinitions`', balanced({ HAPROXY_0_VHOST: 'shop.test' }, { portDefinitions: [] })],
+  ["Correct the label's name", balanced({ HAPROXY_VHOST: 'shop.test' })],
+  ["Correct the label's value", balanced({ HAPROXY_0_MODE: 'htp' })],
+  ['as in "VIP_0": "/db:5432"', app({ portDefinitions: [{ port: 0, labels: { VIP_0: 'db' } }] })],
+  ['Add {"port": 80} to `portDefinitions`', app({ healthChecks: [{ protocol: 'TCP', port: 80 }] })],
+  ['Use a port other than 53', app({ healthChecks: [{ protocol: 'TCP', port: 53 }] })],
+  ['Use marathon.mesos:18080', app({ cmd: 'serve marathon.mesos:8080' })],
+])('names the edit in a remedy: %s', (edit, definition) => {
+  const config = { loadBalancer: true, ports: { marathon: 18_080 }, network: { fixedPorts: [8080] } };
+  expect(check([definition], config).map(({ remedy }) => remedy)).toContainEqual(expect.stringContaining(edit));
+});
