@@ -29,8 +29,14 @@ export interface TaskSelection {
   finished: boolean;
 }
 
-/** A task whose output is read. `isLive` tells whether Marathon lists it, if that is known. */
-export type FoundTask = { id: string; isLive?: boolean };
+/** A task whose output is read. */
+export interface FoundTask {
+  id: string;
+  /** Whether Marathon lists the task, if that is known. It lists a crashed task until its successor starts. */
+  isLive?: boolean;
+  /** The state with which Marathon lists the task. */
+  state?: LiveTask['state'];
+}
 
 /**
  * Returns a function that lists the tasks whose output to show for an app. These are the running tasks or, if none
@@ -57,7 +63,9 @@ export function createTaskFinder(
   };
   return async () => {
     const [live, state] = await Promise.all([liveTasks(marathon), fetchState()]);
-    const runningTasks = live.filter(({ appId }) => isWithin(appId, id)).map((task) => ({ id: task.id, isLive: true }));
+    const runningTasks = live
+      .filter(({ appId }) => isWithin(appId, id))
+      .map((task) => ({ id: task.id, isLive: true, state: task.state }));
     const idsToSkip = initiallyEndedIds;
     const endedTasks = [...state.frameworks, ...state.completed_frameworks]
       // A task may have ended since the state was fetched.

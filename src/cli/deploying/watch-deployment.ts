@@ -2,8 +2,7 @@ import { stat } from 'node:fs/promises';
 import { isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
 import { withoutIgnored } from '../../apps/source/ignored.ts';
 import type { ImageSource } from '../../apps/source/image.ts';
-import { createTaskFinder, isTaskOf } from '../../apps/tasks/app-tasks.ts';
-import { readTaskLogs } from '../../apps/tasks/logs.ts';
+import { isTaskOf } from '../../apps/tasks/app-tasks.ts';
 import { deployDefinitions } from '../../operations/deploy/deploy-definitions.ts';
 import { planDeployment, pushImages } from '../../operations/deploy/plan.ts';
 import type { Destination } from '../../operations/destination.ts';
@@ -16,13 +15,13 @@ import { isWithin } from '../../support/files/links.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { Context } from '../commands.ts';
 import { formatError } from '../failures/errors.ts';
-import { createTaskLinePrinter } from '../terminal/task-lines.ts';
 import { readDeployOptions } from './change-apps.ts';
 import { deployOnSave } from './deploy-on-save.ts';
 import { confirmChange } from './destination.ts';
 import { createImageCleaner } from './image-cleaner.ts';
 import { readPlanOptions } from './plan-options.ts';
 import { createSaveReporter, type SaveReport, type SaveReporter } from './save-report.ts';
+import { followOutput, type WatchedOutput } from './watch-output.ts';
 import {
   listImageInputs,
   resolveDefinitionPaths,
@@ -31,8 +30,6 @@ import {
   watchPlannedSources,
 } from './watched-sources.ts';
 
-/** How many lines of earlier output to show. */
-const earlierLines = 10;
 /** The errors of a Marathon or a Docker engine that is away, overloaded or out of disk space. */
 const temporaryErrors = ['SERVICE_UNREACHABLE', 'MARATHON_ERROR', 'NO_DOCKER'];
 
@@ -87,10 +84,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
 }
 
 /** The state that the deployments of `deploy --watch` share. */
-interface DeploymentWatch extends WatchedSources {
-  /** The apps and groups whose output is shown. */
-  followedApps: Set<string>;
-  shownTasks: Set<string>;
+interface DeploymentWatch extends WatchedSources, WatchedOutput {
   /** The latest change that was sent to Marathon. */
   submission?: Promise<unknown>;
   report: SaveReporter;
@@ -183,28 +177,13 @@ async function deployAgain(
     logsInstanceChanges: context.globals.verbose,
     titlePrefix: 'deploy ',
     onDeployed: report.onDeployed,
-    onSubmit: (submission) => (watch.submission = submission),
+    onSubmit(submission) {
+      watch.submission = submission;
+      watch.repeatFilter?.reset();
+    },
   });
   await report.onFinished(outcomes);
   // The next save doesn't wait for this. What fails is tried again after that save.
   if (destination.cluster) void watch.images.removeUnused(context.signal).catch(() => {});
   return outcomes.every((outcome) => !('state' in outcome) || outcome.state === 'success');
-}
-
-async function followOutput(
-  context: Context<'deploy'>,
-  destination: Destination,
-  { followedApps: apps, shownTasks }: DeploymentWatch,
-): Promise<void> {
-  const mesos = await destination.mesos().catch(() => undefined);
-  if (!mesos) return context.progress.warn(`${destination.name} doesn't say where its Mesos is, so no output is shown`);
-  const findAllTasks = createTaskFinder(destination.marathon, mesos, '/', { finished: false });
-  const preexistingTasks = new Set((await findAllTasks().catch(() => [])).map(({ id }) => id));
-  const tasks = async () => (await findAllTasks()).filter(({ id }) => [...apps].some((app) => isTaskOf(id, app)));
-  const tail = (id: string) => (preexistingTasks.has(id) ? earlierLines : undefined);
-  const options = { follow: true, streams: ['stdout', 'stderr'] as const, signal: context.signal, tasks, tail };
-  const printLines = createTaskLinePrinter(context, context.renderer.stdout);
-  const print: typeof printLines = (lines) => printLines(lines).then(() => void shownTasks.add(lines.taskId));
-  // Only the first round of reading can fail.
-  await retry(() => readTaskLogs(mesos, options, print), { signal: context.signal }).catch(() => {});
 }
