@@ -12,6 +12,7 @@ import { configSources, readConfiguration } from '../cluster/configuration.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readSecretSources } from '../deploying/destination.ts';
+import { chooseSuggestedApp } from '../status/suggested-app.ts';
 import type { CommandContext, Output } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';
 import { canPrompt, readSecretInput, runPrompts } from '../terminal/user-input.ts';
@@ -175,10 +176,12 @@ function findProjectDefinition({ cwd }: Context<'onboard'>): string | undefined 
   return projectNames.map((name) => join(cwd, name)).find((path) => existsSync(path));
 }
 
-/** Returns the id of a deployed app, preferring the user's own apps to the samples. */
+/** Returns the id of a deployed app, preferring the user's own apps. */
 async function findExampleApp(context: Context<'onboard'>): Promise<string | undefined> {
   const { marathon } = await openCluster(context);
   const ids = (await marathon.apps().catch(() => [])).map(({ id }) => id);
+  if (context.output.isTerminal) return chooseSuggestedApp(ids);
+  // A pipe keeps the line that scripts have always got.
   return ids.find((id) => !id.startsWith('/samples/')) ?? ids[0];
 }
 

@@ -10,6 +10,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import type { Output } from '../table/spec.ts';
 import { formatList } from '../terminal/table.ts';
 import { type AppUrls, formatAppUrls } from './app-urls.ts';
+import { chooseSuggestedApp } from './suggested-app.ts';
 import { formatAccessNotes, formatDiagnoses, formatEndpoints } from './text.ts';
 
 interface SummaryDetails {
@@ -40,7 +41,9 @@ export function formatUpSummary(
     removed.length > 0 ? [formatList('Removed:', removed, style.columns)] : [],
     formatDiagnoses(diagnoses, style),
   ];
-  const suggestions = suggestsCommands ? [style.bold('Try next:'), ...suggestCommands(result, apps[0])] : [];
+  // A pipe keeps the line that scripts have always got.
+  const suggestedApp = isTerminal ? chooseSuggestedApp(apps, listFailingApps(diagnoses)) : apps[0];
+  const suggestions = suggestsCommands ? [style.bold('Try next:'), ...suggestCommands(result, suggestedApp)] : [];
   const join = (...paragraphs: string[][]) =>
     paragraphs
       .map((lines) => lines.join('\n'))
@@ -64,6 +67,11 @@ function listChangedApps(deployed: readonly Deployed[]): { apps: string[]; remov
   const removed = outcomes.flatMap((each) => each.removed ?? []);
   const apps = outcomes.flatMap((each) => each.apps).filter((app) => !removed.includes(app));
   return { apps, removed };
+}
+
+/** Lists the apps whose tasks have run and failed. One that still waits for a node has no logs. */
+function listFailingApps(diagnoses: readonly Diagnosis[]): string[] {
+  return diagnoses.filter(({ kind }) => kind === 'ended' || kind === 'unhealthy').map(({ app }) => app);
 }
 
 function describeOutcome({ outcome, seconds }: UpResult, hasChangedApps: boolean): string {

@@ -1,5 +1,7 @@
 // What `status`, `up` and `deploy` say about a cluster and its apps.
+
 import { describe, expect, it } from 'vitest';
+import type { Diagnosis } from '../../../src/apps/diagnosis/diagnose.ts';
 import { reportDeployments } from '../../../src/cli/deploying/change-apps.ts';
 import { fetchAppUrls, formatAppUrls, withAppUrls } from '../../../src/cli/status/app-urls.ts';
 import { formatDiagnoses, formatStatus } from '../../../src/cli/status/text.ts';
@@ -112,11 +114,11 @@ describe('the summary of `up`', () => {
   /** @returns the lines, with one for all servers */
   async function summarize(
     fields: Partial<BringUpResult>,
-    { isTerminal = false, suggestsCommands = false, urls = {} } = {},
+    { isTerminal = false, suggestsCommands = false, urls = {}, diagnoses = [] as Diagnosis[] } = {},
   ) {
     record ??= await createRecord('http://127.0.0.1:1');
     const result = { record, runtime: {}, leaders: {}, outcome: 'unchanged', seconds: 1, deployed: [], ...fields };
-    return formatUpSummary(result as BringUpResult, { diagnoses: [], urls, suggestsCommands }, { style, isTerminal })
+    return formatUpSummary(result as BringUpResult, { diagnoses, urls, suggestsCommands }, { style, isTerminal })
       .replace(/(^ {2}[A-Z].* {2}(http|127).*\n)*^ {2}ZooKeeper.*/m, 'SERVERS')
       .split('\n');
   }
@@ -129,6 +131,21 @@ describe('the summary of `up`', () => {
       "Cluster 'test' is ready; only apps were changed (1.00 s)",
       ...[engine, '', 'SERVERS', '', '  Apps: /web, /db', '', '  /web  http://web/', '', '  Removed: /old'],
     ]);
+  });
+
+  it.each([
+    [true, ['/samples', '/catalog/postgres', '/web'], '/web'],
+    [true, ['/catalog/postgres', '/samples'], '/samples'],
+    [false, ['/catalog/postgres', '/web'], '/catalog/postgres'],
+  ])('suggests logs (terminal: %s) among %j of %s', async (isTerminal, apps, suggested) => {
+    const lines = await summarize({ deployed: [success(apps, [])] }, { isTerminal, suggestsCommands: true });
+    expect(lines).toContain(`  devcluster logs ${suggested}`);
+  });
+
+  it('suggests the logs of a failing app', async () => {
+    const diagnoses = [{ app: '/api', kind: 'ended', sentence: 'It crashes.' }] as Diagnosis[];
+    const lines = await summarize(changed, { isTerminal: true, suggestsCommands: true, diagnoses });
+    expect(lines).toContain('  devcluster logs /api');
   });
 
   it('begins with the apps in a terminal', async () => {
