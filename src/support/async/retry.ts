@@ -1,3 +1,4 @@
+import { toTimerDelay } from '../time/timer-limit.ts';
 import { createBackoff } from './backoff.ts';
 
 export interface RetryOptions {
@@ -43,7 +44,7 @@ export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
     const timer = setTimeout(() => {
       signal?.removeEventListener('abort', onAbort);
       resolve();
-    }, ms);
+    }, toTimerDelay(ms));
     signal?.addEventListener('abort', onAbort, { once: true });
   });
 }

@@ -16,6 +16,7 @@ import { closeIdleConnections, findKnownServer, knownServersAgent, recordSocketU
 import { createConnectError } from '../net/network.ts';
 import type { Credentials } from '../secrets/credentials.ts';
 import { formatSeconds } from '../time/format-seconds.ts';
+import { toTimerDelay } from '../time/timer-limit.ts';
 import { routeThroughProxy } from './forward-proxy.ts';
 
 export interface HttpCall {
@@ -225,5 +226,8 @@ function protocolOf(agent: Agent): string | undefined {
 function startTimeout(stream: ClientRequest | IncomingMessage, url: string, { timeoutMs }: HttpCall) {
   if (timeoutMs === undefined) return undefined;
   const message = `no answer from ${url} in ${formatSeconds(timeoutMs)}`;
-  return setTimeout(() => stream.destroy(Object.assign(new Error(message), { code: 'ETIMEDOUT' })), timeoutMs);
+  return setTimeout(
+    () => stream.destroy(Object.assign(new Error(message), { code: 'ETIMEDOUT' })),
+    toTimerDelay(timeoutMs),
+  );
 }
