@@ -119,7 +119,7 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
     const watch = typist.start('exec devcluster deploy --watch tracing.json');
     await watch.sees('frame-3');
     writeFileSync(flag, '');
-    await watch.sees(/error: The deployment of \/tracing fails:.*hint: /s);
+    await watch.sees(/^(?=.*same output 1 more time).*error: The deployment of \/tracing fails:.*hint: /s);
     watch.type(ctrlC);
     const screen = await typist.finish(watch, 130);
     await workspace.run('remove', '/tracing', '--force', '--yes', '--json').json();

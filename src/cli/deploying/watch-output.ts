@@ -42,7 +42,7 @@ export async function followOutput(
   const printLines = createTaskLinePrinter(context, context.renderer.stdout);
   const print: typeof printLines = (lines) => printLines(lines).then(() => void watch.shownTasks.add(lines.taskId));
   const reportRepeat = (taskId: string, count: number) => {
-    const text = `(ended with the same output as above; ${count} ${count === 1 ? 'repeat' : 'repeats'} so far)`;
+    const text = `(same output ${count} more ${count === 1 ? 'time' : 'times'})`;
     if (!signal.aborted) printLines({ taskId, stream: 'stdout', lines: [output.style.dim(text)] }).catch(() => {});
   };
   const hasEnded = (id: string) => !liveTasks.has(id);
