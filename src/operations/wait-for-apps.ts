@@ -1,7 +1,9 @@
 import { defaultStayUpMs, lacksHealthCheck, listTasks } from '../apps/deployments/stay-up.ts';
 import type { MarathonResponses } from '../apps/diagnosis/cause.ts';
 import { type Diagnosis, diagnoseApps } from '../apps/diagnosis/diagnose.ts';
+import { addObservations, withoutEarlyRemedies } from '../apps/diagnosis/explain.ts';
 import { fetchMarathonState } from '../apps/diagnosis/fetch.ts';
+import { formatReason } from '../apps/diagnosis/text.ts';
 import { listServingInstances, listServingTasks } from '../apps/tasks/serving.ts';
 import { fetchLiveTaskIds } from '../cluster/access/live-tasks.ts';
 import type { OpenCluster } from '../cluster/context.ts';
@@ -61,9 +63,36 @@ export async function waitForApps(
   if (cluster.record.plan.endpoints.marathon.length === 0) return 0;
   const startedAt = performance.now();
   const missing = await pollApps(context, cluster, startedAt + (timeoutSeconds - cluster.seconds) * 1000);
-  for (const { id, diagnosis } of missing)
-    context.progress.warn(`${id} is not back: ${diagnosis?.sentence ?? 'its tasks have not started again yet'}`);
+  const diagnoses = await inspectFailingTasks(
+    context,
+    cluster,
+    missing.flatMap(({ diagnosis }) => diagnosis ?? []),
+  );
+  for (const { id } of missing) {
+    const diagnosis = diagnoses.find(({ app }) => app === id);
+    context.progress.warn(
+      `${id} is not back: ${diagnosis ? formatReason(diagnosis) : 'its tasks have not started again yet'}`,
+    );
+  }
   return (performance.now() - startedAt) / 1000;
+}
+
+/** Adds observations to the diagnoses, unless that takes long. */
+async function inspectFailingTasks(
+  context: OperationContext,
+  cluster: StartedCluster,
+  diagnoses: Diagnosis[],
+): Promise<Diagnosis[]> {
+  if (diagnoses.length === 0) return [];
+  const destination = createClusterDestination(context, cluster);
+  const evidence = createDestinationEvidence(destination, { detail: context.progress.detail });
+  const inspect = async () =>
+    (await addObservations(await fetchMarathonState(destination.marathon), diagnoses, evidence)).map(
+      withoutEarlyRemedies,
+    );
+  return withDeadline(inspect(), performance.now() + graceMs, () => new Error("The inspection wasn't done in time"))
+    .catch(fallBackTo(diagnoses))
+    .finally(evidence.close);
 }
 
 /** @returns the apps that are missing in the end */

@@ -4,6 +4,12 @@ const listeners = new Set<(error: unknown) => void>();
 
 export function publishIgnoredError(error: unknown): void {
   for (const listener of listeners) listener(error);
+  const isProgrammingError = [TypeError, RangeError, ReferenceError].some((type) => error instanceof type);
+  // The project's tests set this variable. The error is thrown where no `catch` can hide it.
+  if (isProgrammingError && process.env.DEVCLUSTER_TEST_STRICT)
+    queueMicrotask(() => {
+      throw error;
+    });
 }
 
 /** Returns a handler for `catch` that publishes the error, and continues with `fallback`. */

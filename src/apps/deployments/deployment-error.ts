@@ -1,11 +1,13 @@
 // The error of a deployment that failed or timed out, with its diagnoses and its hint.
 import { DevclusterError } from '../../support/errors.ts';
+import { condenseStackTrace } from '../../support/text/stack-trace.ts';
 import { chooseWording, nameStatusCommand } from '../../support/wording.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { listObservationTexts } from '../diagnosis/text.ts';
 import { hintOnFindings } from './dead-end.ts';
 import type { DeploymentState, DeploymentWaitOptions } from './deployment-state.ts';
 import type { FailedTask } from './failed-task.ts';
-import { type EarlierTasks, hintOnFailure } from './failure-hint.ts';
+import { type EarlierTasks, hintOnFailure, hintOnLogs } from './failure-hint.ts';
 import type { FailureCode } from './verdict.ts';
 
 /** The `details` of the error of a deployment that failed or timed out. */
@@ -44,20 +46,24 @@ export function createDeploymentError(
   const isImpossible = explanations.some(({ blocks }) => blocks === 'placement');
   const timeoutText = isImpossible ? "can't succeed" : `is not done after ${Math.round(timeoutMs / 100) / 10} s`;
   const what = code === 'DEPLOYMENT_TIMEOUT' ? timeoutText : 'fails';
-  const lines = diagnoses.flatMap((diagnosis) => [
-    `${diagnosis.app}: ${diagnosis.sentence}`,
-    // A single line is already part of the sentence.
-    ...(diagnosis.kind === 'ended' && diagnosis.lines.length > 1 ? diagnosis.lines.map((line) => `  ${line}`) : []),
-  ]);
+  const lines = diagnoses.map(formatDiagnosis);
   // A crash-looping app may happen to be running at the deadline and have no diagnosis, so name its last failure.
   if (lines.length === 0 && failedTask) lines.push(failedTask.what);
   const message = `The deployment of ${names} ${what}${lines.length > 0 ? `:\n${lines.join('\n')}` : ''}`;
   const usualHint =
     code === 'DEPLOYMENT_TIMEOUT' ? hintOnTimeout(hasResponded, options) : hintOnFailure(diagnoses, earlierTasks);
+  const hint = explanations.length > 0 ? hintOnFindings(explanations, diagnoses) : usualHint;
   return new DevclusterError('deployment', code, message, {
-    hint: explanations.length > 0 ? hintOnFindings(explanations, diagnoses) : usualHint,
+    hint: [hint, hasResponded && hintOnLogs(diagnoses)].filter(Boolean).join('\n'),
     details: { ...details, ...logOf(diagnoses) },
   });
+}
+
+function formatDiagnosis(diagnosis: Diagnosis): string {
+  const { app, sentence, observations } = diagnosis;
+  // A single line is already part of the sentence.
+  const output = diagnosis.kind === 'ended' && diagnosis.lines.length > 1 ? condenseStackTrace(diagnosis.lines) : [];
+  return [`${app}: ${sentence}`, ...output, ...listObservationTexts(observations)].join('\n  ');
 }
 
 function hintOnTimeout(hasResponded: boolean, options: DeploymentWaitOptions): string {

@@ -4,6 +4,7 @@ import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import type { Diagnosis, Evidence } from '../diagnosis/diagnose.ts';
 import type { Finding } from '../preflight/types.ts';
 import type { DeploymentProgress } from './events.ts';
+import type { Explainer } from './explainer.ts';
 import type { AppCheck } from './verdict.ts';
 
 /** What must be verified before a deployment counts as done. */
@@ -30,6 +31,8 @@ export interface DeploymentWaitOptions {
   verification?: DeploymentVerification;
   /** Called with the reasons why apps don't run yet, a sentence each. */
   onProgress: (text: string, diagnosis?: Diagnosis) => void;
+  /** Called after a success with what looks wrong all the same. */
+  onWarning?: (text: string) => void;
   /** Called when an instance changes or a step is done, with the numbers of running and healthy instances. */
   onInstance?: (text: string, summary: string) => void;
   /** Returns how many processes compete for each core. By default, the machine's load is read. */
@@ -59,6 +62,5 @@ export interface DeploymentState {
   hasResponded: boolean;
   /** All findings of the preflight check, once it has run. */
   findings?: Finding[] | undefined;
-  /** The keys of the diagnoses that were passed to `onProgress`. */
-  reported: Set<string>;
+  explainer: Explainer;
 }

@@ -12,6 +12,7 @@ import { fallBackTo } from '../../support/ignored-errors.ts';
 import { createDeploymentError } from './deployment-error.ts';
 import type { DeploymentState, DeploymentWaitOptions } from './deployment-state.ts';
 import { type DeploymentEnd, type EventWatch, followDeployment, listStoppedApps, watchEvents } from './events.ts';
+import { createExplainer } from './explainer.ts';
 import type { FailedTask } from './failed-task.ts';
 import { type EarlierTasks, findEarlierTasks } from './failure-hint.ts';
 import { observeUntilDecided } from './observe.ts';
@@ -101,7 +102,7 @@ async function trackDeployment(wait: Wait, events: EventWatch, result: Deploymen
     isOurs,
     progress,
     hasResponded: true,
-    reported: new Set(),
+    explainer: createExplainer({ result, progress, options, signal }),
   };
 }
 
@@ -115,6 +116,7 @@ export async function finishDeployment(state: DeploymentState, end: DeploymentEn
   const { verification } = state.options;
   if (end.state === 'success' && verification && !verification.mayEnd)
     await waitForGoal(state, { end, stayUpMs: verification.stayUpMs });
+  if (end.state === 'success') for (const warning of state.explainer.listWarnings()) state.options.onWarning?.(warning);
   const { deploymentId: id, version } = state.result;
   const seconds = Math.round((performance.now() - state.startedAt) / 10) / 100;
   const { failedTask } = state.progress;
@@ -137,11 +139,16 @@ export function withinTimeout<T>(state: DeploymentState, work: Promise<T>): Prom
 
 /** Throws the deployment's error. Every wait that fails or times out ends here. */
 async function failDeployment(state: DeploymentState, code: FailureCode): Promise<never> {
-  const earlierTasks = code === 'DEPLOYMENT_FAILED' ? await fetchEarlierTasks(state) : undefined;
+  const { lastCheck, hasResponded } = state;
+  const [diagnoses, earlierTasks] = await Promise.all([
+    state.explainer.explainFailure(lastCheck),
+    code === 'DEPLOYMENT_FAILED' ? fetchEarlierTasks(state) : undefined,
+  ]);
   state.signal.throwIfAborted();
   // A check that is still running must not report anything after the error.
   state.close();
-  throw createDeploymentError(code, state, earlierTasks);
+  const explained = { ...state, hasResponded, ...(lastCheck && { lastCheck: { ...lastCheck, diagnoses } }) };
+  throw createDeploymentError(code, explained, earlierTasks);
 }
 
 async function fetchEarlierTasks(state: DeploymentState): Promise<EarlierTasks | undefined> {

@@ -60,3 +60,16 @@ export function hintOnFailure(diagnoses: readonly Diagnosis[], earlierTasks: Ear
   const rollback = earlierTasks.canRollBack ? `, or ${goBack}` : '';
   return `Earlier tasks of ${failing.app} still run, and Marathon goes on trying. ${advice}${rollback}.`;
 }
+
+/** Names the logs of the app that fails, if it has had a task. */
+export function hintOnLogs(diagnoses: readonly Diagnosis[]): string | undefined {
+  const failing =
+    findFailingApp(diagnoses.filter(({ kind }) => kind === 'ended' || kind === 'unhealthy')) ??
+    diagnoses.find(({ kind, observations }) => kind === 'starting' && observations);
+  if (!failing) return undefined;
+  const logs = chooseWording({
+    cli: adaptCommands`devcluster logs ${failing.app}`,
+    library: `cluster.logs('${failing.app}')`,
+  });
+  return `\`${logs}\` has its output.`;
+}

@@ -6,7 +6,6 @@ import { diagnoseApps, type Evidence } from '../diagnosis/diagnose.ts';
 import { fetchMarathonState } from '../diagnosis/fetch.ts';
 import { findExplanations } from './dead-end.ts';
 import type { DeploymentState } from './deployment-state.ts';
-import { reportDiagnoses } from './report-diagnoses.ts';
 import { listTasks } from './stay-up.ts';
 import { type AppCheck, decideVerdict, type Goal, type Need, type Verdict } from './verdict.ts';
 
@@ -37,7 +36,8 @@ export async function observeUntilDecided(
     signal.throwIfAborted();
     state.lastCheck = check;
     verdict = decide(check);
-    reportDiagnoses(state, check, verdict);
+    // The error of a failed deployment has the diagnoses.
+    if (verdict.kind !== 'failed') state.explainer.report(check);
   }
   return verdict;
 }

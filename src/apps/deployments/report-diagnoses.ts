@@ -1,26 +1,50 @@
 // Tells the user, during the wait for a deployment, why its apps don't run yet.
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { usualStartMs } from '../diagnosis/stuck-tasks.ts';
+import { listObservationTexts } from '../diagnosis/text.ts';
 import type { DeploymentState } from './deployment-state.ts';
-import type { AppCheck, Verdict } from './verdict.ts';
 
-/** An instance that takes longer than this to start is reported, with what it waits for. */
-const usualStartMs = 5000;
+/** A program may write a new line every moment, so each app is quoted at most this often. */
+const quoteIntervalMs = 10_000;
+const quotingRules = ['error', 'last-lines'];
 
-/** Reports what a check has found. It is called after every check, with the verdict that followed from it. */
-export function reportDiagnoses(state: DeploymentState, check: AppCheck, verdict: Verdict): void {
-  // The error of a failed deployment has the diagnoses.
-  if (verdict.kind === 'failed') return;
-  for (const diagnosis of check.diagnoses) reportDiagnosis(state, diagnosis);
+/** Returns a function that passes what is new in a diagnosis to `onProgress`, unless it is part of a normal deployment. */
+export function createDiagnosisReporter({
+  result,
+  progress,
+  options,
+}: Pick<DeploymentState, 'result' | 'progress' | 'options'>): (diagnosis: Diagnosis) => void {
+  const reported = new Set<string>();
+  const lastQuotedAt = new Map<string, number>();
+  /** @param identity what has to change before the text is reported again */
+  const reportOnce = (diagnosis: Diagnosis, text: string, identity: string): boolean => {
+    const key = `${diagnosis.app} ${identity}`;
+    if (reported.has(key)) return false;
+    reported.add(key);
+    options.onProgress(`${diagnosis.app}: ${text}`, diagnosis);
+    return true;
+  };
+  return (diagnosis) => {
+    const { app, kind, sentence, observations = [] } = diagnosis;
+    const now = performance.now();
+    // It is normal that apps take a moment to start, and that they wait for their dependencies.
+    if (kind === 'starting' && observations.length === 0 && now - progress.lastStartMs < usualStartMs) return;
+    if (kind === 'held' && diagnosis.deployment === result.deploymentId) return;
+    reportOnce(
+      diagnosis,
+      sentence,
+      kind === 'ended' ? `${diagnosis.end} ${diagnosis.starts}` : withoutVaryingNumbers(sentence),
+    );
+    const quote = observations.find(({ rule }) => quotingRules.includes(rule));
+    const mayQuote = now - (lastQuotedAt.get(app) ?? -Infinity) >= quoteIntervalMs;
+    if (quote?.fact && mayQuote && reportOnce(diagnosis, quote.fact, quote.fact.replace(/\d+/g, '')))
+      lastQuotedAt.set(app, now);
+    for (const text of listObservationTexts(observations.filter((each) => each !== quote)))
+      reportOnce(diagnosis, text, withoutVaryingNumbers(text));
+  };
 }
 
-/** Passes each diagnosis to `onProgress` once, unless it is part of a normal deployment. */
-function reportDiagnosis({ result, progress, options, reported }: DeploymentState, diagnosis: Diagnosis): void {
-  const { app, kind, sentence } = diagnosis;
-  // It is normal that apps take a moment to start, and that they wait for their dependencies.
-  if (kind === 'starting' && performance.now() - progress.lastStartMs < usualStartMs) return;
-  if (kind === 'held' && diagnosis.deployment === result.deploymentId) return;
-  const key = `${app} ${kind} ${kind === 'ended' ? diagnosis.taskId : ''}`;
-  if (reported.has(key)) return;
-  reported.add(key);
-  options.onProgress(`${app}: ${sentence}`, diagnosis);
+/** Each task has other host ports, and each round of offers other counts. Neither makes a new reason. */
+function withoutVaryingNumbers(text: string): string {
+  return text.replace(/\b\d{5}\b| \(\d+ of \d+ nodes\)|\d+:\d\d:[\d.]+/g, '');
 }

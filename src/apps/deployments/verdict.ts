@@ -31,7 +31,7 @@ export interface AppCheck {
   eventsBefore: EventSummary;
 }
 
-export interface Observation {
+export interface WaitSnapshot {
   /** The time, on the clock of the goal's deadline. */
   now: number;
   events: EventSummary;
@@ -49,8 +49,8 @@ export type Verdict =
   | { kind: 'failed'; code: FailureCode }
   | { kind: 'pending'; needs: Need };
 
-export function decideVerdict(goal: Goal, observation: Observation): Verdict {
-  const { now, events, check } = observation;
+export function decideVerdict(goal: Goal, snapshot: WaitSnapshot): Verdict {
+  const { now, events, check } = snapshot;
   // Only a check can fail a deployment, so that the error has current diagnoses.
   if (check) {
     const code = findFatalErrorCode(check.diagnoses, check.explanations, goal.mayEnd);
@@ -58,7 +58,7 @@ export function decideVerdict(goal: Goal, observation: Observation): Verdict {
     if (now >= goal.deadline) return { kind: 'failed', code: 'DEPLOYMENT_TIMEOUT' };
   }
   if (goal.confirm) {
-    const needs = findUnmetNeed(observation, goal.confirm.stayUpMs);
+    const needs = findUnmetNeed(snapshot, goal.confirm.stayUpMs);
     return needs ? { kind: 'pending', needs } : { kind: 'done', end: goal.confirm.end };
   }
   // If the event stream broke, the final event may be lost.
@@ -67,7 +67,7 @@ export function decideVerdict(goal: Goal, observation: Observation): Verdict {
 }
 
 /** Returns undefined if all apps are healthy or have stayed up. */
-function findUnmetNeed({ events, check }: Observation, stayUpMs: number): Need | undefined {
+function findUnmetNeed({ events, check }: WaitSnapshot, stayUpMs: number): Need | undefined {
   if (!check) return 'check';
   if (!areAllRunning(check)) return 'change';
   if (!needsUptime(check.ours)) return undefined;

@@ -37,8 +37,8 @@ export interface Evidence {
   checkFailure?(taskId: string): Promise<string | undefined>;
   /** Lists the names that `network.blocked` has kept from resolving. */
   blockedLookups?(): Promise<readonly BlockedLookup[]>;
-  /** Lists the other names that haven't resolved. */
-  failedLookups?(): Promise<readonly FailedLookup[]>;
+  /** Lists the other names that haven't resolved for the tasks of a host. */
+  failedLookups?(host: string | undefined): Promise<readonly FailedLookup[]>;
   /** The domain of Mesos-DNS. */
   domain?: string | undefined;
   /** Asks a task's agent what it sees. It returns undefined for an agent that can't tell. */
@@ -49,6 +49,8 @@ export interface Evidence {
   secrets?: (() => Promise<readonly string[]>) | undefined;
   /** Is told of evidence that couldn't be gathered. */
   onFailure?(what: string, error: unknown): void;
+  /** Ends the inspections that are under way. */
+  close?(): void;
 }
 
 /** Reads one piece of evidence. A failure is reported, and leaves the diagnosis without that piece. */

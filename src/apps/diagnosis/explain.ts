@@ -29,7 +29,7 @@ export async function explainApps(
   return (await addObservations(responses, diagnoses, evidence)).map(withoutEarlyRemedies);
 }
 
-export function selectApps(responses: MarathonResponses, isSelected: (app: string) => boolean): MarathonResponses {
+function selectApps(responses: MarathonResponses, isSelected: (app: string) => boolean): MarathonResponses {
   const { apps, pods } = responses;
   return { ...responses, apps: apps.filter(({ id }) => isSelected(id)), pods: pods.filter(({ id }) => isSelected(id)) };
 }
@@ -57,13 +57,11 @@ export function addObservations(
   diagnoses: readonly Diagnosis[],
   evidence: Evidence,
 ): Promise<Diagnosis[]> {
-  let lookups: ReturnType<Required<Evidence>['failedLookups']> | undefined;
-  const sharedEvidence = { ...evidence, failedLookups: async () => (lookups ??= evidence.failedLookups?.()) ?? [] };
   return Promise.all(
     diagnoses.map(async (diagnosis, i) => {
       if (i >= maxObservedApps) return diagnosis;
       const observations = await gather(evidence, `the reasons of ${diagnosis.app}`, () =>
-        observe(responses, diagnosis, sharedEvidence),
+        observe(responses, diagnosis, evidence),
       );
       return observations?.length ? { ...diagnosis, observations } : diagnosis;
     }),
@@ -90,7 +88,7 @@ async function observe(responses: MarathonResponses, cause: Diagnosis, evidence:
 
   const [seen, lookups = [], storedSecrets = []] = await Promise.all([
     inspectTask(task, cause, evidence),
-    gather(evidence, 'the failed look-ups', () => evidence.failedLookups?.()),
+    gather(evidence, 'the failed look-ups', () => evidence.failedLookups?.(task.host)),
     evidence.secrets?.(),
   ]);
   const checkStatus = readCheckStatus(cause) ?? (await probeCheck(task, seen, evidence));

@@ -14,11 +14,11 @@ const lookupsTimeoutMs = 1000;
 export function createObservationSources(
   { nodes }: Pick<ClusterPlan, 'nodes'>,
   queryMesos: <T>(query: (client: MesosClient) => Promise<T>) => Promise<T | undefined>,
-  options: Pick<Evidence, 'onFailure'> & { signal?: AbortSignal | undefined },
+  options: Pick<Evidence, 'onFailure'> & { signal: AbortSignal },
 ): Pick<Evidence, 'inspect' | 'probe' | 'failedLookups'> {
   const { signal } = options;
   const fetchJson = async <T>(url: string, timeoutMs: number): Promise<T | undefined> => {
-    const { status, body } = await httpCall(url, { timeoutMs, ...(signal && { signal }) });
+    const { status, body } = await httpCall(url, { timeoutMs, signal });
     if (status === 404) return undefined;
     if (status !== 200) throw new Error(`${new URL(url).host} answered ${status}`);
     return JSON.parse(body.toString('utf8')) as T;
@@ -30,8 +30,12 @@ export function createObservationSources(
   return {
     inspect: (task, only) => queryAgent(taskInspectionPath, { task, ...(only && { only }) }),
     probe: (task, port, path) => queryAgent(taskProbePath, { task, port: String(port), path }),
-    async failedLookups() {
-      const servers = nodes.flatMap(servicesOf).filter(({ component }) => component === 'mesos-dns');
+    async failedLookups(host) {
+      const listServers = (node: (typeof nodes)[number]) =>
+        servicesOf(node).filter(({ component }) => component === 'mesos-dns');
+      // Only the nameserver that a task asks first sees all of its search, and so can leave out the search domains.
+      const own = nodes.filter(({ allocation }) => allocation.address === host).flatMap(listServers);
+      const servers = own.length > 0 ? own : nodes.flatMap(listServers);
       const lists = await Promise.all(
         servers.map(({ url }) =>
           gather(options, `the failed look-ups of ${url}`, () =>

@@ -11,8 +11,8 @@ import { readServerSettings } from '../../protocols/server-settings.ts';
 import { withDeadline } from '../../support/async/deadline.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
 import { httpCall } from '../../support/http/client.ts';
+import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { readCpuContention } from '../../support/time/cpu-contention.ts';
-import { exposeProgrammingError } from '../../support/tolerated-error.ts';
 import { fetchBlockedLookups } from '../blocked-lookups.ts';
 import { lastCheckFailure } from '../tasks/files.ts';
 import { lastTaskLines } from '../tasks/logs.ts';
@@ -50,8 +50,6 @@ type Nodes = Pick<ClusterPlan, 'nodes' | 'runtime'> & Partial<Pick<ClusterPlan, 
 export interface EvidenceOptions extends Pick<Evidence, 'secrets'> {
   /** Is given a sentence for each piece of evidence that couldn't be gathered, for --verbose. */
   detail?: ((text: string) => void) | undefined;
-  /** Ends the inspections that are under way. */
-  signal?: AbortSignal | undefined;
 }
 
 /**
@@ -70,7 +68,7 @@ export function createEvidence(
   mesos: () => Promise<MesosClient | undefined>,
   plan?: Nodes,
   lost?: LostNodes | FindLost,
-  { secrets, detail, signal }: EvidenceOptions = {},
+  { secrets, detail }: EvidenceOptions = {},
 ): Evidence {
   const findLost = typeof lost === 'function' ? lost : lost && (async () => lost);
   let clientPromise: Promise<MesosClient | undefined> | undefined;
@@ -81,9 +79,11 @@ export function createEvidence(
     return client && withDeadline(query(client), deadline, () => new Error("Mesos didn't answer in time"));
   };
   const fetchMasterState = () => queryMesos((client) => client.state());
+  const closed = new AbortController();
+  const { signal } = closed;
   const onFailure = (what: string, error: unknown) => {
-    exposeProgrammingError(error);
-    if (!signal?.aborted) detail?.(`The diagnosis lacks ${what}: ${messageOf(error)}`);
+    publishIgnoredError(error);
+    if (!signal.aborted) detail?.(`The diagnosis lacks ${what}: ${messageOf(error)}`);
   };
   return {
     // On a target, nothing is inspected.
@@ -91,6 +91,7 @@ export function createEvidence(
     domain: plan?.domain,
     secrets,
     onFailure,
+    close: () => closed.abort(),
     lines: async (taskId) => (await queryMesos((client) => lastTaskLines(client, taskId, outputLineCount))) ?? [],
     nodes: async () => listNodeCapacities((await fetchMasterState())?.slaves ?? []),
     async ends() {

@@ -1,3 +1,5 @@
+import { isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
+import { explainsTimeout } from '../../apps/deployments/strongest-evidence.ts';
 import { locksOf } from '../../apps/deployments/submit-when-unlocked.ts';
 import { mayHaveBeenProcessed } from '../../clients/http.ts';
 import { outageOf } from '../../cluster/status.ts';
@@ -55,6 +57,7 @@ async function explainOverload(error: unknown, context: CommandContext): Promise
   if (!(error instanceof DevclusterError) || error.message.includes('is overloaded')) return error;
   // Nodes that are down explain the error already.
   if ((error.details as { outage?: Outage } | undefined)?.outage) return error;
+  if (isFailedDeployment(error) && error.details?.troubles?.some(explainsTimeout)) return error;
   const isTimeout = error.kind === 'timeout' || ['DEPLOYMENT_TIMEOUT', 'SERVICE_UNREACHABLE'].includes(error.code);
   const findOverload = async () => {
     if (await usesTarget(context)) return undefined;

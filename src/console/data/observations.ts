@@ -68,8 +68,10 @@ export function createObservationSources(
       const result = task && (await probe(task.id, check.containerPort || check.port, check.path));
       return result && describeCheckFault(check, result);
     },
-    async failedLookups() {
-      const paths = listNodesWith('mesos-dns').map(({ name }) => `dns/${name}${failedLookupsPath}`);
+    async failedLookups(host) {
+      const nodes = listNodesWith('mesos-dns');
+      const own = nodes.filter(({ address }) => address === host);
+      const paths = (own.length > 0 ? own : nodes).map(({ name }) => `dns/${name}${failedLookupsPath}`);
       const lists = await Promise.all(paths.map((path) => fetchRecent<FailedLookup[]>(path, path)));
       return lists.flatMap((list) => list ?? []);
     },

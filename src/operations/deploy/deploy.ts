@@ -215,7 +215,7 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
   const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, logsInstanceChanges } = run.options;
   const findProblems = async () =>
     (await import('../definitions/preflight.ts')).findDeploymentProblems(context, destination, apps, earlierApps);
-  const evidence = createDestinationEvidence(destination);
+  const evidence = createDestinationEvidence(destination, { detail: context.progress.detail });
   return {
     timeoutMs: timeoutSeconds * 1000,
     deadline,
@@ -223,6 +223,7 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
     signal: context.signal,
     verification: { apps: verifiedApps, stayUpMs, mayEnd, evidence, findProblems },
     onProgress: (text) => context.progress.note(`  ${text}`),
+    onWarning: context.progress.warn,
     onInstance: (text, summary) => {
       step.update(summary);
       if (logsInstanceChanges) context.progress.note(`  ${text}`);

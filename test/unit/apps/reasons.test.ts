@@ -191,7 +191,12 @@ describe("a program that can't start or stay", () => {
     [{ type: 'binary', architectures: { file: 'arm64', node: 'amd64' } }, 'Build it for amd64'],
   ])('with the file %j is explained', async (fields, text) => {
     const program = { argv: ['/start'], file: { path: '/start', type: 'script' as const, ...fields } };
-    expect(await explain(crash(), { program, ...write('exec /start: exec format error') })).toContain(text);
+    expect(
+      await explain(crash(endedWith('Container exited with status 127')), {
+        program,
+        ...write('exec /start: exec format error'),
+      }),
+    ).toContain(text);
   });
 
   it("isn't blamed for a missing #! if a shell has run it", async () => {

@@ -10,7 +10,9 @@ export function findUnusableProgram(situation: Situation): RuleResult {
   const file = seen.program?.file;
   if (cause.kind !== 'ended' || !task || !file) return undefined;
   const path = quote(file.path);
-  if (file.type === 'missing') return explainMissingFile(file, task);
+  // With another exit status, the program has run, and its file is only out of the agent's sight.
+  if (file.type === 'missing')
+    return /exited with 12[5-7]|no such file|not found/i.test(cause.end) ? explainMissingFile(file, task) : undefined;
   if (file.type === 'folder') return { fact: `${path} is a folder.`, remedy: 'Name the program inside it.' };
   if (file.isExecutable === false)
     return {

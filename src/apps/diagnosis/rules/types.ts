@@ -17,7 +17,7 @@ export interface Situation {
   seen: Partial<TaskInspection>;
   /** The HTTP status with which the task fails its check. */
   checkStatus?: number | undefined;
-  /** The failed look-ups of the whole cluster. */
+  /** The failed look-ups that the nameserver of the task's node has seen. */
   lookups: readonly FailedLookup[];
   /** The domain of Mesos-DNS. */
   domain: string;
