@@ -140,4 +140,22 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     await workspace.run('deploy', 'shop.json', '--json').json();
     await expect.poll(listFacts).toEqual(names);
   });
+
+  it('gives the same reason as `apps` for an upgrade that listens on another port', async () => {
+    const healthChecks = [
+      { protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 0, maxConsecutiveFailures: 0 },
+    ];
+    const app = { id: '/moved', cmd: web.cmd, cpus: 0.1, mem: 32, healthChecks };
+    await write('moved.json', app);
+    await workspace.run('deploy', 'moved.json', '--json').json();
+    await write('moved.json', { ...app, cmd: web.cmd.replace('process.env.PORT0', '0') });
+    await workspace.run('deploy', 'moved.json', '--no-wait', '--json').json();
+    await page.goto(`${url}/#/apps`);
+    await page.getByRole('link', { name: 'moved', exact: true }).click();
+    const panel = page.getByRole('region', { name: 'Why it doesn’t run as it should' });
+    const fact = await panel.getByText(/^It listens on [\d.:]+, but \$PORT0 is \d+\.$/).innerText();
+    const edit = await panel.getByText('Fix: Make the program listen on $HOST:$PORT0').innerText();
+    await expect.poll(async () => (await workspace.run('apps')).stdout).toContain(`  ${fact}\n  ${edit}`);
+    await workspace.run('remove', '/moved', '--force', '--yes', '--json').json();
+  });
 });

@@ -57,6 +57,16 @@ describe.skipIf(none)('in a terminal', () => {
     },
   );
 
+  it("an upgrade that listens on another port is told so in the container's numbers", async () => {
+    const { edit, typist } = await copyExample(80);
+    await typist.run('devcluster init --from . --build -q --yes && devcluster up');
+    edit('quotes/server.mjs', '3000', '4321');
+    const deployment = typist.start('exec devcluster deploy');
+    await deployment.sees(/It listens on \S+:4321, but containerPort is 3000\./);
+    deployment.type('\u0003');
+    expect(await typist.finish(deployment, 130)).toMatch(/nothing\s+(that\s+)?listens\s+on\s+container\s+port/);
+  });
+
   it('a build that fails beside another one shows its error, and has one line in a narrow window', async () => {
     const { edit, typist } = await copyExample(50);
     edit(

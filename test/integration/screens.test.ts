@@ -114,7 +114,7 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
   it("`deploy --watch` prints a crashed app's trace once", async () => {
     // Without a backoff, all tasks could end before their output is followed. So the first one waits until it is shown.
     const flag = join(workspace.folder, 'trace-is-shown');
-    const cmd = `seq -f frame-%g 3 >&2; until [ -e '${flag}' ]; do sleep 0.2; done; exit 1`;
+    const cmd = `seq -f frame-%g 3 >&2; echo DB_URL is not set >&2; until [ -e '${flag}' ]; do sleep 0.2; done; exit 1`;
     saveApp('tracing', { cmd, backoffSeconds: 0 });
     const watch = typist.start('exec devcluster deploy --watch tracing.json');
     await watch.sees('frame-3');
@@ -125,6 +125,7 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
     await workspace.run('remove', '/tracing', '--force', '--yes', '--json').json();
     expect(screen).toMatch(/^tracing\.\w+\W+frame-2$/m);
     expect(screen).not.toMatch(/^ +frame-2$/m);
+    expect(screen).toMatch(/^ +Fix: Set DB_URL/m);
   });
 
   it("`intercept` shows the app's URL and the command's output", async () => {

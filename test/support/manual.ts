@@ -75,6 +75,7 @@ export const runBlocks = {
   e2eTest: [testsAndCi, 'tasksHealthy'],
   runE2eTest: [testsAndCi, 'npm pkg set'],
   gitlab: [testsAndCi, 'when: on_failure'],
+  wrongPortReason: [troubleshooting, 'It listens on'],
   startScratch: [troubleshooting, '--no-samples'],
   removeScratch: [troubleshooting, 'devcluster down'],
   largeDefinition: [troubleshooting, '"id": "/large"'],

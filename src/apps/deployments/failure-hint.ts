@@ -69,7 +69,7 @@ export function hintOnLogs(diagnoses: readonly Diagnosis[]): string | undefined 
   if (!failing) return undefined;
   const logs = chooseWording({
     cli: adaptCommands`devcluster logs ${failing.app}`,
-    library: `cluster.logs('${failing.app}')`,
+    library: `cluster.logs('app:${failing.app}')`,
   });
   return `\`${logs}\` has its output.`;
 }

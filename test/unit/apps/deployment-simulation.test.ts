@@ -1,6 +1,6 @@
 // Deploys to a simulated Marathon in fake time. DEVCLUSTER_TEST_SCHEDULES sets the number of schedules for each test,
 // and DEVCLUSTER_TEST_SEED the first seed.
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { applyChange } from '../../../src/apps/deployments/deployment.ts';
 import { sleep } from '../../../src/support/async/retry.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
@@ -116,6 +116,8 @@ it('without faults, a deployment takes only the start, the promised time and one
 });
 
 it('the simulation notices a programming error that the deployment ignores', async () => {
+  vi.stubEnv('DEVCLUSTER_TEST_STRICT', '');
+  onTestFinished(() => void vi.unstubAllEnvs());
   const bug = new RangeError('bug');
   const findProblems = () => Promise.reject(bug);
   const run = await simulate(1, {

@@ -254,6 +254,7 @@ describe('the error of a timeout', () => {
       '/a: it is large. Shrink it.',
       '/c: it exited. Shrink it.',
       'The deployment stays queued in Marathon; the next one takes its place.',
+      '`devcluster logs /a` has its output.',
     ]);
   });
 });

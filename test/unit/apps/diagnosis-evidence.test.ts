@@ -1,5 +1,8 @@
 // What a diagnosis makes of blocked look-ups, values from the shell, and earlier crashes.
-import { describe, expect, it, vi } from 'vitest';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { diagnoseApps } from '../../../src/apps/diagnosis/diagnose.ts';
 import { createEvidence } from '../../../src/apps/diagnosis/fetch.ts';
 import { countConsecutiveCrashes } from '../../../src/apps/diagnosis/past-ends.ts';
@@ -59,4 +62,44 @@ it.each([
 it("doesn't look for the nodes of tasks unless it is known which are down", async () => {
   const evidence = createEvidence(async () => undefined, { nodes: [], runtime: 'process' });
   expect(await evidence.createNodeFinder?.()).toBeUndefined();
+});
+
+describe("a crashed task's output", () => {
+  const responses = { apps: [healthyApp('/web', crashed(1))], pods: [], queue: [], deployments: [] } as never;
+  const diagnoseWith = (sandbox: () => Promise<object>, detail?: (text: string) => void) => {
+    const mesos = { sandbox, read: async () => ({ offset: 0, data: 'no database' }) };
+    return diagnoseApps(
+      responses,
+      createEvidence(async () => mesos as never, undefined, undefined, { detail }),
+    );
+  };
+
+  it('is read while 13 threads compete for 12 cores', async () => {
+    vi.spyOn(os, 'availableParallelism').mockReturnValue(12);
+    vi.spyOn(fs, 'readFileSync').mockReturnValue('1.00 1.00 1.00 13/900 1');
+    syncBuiltinESMExports();
+    const diagnoses = await diagnoseWith(async () => ({})).finally(() => {
+      vi.restoreAllMocks();
+      syncBuiltinESMExports();
+    });
+    expect(diagnoses).toMatchObject([{ lines: ['no database'] }]);
+  });
+
+  it("is left out if it can't be read, which --verbose says", async () => {
+    const detail = vi.fn();
+    expect(await diagnoseWith(() => Promise.reject(new Error('no agent')), detail)).toMatchObject([{ lines: [] }]);
+    expect(detail.mock.calls).toEqual([['The diagnosis lacks the output of task: no agent']]);
+  });
+
+  it('fails the tests if an error of programming keeps it from being read', async () => {
+    const queue = vi.spyOn(globalThis, 'queueMicrotask').mockImplementation(() => {});
+    onTestFinished(() => queue.mockRestore());
+    await diagnoseWith(() => Promise.reject(new RangeError('bug')));
+    expect(queue.mock.calls[0]?.[0]).toThrow('bug');
+  });
+});
+
+it('inspects nothing on a target', () => {
+  const { inspect, probe, failedLookups } = createEvidence(async () => undefined);
+  expect([inspect, probe, failedLookups]).toEqual([undefined, undefined, undefined]);
 });

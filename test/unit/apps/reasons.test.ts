@@ -2,6 +2,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { describeCheckFault, type HttpCheck } from '../../../src/apps/diagnosis/readiness.ts';
 import type { ProgramFile } from '../../../src/protocols/mesos/task-inspection.ts';
+import { block } from '../../support/manual.ts';
 import {
   createApp,
   createTask,
@@ -109,7 +110,7 @@ describe('where a task listens', () => {
     [':::3000', 'It listens on [::]:3000, but containerPort is 8080.', 'Set containerPort to 3000'],
     [
       '127.0.0.1:5000',
-      'It listens on 127.0.0.1:5000, but containerPort is 8080.',
+      "It listens on 127.0.0.1:5000, but containerPort is 8080. Its callers can't reach 127.0.0.1 either.",
       'Make the program listen on 0.0.0.0:8080',
     ],
     ['0.0.0.0:31000', 'but containerPort is 8080.', "$PORT and $PORT0 are the node's ports."],
@@ -141,6 +142,10 @@ describe('where a task listens', () => {
   it("is given in the container's numbers, also without an inspection", async () => {
     const faultOf = async (check: HttpCheck) => describeCheckFault(check, { isRefused: true });
     expect(await explain(createApp(), {}, { faultOf })).toContain('finds nothing that listens on container port 8080;');
+  });
+
+  it('reads as in the manual', async () => {
+    expect(`/web: ${await explain(unhealthy, listenOn(':::3000'))}\n`).toBe(block('wrongPortReason'));
   });
 
   it("doesn't explain a crash", async () => {

@@ -123,8 +123,14 @@ describe('nodes that are down', () => {
 
 describe('an overloaded node', () => {
   const cause = '\nPossible cause: the machine is overloaded: a node could not run for 5.0 s in the last minute';
+  const timingOut = (observation: object) => () =>
+    new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', 'It failed', {
+      details: { troubles: [{ kind: 'starting', observations: [observation] }] },
+    });
 
   it.each([
+    ['is named for an app that is only slow', timingOut({ rule: 'no-port' }), {}, cause],
+    ['is not named for an app with a wrong port', timingOut({ rule: 'other-port', remedy: 'Set it.' }), {}, ''],
     ['is named once for a timeout', failing.bind(null, 'WAIT_TIMEOUT', 'timeout'), {}, cause],
     ['is named for an unreachable service', failing.bind(null, 'SERVICE_UNREACHABLE', 'missing'), {}, cause],
     ['is not named for another error', failing.bind(null, 'FILE_EXISTS', 'conflict'), {}, ''],

@@ -35,9 +35,11 @@ export function findOtherPort(situation: PortSituation): RuleResult {
   if (!first || sockets.length === 0 || findLoopbackPort(situation)) return undefined;
   const candidates = sockets.filter(({ port }) => !debugPorts.includes(port));
   const socket = candidates.find((each) => isReachable(each, situation)) ?? candidates[0];
+  const addressNote =
+    socket && !isReachable(socket, situation) ? ` Its callers can't reach ${socket.address} either.` : '';
   const expectation = expected.map(({ source, number }) => `${source} is ${number}`).join(' and ');
   return {
-    fact: `${nameSubject(task)} listens on ${formatSockets(sockets)}, but ${expectation}.`,
+    fact: `${nameSubject(task)} listens on ${formatSockets(sockets)}, but ${expectation}.${addressNote}`,
     remedy: socket && proposePortEdit(situation, first, socket),
   };
 }
