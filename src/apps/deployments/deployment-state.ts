@@ -4,7 +4,6 @@ import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import type { Diagnosis, Evidence } from '../diagnosis/diagnose.ts';
 import type { Finding } from '../preflight/types.ts';
 import type { DeploymentProgress } from './events.ts';
-import type { Explainer } from './explainer.ts';
 import type { AppCheck } from './verdict.ts';
 
 /** What must be verified before a deployment counts as done. */
@@ -38,6 +37,16 @@ export interface DeploymentWaitOptions {
   /** Returns how many processes compete for each core. By default, the machine's load is read. */
   readLoad?: () => number;
   signal?: AbortSignal;
+}
+
+/** Says why a deployment's apps don't work. The verdict doesn't depend on it. */
+export interface Explainer {
+  /** Reports what a check has found, and starts to look closer. It doesn't wait for that. */
+  report(check: AppCheck): void;
+  /** Returns the diagnoses for the deployment's error, with the strongest evidence of the whole wait. */
+  explainFailure(lastCheck: AppCheck | undefined): Promise<readonly Diagnosis[]>;
+  /** Lists what looks wrong although the deployment has succeeded. */
+  listWarnings(): string[];
 }
 
 /** A deployment that Marathon has accepted, and what is known about it so far. */

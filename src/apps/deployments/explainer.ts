@@ -4,20 +4,11 @@ import { untilAborted } from '../../support/async/promises.ts';
 import { fallBackTo, publishIgnoredError } from '../../support/ignored-errors.ts';
 import { type Diagnosis, type Evidence, gather } from '../diagnosis/diagnose.ts';
 import { addObservations, addStuckVersions, withoutEarlyRemedies } from '../diagnosis/explain.ts';
-import type { DeploymentState } from './deployment-state.ts';
+import type { DeploymentState, Explainer } from './deployment-state.ts';
 import { createDiagnosisReporter } from './report-diagnoses.ts';
 import { addEarlierEvidence, selectStrongest } from './strongest-evidence.ts';
 import { watchUncheckedPorts } from './unchecked-ports.ts';
 import type { AppCheck } from './verdict.ts';
-
-export interface Explainer {
-  /** Reports what a check has found, and starts to look closer. It doesn't wait for that. */
-  report(check: AppCheck): void;
-  /** Returns the diagnoses for the deployment's error, with the strongest evidence of the whole wait. */
-  explainFailure(lastCheck: AppCheck | undefined): Promise<readonly Diagnosis[]>;
-  /** Lists what looks wrong although the deployment has succeeded. */
-  listWarnings(): string[];
-}
 
 /** The pause between two inspections of the same tasks. */
 const inspectionPauseMs = 1500;

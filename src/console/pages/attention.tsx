@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { diagnoses, type TimedDiagnosis, workloads } from '../data/store.ts';
 import { formatRoute } from '../model/routes.ts';
-import { DiagnosisText, NextTry, Observations, toneOf } from '../parts/sentence.tsx';
+import { DiagnosisText, NextTry, toneOf } from '../parts/sentence.tsx';
 
 const initialCount = 6;
 
@@ -47,7 +47,6 @@ function Item({ diagnosis }: { diagnosis: TimedDiagnosis }) {
       </div>
       <p>
         <DiagnosisText diagnosis={diagnosis} />
-        <Observations diagnosis={diagnosis} />
       </p>
       <div class="line actions">
         <a class="button small" href={formatRoute({ ...app, tab: 'tasks' })}>
