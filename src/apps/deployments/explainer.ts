@@ -1,9 +1,14 @@
 // Inspects a deployment's failing tasks beside the wait, so that slow or missing evidence can't change the verdict.
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { untilAborted } from '../../support/async/promises.ts';
-import { fallBackTo, publishIgnoredError } from '../../support/ignored-errors.ts';
+import { publishIgnoredError } from '../../support/ignored-errors.ts';
 import { type Diagnosis, type Evidence, gather } from '../diagnosis/diagnose.ts';
-import { addObservations, addStuckVersions, withoutEarlyRemedies } from '../diagnosis/explain.ts';
+import {
+  addObservations,
+  addStuckVersions,
+  type ObservationLimits,
+  withoutEarlyRemedies,
+} from '../diagnosis/explain.ts';
 import type { DeploymentState, Explainer } from './deployment-state.ts';
 import { createDiagnosisReporter } from './report-diagnoses.ts';
 import { addEarlierEvidence, selectStrongest } from './strongest-evidence.ts';
@@ -26,7 +31,7 @@ export function createExplainer(wait: Pick<DeploymentState, 'result' | 'progress
 
   const inspectAndReport = async (check: AppCheck) => {
     nextInspectionAt = Infinity;
-    latest = await explainCheck(check, evidence);
+    latest = await explainCheck(check, evidence, { timeoutMs: 3 * graceMs, previous: latest });
     strongest = selectStrongest(strongest, latest);
     nextInspectionAt = performance.now() + inspectionPauseMs;
     if (!signal.aborted && !hasFailed) for (const diagnosis of latest) reportDiagnosis(withoutEarlyRemedies(diagnosis));
@@ -41,12 +46,12 @@ export function createExplainer(wait: Pick<DeploymentState, 'result' | 'progress
     async explainFailure(check) {
       hasFailed = true;
       if (!check) return [];
-      const timeoutError = () => new Error("The last inspection wasn't done in time");
-      const inspection = check.responses && untilAborted(explainCheck(check, evidence), signal);
-      const explained =
-        inspection &&
-        (await withDeadline(inspection, performance.now() + graceMs, timeoutError).catch(fallBackTo(undefined)));
-      return addEarlierEvidence(explained ?? reuseObservations(check.diagnoses, latest), strongest);
+      // A deployment that gives up early has time for a slow inspection, unlike one whose timeout has passed.
+      const timeoutMs = check.diagnoses.some(({ hopeless }) => hopeless) ? 2 * graceMs : graceMs;
+      return addEarlierEvidence(
+        await untilAborted(explainCheck(check, evidence, { timeoutMs, previous: latest }), signal),
+        strongest,
+      );
     },
     listWarnings: () => ports?.listWarnings() ?? [],
   };
@@ -55,19 +60,20 @@ export function createExplainer(wait: Pick<DeploymentState, 'result' | 'progress
 async function explainCheck(
   { responses, ours, diagnoses }: AppCheck,
   evidence: Evidence | undefined,
+  limits: Required<ObservationLimits>,
 ): Promise<readonly Diagnosis[]> {
   if (!responses || !evidence) return diagnoses;
-  const all = await gather(evidence, 'the state of new tasks', () =>
-    addStuckVersions({ ...responses, ...ours }, diagnoses, evidence),
-  );
-  return addObservations(responses, all ?? diagnoses, evidence);
-}
-
-/** Completes the last check's diagnoses with the last inspection that has finished. */
-function reuseObservations(diagnoses: readonly Diagnosis[], inspected: readonly Diagnosis[]): Diagnosis[] {
-  const completed = diagnoses.map((diagnosis) => {
-    const { observations } = inspected.find(({ app, kind }) => app === diagnosis.app && kind === diagnosis.kind) ?? {};
-    return observations ? { ...diagnosis, observations } : diagnosis;
+  const deadline = performance.now() + limits.timeoutMs;
+  const findStuckVersions = () =>
+    withDeadline(
+      addStuckVersions({ ...responses, ...ours }, diagnoses, evidence),
+      deadline,
+      () => new Error('it took too long'),
+    );
+  const stuckBefore = limits.previous.filter(({ app }) => !diagnoses.some((each) => each.app === app));
+  const all = (await gather(evidence, 'the state of new tasks', findStuckVersions)) ?? [...diagnoses, ...stuckBefore];
+  return addObservations(responses, all, evidence, {
+    ...limits,
+    timeoutMs: Math.max(0, Math.round(deadline - performance.now())),
   });
-  return [...completed, ...inspected.filter(({ app }) => !diagnoses.some((each) => each.app === app))];
 }

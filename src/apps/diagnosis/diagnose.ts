@@ -14,6 +14,7 @@ import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends
 import { demandOfPod, findPodCause } from './pod-cause.ts';
 import type { HttpCheck } from './readiness.ts';
 import type { Observation } from './rules/types.ts';
+import { listSecretSpellings } from './secret-spellings.ts';
 import { type Demand, describeCause } from './text.ts';
 
 /** The sources of information besides Marathon. The optional ones aren't available everywhere. */
@@ -113,7 +114,10 @@ export async function diagnoseApps(
   const secrets = (all.length > 0 && (await evidence.secrets?.())) || [];
   const definitions = [...responses.apps, ...responses.pods.map(({ spec }) => spec)];
   const masked = all.map((each) =>
-    maskMessages(each, [...secrets, ...listTextsFromShell(definitions.find(({ id }) => id === each.app))]),
+    maskMessages(
+      each,
+      listSecretSpellings([...secrets, ...listTextsFromShell(definitions.find(({ id }) => id === each.app))]),
+    ),
   );
   return withBlockedLookups(masked, definitions, evidence);
 }

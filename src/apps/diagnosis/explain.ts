@@ -1,14 +1,17 @@
 // Adds to diagnoses what the cluster can see of the failing tasks. No verdict depends on anything in this file.
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { withDeadline } from '../../support/async/deadline.ts';
 import { redact } from '../../support/secrets/redact.ts';
 import { listTextsFromShell, maskValues } from '../definitions/masked-values.ts';
-import { hasOldTasks, type MarathonResponses } from './cause.ts';
+import { type Cause, hasOldTasks, type MarathonResponses } from './cause.ts';
 import { type Diagnosis, diagnoseApps, type Evidence, gather } from './diagnose.ts';
+import { isWaitingForLostNode } from './lost-nodes.ts';
 import { readCheckStatus, wasKilledByCheck } from './rules/checks.ts';
 import { applyRules } from './rules/index.ts';
 import type { Observation, Situation } from './rules/types.ts';
-import { findStuckContainer, findStuckPodCause, findStuckTask, withoutOldTasks } from './stuck-tasks.ts';
+import { listSecretSpellings } from './secret-spellings.ts';
+import { findStuckPodCause, findStuckTask, listStuckContainers, withoutOldTasks } from './stuck-tasks.ts';
 import { describeTask, type TaskProfile } from './task-profile.ts';
 
 type Workload = AppInfo | PodStatus;
@@ -45,24 +48,36 @@ export async function addStuckVersions(
   const apps = responses.apps
     .filter((app) => seemsToRun(app) && hasOldTasks(app) && findStuckTask(app, deployments, at))
     .map(withoutOldTasks);
-  const pods = responses.pods.filter((pod) => seemsToRun(pod) && findStuckContainer(pod, at));
+  const pods = responses.pods.filter((pod) => seemsToRun(pod) && findStuckPodCause(pod, at));
   if (apps.length + pods.length === 0) return [...diagnoses];
   const stuck = await diagnoseApps({ ...responses, apps, pods }, evidence, (pod) => findStuckPodCause(pod, at));
   return [...diagnoses, ...stuck];
 }
 
-/** Inspects one task for each diagnosis, and applies the rules. */
+export interface ObservationLimits {
+  /** How long each app's inspection may take. */
+  timeoutMs?: number;
+  /** Earlier results, which stand in for the inspections that take longer. */
+  previous?: readonly Diagnosis[];
+}
+
+/** Inspects one task or pod instance for each diagnosis, and applies the rules. */
 export function addObservations(
   responses: MarathonResponses,
   diagnoses: readonly Diagnosis[],
   evidence: Evidence,
+  { timeoutMs = 3000, previous = [] }: ObservationLimits = {},
 ): Promise<Diagnosis[]> {
+  const deadline = performance.now() + timeoutMs;
+  const createTimeoutError = () => new Error(`the inspection took over ${timeoutMs / 1000} s`);
   return Promise.all(
     diagnoses.map(async (diagnosis, i) => {
       if (i >= maxObservedApps) return diagnosis;
-      const observations = await gather(evidence, `the reasons of ${diagnosis.app}`, () =>
-        observe(responses, diagnosis, evidence),
-      );
+      const observeInTime = () =>
+        withDeadline(observeApp(responses, diagnosis, evidence), deadline, createTimeoutError);
+      const observations =
+        (await gather(evidence, `the reasons of ${diagnosis.app}`, observeInTime)) ??
+        previous.find(({ app, kind }) => app === diagnosis.app && kind === diagnosis.kind)?.observations;
       return observations?.length ? { ...diagnosis, observations } : diagnosis;
     }),
   );
@@ -76,23 +91,33 @@ export function withoutEarlyRemedies(diagnosis: Diagnosis): Diagnosis {
   return facts.length > 0 ? { ...rest, observations: facts } : rest;
 }
 
-async function observe(responses: MarathonResponses, cause: Diagnosis, evidence: Evidence): Promise<Observation[]> {
+async function observeApp(responses: MarathonResponses, cause: Diagnosis, evidence: Evidence): Promise<Observation[]> {
   const workloads = [...responses.apps, ...responses.pods];
   const workload = workloads.find(({ id }) => id === cause.app);
   if (!workload) return [];
   const peers = workloads.filter((each) => each !== workload);
   const situation: Situation = { cause, workload, peers, seen: {}, lookups: [], domain: evidence.domain ?? 'mesos' };
-  const taskId = selectTask(workload, cause, responses);
-  const task = taskId === undefined ? undefined : describeTask(workload, taskId);
-  if (!task) return applyRules(situation);
+  const tasks = selectTasks(workload, cause, responses).flatMap((id) => describeTask(workload, id) ?? []);
+  if (tasks.length === 0) return applyRules(situation);
+  // The cause quotes the check of a pod's first stuck container, so it doesn't apply to the others.
+  const ofOthers: Situation = { ...situation, cause: { kind: 'starting', awaits: 'its health check' } };
+  return (
+    await Promise.all(tasks.map((task, i) => observeTask(i === 0 ? situation : ofOthers, task, evidence)))
+  ).flat();
+}
 
+async function observeTask(situation: Situation, task: TaskProfile, evidence: Evidence): Promise<Observation[]> {
+  const { cause, workload } = situation;
   const [seen, lookups = [], storedSecrets = []] = await Promise.all([
     inspectTask(task, cause, evidence),
     gather(evidence, 'the failed look-ups', () => evidence.failedLookups?.(task.host)),
     evidence.secrets?.(),
   ]);
   const checkStatus = readCheckStatus(cause) ?? (await probeCheck(task, seen, evidence));
-  const secrets = [...storedSecrets, ...listTextsFromShell('spec' in workload ? workload.spec : workload)];
+  const secrets = listSecretSpellings([
+    ...storedSecrets,
+    ...listTextsFromShell('spec' in workload ? workload.spec : workload),
+  ]);
   // The sockets of a task that crashed don't explain its end.
   const hasCrashed = cause.kind === 'ended' && !wasKilledByCheck(situation);
   const { sockets: _, ...withoutSockets } = seen;
@@ -104,25 +129,23 @@ async function observe(responses: MarathonResponses, cause: Diagnosis, evidence:
   return observations.map(({ rule, fact, remedy }) => ({ rule, fact: mask(fact), remedy: mask(remedy) }));
 }
 
-/** Chooses the task that shows the problem best. One that has only just started shows nothing yet. */
-function selectTask(
-  workload: Workload,
-  cause: Diagnosis,
-  { deployments, at = Date.now() }: MarathonResponses,
-): string | undefined {
-  if (cause.kind === 'ended') return cause.taskId;
-  if (cause.kind !== 'starting' && cause.kind !== 'unhealthy') return undefined;
-  if ('spec' in workload) return findStuckContainer(workload, at)?.containerId;
+/** Chooses the tasks that show the problem best. One that has only just started shows nothing yet. */
+function selectTasks(workload: Workload, cause: Cause, { deployments, at = Date.now() }: MarathonResponses): string[] {
+  if (cause.kind === 'ended') return [cause.taskId];
+  if (cause.kind === 'starting' ? isWaitingForLostNode(cause) : cause.kind !== 'unhealthy') return [];
+  if ('spec' in workload) return listStuckContainers(workload, at).flatMap(({ containerId }) => containerId ?? []);
   const killedTaskId = wasKilledByCheck({ workload, cause }) ? workload.lastTaskFailure?.taskId : undefined;
-  return findStuckTask(workload, deployments, at)?.id ?? killedTaskId;
+  const id = findStuckTask(workload, deployments, at)?.id ?? killedTaskId;
+  return id === undefined ? [] : [id];
 }
 
-async function inspectTask({ id }: TaskProfile, cause: Diagnosis, evidence: Evidence): Promise<Situation['seen']> {
+async function inspectTask({ id }: TaskProfile, cause: Cause, evidence: Evidence): Promise<Situation['seen']> {
   const inspection = await gather(evidence, `the inspection of ${id}`, () => evidence.inspect?.(id));
   for (const failure of inspection?.failures ?? []) evidence.onFailure?.(`the inspection of ${id}`, failure);
   if (inspection?.output) return inspection;
-  const lines =
-    cause.kind === 'ended' ? cause.lines : await gather(evidence, `the output of ${id}`, () => evidence.lines(id));
+  // A running task is only quoted if its secrets are known, which those of a target aren't.
+  const readLines = () => evidence.secrets && evidence.lines(id);
+  const lines = cause.kind === 'ended' ? cause.lines : await gather(evidence, `the output of ${id}`, readLines);
   return { ...inspection, output: { stdout: [], stderr: lines ?? [] } };
 }
 

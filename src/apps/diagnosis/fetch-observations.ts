@@ -18,7 +18,8 @@ export function createObservationSources(
 ): Pick<Evidence, 'inspect' | 'probe' | 'failedLookups'> {
   const { signal } = options;
   const fetchJson = async <T>(url: string, timeoutMs: number): Promise<T | undefined> => {
-    const { status, body } = await httpCall(url, { timeoutMs, signal });
+    // Node.js warns of more than ten listeners on one signal, so each request gets its own.
+    const { status, body } = await httpCall(url, { timeoutMs, signal: AbortSignal.any([signal]) });
     if (status === 404) return undefined;
     if (status !== 200) throw new Error(`${new URL(url).host} answered ${status}`);
     return JSON.parse(body.toString('utf8')) as T;

@@ -214,5 +214,5 @@ export async function fetchExplanations(
   { lost, isSelected, ...options }: EvidenceOptions & { lost?: FindLost; isSelected?: (app: string) => boolean },
 ): Promise<Diagnosis[]> {
   const evidence = createEvidence(async () => mesos, plan, lost, options);
-  return explainApps(await fetchMarathonState(marathon), evidence, isSelected);
+  return explainApps(await fetchMarathonState(marathon), evidence, isSelected).finally(evidence.close);
 }

@@ -33,6 +33,13 @@ export function usesResources({ state }: { state: string }): boolean {
   return state !== 'TASK_UNREACHABLE' && !terminalStatePattern.test(state);
 }
 
+const nodeStates = { removed: 'has left the cluster', down: 'is unreachable' };
+
+/** Whether a starting app's diagnosis has come from `diagnoseLostNode`. */
+export function isWaitingForLostNode({ awaits }: { awaits: string }): boolean {
+  return Object.values(nodeStates).some((state) => awaits.endsWith(state));
+}
+
 interface TaskLocation {
   host: string | undefined;
   agentId?: string;
@@ -79,7 +86,7 @@ export function diagnoseLostNode(
     };
   }
   // An instance with persistent volumes can't move to another node.
-  const state = node.hasLeft ? 'has left the cluster' : 'is unreachable';
+  const state = node.hasLeft ? nodeStates.removed : nodeStates.down;
   const awaits = keepsData ? `${node.name}, which ${state}` : `its task to be rescheduled: ${node.name} ${state}`;
   const delay =
     node.isAwaitedByMaster && !node.hasLeft && !keepsData

@@ -40,22 +40,26 @@ interface StuckContainer extends PodContainerStatus {
   hasFailed: boolean;
 }
 
-/** Like `findStuckTask`, for a pod. */
-export function findStuckContainer({ instances, spec }: PodStatus, now: number): StuckContainer | undefined {
-  const current = instances.filter(({ specReference }) => specReference.endsWith(spec.version));
-  for (const { containers, agentHostname: host = '' } of current)
-    for (const container of containers) {
-      const condition = container.conditions.find(({ name, value }) => name === 'healthy' && value === 'false');
-      const isUnhealthy = container.status === 'TASK_RUNNING' && condition !== undefined;
-      const hasFailed = isUnhealthy && condition.reason === 'health-reported-by-mesos';
-      const isPending = isUnhealthy || container.status === 'TASK_STAGING' || container.status === 'TASK_STARTING';
-      if (hasFailed || (isPending && isOverdue(container.statusSince, now))) return { ...container, host, hasFailed };
-    }
-  return undefined;
+/** Like `findStuckTask`, for a pod. It lists all stuck containers of one instance, since one may wait for another. */
+export function listStuckContainers({ instances, spec }: PodStatus, now: number): StuckContainer[] {
+  const lists = instances
+    .filter(({ specReference }) => specReference.endsWith(spec.version))
+    .map(({ containers, agentHostname: host = '' }) =>
+      containers.flatMap((container) => {
+        const condition = container.conditions.find(({ name, value }) => name === 'healthy' && value === 'false');
+        const isUnhealthy = container.status === 'TASK_RUNNING' && condition !== undefined;
+        const hasFailed = isUnhealthy && condition.reason === 'health-reported-by-mesos';
+        const isPending = isUnhealthy || container.status === 'TASK_STAGING' || container.status === 'TASK_STARTING';
+        return hasFailed || (isPending && isOverdue(container.statusSince, now))
+          ? { ...container, host, hasFailed }
+          : [];
+      }),
+    );
+  return lists.find(({ length }) => length > 0) ?? [];
 }
 
 export function findStuckPodCause(pod: PodStatus, now: number): Cause | undefined {
-  const container = findStuckContainer(pod, now);
+  const [container] = listStuckContainers(pod, now);
   if (!container) return undefined;
   const { name, host, containerId: checkedTaskId = '' } = container;
   const healthCheck = pod.spec.containers.find((each) => each.name === name)?.healthCheck;

@@ -1,6 +1,6 @@
 // Describes what a definition expects of one task, in the same form for apps and for the containers of pods.
 import type { PodContainer, PodStatus } from '../../protocols/marathon/pods.ts';
-import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
+import type { AppHealthCheck, AppInfo, Task } from '../../protocols/marathon/types.ts';
 import { findPendingCheck } from './cause.ts';
 
 /** A port on which a task should listen. */
@@ -37,6 +37,10 @@ interface ExpectedCheck {
   /** It is only set for plain HTTP. */
   path: string | undefined;
   graceSeconds?: number;
+  /** Whether the check is a command in the task, which also reaches loopback. */
+  isCommand?: boolean;
+  /** The check's `port`, if Marathon looks for it on the node, where nothing leads to the container. */
+  unmappedPort?: number | undefined;
 }
 
 export function describeTask(workload: AppInfo | PodStatus, taskId: string): TaskProfile | undefined {
@@ -67,22 +71,39 @@ function listAppPorts({ container, portDefinitions = [] }: AppInfo, task: Task |
 
 function findAppCheck(app: AppInfo, task: Task | undefined, ports: readonly ExpectedPort[]): ExpectedCheck | undefined {
   const health = findPendingCheck(app, task);
-  if (health) {
-    const port = health.port
-      ? { number: health.port, source: "the health check's port" }
-      : ports[health.portIndex ?? 0];
-    return {
-      name: 'health check',
-      port: health.command ? undefined : port,
-      path: health.protocol.endsWith('HTTP') ? (health.path ?? '/') : undefined,
-      graceSeconds: health.gracePeriodSeconds,
-    };
-  }
+  if (health) return describeHealthCheck(app, health, ports);
   const [readiness] = app.readinessChecks ?? [];
   if (!readiness) return undefined;
   const names = (app.container?.portMappings ?? app.portDefinitions ?? []).map(({ name }) => name);
   const path = readiness.protocol === 'HTTP' ? readiness.path : undefined;
   return { name: 'readiness check', port: ports[names.indexOf(readiness.portName)], path };
+}
+
+function describeHealthCheck(
+  { container }: AppInfo,
+  check: AppHealthCheck,
+  ports: readonly ExpectedPort[],
+): ExpectedCheck {
+  const { command, protocol, port, gracePeriodSeconds: graceSeconds } = check;
+  const common = {
+    name: 'health check',
+    graceSeconds,
+    path: protocol.endsWith('HTTP') ? (check.path ?? '/') : undefined,
+  } as const;
+  if (command) {
+    const words: string[] = command.value.match(/\$?\w+/g) ?? [];
+    return {
+      ...common,
+      isCommand: true,
+      port: ports.find(({ number, source }) => words.includes(`${number}`) || words.includes(source)),
+    };
+  }
+  if (!port) return { ...common, port: ports[check.portIndex ?? 0] };
+  const mappings = container?.portMappings ?? [];
+  const goesToNode = !protocol.startsWith('MESOS_') && mappings.some(({ hostPort }) => hostPort !== undefined);
+  if (!goesToNode) return { ...common, port: { number: port, source: "the health check's port" } };
+  const mapped = ports[mappings.findIndex(({ hostPort }) => hostPort === port)];
+  return { ...common, port: mapped, unmappedPort: mapped ? undefined : port };
 }
 
 function describePodTask({ spec, instances }: PodStatus, id: string): TaskProfile | undefined {

@@ -48,6 +48,14 @@ export function formatReason({
   return [sentence, ...listObservationTexts(observations)].join('\n  ');
 }
 
+/** Returns the part of a reason that tells most, for a single row of the screen. */
+export function shortenReason({ sentence, observations = [] }: Parameters<typeof formatReason>[0]): string {
+  return (
+    observations.find(({ rule, fact }) => fact && rule !== 'last-lines')?.fact ??
+    sentence.replace(/^waits for a good .*?: /, '')
+  );
+}
+
 /** Formats how many nodes were declined for this reason, unless it is the only reason and applies to all nodes. */
 function shareOf({ declined, processed }: DeclinedOfferStep, all: readonly DeclinedOfferStep[]): string {
   return all.length === 1 && declined === processed ? '' : ` (${declined} of ${processed} nodes)`;

@@ -57,7 +57,7 @@ async function fetchRows(
   // The quick query above is reused. Only a thorough one, which also finds stopped agents, asks the runtime again.
   const findLostNodes = lostNodes && (async (thorough: boolean) => (thorough ? queryLostNodes!(true) : lostNodes));
   const evidence = createEvidence(mesos, cluster?.plan, findLostNodes, { secrets, detail });
-  const diagnosisList = await explainApps(responses, evidence);
+  const diagnosisList = await explainApps(responses, evidence).finally(evidence.close);
   const diagnoses = new Map(diagnosisList.map((diagnosis) => [diagnosis.app, diagnosis]));
   const [urls, balancerUrls] = await Promise.all([
     cluster && findAppUrls(cluster.plan, withUrls ? responses.apps : []),

@@ -80,10 +80,6 @@ export function readLastLinesOfEndedTask(taskId: string, sandbox: Sandbox): Prom
   return Promise.race([read.catch(previousLines), fallbackAfterTimeout]);
 }
 
-export function readLastLinesOfRunningTask(sandbox: Sandbox): Promise<readonly string[]> {
-  return lastLines(fileReader(sandbox, AbortSignal.timeout(readTimeoutMs)), lastLineCount);
-}
-
 /** The beginning of a file as text, for a preview. */
 export async function readFileStart(
   agentId: string,

@@ -20,13 +20,13 @@ import { keepEqual, withChanges } from '../model/changes.ts';
 import { absentAgents, type ClusterChange } from '../model/cluster.ts';
 import { createNodeFinder, markLostContainers, markLostTasks, toNodeState } from '../model/down-nodes.ts';
 import type { Stale } from '../model/staleness.ts';
-import { isTaskRunning, locateSandbox, type MesosTask } from '../model/tasks.ts';
+import { locateSandbox, type MesosTask } from '../model/tasks.ts';
 import { type Workload, workloadOfApp, workloadOfPod } from '../model/workloads.ts';
 import { agentNames, agents, readAgents } from './agents.ts';
 import { readApps, readDeployments, readInfo, readPods, readQueue, readSomeApps } from './marathon.ts';
 import { createObservationSources } from './observations.ts';
 import { getJson } from './requests.ts';
-import { fileReader, readLastLinesOfEndedTask, readLastLinesOfRunningTask, sandboxOf } from './sandbox.ts';
+import { fileReader, readLastLinesOfEndedTask, sandboxOf } from './sandbox.ts';
 
 type Queue = readonly (QueueItem | QueuePodItem)[];
 /** A diagnosis with the time at which it was made, in ms since 1970. */
@@ -269,10 +269,7 @@ async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string,
     ...createObservationSources(cluster.peek(), appList, podList),
     async lines(taskId: string) {
       const sandbox = findSandbox(taskId);
-      if (!sandbox) return [];
-      return isTaskRunning(taskId, appList, podList)
-        ? readLastLinesOfRunningTask(sandbox)
-        : readLastLinesOfEndedTask(taskId, sandbox);
+      return sandbox ? readLastLinesOfEndedTask(taskId, sandbox) : [];
     },
     async checkFailure(taskId: string) {
       const sandbox = findSandbox(taskId);

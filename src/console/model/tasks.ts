@@ -198,11 +198,6 @@ export function locateSandbox(
   return agentId === undefined || executorId === undefined ? undefined : { agentId, executorId, folder: folder ?? '' };
 }
 
-export function isTaskRunning(taskId: string, apps: readonly AppInfo[], pods: readonly PodStatus[]): boolean {
-  const all = [...apps.flatMap(({ tasks = [] }) => tasks), ...pods.flatMap(tasksOfPod)];
-  return all.some(({ id, state }) => id === taskId && !terminalStatePattern.test(state));
-}
-
 /** `shop_web.instance-6e9074ef-fa65-…._app.3` → `6e9074ef, start 3`. */
 export function formatTaskName(taskId: string): string {
   const starts = Number(/\._app\.(\d+)$/.exec(taskId)?.[1] ?? 1);

@@ -19,6 +19,7 @@ import { findInterruptedUpgrades, listCancelledApps } from '../../apps/deploymen
 import type { DefinitionSnapshot } from '../../apps/deployments/rollback-plan.ts';
 import { defaultStayUpMs } from '../../apps/deployments/stay-up.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from '../../apps/deployments/submit-when-unlocked.ts';
+import { shortenReason } from '../../apps/diagnosis/text.ts';
 import { isUnreachable } from '../../clients/http.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
 import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
@@ -216,15 +217,23 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
   const findProblems = async () =>
     (await import('../definitions/preflight.ts')).findDeploymentProblems(context, destination, apps, earlierApps);
   const evidence = createDestinationEvidence(destination, { detail: context.progress.detail });
+  let instanceCounts = '';
   return {
     timeoutMs: timeoutSeconds * 1000,
     deadline,
     timeoutSetting,
     signal: context.signal,
     verification: { apps: verifiedApps, stayUpMs, mayEnd, evidence, findProblems },
-    onProgress: (text) => context.progress.note(`  ${text}`),
+    onProgress: (text, diagnosis) => {
+      context.progress.note(`  ${text}`);
+      // Under --watch, the tasks' output soon pushes that line off the screen, so the spinner repeats it.
+      const isStuck = diagnosis?.kind === 'starting' || diagnosis?.kind === 'unhealthy';
+      if (isStuck && context.progress.isBrief)
+        step.update([instanceCounts, shortenReason(diagnosis)].filter(Boolean).join(': '));
+    },
     onWarning: context.progress.warn,
     onInstance: (text, summary) => {
+      instanceCounts = summary;
       step.update(summary);
       if (logsInstanceChanges) context.progress.note(`  ${text}`);
     },

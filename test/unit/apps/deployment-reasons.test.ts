@@ -97,6 +97,14 @@ it('keeps its code and its last observations if an agent hangs', async () => {
   expect(await finish()).toMatchObject({ code: 'DEPLOYMENT_TIMEOUT', message: expect.stringContaining('127.0.0.1') });
 });
 
+it("explains one app although another's inspection hangs", async () => {
+  const inspect = (id: string) =>
+    id === 'slow' ? hang() : createSeenEvidence(listenOn('127.0.0.1:8080')).inspect!(id);
+  const { state, finish } = deploy(createApp(), {}, { inspect });
+  state.apps = [createApp({ id: '/web/a', tasks: [createTask({ id: 'slow' })] }), createApp({ id: '/web/b' })];
+  expect((await finish()).message).toContain('It listens on 127.0.0.1:8080');
+});
+
 it('shows one frame of a trace, and keeps all lines in its details', async () => {
   const lines = ['Error: no settings', '    at read (a.js:1:1)', '    at load (node:b:2:2)', '    at run (node:c:3:3)'];
   const error = await deploy(createApp(endedWith('Command exited with status 127')), write(...lines)).finish();

@@ -3,6 +3,7 @@ import type { Diagnosis, Evidence } from '../../../src/apps/diagnosis/diagnose.t
 import { explainApps } from '../../../src/apps/diagnosis/explain.ts';
 import { formatReason } from '../../../src/apps/diagnosis/text.ts';
 import type { TaskInspection } from '../../../src/protocols/mesos/task-inspection.ts';
+import { publishIgnoredError } from '../../../src/support/ignored-errors.ts';
 
 export const startedAt = Date.parse('2026-01-01T00:00:00Z');
 export const taskId = 'web.instance-b._app.1';
@@ -71,9 +72,7 @@ export function createSeenEvidence(seen: Partial<TaskInspection>): Evidence {
       ...write(),
       ...seen,
     }),
-    onFailure(_, error) {
-      throw error;
-    },
+    onFailure: (_, error) => publishIgnoredError(error),
   };
 }
 

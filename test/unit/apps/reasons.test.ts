@@ -96,9 +96,24 @@ describe("a pod's container", () => {
     );
   });
 
+  it('is inspected although an earlier one waits for it at localhost', async () => {
+    const pod = createPod('health-unreported-by-mesos');
+    const { containers } = pod.instances[1]!;
+    pod.spec.containers.unshift({ ...pod.spec.containers[0]!, name: 'web' });
+    containers.unshift({ ...containers[0]!, name: 'web', containerId: 'web.instance-2.web.1' });
+    const inspect = async (id: string) => ({
+      isRunning: true,
+      network: 'own' as const,
+      ...(id.includes('metrics') ? listenOn('0.0.0.0:3000') : write('127.0.0.1: Connection refused')),
+    });
+    const reason = await explain(pod, {}, { inspect });
+    expect(reason).toContain('The container metrics listens on 0.0.0.0:3000');
+    expect(reason).not.toContain('own container');
+  });
+
   it('is named with its port', async () => {
     expect(await explain(createPod('health-reported-by-mesos'), listenOn('0.0.0.0:9101'))).toContain(
-      'The container metrics listens on 0.0.0.0:9101, but containerPort is 9100.\n  Fix: Set containerPort to 9101',
+      'The container metrics listens on 0.0.0.0:9101, but containerPort is 9100.\n  The container metrics failed its health check after its grace period of 30 s.\n  Fix: Set containerPort to 9101',
     );
   });
 });
@@ -133,7 +148,7 @@ describe('where a task listens', () => {
     const app = createApp({ ...onHost, tasks: [{ ...failingCheck().tasks[0], host: '127.5.0.1' }] });
     const explainAt = (address: string) => explain(app, { network: 'machine', ...listenOn(address) });
     expect(await explainAt('0.0.0.0:3000')).toContain(
-      'but $PORT0 is 31000.\n  Fix: Make the program listen on $HOST:$PORT0',
+      'but $PORT0 is 31000.\n  It failed its health check after its grace period of 30 s.\n  Fix: Make the program listen on $HOST:$PORT0',
     );
     expect(await explainAt('127.0.0.1:31000')).toContain('but is called at $HOST, which is 127.5.0.1');
     expect(await explainAt('127.5.0.1:31000')).not.toContain('It listens');
@@ -171,6 +186,21 @@ describe('a health check', () => {
     const healthChecks = [{ protocol: 'TCP' }, { protocol: 'HTTP', path: '/second' }];
     const tasks = [createTask({ healthCheckResults: [{ alive: true }] })];
     expect(await explain(createApp({ healthChecks, tasks }))).toContain('GET /second');
+  });
+
+  it.each([
+    [{ protocol: 'HTTP', port: 8080 }, 'refused', '0.0.0.0:8080', "Replace the check's `port` by `portIndex`"],
+    [{ protocol: 'HTTPS' }, 'write EPROTO', '0.0.0.0:8080', "Use HTTP as the check's `protocol`"],
+    [
+      { protocol: 'COMMAND', command: { value: 'curl localhost:8080' } },
+      '',
+      '0.0.0.0:3000',
+      'Set containerPort to 3000',
+    ],
+  ])("%j that can't reach the program gets its edit", async (check, result, address, edit) => {
+    expect(await explain(createApp({ ...failingCheck(result), healthChecks: [check] }), listenOn(address))).toContain(
+      edit,
+    );
   });
 
   it('names a program that the image lacks', async () => {
@@ -221,6 +251,16 @@ describe("a program that can't start or stay", () => {
     expect(await explain(crash(fields), { program: { argv, entrypoint: ['/bin/web'] } })).toContain(text);
   });
 
+  it("isn't sent to an ENTRYPOINT that only wraps the command", async () => {
+    const program = {
+      argv: [],
+      entrypoint: ['docker-entrypoint.sh'],
+      file: { path: 'pyhton', type: 'missing' as const },
+    };
+    const app = crash({ cmd: 'pyhton app.py', ...endedWith('Container exited with status 127') });
+    expect(await explain(app, { program })).toContain("Fix: Correct the program's name");
+  });
+
   it('may use variables in the script of a shell', async () => {
     expect(await explain(crash({ args: ['sh', '-c', 'web $PORT0'] }))).toBe('exited with 1');
   });
@@ -266,6 +306,16 @@ describe('a connection to localhost', () => {
   });
 });
 
+it.each([
+  [5433, 'Fix: In DB, replace 5433 by 5432.'],
+  [5432, undefined],
+])("compares a refused port %i with the other app's", async (port, edit) => {
+  const peers = [createApp({ id: '/shop/db', container: { portMappings: [{ containerPort: 5432 }] } })];
+  const app = crash({ env: { DB: `postgresql://me@db.shop.marathon.mesos:${port}/shop` } });
+  const reason = await explain(app, write(`Error: connect ECONNREFUSED 10.0.0.9:${port}`), { peers });
+  expect(/Fix.*/.exec(reason)?.[0]).toBe(edit);
+});
+
 describe('a failed look-up', () => {
   const peers = [createApp({ id: '/shop/db', env: { QUEUE: 'queue.example' } })];
   const explainLookup = (name: string, fields: object = {}, seen: object = {}) => {
@@ -307,7 +357,7 @@ describe("a task's output", () => {
 
   it('is quoted while the task runs, also from an agent without inspections', async () => {
     const inspect = async () => undefined;
-    expect(await explain(createApp(), write('waiting for db'), { inspect })).toContain(
+    expect(await explain(createApp(), write('waiting for db'), { inspect, secrets: async () => [] })).toContain(
       'It last wrote: `waiting for db`',
     );
   });
@@ -352,6 +402,24 @@ describe("a task's output", () => {
       expect(json).toContain('…');
       expect(json).not.toContain('open-');
     }
+  });
+
+  it("isn't quoted while the task runs on a target, whose secrets aren't known", async () => {
+    expect(await explain(createApp(), write('hush'), { inspect: async () => undefined })).not.toContain('hush');
+  });
+
+  it.each([
+    ['https://bob:pw12345@hooks.example/hush', 'https://bob:(removed)@hooks.example/hush'],
+    ['AccountKey=hush;token=abc', 'AccountKey=hush;token=(removed)'],
+    ['hush\r', 'hush'],
+  ])("loses the shell's value %j, although the agent has changed it", async (value, changed) => {
+    const app = createApp({ env: { V: value }, labels: { 'devcluster.masked': '[["env","V"]]' } });
+    expect(await explain(app, write(`got ${changed} now`))).toContain('`got (removed) now`');
+  });
+
+  it('is not an error that the running program has long got past', async () => {
+    const lines = ['Error reporting enabled', ...Array(20).fill('loading'), 'waiting for a lock'];
+    expect(await explain(createApp(), write(...lines))).toContain('It last wrote: `waiting for a lock`');
   });
 
   it('stays text', async () => {

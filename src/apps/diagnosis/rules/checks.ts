@@ -22,7 +22,10 @@ export function findFailedCheckStatus({ cause, task, checkStatus: status }: Situ
   if (status === 401 || status === 403)
     return { fact, remedy: `Serve ${path} without a login, since the ${name} sends no credentials.` };
   if (status < 400) return { fact, remedy: `Add ${status} to \`httpStatusCodesForReady\`, or use another \`path\`.` };
-  return { fact, remedy: `The ${name} reaches the program, so correct what makes it answer ${status}.` };
+  return {
+    fact,
+    remedy: `The ${name} reaches the program, so correct what makes it answer ${status}, or give it longer to start.`,
+  };
 }
 
 export function findFailedCheckCommand({ cause, task }: Situation): RuleResult {
@@ -30,6 +33,20 @@ export function findFailedCheckCommand({ cause, task }: Situation): RuleResult {
   if (!program) return undefined;
   const where = task?.hasImage ? 'in the image' : 'on the node';
   return { remedy: `Install ${quote(program)} ${where}, where the check runs, or use an HTTP or TCP check.` };
+}
+
+export function findMisdirectedCheck({ cause, task }: Situation): RuleResult {
+  if (/EPROTO|wrong version number/.test(readCheckResult(cause)))
+    return {
+      fact: "Its health check uses HTTPS, but the port doesn't speak TLS.",
+      remedy: "Use HTTP as the check's `protocol`.",
+    };
+  const port = task?.check?.unmappedPort;
+  if (port === undefined || cause.kind === 'ended') return undefined;
+  return {
+    fact: `Marathon sends its health check to port ${port} of the node, which doesn't lead to the container.`,
+    remedy: "Replace the check's `port` by `portIndex`, the index of a port mapping.",
+  };
 }
 
 /** Marathon counts a killed task as a failure only if a health check was the reason. */
@@ -47,6 +64,10 @@ export function findShortGracePeriod(situation: Situation): RuleResult {
   // An app whose deployment is over has been healthy, so its grace period was long enough.
   const wasHealthy = !('spec' in workload) && (workload.deployments ?? []).length === 0;
   if (seconds === undefined || wasHealthy || (cause.kind !== 'unhealthy' && !wasKilled)) return undefined;
+  // More time doesn't help a task that has opened the checked port, or whose check can never pass.
+  const isListening = situation.seen.sockets?.some(({ port }) => port === task?.check?.port?.number);
+  if (isListening || situation.checkStatus || findFailedCheckCommand(situation) || findMisdirectedCheck(situation))
+    return undefined;
   const consequence = wasKilled ? ', and was killed for that' : '';
   return {
     fact: `${nameSubject(task)} failed its health check after its grace period of ${seconds} s${consequence}.`,

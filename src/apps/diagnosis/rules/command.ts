@@ -6,11 +6,16 @@ import { nameField, quote } from './wording.ts';
 const baseName = (path = '') => path.slice(path.lastIndexOf('/') + 1);
 const isShell = (word: string | undefined) => /^(a|ba|da|z)?sh$/.test(baseName(word));
 
+/** Such an ENTRYPOINT usually runs its arguments as a command of their own. */
+const isWrapper = (entrypoint: readonly string[]) =>
+  entrypoint.some((word) => isShell(word) || /entrypoint|\.sh$|^(tini|dumb-init)$/.test(baseName(word)));
+
 export function findMisplacedOptions({ cause, task, seen: { program } }: Situation): RuleResult {
   if (cause.kind !== 'ended' || !task?.cmd || !task.hasImage) return undefined;
   const { entrypoint = [], file } = program ?? {};
   const hasOnlyOptions = task.cmd.trimStart().startsWith('-');
-  const mayBeSubcommand = entrypoint.length > 0 && file?.type === 'missing' && !file.path.includes('/');
+  const mayBeSubcommand =
+    entrypoint.length > 0 && !isWrapper(entrypoint) && file?.type === 'missing' && !file.path.includes('/');
   if (!hasOnlyOptions && !mayBeSubcommand) return undefined;
   const [cmd, args] = [nameField(task, 'cmd'), nameField(task, 'args')];
   const replaced = entrypoint.length > 0 ? ` ${quote(entrypoint.join(' '))}` : '';
@@ -26,7 +31,7 @@ export function findRepeatedEntrypoint({ cause, task, seen: { program } }: Situa
   if (cause.kind !== 'ended' || !task?.args.length || entrypoint.length === 0) return undefined;
   if (argv.length !== entrypoint.length + task.args.length) return undefined;
   const args = nameField(task, 'args');
-  const repeatsProgram = entrypoint.some((word) => baseName(word) === baseName(task.args[0]));
+  const repeatsProgram = !isWrapper(entrypoint) && entrypoint.some((word) => baseName(word) === baseName(task.args[0]));
   return {
     fact: `${args} follow the image's ENTRYPOINT, so it ran ${quote(argv.join(' '))}.`,
     remedy: repeatsProgram ? `Remove the words from ${args} that the ENTRYPOINT already has.` : undefined,

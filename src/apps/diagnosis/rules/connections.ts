@@ -30,12 +30,33 @@ export function findLocalhostConnection(situation: Situation): RuleResult {
   const port = loggedPort ?? readPort(value);
   // The containers of a pod reach each other at localhost, and a program may wait for its own port.
   const ownPorts = [...listServedPorts(workload), ...(seen.sockets ?? []).map((socket) => socket.port)];
-  if (port !== undefined && ownPorts.includes(port)) return undefined;
+  if (port === undefined ? task.container !== undefined : ownPorts.includes(port)) return undefined;
   const owner = seen.network === 'node' ? "its node's" : 'its own';
   return {
     fact: `${nameSubject(task)} failed to connect to localhost${port ? `:${port}` : ''}, which is ${owner} container.`,
     remedy: proposeHost(situation, port, name ?? "the program's settings"),
   };
+}
+
+/** Finds a variable that has another app's name with a port that this app doesn't have, if connecting there has failed. */
+export function findWrongPeerPort(situation: Situation): RuleResult {
+  const { task, peers, domain } = situation;
+  const failures = listWords(
+    listOutput(situation)
+      .filter((line) => failedConnection.test(line))
+      .join('\n'),
+  );
+  for (const [name, value] of Object.entries(failures.size > 0 ? (task?.env ?? {}) : {})) {
+    const [, label = '', suffix, port = ''] = /([\w.-]{1,200})\.marathon\.([\w.-]+):(\d+)/.exec(String(value)) ?? [];
+    const peer = peers.find(({ id }) => mangleRfc1123(hostnameOf(id)) === mangleRfc1123(label));
+    const served = peer ? listServedPorts(peer).filter(Boolean) : [];
+    if (suffix === domain && failures.has(port) && served.length > 0 && !served.includes(Number(port)))
+      return {
+        fact: `${nameSubject(task)} failed to connect to port ${port} of ${peer?.id}, whose definition has ${served.join(' and ')}.`,
+        remedy: `In ${name}, replace ${port} by ${served.join(' or ')}.`,
+      };
+  }
+  return undefined;
 }
 
 function proposeHost({ peers, domain }: Situation, port: number | undefined, setting: string): string {

@@ -1,12 +1,12 @@
 // The rules that turn evidence into reasons. To add one, write a pure function of a `Situation`, and give it a row.
-import { findFailedCheckCommand, findFailedCheckStatus, findShortGracePeriod } from './checks.ts';
+import { findFailedCheckCommand, findFailedCheckStatus, findMisdirectedCheck, findShortGracePeriod } from './checks.ts';
 import {
   findBackgroundProgram,
   findMisplacedOptions,
   findRepeatedEntrypoint,
   findUnexpandedVariable,
 } from './command.ts';
-import { findFailedLookups, findLocalhostConnection } from './connections.ts';
+import { findFailedLookups, findLocalhostConnection, findWrongPeerPort } from './connections.ts';
 import { findFailedDownload, findMemoryKill } from './launch.ts';
 import { findMissingVariable, quoteError, quoteLastLines } from './output.ts';
 import { findBlockingOldTasks, findUnmetDemand } from './placement.ts';
@@ -34,14 +34,16 @@ const rules: readonly Rule[] = [
   { name: 'memory', apply: findMemoryKill },
   { name: 'loopback', apply: findLoopbackPort },
   { name: 'other-port', apply: findOtherPort },
+  { name: 'check-address', apply: findMisdirectedCheck },
   { name: 'check-command', apply: findFailedCheckCommand },
   { name: 'check-status', apply: findFailedCheckStatus },
   { name: 'missing-variable', apply: findMissingVariable, isFallback: true },
   { name: 'localhost', apply: findLocalhostConnection },
+  { name: 'peer-port', apply: findWrongPeerPort },
   { name: 'failed-lookup', apply: findFailedLookups },
   { name: 'background', apply: findBackgroundProgram, isFallback: true },
   { name: 'last-lines', apply: quoteLastLines },
-  { name: 'grace-period', apply: findShortGracePeriod, isFallback: true },
+  { name: 'grace-period', apply: findShortGracePeriod },
   { name: 'no-port', apply: findNoPort, isFallback: true },
 ];
 

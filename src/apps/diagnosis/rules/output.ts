@@ -8,8 +8,15 @@ export function listOutput({ seen: { output } }: Situation): string[] {
   return output ? [...output.stdout, ...output.stderr] : [];
 }
 
-function findError({ seen: { output } }: Situation): ErrorSummary | undefined {
-  return output && (summarizeError(output.stderr) ?? summarizeError(output.stdout));
+/** After this many further messages, a running program has got past its error. */
+const maxLaterMessages = 12;
+
+function findError({ cause, seen: { output } }: Situation): ErrorSummary | undefined {
+  const summarize = (lines: readonly string[]) => {
+    const messageIndexes = lines.flatMap((line, i) => (/^(\s|$|Caused by)/.test(line) ? [] : i));
+    return summarizeError(cause.kind === 'ended' ? lines : lines.slice(messageIndexes.at(-maxLaterMessages)));
+  };
+  return output && (summarize(output.stderr) ?? summarize(output.stdout));
 }
 
 export function quoteError(situation: Situation): RuleResult {

@@ -33,7 +33,9 @@ export function findOtherPort(situation: PortSituation): RuleResult {
   const expected = listUnservedPorts(situation);
   const [first] = expected;
   if (!first || sockets.length === 0 || findLoopbackPort(situation)) return undefined;
-  const candidates = sockets.filter(({ port }) => !debugPorts.includes(port));
+  const serving = sockets.filter(({ port }) => !debugPorts.includes(port));
+  const undeclared = serving.filter(({ port }) => !task?.ports.some(({ number }) => number === port));
+  const candidates = undeclared.length > 0 ? undeclared : serving;
   const socket = candidates.find((each) => isReachable(each, situation)) ?? candidates[0];
   const addressNote =
     socket && !isReachable(socket, situation) ? ` Its callers can't reach ${socket.address} either.` : '';
@@ -79,6 +81,7 @@ function listUnservedPorts(situation: PortSituation): ExpectedPort[] {
 
 /** Local nodes have loopback addresses themselves, so a task may listen on that of its node. */
 function isReachable({ address }: ListeningSocket, { task, seen }: PortSituation): boolean {
+  if (task?.check?.isCommand) return true;
   return !/^(127\.|::1$)/.test(address) || (seen.network !== 'own' && address === task?.host);
 }
 

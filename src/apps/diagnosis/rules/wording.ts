@@ -5,7 +5,12 @@ const maxQuoteLength = 240;
 
 /** Puts a program's or a user's text into backticks, as one line without control characters. */
 export function quote(text: string): string {
-  const line = [...sanitizeForTerminal(text, false).replace(/\s+/g, ' ').replaceAll('`', "'").trim()];
+  const line = [
+    ...sanitizeForTerminal(text, false)
+      .replace(/[\s\p{Bidi_Control}]+/gu, ' ')
+      .replaceAll('`', "'")
+      .trim(),
+  ];
   return `\`${line.slice(0, maxQuoteLength).join('')}${line.length > maxQuoteLength ? '…' : ''}\``;
 }
 
