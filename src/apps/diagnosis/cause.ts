@@ -162,7 +162,7 @@ export function findAppCause(
 
 /** Returns the first health check that a task doesn't pass. */
 export function findPendingCheck({ healthChecks = [] }: AppInfo, task: Task | undefined): AppHealthCheck | undefined {
-  return healthChecks.find((_, i) => !task?.healthCheckResults[i]?.alive);
+  return healthChecks.find((_, i) => !task?.healthCheckResults?.[i]?.alive);
 }
 
 /** Finds the running task whose health check is awaited, and that check. Tasks of the current version come first. */
@@ -332,7 +332,7 @@ function findUnhealthyCause(app: AppInfo): Cause | undefined {
 
 function failingCheck(app: AppInfo, task: Task): { check: string; answer: string } | undefined {
   // A result that isn't alive but has never failed belongs to a check that hasn't run yet.
-  const i = task.healthCheckResults.findIndex((result) => !result.alive && result.lastFailure !== undefined);
+  const i = (task.healthCheckResults ?? []).findIndex((result) => !result.alive && result.lastFailure !== undefined);
   if (i < 0) return undefined;
   return describeFailedCheck(app, i, task.healthCheckResults[i]?.lastFailureCause ?? 'no answer');
 }

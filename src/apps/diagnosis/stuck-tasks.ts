@@ -1,5 +1,5 @@
 // Finds the tasks of the current version that don't get healthy. Marathon's counts hide them while old tasks serve,
-// and a pod counts as running whatever its health checks say.
+// and a pod counts as running whatever its health checks say. A target's Marathon may leave out empty lists.
 import type { PodContainerStatus, PodHealthCheck, PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, Task } from '../../protocols/marathon/types.ts';
 import { type Cause, findPendingCheck, isCurrent } from './cause.ts';
@@ -20,7 +20,7 @@ export function findStuckTask(app: AppInfo, deployments: readonly DeploymentInfo
     if (!isCurrent(app, task.version)) return false;
     if (task.state === 'TASK_STAGING' || task.state === 'TASK_STARTING') return isOverdue(task.stagedAt, now);
     if (task.state !== 'TASK_RUNNING') return false;
-    if (task.healthCheckResults.some(({ alive, lastFailure }) => !alive && lastFailure)) return true;
+    if (task.healthCheckResults?.some(({ alive, lastFailure }) => !alive && lastFailure)) return true;
     const isPending = findPendingCheck(app, task) !== undefined || unreadyIds.includes(task.id);
     return isPending && isOverdue(task.startedAt, now);
   });
@@ -43,10 +43,10 @@ interface StuckContainer extends PodContainerStatus {
 /** Like `findStuckTask`, for a pod. It lists all stuck containers of one instance, since one may wait for another. */
 export function listStuckContainers({ instances, spec }: PodStatus, now: number): StuckContainer[] {
   const lists = instances
-    .filter(({ specReference }) => specReference.endsWith(spec.version))
+    .filter(({ specReference = '' }) => specReference.endsWith(spec.version))
     .map(({ containers, agentHostname: host = '' }) =>
       containers.flatMap((container) => {
-        const condition = container.conditions.find(({ name, value }) => name === 'healthy' && value === 'false');
+        const condition = container.conditions?.find(({ name, value }) => name === 'healthy' && value === 'false');
         const isUnhealthy = container.status === 'TASK_RUNNING' && condition !== undefined;
         const hasFailed = isUnhealthy && condition.reason === 'health-reported-by-mesos';
         const isPending = isUnhealthy || container.status === 'TASK_STAGING' || container.status === 'TASK_STARTING';

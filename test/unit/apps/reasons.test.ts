@@ -30,6 +30,10 @@ describe('an upgrade whose old task still serves', () => {
     expect(reason).toBe(await explain(createApp(), {}, { faultOf }));
   });
 
+  it('is explained although Marathon lists no results for the new task', async () => {
+    expect(await explain(upgrade([createTask({ healthCheckResults: undefined })]), {}, { faultOf })).toContain('404');
+  });
+
   it('is unhealthy once the new task has failed a check', async () => {
     expect(await explain(upgrade(failingCheck('HTTP status 404').tasks), {}, { ageMs: 0 })).toBe(
       "unhealthy: GET /health answers 404\n  Fix: Set the health check's `path` to one that the program serves, or make it serve /health.",

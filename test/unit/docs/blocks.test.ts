@@ -15,7 +15,11 @@ it('every block that is said to run is used by a test', () => {
   const tests = ['newcomer', 'fixture-examples', 'production', 'ansible'].map((name) =>
     read(`test/integration/${name}.test.ts`),
   );
-  tests.push(read('test/docker/repository.test.ts'), read('test/docker/daily-loop.test.ts'));
+  tests.push(
+    read('test/unit/apps/reasons.test.ts'),
+    read('test/docker/repository.test.ts'),
+    read('test/docker/daily-loop.test.ts'),
+  );
   expect(Object.keys(runBlocks).filter((name) => !tests.join().includes(`block('${name}')`))).toEqual([]);
 });
 
