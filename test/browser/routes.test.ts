@@ -155,7 +155,9 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     const panel = page.getByRole('region', { name: 'Why it doesn’t run as it should' });
     const fact = await panel.getByText(/^It listens on [\d.:]+, but \$PORT0 is \d+\.$/).innerText();
     const edit = await panel.getByText('Fix: Make the program listen on $HOST:$PORT0').innerText();
-    await expect.poll(async () => (await workspace.run('apps')).stdout).toContain(`  ${fact}\n  ${edit}`);
+    await expect
+      .poll(async () => (await workspace.run('apps')).stdout)
+      .toContain(`  ${fact}\n  It failed its health check after its grace period of 0 s.\n  ${edit}`);
     await workspace.run('remove', '/moved', '--force', '--yes', '--json').json();
   });
 });

@@ -41,7 +41,9 @@ function commandsIn({ code, stderr }: Result): string[][] {
 async function followHint(failure: Result): Promise<void> {
   const commands = commandsIn(failure);
   expect(commands, failure.stderr).not.toEqual([]);
-  for (const command of commands) await workspace.run(...command, '--json').json();
+  for (const command of commands)
+    if (command[0] === 'logs') expect(await workspace.spawn(...command)).toMatchObject({ code: 0 });
+    else await workspace.run(...command, '--json').json();
 }
 
 /** The ids of the app's running tasks, after checking that it has no problem. */
@@ -68,7 +70,10 @@ describe.concurrent('the hint of a failed deployment', () => {
   it('rolls back an upgrade that crashes, and leaves the app running', async () => {
     expect(await deploy('upgraded', serving)).toMatchObject({ code: 0 });
     const failure = await deploy('upgraded', { ...checked, ...crashing });
-    expect(commandsIn(failure)).toEqual([['rollback', '/upgraded']]);
+    expect(commandsIn(failure)).toEqual([
+      ['rollback', '/upgraded'],
+      ['logs', '/upgraded'],
+    ]);
     await followHint(failure);
     expect(await healthyTasksOf('upgraded')).toHaveLength(1);
   });
@@ -77,7 +82,10 @@ describe.concurrent('the hint of a failed deployment', () => {
     const cmd = `mkdir ${workspace.folder}/started || no-such-program || exit; ${serving.cmd}`;
     expect(await deploy('restarted', { ...checked, cmd })).toMatchObject({ code: 0 });
     const failure = await workspace.run('restart-app', '/restarted');
-    expect([commandsIn(failure), failure.stderr]).toEqual([[], expect.stringContaining('Earlier tasks of /restarted')]);
+    expect([commandsIn(failure), failure.stderr]).toEqual([
+      [['logs', '/restarted']],
+      expect.stringContaining('Earlier tasks of /restarted'),
+    ]);
     await workspace.run('remove', '/restarted', '--json').json();
   });
 
@@ -95,7 +103,10 @@ describe.concurrent('the hint of a failed deployment', () => {
     });
     expect(await deploy('pod', pod(serving.cmd))).toMatchObject({ code: 0 });
     const failure = await deploy('pod', pod(crashing.cmd));
-    expect([commandsIn(failure), failure.stderr]).toEqual([[], expect.stringContaining('Earlier tasks of /pod')]);
+    expect([commandsIn(failure), failure.stderr]).toEqual([
+      [['logs', '/pod']],
+      expect.stringContaining('Earlier tasks of /pod'),
+    ]);
     await workspace.run('remove', '/pod', '--json').json();
   });
 
