@@ -141,6 +141,21 @@ describe.skipIf(noBrowser)('the console of a cluster with a load balancer', { ti
     await expect.poll(listFacts).toEqual(names);
   });
 
+  it("doesn't quote a stored secret that a crashing app has printed", async () => {
+    await writeFile(join(workspace.folder, '.env'), 'DB=tulips-in-march');
+    await workspace.run('secret', 'import', '.env', '--json').json();
+    const cmd = 'echo "login with $LOGIN was refused" >&2; exit 3';
+    const secrets = { env: { LOGIN: { secret: 'db' } }, secrets: { db: { source: 'DB' } } };
+    await write('leaky.json', { id: '/leaky', cmd, cpus: 0.1, mem: 32, ...secrets });
+    await workspace.run('deploy', 'leaky.json', '--no-wait', '--json').json();
+    await page.goto(`${url}/#/apps`);
+    await page.getByRole('link', { name: 'leaky', exact: true }).click();
+    const panel = page.getByRole('region', { name: 'Why it doesn’t run as it should' });
+    await panel.getByText('was refused').first().waitFor();
+    expect(await panel.innerText()).not.toContain('tulips');
+    await workspace.run('remove', '/leaky', '--force', '--yes', '--json').json();
+  });
+
   it('gives the same reason as `apps` for an upgrade that listens on another port', async () => {
     const healthChecks = [
       { protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 0, maxConsecutiveFailures: 0 },

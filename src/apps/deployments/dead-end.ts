@@ -1,7 +1,6 @@
 /** Selects and words the preflight findings that show why waiting for a deployment is useless. */
 
-import { fallBackTo } from '../../support/ignored-errors.ts';
-import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { type Diagnosis, gather } from '../diagnosis/diagnose.ts';
 import type { Finding } from '../preflight/types.ts';
 import type { DeploymentState } from './deployment-state.ts';
 
@@ -11,7 +10,8 @@ export async function findExplanations(state: DeploymentState, diagnoses: readon
   const isWaiting = diagnoses.some(({ kind }) => kind === 'unplaced');
   const crashedApps = new Set(diagnoses.filter(({ kind }) => kind === 'ended').map(({ app }) => app));
   if (!isWaiting && crashedApps.size === 0) return [];
-  state.findings ??= await state.options.verification?.findProblems?.().catch(fallBackTo(undefined));
+  const { evidence = {}, findProblems } = state.options.verification ?? {};
+  state.findings ??= await gather(evidence, 'the preflight check', () => findProblems?.());
   return (state.findings ?? []).filter(({ app, blocks }) =>
     blocks === 'placement' ? isWaiting : crashedApps.has(app),
   );

@@ -1,6 +1,8 @@
 // Reads the files in a task's sandbox through its agent's files API.
 import { lastLines } from '../../apps/tasks/files.ts';
 import type { ReadFile } from '../../protocols/mesos/files.ts';
+import { type TaskInspection, taskInspectionPath } from '../../protocols/mesos/task-inspection.ts';
+import { tailWithErrorLine } from '../../support/text/error-line.ts';
 import { getJson, RequestError, sendRequest } from './requests.ts';
 
 /** A task's folder on its agent. */
@@ -64,10 +66,14 @@ const lastLinesByApp = new Map<string, readonly string[]>();
  * Reads the last lines of a task that has ended. They don't change any more, so they are cached. While they can't be
  * read, the lines of the app's previous task are used, since a crashing app mostly writes the same again.
  */
-export function readLastLinesOfEndedTask(taskId: string, sandbox: Sandbox): Promise<readonly string[]> {
+export function readLastLinesOfEndedTask(
+  taskId: string,
+  sandbox: Sandbox,
+  canInspect: boolean,
+): Promise<readonly string[]> {
   if (reads.size >= maxCachedReads) reads.clear();
   const app = taskId.replace(/\..*/, '');
-  const read = reads.get(taskId) ?? lastLines(fileReader(sandbox, AbortSignal.timeout(10_000)), lastLineCount);
+  const read = reads.get(taskId) ?? fetchLastLines(taskId, sandbox, canInspect);
   reads.set(taskId, read);
   read.then(
     (lines) => lastLinesByApp.set(app, lines),
@@ -78,6 +84,20 @@ export function readLastLinesOfEndedTask(taskId: string, sandbox: Sandbox): Prom
     setTimeout(() => resolve(previousLines()), readTimeoutMs),
   );
   return Promise.race([read.catch(previousLines), fallbackAfterTimeout]);
+}
+
+/** The page doesn't know the stored secrets, so it prefers the agent's inspection, which has none, to the files. */
+async function fetchLastLines(task: string, sandbox: Sandbox, canInspect: boolean): Promise<readonly string[]> {
+  const signal = AbortSignal.timeout(10_000);
+  const path = `agents/${sandbox.agentId}${taskInspectionPath}?${new URLSearchParams({ task })}`;
+  const inspect = () =>
+    getJson<TaskInspection>(path, signal).catch((error: unknown) => {
+      if (!(error instanceof RequestError && error.status === 404)) throw error;
+    });
+  const output = canInspect ? (await inspect())?.output : undefined;
+  const lines = [output?.stderr, output?.stdout].find((stream) => stream?.length);
+  // If the task has written nothing, its files may still say why the agent couldn't start it.
+  return lines ? tailWithErrorLine([...lines], lastLineCount) : lastLines(fileReader(sandbox, signal), lastLineCount);
 }
 
 /** The beginning of a file as text, for a preview. */

@@ -265,11 +265,12 @@ async function diagnoseSnapshot(snapshot: MarathonSnapshot): Promise<Map<string,
       ? sandboxOf(location.agentId, framework, location.executorId, location.folder)
       : undefined;
   };
+  const observationSources = createObservationSources(cluster.peek(), appList, podList);
   const evidence = {
-    ...createObservationSources(cluster.peek(), appList, podList),
+    ...observationSources,
     async lines(taskId: string) {
       const sandbox = findSandbox(taskId);
-      return sandbox ? readLastLinesOfEndedTask(taskId, sandbox) : [];
+      return sandbox ? readLastLinesOfEndedTask(taskId, sandbox, 'inspect' in observationSources) : [];
     },
     async checkFailure(taskId: string) {
       const sandbox = findSandbox(taskId);

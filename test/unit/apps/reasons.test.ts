@@ -1,6 +1,7 @@
 // The reasons that the rules give for everyday mistakes, and the sound apps that they leave alone.
 import { describe, expect, it, vi } from 'vitest';
 import { describeCheckFault, type HttpCheck } from '../../../src/apps/diagnosis/readiness.ts';
+import { shortenReason } from '../../../src/apps/diagnosis/text.ts';
 import type { ProgramFile } from '../../../src/protocols/mesos/task-inspection.ts';
 import { block } from '../../support/manual.ts';
 import {
@@ -436,4 +437,19 @@ it('keeps the diagnosis, and reports why, if the agent fails', async () => {
   const inspect = () => Promise.reject(new Error('timeout'));
   expect(await explain(crash(), {}, { inspect, onFailure })).toBe('exited with 1');
   expect(onFailure.mock.calls).toEqual([[expect.stringContaining('inspection'), new Error('timeout')]]);
+});
+
+describe('the reason beside a spinner', () => {
+  const faultOf = async () => 'answers 404';
+
+  it('is what was observed', async () => {
+    const diagnosis = await diagnose(createApp(), { ...listenOn('0.0.0.0:3000'), ...write('loading') });
+    expect(shortenReason(diagnosis!)).toBe('It listens on 0.0.0.0:3000, but containerPort is 8080.');
+  });
+
+  it("is the check's result if only output was seen, which is on the screen anyway", async () => {
+    expect(shortenReason((await diagnose(createApp(), write('loading'), { faultOf }))!)).toMatch(
+      /^GET \/health answers 404/,
+    );
+  });
 });
