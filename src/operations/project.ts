@@ -1,6 +1,7 @@
 import { allApps, toDefinitions } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import type { Json } from '../apps/definitions/template.ts';
+import { readSnapshot } from '../apps/deployments/snapshot.ts';
 import type { AppsCommand, CatalogItem, ClusterConfig } from '../config/types.ts';
 import { sourceLabels } from '../protocols/marathon/source-labels.ts';
 import { adaptCommands } from '../support/command-lines.ts';
@@ -23,7 +24,6 @@ import { findUpstreamObstacle } from './definitions/upstream-agents.ts';
 import { compareWithRunning } from './deploy/compare.ts';
 import type { Deployed, DeployOptions } from './deploy/deploy.ts';
 import { deployDefinitions } from './deploy/deploy-definitions.ts';
-import { readSnapshot } from './deploy/rollback.ts';
 import type { Destination } from './destination.ts';
 
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */

@@ -11,6 +11,7 @@ import { mentionsFolder } from '../source/named-paths.ts';
 import { type AppChange, compareApp, type Difference } from './differences.ts';
 import { mayRunUndoneCommit } from './history.ts';
 import { commitOf, hasSameSource } from './restore-plan.ts';
+import { type DeployedApps, readSnapshot } from './snapshot.ts';
 
 /** Definitions, and what deploying them changes. */
 export interface PlannedChanges<D extends Definitions> {
@@ -24,16 +25,17 @@ export interface PlannedChanges<D extends Definitions> {
  * of what was already deployed, and a commit to files that it doesn't use.
  * @param isStale whether an app must be replaced although its definition is unchanged
  * @param built the content hashes of the images that were built for the definitions, by image name
+ * @param snapshot what runs, if the caller has read it for several files
  */
 export async function planChanges<D extends Definitions>(
   marathon: MarathonClient,
   unlabelled: D,
   isStale: (app: AppInput, id: string) => boolean = () => false,
   built: ReadonlyMap<string, string> = new Map(),
+  snapshot?: DeployedApps,
 ): Promise<PlannedChanges<D>> {
   const definitions = mapApps(unlabelled, (app) => labelImage(app, built));
-  const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
-  const current: DeployedApps = new Map([...apps, ...pods.map(({ spec }) => spec)].map((app) => [app.id, app]));
+  const current = snapshot ?? (await readSnapshot(marathon));
   const appChanges: AppChange[] = [
     ...definitions.apps.map((app) => compareApp(current.get(app.id), app)),
     ...(await Promise.all(definitions.groups.map((group) => groupChanges(marathon, group, current)))).flat(),
@@ -92,9 +94,6 @@ export function describeUntrackedSources({
         adaptCommands`If you changed files in ${sources}, run \`devcluster restart-app ${id}\`: without a git commit there, they aren't compared.`,
     );
 }
-
-/** The deployed apps and pods, by id. */
-type DeployedApps = ReadonlyMap<string, AppInfo | PodJson>;
 
 interface RenamedImage extends Difference {
   before: string;

@@ -4,12 +4,17 @@ import { mapApps } from '../../apps/definitions/labels.ts';
 import { labelShellValues } from '../../apps/definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { type PlannedChanges, planChanges } from '../../apps/deployments/plan-changes.ts';
+import { readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { mentionsFolder } from '../../apps/source/named-paths.ts';
+import { createLimiter } from '../../support/async/limiter.ts';
 import type { OperationContext } from '../context.ts';
 import type { LoadedDefinitions } from '../definitions/load.ts';
 import type { Destination } from '../destination.ts';
 
 type Compared = Pick<LoadedDefinitions, 'definitions' | 'images' | 'unreadFolders'>;
+
+/** A file with a group, or with an app that runs from a folder, needs requests of its own. */
+const maxParallelFiles = 8;
 
 /**
  * Compares definitions with the running apps. An app whose definition is the same still counts as changed if its tasks
@@ -31,6 +36,7 @@ export async function compareWithRunning(
       `agents that already have ${rebuiltImages.join(', ')} keep the old one, unless the app sets forcePullImage`,
     );
   const outdatedApps = await findOutdatedApps(context, destination, loaded);
+  const snapshot = await readSnapshot(destination.marathon);
   const contents = new Map(images.map(({ name, content }) => [name, content]));
   const definitionFiles = definitions.map(({ source }) => resolve(context.cwd, source));
   const sourceFiles = saved.filter((file) => !definitionFiles.includes(file));
@@ -47,9 +53,11 @@ export async function compareWithRunning(
         imagesOf(app).some((image) => rebuiltImages.includes(image)) ||
         (hasChangedSources && mentionsFolder(sourceFolder, app)),
       contents,
+      snapshot,
     );
   };
-  return Promise.all(definitions.map(compare));
+  const limit = createLimiter(maxParallelFiles);
+  return Promise.all(definitions.map((file) => limit(() => compare(file))));
 }
 
 /** Docker is only asked about images that devcluster doesn't build, since a label tells the content of the others. */

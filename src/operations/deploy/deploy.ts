@@ -17,6 +17,7 @@ import type { DeploymentWaitOptions } from '../../apps/deployments/deployment-st
 import type { DeploymentEnd } from '../../apps/deployments/events.ts';
 import { findInterruptedUpgrades, listCancelledApps } from '../../apps/deployments/interrupted-upgrades.ts';
 import type { DefinitionSnapshot } from '../../apps/deployments/rollback-plan.ts';
+import { readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { defaultStayUpMs } from '../../apps/deployments/stay-up.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from '../../apps/deployments/submit-when-unlocked.ts';
 import { shortenReason } from '../../apps/diagnosis/text.ts';
@@ -32,7 +33,7 @@ import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence, type Destination } from '../destination.ts';
 import { warnOfInterceptions } from '../intercept/warning.ts';
 import { failIfClusterRemoved } from '../removed-cluster.ts';
-import { readSnapshot, rollBack } from './rollback.ts';
+import { rollBack } from './rollback.ts';
 import { withStartAdvice } from './start-advice.ts';
 
 /** How a deployment ended or, if nobody waited for that, only its id and version. */

@@ -4,9 +4,10 @@ import { type FailedDeployment, isFailedDeployment } from '../../apps/deployment
 import { planRemoval } from '../../apps/deployments/removal.ts';
 import { planRestore, type StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import { type DefinitionSnapshot, planUndo } from '../../apps/deployments/rollback-plan.ts';
+import { readSnapshot } from '../../apps/deployments/snapshot.ts';
 import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
 import { findSourceFolder } from '../../apps/source/folder.ts';
-import type { AppInput, MarathonClient } from '../../clients/marathon.ts';
+import type { AppInput } from '../../clients/marathon.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, type DevclusterError, ifFound, messageOf } from '../../support/errors.ts';
@@ -15,11 +16,6 @@ import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence, type Destination } from '../destination.ts';
 import { replaceOutdatedRole } from './outdated-role.ts';
 import { restoreImageTags } from './restore-images.ts';
-
-export async function readSnapshot(marathon: MarathonClient): Promise<DefinitionSnapshot> {
-  const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
-  return new Map([...apps, ...pods.map(({ spec }) => spec)].map((each) => [each.id, each]));
-}
 
 /** The state of one call of `rollBack`. */
 interface Rollback {

@@ -4,11 +4,12 @@ import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
 import { sendChange, toChange } from '../../../src/apps/deployments/change.ts';
 import { findInterruptedUpgrades, listCancelledApps } from '../../../src/apps/deployments/interrupted-upgrades.ts';
 import { planRemoval } from '../../../src/apps/deployments/removal.ts';
+import { readSnapshot } from '../../../src/apps/deployments/snapshot.ts';
 import type { AppInput } from '../../../src/clients/marathon.ts';
 import { runDeployment } from '../../../src/operations/deploy/deploy.ts';
 import { deployDefinitions } from '../../../src/operations/deploy/deploy-definitions.ts';
 import { planRollback } from '../../../src/operations/deploy/restore-version.ts';
-import { readSnapshot, rollBack } from '../../../src/operations/deploy/rollback.ts';
+import { rollBack } from '../../../src/operations/deploy/rollback.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 import {
