@@ -24,6 +24,7 @@ import { findUpstreamObstacle } from './definitions/upstream-agents.ts';
 import { compareWithRunning } from './deploy/compare.ts';
 import type { Deployed, DeployOptions } from './deploy/deploy.ts';
 import { deployDefinitions } from './deploy/deploy-definitions.ts';
+import { recordAliases } from './deploy/stored-aliases.ts';
 import type { Destination } from './destination.ts';
 
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
@@ -126,6 +127,11 @@ export async function checkProject(
   await checkDefinitions(context, destination, definitions);
   // An app that hasn't changed keeps the labels and the image's name that it has, and with them its tasks.
   const planned = await compareWithRunning(context, destination, { ...loaded, definitions });
+  await recordAliases(
+    context,
+    destination,
+    planned.flatMap(({ keptCode }) => keptCode),
+  );
   return { catalog, definitions: planned.map((each) => each.definitions) };
 }
 

@@ -99,7 +99,13 @@ describe.skipIf(none)('random changes of a repository', () => {
     const steps = [`seed ${each.seed}`];
     let previous: { task: string; files: string } | undefined;
     for (; steps.length <= stepCount + 1; steps.push(project.applyStep())) {
-      await project.shell.run('deploy', '--json').json();
+      const deploy = project.shell.run('deploy', '--json');
+      await deploy.json();
+      // An earlier commit keeps its image if the ignored files are another commit's, as version-images.test.ts shows.
+      if ((await deploy).stderr.includes('are still those of')) {
+        previous = await project.readTask();
+        await project.shell.run('deploy', '--build', '--json').json();
+      }
       const [current, expected] = await Promise.all([project.readTask(), project.readExpectedFiles()]);
       expect(current.files, steps.join('\n')).toBe(expected);
       expect(current.task === previous?.task, steps.join('\n')).toBe(current.files === previous?.files);

@@ -1,7 +1,7 @@
 // Formats entries of the activity log for people.
 import type { ActivityEntry, ChangeActivity, CrashActivity } from '../../protocols/marathon/activity.ts';
-import { shortCommit } from '../deployments/restore-plan.ts';
 import { describeEnd } from '../diagnosis/cause.ts';
+import { shortCommit } from '../source/code-version.ts';
 
 export interface ActivityText {
   /** An app, a node or a service. */

@@ -7,7 +7,7 @@ import { isObject } from '../../support/values/is-object.ts';
 import { toFileLabels } from '../source/files-label.ts';
 import type { GitInfo } from '../source/git-info.ts';
 import { mentionsFolder } from '../source/named-paths.ts';
-import { allApps, type Definitions, imagesOf } from './definition.ts';
+import { allApps, type Definitions } from './definition.ts';
 
 /** Labels every app and pod with its source and deployment time. The definition's own labels take precedence. */
 export async function labelSource(definitions: Definitions, folder: string, git: GitInfo, now: Date, isLocal = false) {
@@ -27,26 +27,6 @@ export async function labelSource(definitions: Definitions, folder: string, git:
     };
     return { ...app, labels: { ...labels, ...folderLabel, ...(app.labels as object | undefined) } };
   });
-}
-
-/**
- * Labels an app or pod with the content hashes of the images that were built for it.
- * @param built the content hashes of the built images, by image name
- */
-export function labelImage(app: AppInput, built: ReadonlyMap<string, string>): AppInput {
-  const content = [...new Set(imagesOf(app).flatMap((image) => built.get(image) || []))].join(' ');
-  if (!content) return app;
-  return { ...app, labels: { ...(app.labels as object | undefined), [sourceLabels.image]: content } };
-}
-
-/** Returns a copy of the app with the source labels of `other`. */
-export function withSourceOf(app: AppInput, other: { readonly labels?: Readonly<Record<string, string>> }): AppInput {
-  const labels = { ...(app.labels as Record<string, unknown> | undefined) };
-  for (const name of Object.values(sourceLabels)) {
-    delete labels[name];
-    if (other.labels?.[name] !== undefined) labels[name] = other.labels[name];
-  }
-  return { ...app, labels };
 }
 
 /**

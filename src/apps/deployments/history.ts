@@ -1,22 +1,31 @@
 // Reads an app's versions from Marathon, for `history` and `rollback`.
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
-import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
+import { createLimiter } from '../../support/async/limiter.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, ifFound } from '../../support/errors.ts';
 import { imagesOf } from '../definitions/definition.ts';
 import { describeEnd } from '../diagnosis/cause.ts';
 import { findPod, readApp } from '../find-pod.ts';
+import { type CodeVersion, hasSameSource, readCodeVersion } from '../source/code-version.ts';
+import { type CommitAlias, listAliases } from './commit-aliases.ts';
+import { selectVersionOfCommit } from './commit-versions.ts';
 import { compareApp, type Difference } from './differences.ts';
-import { hasSameSource, shortCommit } from './restore-plan.ts';
+import type { StoredVersion } from './restore-plan.ts';
+
+const maxParallelRequests = 8;
 
 /** A version of an app in Marathon's history. */
 export interface AppVersion {
   version: string;
   current: boolean;
-  /** The source's commit, if `deploy` has added it as a label. */
+  /** The commit of the code: of the built image's source, or else of the definition's folder. */
   commit?: string;
+  /** The commit of the definition's folder, if it is another one. */
+  definitionCommit?: string;
+  /** The commits of a pod's further images, and those that were deployed later without changing anything. */
+  otherCommits?: string[];
   branch?: string;
   instances: number;
   image?: string;
@@ -27,7 +36,12 @@ export interface AppVersion {
 }
 
 /** The newest versions of an app, newest first. @throws DevclusterError notFound */
-export async function appHistory(marathon: MarathonClient, id: string, limit: number): Promise<AppVersion[]> {
+export async function appHistory(
+  marathon: MarathonClient,
+  id: string,
+  limit: number,
+  aliases: readonly CommitAlias[] = [],
+): Promise<AppVersion[]> {
   const pod = await findPod(marathon, id);
   const current = pod ?? (await readApp(marathon, id));
   const versions = pod ? await marathon.podVersions(id) : await sortedVersions(marathon, id);
@@ -43,7 +57,7 @@ export async function appHistory(marathon: MarathonClient, id: string, limit: nu
     return {
       version: app.version,
       current: app.version === current.version,
-      ...sourceOf(app),
+      ...describeCode(readCodeVersion(app), aliases),
       instances: 'scaling' in app ? app.scaling.instances : app.instances,
       ...(image === undefined ? {} : { image }),
       ...(failure === undefined ? {} : { failure }),
@@ -55,6 +69,8 @@ export async function appHistory(marathon: MarathonClient, id: string, limit: nu
 /** A version to restore. */
 export interface FoundVersion {
   version: string;
+  /** The commit by which it was found, if its labels don't name that. */
+  alias?: string | undefined;
   /** The newer versions that were skipped because they are known to have failed. */
   skipped: { version: string; failure: string }[];
 }
@@ -65,12 +81,19 @@ export interface FoundVersion {
  * @param to a version, or the beginning of a commit's hash
  * @throws DevclusterError notFound
  */
-export async function findVersion(marathon: MarathonClient, id: string, to: string | undefined): Promise<FoundVersion> {
+export async function findVersion(
+  marathon: MarathonClient,
+  id: string,
+  to: string | undefined,
+  aliases: readonly CommitAlias[] = [],
+): Promise<FoundVersion> {
   const current = await readApp(marathon, id);
   const versions = await sortedVersions(marathon, id);
   if (to === undefined) return previousVersion(marathon, current, versions);
-  const version = versions.includes(to) ? to : await versionOfCommit(marathon, id, versions, to);
-  if (version !== undefined) return { version, skipped: [] };
+  const found = versions.includes(to)
+    ? { version: to }
+    : await findVersionOfCommit(marathon, id, versions, to, aliases);
+  if (found) return { ...found, skipped: [] };
   throw new DevclusterError('notFound', 'NO_SUCH_VERSION', `${id} has no version or commit ${to}`, {
     hint: adaptCommands`See \`devcluster history ${id}\`.`,
     details: { versions },
@@ -98,24 +121,38 @@ async function previousVersion(marathon: MarathonClient, current: AppInfo, versi
   throw new DevclusterError('notFound', 'NO_EARLIER_VERSION', message, { hint, details: { skipped } });
 }
 
-/**
- * Finds the newest version of a commit. It prefers versions without uncommitted changes, and then those that didn't
- * fail.
- */
-async function versionOfCommit(marathon: MarathonClient, id: string, versions: string[], commitPrefix: string) {
-  if (commitPrefix.length < 4) return undefined;
+async function findVersionOfCommit(
+  marathon: MarathonClient,
+  id: string,
+  versions: string[],
+  prefix: string,
+  aliases: readonly CommitAlias[],
+) {
+  if (prefix.length < 4) return undefined;
   const { failureOf, interimVersions } = await fetchVersionOutcomes(marathon, id);
-  let best: { version: string; flaws: number } | undefined;
-  for (const version of versions.filter((each) => !interimVersions.has(each))) {
-    const app = await marathon.version(id, version);
-    const { commit = '' } = sourceOf(app);
-    if (!commit.startsWith(commitPrefix) && !shortCommit(commit).startsWith(commitPrefix)) continue;
-    // Uncommitted changes that the user didn't ask for weigh more than a failure.
-    const flaws = (commit.includes('-dirty') && !commitPrefix.includes('-dirty') ? 2 : 0) + (failureOf(app) ? 1 : 0);
-    if (flaws === 0) return version;
-    if (!best || flaws < best.flaws) best = { version, flaws };
-  }
-  return best?.version;
+  const limit = createLimiter(maxParallelRequests);
+  const readCandidate = async (version: string) => {
+    const app = await limit(() => marathon.version(id, version));
+    const code = readCodeVersion(app);
+    return { version, code, aliases: listAliases(aliases, code), hasFailed: failureOf(app) !== undefined };
+  };
+  const candidates = await Promise.all(versions.filter((each) => !interimVersions.has(each)).map(readCandidate));
+  return selectVersionOfCommit(id, candidates, prefix);
+}
+
+/** Reads the newest stored versions of an app or pod, without those that Marathon drops meanwhile. */
+export async function fetchStoredVersions(
+  marathon: MarathonClient,
+  current: StoredVersion,
+  count: number,
+): Promise<StoredVersion[]> {
+  const { id } = current;
+  const isPod = 'containers' in current;
+  const versions = await (isPod ? marathon.podVersions(id) : sortedVersions(marathon, id));
+  const limit = createLimiter(maxParallelRequests);
+  const read = (version: string) =>
+    limit(() => ifFound<StoredVersion>(isPod ? marathon.podVersion(id, version) : marathon.version(id, version)));
+  return (await Promise.all(versions.slice(0, count).map(read))).filter((each) => each !== undefined);
 }
 
 /**
@@ -145,7 +182,7 @@ async function fetchVersionOutcomes(marathon: MarathonClient, id: string) {
 export async function mayRunUndoneCommit(marathon: MarathonClient, current: AppJson | PodJson): Promise<boolean> {
   const { id } = current;
   const isPod = 'containers' in current;
-  const timeOf = ({ labels }: AppJson | PodJson) => labels?.[sourceLabels.time] ?? '';
+  const timeOf = (app: StoredVersion) => readCodeVersion(app).deployedAt ?? '';
   const changedAt = isPod ? current.version : (current.versionInfo?.lastConfigChangeAt ?? current.version);
   const versions = await (isPod ? marathon.podVersions(id) : sortedVersions(marathon, id));
   for (const version of versions.filter((each) => each < changedAt)) {
@@ -160,7 +197,13 @@ async function sortedVersions(marathon: MarathonClient, id: string): Promise<str
   return (await marathon.versions(id)).sort().reverse();
 }
 
-function sourceOf({ labels }: Pick<AppJson | PodJson, 'labels'>): { commit?: string; branch?: string } {
-  const { [sourceLabels.commit]: commit, [sourceLabels.branch]: branch } = labels ?? {};
-  return { ...(commit ? { commit } : {}), ...(branch ? { branch } : {}) };
+function describeCode(code: CodeVersion, aliases: readonly CommitAlias[]): Partial<AppVersion> {
+  const { definitionCommit, branch } = code;
+  const [commit, ...otherCommits] = [...code.commits, ...listAliases(aliases, code)];
+  return {
+    ...(commit && { commit }),
+    ...(definitionCommit && definitionCommit !== commit && { definitionCommit }),
+    ...(otherCommits.length > 0 && { otherCommits }),
+    ...(branch && { branch }),
+  };
 }

@@ -6,17 +6,29 @@ import type { AppInfo, GroupInfo } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { ifFound } from '../../support/errors.ts';
 import { allApps, appsOfGroup, type Definitions, replaceImage } from '../definitions/definition.ts';
-import { labelImage, mapApps, withSourceOf } from '../definitions/labels.ts';
+import { mapApps } from '../definitions/labels.ts';
+import {
+  type BuiltImages,
+  commitOf,
+  hasSameSource,
+  labelImages,
+  readCodeVersion,
+  withPinsOf,
+  withSourceOf,
+} from '../source/code-version.ts';
+import { repositoryOf } from '../source/image.ts';
 import { mentionsFolder } from '../source/named-paths.ts';
+import type { KeptCode } from './commit-aliases.ts';
 import { type AppChange, compareApp, type Difference } from './differences.ts';
 import { mayRunUndoneCommit } from './history.ts';
-import { commitOf, hasSameSource } from './restore-plan.ts';
 import { type DeployedApps, readSnapshot } from './snapshot.ts';
 
 /** Definitions, and what deploying them changes. */
 export interface PlannedChanges<D extends Definitions> {
   definitions: D;
   changes: AppChange[];
+  /** The code of the apps that stay as they are, which their labels therefore don't name. */
+  keptCode: KeptCode[];
 }
 
 /**
@@ -24,17 +36,17 @@ export interface PlannedChanges<D extends Definitions> {
  * an image with the same content, keeps the old labels and name. Its tasks then survive a repeated deployment, a commit
  * of what was already deployed, and a commit to files that it doesn't use.
  * @param isStale whether an app must be replaced although its definition is unchanged
- * @param built the content hashes of the images that were built for the definitions, by image name
+ * @param built the images that were built for the definitions
  * @param snapshot what runs, if the caller has read it for several files
  */
 export async function planChanges<D extends Definitions>(
   marathon: MarathonClient,
   unlabelled: D,
   isStale: (app: AppInput, id: string) => boolean = () => false,
-  built: ReadonlyMap<string, string> = new Map(),
+  built: BuiltImages = new Map(),
   snapshot?: DeployedApps,
 ): Promise<PlannedChanges<D>> {
-  const definitions = mapApps(unlabelled, (app) => labelImage(app, built));
+  const definitions = mapApps(unlabelled, (app) => labelImages(app, built));
   const current = snapshot ?? (await readSnapshot(marathon));
   const appChanges: AppChange[] = [
     ...definitions.apps.map((app) => compareApp(current.get(app.id), app)),
@@ -42,6 +54,7 @@ export async function planChanges<D extends Definitions>(
   ];
   const changes = new Map(appChanges.map((each) => [each.id, each]));
   const outdated = await findOutdated(marathon, definitions, current);
+  const keptCode: KeptCode[] = [];
   const plannedDefinitions = mapApps(definitions, (app, id) => {
     const [change, deployed] = [changes.get(id), current.get(id)];
     const renamed = change && deployed ? renamedImages(change, deployed, built) : [];
@@ -53,11 +66,20 @@ export async function planChanges<D extends Definitions>(
       changes.set(id, { id, change: 'update', differences: [...(change?.differences ?? []), timeDifference] });
       return { ...app, labels: { ...(app.labels as object | undefined), [sourceLabels.time]: after } };
     }
-    if (!change || !deployed || !isUnchanged(change, renamed, app, deployed, definitions.sources)) return app;
+    if (!change || !deployed) return app;
+    if (!isUnchanged(change, renamed, app, deployed, definitions.sources))
+      return isScaling(change, app) ? withPinsOf(app, deployed) : app;
+    keptCode.push({ app: id, running: readCodeVersion(deployed), desired: readCodeVersion(app as object) });
     changes.set(id, { id, change: 'none', differences: [] });
     return withSourceOf(withOldImageName, deployed);
   });
-  return { definitions: plannedDefinitions, changes: [...changes.values()] };
+  return { definitions: plannedDefinitions, changes: [...changes.values()], keptCode };
+}
+
+/** Whether Marathon would keep a pinned app's tasks, unless its pins change. A new time label replaces them anyway. */
+function isScaling({ differences }: AppChange, app: AppInput): boolean {
+  const { deployedAt, imageIds } = readCodeVersion(app as object);
+  return imageIds.size > 0 && !deployedAt && differences.every(({ path }) => /^(scaling\.)?instances$/.test(path));
 }
 
 /** Finds apps whose files have changed without git noticing, or whose tasks may run other files since a rollback. */
@@ -83,7 +105,7 @@ async function findOutdated(marathon: MarathonClient, definitions: Definitions, 
 export function describeUntrackedSources({
   definitions,
   changes,
-}: PlannedChanges<Definitions & { isUnversioned?: boolean }>): string[] {
+}: Omit<PlannedChanges<Definitions & { isUnversioned?: boolean }>, 'keptCode'>): string[] {
   const { sources, isUnversioned } = definitions;
   if (!isUnversioned || !sources) return [];
   const unchangedIds = new Set(changes.filter(({ change }) => change === 'none').map(({ id }) => id));
@@ -101,17 +123,11 @@ interface RenamedImage extends Difference {
 }
 
 /** The differences that are only another name for an image with the same content. */
-function renamedImages(
-  { differences }: AppChange,
-  { labels }: { readonly labels?: Readonly<Record<string, string>> },
-  built: ReadonlyMap<string, string>,
-): RenamedImage[] {
-  const content = labels?.[sourceLabels.image];
-  const repositoryOf = (image: string) => image.slice(0, image.lastIndexOf(':'));
+function renamedImages({ differences }: AppChange, deployed: AppInfo | PodJson, built: BuiltImages): RenamedImage[] {
+  const { contents } = readCodeVersion(deployed);
   const isRenamed = (each: Difference): each is RenamedImage =>
-    content !== undefined &&
     /^container\.docker\.image$|^containers\.\d+\.image\.id$/.test(each.path) &&
-    content.split(' ').includes(built.get(String(each.after)) ?? '') &&
+    contents.includes(built.get(String(each.after))?.content ?? '') &&
     repositoryOf(String(each.before)) === repositoryOf(String(each.after));
   return differences.filter(isRenamed);
 }

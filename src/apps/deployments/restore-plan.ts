@@ -8,6 +8,7 @@ import type { AppJson } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { quoteShellWord } from '../../support/processes/shell-quoting.ts';
 import { sameJson } from '../../support/values/same-json.ts';
+import { commitOf, hasSameSource, omitSourceLabels } from '../source/code-version.ts';
 import type { GitInfo } from '../source/git-info.ts';
 import { mentionsFolder } from '../source/named-paths.ts';
 
@@ -42,15 +43,20 @@ type RestorePlan =
    */
   | { kind: 'relabelled'; definition: Definition; mismatch: SourceMismatch | undefined; isSourceOnly: boolean };
 
-/** @param folder the folder that the desired version runs from, if any */
+/**
+ * @param folder the folder that the desired version runs from, if any
+ * @param alias a later commit with the desired version's files, which a mismatch then names
+ */
 export function planRestore(
   current: StoredVersion | undefined,
   desired: StoredVersion,
   folder: SourceFolder | undefined,
   now: Date,
+  alias?: string,
 ): RestorePlan {
   const keepsTasks = current !== undefined && sameJson(withoutScale(current), withoutScale(desired));
-  if (!folder || keepsTasks || hasFilesOf(folder, desired)) return { kind: 'stored' };
+  const named = alias ? { ...desired, labels: { ...desired.labels, [sourceLabels.commit]: alias } } : desired;
+  if (!folder || keepsTasks || hasFilesOf(folder, named)) return { kind: 'stored' };
   const isSourceOnly = current !== undefined && differInSourceOnly(current, desired);
   const canDescribeMismatch = isSourceOnly || commitOf(desired) !== undefined;
   // The commit label also changes with the definition's own file, which tasks don't run.
@@ -58,7 +64,7 @@ export function planRestore(
   return {
     kind: 'relabelled',
     definition: { ...definitionOf(desired), labels: labelsFor(desired, folder, now) },
-    mismatch: canDescribeMismatch && !hasSameCode ? describeMismatch(desired, folder) : undefined,
+    mismatch: canDescribeMismatch && !hasSameCode ? describeMismatch(named, folder) : undefined,
     isSourceOnly,
   };
 }
@@ -67,19 +73,6 @@ export function planRestore(
 export function labelledFolder(app: StoredVersion, other?: StoredVersion): string | undefined {
   const folders = [app, other].flatMap((each) => each?.labels?.[sourceLabels.folder] ?? []);
   return folders.find((folder) => mentionsFolder(folder, withoutSource(app)));
-}
-
-export function commitOf({ labels }: Pick<StoredVersion, 'labels'>): string | undefined {
-  return labels?.[sourceLabels.commit];
-}
-
-/** Lists the content hashes of the images that were built for a version. */
-export const listImageContents = ({ labels }: StoredVersion) => labels?.[sourceLabels.image]?.split(' ') ?? [];
-
-/** Whether two versions were deployed from the same files. If one lacks the checkout's label, their commits decide. */
-export function hasSameSource(a: Pick<StoredVersion, 'labels'>, b: Pick<StoredVersion, 'labels'>): boolean {
-  const [first, second] = [a, b].map(({ labels }) => labels?.[sourceLabels.checkout]);
-  return first && second ? first === second : commitOf(a) === commitOf(b);
 }
 
 /** Whether the folder now has the files that this version of the app was deployed from. */
@@ -134,11 +127,6 @@ export function checkoutHint(desired: StoredVersion, { path, git }: Partial<Sour
   return adaptCommands`${first} \`git${folderOption} checkout ${commit.slice(0, 12)}\`, then \`devcluster deploy\`.${uncommittedNote}`;
 }
 
-/** Shortens a commit label to `1a2b3c4`, or to `1a2b3c4-dirty.5d6e` if it has uncommitted changes. */
-export function shortCommit(label: string): string {
-  return label.replace(/^([0-9a-f]{7})[0-9a-f]*/, '$1').replace(/(-dirty\.[0-9a-f]{4})[0-9a-f]*$/, '$1');
-}
-
 function definitionOf(app: StoredVersion): Definition {
   return { ...Object.fromEntries(Object.entries(app).filter(([key]) => !responseOnlyFields.has(key))), id: app.id };
 }
@@ -149,10 +137,4 @@ function withoutScale(app: StoredVersion): object {
 
 function withoutSource(app: StoredVersion): object {
   return { ...definitionOf(app), labels: omitSourceLabels(app) };
-}
-
-/** Omits the labels about the source folder. The others describe the definition and its image, so they stay. */
-function omitSourceLabels({ labels }: Pick<StoredVersion, 'labels'>): Record<string, string> {
-  const omitted: string[] = Object.values(sourceLabels).filter((name) => !/\.(image|shell)$/.test(name));
-  return Object.fromEntries(Object.entries(labels ?? {}).filter(([name]) => !omitted.includes(name)));
 }

@@ -1,181 +1,133 @@
-// Builds and pushes images. Git only names an image; Docker's cache decides what it contains.
-import { adaptCommands } from '../../support/command-lines.ts';
+// Provides the image for a source. Git only names an image; Docker's cache decides what it contains.
+import { randomUUID } from 'node:crypto';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
-import type { Variables } from '../../support/processes/variables.ts';
-import { chooseWording, nameSettings } from '../../support/wording.ts';
-import { maskValues } from '../definitions/masked-values.ts';
-import { listBaseImages } from './base-images.ts';
-import { readCredentials } from './build-credentials.ts';
-import { hashContext, readText } from './build-inputs.ts';
-import { type ImageSource, imageLabels } from './image.ts';
-import { fetchEngineLabel, fetchImageIds, findOrigin, inspectImage } from './inspect-image.ts';
-import { listDockerVariables, type ProgramOptions, queryDocker, runDocker } from './run-docker.ts';
-import { openStamp } from './stamps.ts';
+import { type BuildPlan, type PlanBuildOptions, planBuild } from './build-plan.ts';
+import { type DockerBuildOptions, runBuild } from './docker-build.ts';
+import { findMissingIgnoredInput, recordIgnoredInputs } from './ignored-inputs.ts';
+import type { ImageSource } from './image.ts';
+import { fetchImageIds, inspectImage, type LocalImage } from './inspect-image.ts';
+import { chooseTag } from './pushed-tags.ts';
+import { runDocker } from './run-docker.ts';
 
-export interface BuildOptions extends Required<Pick<ProgramOptions, 'onLine' | 'signal'>> {
-  env: Variables;
-  /** Builds even if nothing has changed. */
-  rebuild: boolean;
-  /** Checks for newer base images. */
-  pull: boolean;
-  /** Whether the image goes to a registry. */
-  isPushed?: boolean;
+export interface BuildOptions extends DockerBuildOptions, PlanBuildOptions {
   warn?: (text: string) => void;
 }
 
-/** `rebuilt`: the name now refers to other layers or settings; `same`: the build resulted in the same ones. */
-export type BuildResult = 'present' | 'built' | 'rebuilt' | 'same';
-
-/** Matches what Docker's client says if it can't reach the engine; the third wording is that of version 29. */
-const engineUnreachable =
-  /cannot connect to the docker daemon|error during connect|(?:failed|while trying) to connect to the docker (?:API|daemon)/i;
-
-/** Matches what the classic builder and BuildKit say if the source of `COPY` or `ADD` is missing. */
-const sourceMissing = /(COPY|ADD) failed: (file not found|no source|stat)|failed to (compute cache key|walk)|: lstat /;
-
-/** How many of the last lines of a failed build are shown. */
-const lastLines = 15;
-
-const repositoryOf = (name: string) => name.slice(0, name.lastIndexOf(':'));
-
-/** Reads an image and its inputs. That precedes the build, so that a change during the build causes another one. */
-export async function inspectBuild(
-  name: string,
-  source: ImageSource,
-  { env, signal }: Pick<BuildOptions, 'env' | 'signal'>,
-) {
-  const { folder, dockerfile, args = {}, target, platform, secrets, ssh } = source;
-  // A stamp must not reveal a value from the shell, so only Docker's cache can tell whether one has changed.
-  const hasShellValues = Object.values(args).some((value) => typeof value === 'object');
-  const bases = hasShellValues ? undefined : listBaseImages(readText(dockerfile) ?? '', args);
-  const [existing, baseIds, files] = await Promise.all([
-    inspectImage(name, signal),
-    fetchImageIds(bases ?? [], signal),
-    hasShellValues ? undefined : hashContext(source),
-  ]);
-  const stamp = openStamp(env, folder, [repositoryOf(name), folder, dockerfile, args, target, platform, secrets, ssh]);
-  const describe = (id: string, ids: string[]) => [id, ids, bases, files, listDockerVariables()];
-  const hasSameFiles = existing && files !== undefined && stamp.matches(describe(existing.id, baseIds));
-  const origin = !existing || hasSameFiles ? 'here' : await findOrigin(name, signal);
-  const isCurrent = (hasSameFiles && bases !== undefined) || origin === 'elsewhere';
-  return {
-    existing,
-    isCurrent,
-    hasSameFiles,
-    origin,
-    bases,
-    baseIds,
-    save: (id: string, ids: string[]) => stamp.save(describe(id, ids)),
-  };
+export interface ProvidedImage extends LocalImage {
+  /** The requested name, with a further hash if that name was pushed with other content. */
+  name: string;
+  /** `rebuilt`: the name now refers to other layers or settings; `same`: the build resulted in the same ones. */
+  result: 'present' | 'built' | 'rebuilt' | 'same';
+  /** `foreign`: it was loaded, pulled or built by hand; `earlier`: devcluster built it from other files than the present ones. */
+  provenance: 'current' | 'earlier' | 'foreign';
+  /** The image that had the name before the build. */
+  previous?: LocalImage;
 }
 
 /**
- * Builds an image, unless its inputs are certain to be those of the build that made it, or it was loaded or pulled.
+ * Builds an image, unless an existing one serves.
  * @throws DevclusterError missing: no docker, or it doesn't answer; deployment: the Dockerfile fails
  */
-export async function buildImage(
-  name: string,
-  source: ImageSource,
-  options: BuildOptions,
-): Promise<{ result: BuildResult; content: string; id: string; previous?: { id: string; content: string } }> {
-  const { signal } = options;
-  const { existing, isCurrent, hasSameFiles, origin, bases, baseIds, save } = await inspectBuild(name, source, options);
-  if (existing && isCurrent && !options.rebuild) return { result: 'present', ...existing };
+export async function buildImage(name: string, source: ImageSource, options: BuildOptions): Promise<ProvidedImage> {
+  const plan = await planBuild(name, source, options);
+  if (plan.warning) options.warn?.(plan.warning);
+  if (plan.usable) return useExisting(plan, plan.usable, options);
   try {
-    await runBuild(name, source, options);
+    return await (plan.pushedContents.length > 0 ? buildBesidePushedTag(plan, options) : buildUnderTag(plan, options));
   } catch (error) {
-    // The build only checked a download, or an image that may have been loaded, so being offline is no error.
-    const isUsable = hasSameFiles || (origin === 'unknown' && !options.isPushed);
-    if (!existing || !isUsable || options.rebuild || signal.aborted) throw error;
-    options.warn?.(`${name} can't be built again, so it is used as it is. ${messageOf(error)}`);
-    return { result: 'present', ...existing };
+    const fallback = options.rebuild || options.signal.aborted ? undefined : await findFallback(plan, error, options);
+    if (!fallback) throw error;
+    options.warn?.(fallback.warning);
+    return useExisting(plan, { ...fallback.image, provenance: 'earlier' }, options);
   }
-  const mayHavePulled = bases !== undefined && (options.pull || baseIds.length < bases.length);
-  const [built, pulledIds] = await Promise.all([
-    inspectImage(name, signal),
-    mayHavePulled ? fetchImageIds(bases, signal) : baseIds,
-  ]);
-  const { id = '', content = '' } = built ?? {};
-  const hasKeptBases = options.pull || baseIds.every((each) => pulledIds.includes(each));
-  if (hasKeptBases) await save(id, pulledIds);
-  if (!existing) return { result: 'built', content, id };
-  return { result: existing.content === content ? 'same' : 'rebuilt', content, id, previous: existing };
 }
 
-async function runBuild(name: string, source: ImageSource, options: BuildOptions): Promise<void> {
-  const { folder, dockerfile, target, platform } = source;
-  const { flags, variables, values } = readCredentials(source, options.env);
-  const { code, lines } = await runDocker(
-    [
-      'build',
-      ...(options.pull ? ['--pull'] : []),
-      ...['--tag', name, '--label', `${imageLabels.source}=${repositoryOf(name)}`],
-      ...(await chooseBuilderFlags(name, flags)),
-      ...flags,
-      ...(target === undefined ? [] : [`--target=${target}`]),
-      ...(platform === undefined ? [] : [`--platform=${platform}`]),
-      ...['--file', dockerfile, folder],
-    ],
-    { signal: options.signal, variables, onLine: (line) => options.onLine(maskValues(line, values)) },
+async function useExisting(
+  plan: BuildPlan,
+  image: NonNullable<BuildPlan['usable']>,
+  options: BuildOptions,
+): Promise<ProvidedImage> {
+  await plan.stamp.migrate();
+  return { ...image, name: await assignTag(plan, image, options), result: 'present' };
+}
+
+async function buildUnderTag(plan: BuildPlan, options: BuildOptions): Promise<ProvidedImage> {
+  const image = await buildAndInspect(plan, plan.name, options);
+  await recordBuild(plan, plan.name, image, options);
+  return describeBuild(plan.name, image, plan.existing);
+}
+
+/** The name depends on the build's result, so the image has a temporary tag until then. */
+async function buildBesidePushedTag(plan: BuildPlan, options: BuildOptions): Promise<ProvidedImage> {
+  const temporaryTag = `${plan.name}-building.${randomUUID().slice(0, 8)}`;
+  try {
+    const built = await buildAndInspect(plan, temporaryTag, options);
+    const previous = await inspectImage(chooseTag(plan.name, built.content, plan.pushedContents), options.signal);
+    // In containerd's store, each build has a new id even if its content is the same.
+    const image = previous?.content === built.content ? previous : built;
+    const name = await assignTag(plan, image, options);
+    await recordBuild(plan, name, image, options);
+    return describeBuild(name, image, previous);
+  } finally {
+    await runDocker(['rmi', '--no-prune', temporaryTag], { signal: AbortSignal.timeout(10_000) }).catch(() => {});
+  }
+}
+
+async function buildAndInspect({ name, source }: BuildPlan, tag: string, options: BuildOptions): Promise<LocalImage> {
+  const id = await runBuild(name, source, options, tag);
+  const image = (id && (await inspectImage(id, options.signal))) || (await inspectImage(tag, options.signal));
+  return image ?? { id: '', content: '' };
+}
+
+function describeBuild(name: string, image: LocalImage, previous: LocalImage | undefined): ProvidedImage {
+  if (!previous) return { ...image, name, provenance: 'current', result: 'built' };
+  const result = previous.content === image.content ? 'same' : 'rebuilt';
+  return { ...image, name, provenance: 'current', result, previous };
+}
+
+/** Gives an image the planned name or, if that was pushed with other content, a name of its own. */
+async function assignTag(plan: BuildPlan, image: LocalImage, options: BuildOptions): Promise<string> {
+  const name = chooseTag(plan.name, image.content, plan.pushedContents);
+  if (name !== plan.name || image.id !== plan.existing?.id) await tagImage(image.id, name, options.signal);
+  if (name === plan.name) return name;
+  await plan.record.update({ substitute: name });
+  options.warn?.(
+    `${plan.name} was pushed with other content, or may have been, and a rollback needs that. ` +
+      `So this image's tag ends in -${image.content}. A file that git ignores or a base image may have changed; --build replaces the tag.`,
   );
-  if (code !== 0) throw createBuildError(name, source, maskValues(lines, values));
+  return name;
 }
 
-/** `docker build` is the classic builder, BuildKit or buildx, and only its help says which. */
-async function chooseBuilderFlags(name: string, flags: readonly string[]): Promise<string[]> {
-  const help = await queryDocker(['build', '--help']);
-  if (help.includes('--secret')) {
-    const engine = await fetchEngineLabel();
-    // Without --load, a builder of buildx other than the default one keeps the image to itself.
-    return [...(help.includes('--load') ? ['--load'] : []), `--label=${imageLabels.engine}=${engine}`];
-  }
-  if (help !== '' && flags.some((flag) => /^--(secret|ssh)=/.test(flag)))
-    throw new DevclusterError(
-      'missing',
-      'NO_BUILDKIT',
-      `${repositoryOf(name)} needs BuildKit for \`secrets\` and \`ssh\``,
-      {
-        hint: "Install Docker's plugin buildx, and unset DOCKER_BUILDKIT. Before Docker 23, set DOCKER_BUILDKIT=1 instead.",
-      },
-    );
-  // Otherwise the container of a failed step stays.
-  return ['--force-rm'];
-}
-
-function createBuildError(name: string, source: ImageSource, lines: string[]): DevclusterError {
-  const { folder, dockerfile, findProposal } = source;
-  // Before the build begins, Docker may advise installing buildx, which would read like the remedy.
-  const start = lines.findIndex((line) => line.startsWith('Sending build context'));
-  const last = lines.slice(Math.max(0, start)).slice(-lastLines);
-  const reason = last.find((line) => engineUnreachable.test(line));
-  if (reason) {
-    const isDenied = /permission denied/i.test(reason);
-    const message = `Docker ${isDenied ? "can't be used" : "isn't running"}, so ${name} can't be built\n${reason}`;
-    return new DevclusterError('missing', 'NO_DOCKER', message, {
-      hint: adaptCommands`${isDenied ? "Join Docker's group" : 'Start Docker'}, then try again; \`devcluster doctor\` checks it.`,
-    });
-  }
-  const verbose = chooseWording({ cli: '--verbose', library: '`docker build`' });
-  const proposal = last.some((line) => sourceMissing.test(line)) ? findProposal?.() : undefined;
-  const hint = `Correct ${dockerfile} or the files that it uses; nothing was deployed. ${verbose} shows the build's whole output. The build context is ${folder}; \`build\` in ${nameSettings()} can set another one.`;
-  return new DevclusterError(
-    'deployment',
-    'IMAGE_BUILD_FAILED',
-    [`Building ${repositoryOf(name)} failed. Its last lines:`, ...last.map((line) => `  ${line}`)].join('\n'),
-    { hint: proposal ?? hint, details: { image: name, lines: last } },
-  );
-}
-
-/** Pushes an image to its registry, where the agents of another cluster find it. @throws DevclusterError */
-export async function pushImage(name: string, options: ProgramOptions): Promise<void> {
-  const { code, lines } = await runDocker(['push', name], options);
+/** @throws DevclusterError deployment if the image has been removed */
+export async function tagImage(id: string, name: string, signal: AbortSignal): Promise<void> {
+  const { code, lines } = await runDocker(['tag', id, name], { signal });
   if (code === 0) return;
-  throw new DevclusterError(
-    'missing',
-    'IMAGE_PUSH_FAILED',
-    [`Pushing ${name} failed:`, ...lines.slice(-5)].join('\n'),
-    {
-      hint: 'Name a registry that you may push to with --image, and log in with `docker login`.',
-    },
-  );
+  throw new DevclusterError('deployment', 'IMAGE_BUILD_FAILED', `The image can't be named ${name}: ${lines.at(-1)}`, {
+    hint: 'Another program may have removed it. Deploy again.',
+  });
+}
+
+async function recordBuild(plan: BuildPlan, name: string, image: LocalImage, options: BuildOptions): Promise<void> {
+  const { bases, baseIds } = plan.stamp;
+  const mayHavePulled = bases !== undefined && (options.pull || baseIds.length < bases.length);
+  const pulledIds = mayHavePulled ? await fetchImageIds(bases, options.signal) : baseIds;
+  const hasKeptBases = options.pull || baseIds.every((each) => pulledIds.includes(each));
+  if (hasKeptBases) await plan.stamp.save(image.id, pulledIds);
+  if (plan.ignored) await recordIgnoredInputs(options.env, plan.source, { ...image, name }, plan.ignored);
+}
+
+/** Finds an existing image that serves although the build has failed. */
+async function findFallback(plan: BuildPlan, error: unknown, { isPushed }: BuildOptions) {
+  const { name, existing, stamped, origin } = plan;
+  if (!existing) return undefined;
+  // The build only checked a download, or an image that may have been loaded, so being offline is no error.
+  const unchecked = stamped ?? (origin === 'unknown' && !isPushed ? existing : undefined);
+  if (unchecked)
+    return { image: unchecked, warning: `${name} can't be built again, so it is used as it is. ${messageOf(error)}` };
+  const missing = plan.mayReuse && (await findMissingIgnoredInput(plan.source, plan.record.read(), error));
+  if (!missing) return undefined;
+  return {
+    image: existing,
+    warning: `${name} can't be built again without ${missing}, which git ignores, so this commit's existing image is used. To build it anew, create that and pass --build.`,
+  };
 }

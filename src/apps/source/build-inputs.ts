@@ -1,12 +1,14 @@
 // Hashes the inputs of an image: for its tag those that git doesn't cover, and for skipping a build all that Docker reads.
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
 import type { ImageSource } from './image.ts';
 import { isSelected, listEntries, type PathRule, parseDockerignore } from './path-rules.ts';
 import { gitIn } from './run-git.ts';
 import { listFiles } from './uncommitted.ts';
+
+const gitFolder = /(^|\/)\.git$/;
 
 export const hashJson = (value: unknown) => createHash('sha256').update(JSON.stringify(value)).digest('hex');
 
@@ -19,9 +21,8 @@ export const hashJson = (value: unknown) => createHash('sha256').update(JSON.str
  */
 export async function hashUnversionedInputs(source: ImageSource, isVersioned: boolean): Promise<string | undefined> {
   const { folder, dockerfile, args = {}, target, platform, secrets, ssh } = source;
-  const entries = await listContext(source, isVersioned ? await listIgnored(folder) : [''], /(^|\/)\.git$/);
-  const inputs = entries.flatMap(({ path, stats }) =>
-    stats.isDirectory() ? [] : `${path}\0${stats.size}\0${stats.ctimeMs}`,
+  const inputs = (await listContextFiles(source, isVersioned ? await listIgnored(folder) : [''])).map(
+    describeFileState,
   );
   const extras = platform || secrets || ssh ? [platform, secrets, ssh] : [];
   const isPlain = dockerfile === join(folder, 'Dockerfile') && target === undefined;
@@ -33,17 +34,45 @@ export async function hashUnversionedInputs(source: ImageSource, isVersioned: bo
 /**
  * Hashes the state of the files that Docker reads. A change time also covers modes and owners, and programs can't set it
  * back, so an edit that was undone still shows. A folder's time shows a file that has come and gone.
+ * @param gitState what counts of a `.git` folder. Its files also change with `git fetch` and `git status`.
  * @returns undefined if a file system with coarse times could hide a further change
  */
-export async function hashContext(source: ImageSource): Promise<string | undefined> {
+export async function hashContext(
+  source: ImageSource,
+  gitState: 'references' | 'files' = 'references',
+): Promise<string | undefined> {
   const ownFiles = [source.dockerfile, `${source.dockerfile}.dockerignore`, join(source.folder, '.dockerignore')];
+  const listed = await listContext(source, [''], gitState === 'references' ? /(^|\/)\.git\// : undefined);
+  const gitFolders = listed.filter(
+    ({ path, stats }) => gitState === 'references' && gitFolder.test(path) && stats.isDirectory(),
+  );
+  const references = await Promise.all(gitFolders.map(({ path }) => readReferences(join(source.folder, path))));
+  if (references.includes(undefined)) return hashContext(source, 'files');
   const entries = [
     ...ownFiles.map((path) => ({ path, stats: valueOr(() => statSync(path), undefined) })),
-    ...(await listContext(source, [''])),
+    ...listed.filter((entry) => !gitFolders.includes(entry)),
   ];
   const recently = Date.now() - 2000;
   if (entries.some(({ stats }) => stats && stats.ctimeMs % 1000 === 0 && stats.ctimeMs > recently)) return undefined;
-  return hashJson(entries.map(({ path, stats }) => [path, stats?.ino, stats?.size, stats?.ctimeMs, stats?.mtimeMs]));
+  const states = entries.map(({ path, stats }) => [path, stats?.ino, stats?.size, stats?.ctimeMs, stats?.mtimeMs]);
+  return hashJson([...states, ...references]);
+}
+
+/** Reads the branch, the checked-out commit and the tags, from which builds derive version numbers. */
+function readReferences(folder: string): Promise<string | undefined> {
+  return gitIn(folder)(['--git-dir=.', 'show-ref', '--head', '--tags']).then(
+    (output) => `${readText(join(folder, 'HEAD'))}${output}`,
+    () => undefined,
+  );
+}
+
+type ContextEntry = { path: string; stats: Stats };
+
+export const describeFileState = ({ path, stats }: ContextEntry): string => `${path}\0${stats.size}\0${stats.ctimeMs}`;
+
+/** Lists the files at and below `roots` that Docker may read, without git's own. */
+export async function listContextFiles(source: ImageSource, roots: readonly string[]): Promise<ContextEntry[]> {
+  return (await listContext(source, roots, gitFolder)).filter(({ stats }) => !stats.isDirectory());
 }
 
 export const readText = (file: string) => valueOr(() => readFileSync(file, 'utf8'), undefined);

@@ -3,13 +3,13 @@ import { dirname } from 'node:path';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import { valueOr } from '../../support/errors.ts';
 import {
-  commitOf,
   hasFilesOf,
   labelledFolder,
   labelsFor,
   type SourceFolder,
   type StoredVersion,
 } from '../deployments/restore-plan.ts';
+import { commitOf } from './code-version.ts';
 import { toFileLabels } from './files-label.ts';
 import { hasCommit, readGitInfo } from './git.ts';
 import { listAbsolutePaths } from './named-paths.ts';

@@ -70,12 +70,16 @@ function partOfName(folder: string): string {
   return [wordsOf(folder), hash].filter(Boolean).join('-');
 }
 
+export const repositoryOf = (name: string): string => name.slice(0, name.lastIndexOf(':'));
+
 /** What an image is built from. */
 export interface ImageSource extends Pick<Build, 'target' | 'platform' | 'secrets' | 'ssh'> {
   /** The build context. */
   folder: string;
   dockerfile: string;
   args?: Readonly<Record<string, string | number | boolean | { env: string }>> | undefined;
+  /** The version in git, if the tag is nothing but that and so says nothing about ignored files. */
+  gitVersion?: string;
   /** The base of the paths in `secrets` and `ssh`. */
   configFolder?: string;
   /** Returns a hint for a missing file, if devcluster.yml proposes a command for this image. */

@@ -1,5 +1,6 @@
 // Asks Docker what an image contains, and where it has come from.
 import { hashJson } from './build-inputs.ts';
+import type { ImageIdentity } from './code-version.ts';
 import { imageLabels } from './image.ts';
 import { queryDocker, runDocker } from './run-docker.ts';
 
@@ -8,17 +9,39 @@ interface ImageDetails {
   Id: string;
   Parent?: string;
   Comment?: string;
+  Created: string;
+  Architecture: string;
+  RepoDigests: string[] | null;
   RootFS: object;
   Config: { Image?: string; Labels?: Record<string, string> | null };
 }
 
+/** An image in the user's Docker engine. */
+export interface LocalImage extends ImageIdentity {
+  /** In milliseconds since 1970. */
+  createdAt?: number;
+  architecture?: string;
+  digests?: readonly string[];
+}
+
 /** @returns undefined if there is no such image */
-export async function inspectImage(name: string, signal: AbortSignal) {
+export async function inspectImage(name: string, signal: AbortSignal): Promise<LocalImage | undefined> {
   // Apps carry the hash in a label, and Docker's plain output has other fields than this format.
-  const format = '{"Id":{{json .Id}},"RootFS":{{json .RootFS}},"Config":{{json .Config}}}';
+  const fields = ['Id', 'RootFS', 'Config', 'Architecture', 'RepoDigests', 'Created'].map(
+    (field) => `"${field}":{{json .${field}}}`,
+  );
+  const format = `{${fields.join(',')}}`;
   const { code, stdout } = await runDocker(['image', 'inspect', '--format', format, name], { signal });
   const details = code === 0 && stdout !== '' ? (JSON.parse(stdout) as ImageDetails) : undefined;
-  return details && { id: details.Id, content: hashImageContent(details) };
+  if (!details) return undefined;
+  const { Id: id, Created, Architecture: architecture, RepoDigests } = details;
+  return {
+    id,
+    content: hashImageContent(details),
+    createdAt: Date.parse(Created),
+    architecture,
+    digests: RepoDigests ?? [],
+  };
 }
 
 /** Hashes an image's layers and settings, without its name and devcluster's labels. */

@@ -1,6 +1,7 @@
 import { findingToJson } from '../../apps/preflight/findings.ts';
 import { deployDefinitions } from '../../operations/deploy/deploy-definitions.ts';
-import { planDeployment, pushImages } from '../../operations/deploy/plan.ts';
+import { planDeployment } from '../../operations/deploy/plan.ts';
+import { pushImages } from '../../operations/deploy/push-images.ts';
 import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';

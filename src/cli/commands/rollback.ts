@@ -1,6 +1,7 @@
 import { recordPatchedFields } from '../../operations/deploy/patched-fields.ts';
 import { restoreImageTags } from '../../operations/deploy/restore-images.ts';
 import { planRollback } from '../../operations/deploy/restore-version.ts';
+import { readAliases } from '../../operations/deploy/stored-aliases.ts';
 import type { Context } from '../commands.ts';
 import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -12,7 +13,8 @@ import { openDestination } from '../deploying/destination.ts';
 export async function run(context: Context<'rollback'>): Promise<number> {
   const id = toAbsoluteAppId(context.arguments.app);
   const destination = await openDestination(context);
-  const deployment = await planRollback(context, destination.marathon, id, context.options.to);
+  const aliases = await readAliases(context, destination);
+  const deployment = await planRollback(context, destination.marathon, id, context.options.to, aliases[id]);
   await restoreImageTags(context, destination, deployment.restored);
   const exitCode = await changeApps(context, destination, deployment);
   // Only the patches of the undone version are known, so the record of them is cleared.

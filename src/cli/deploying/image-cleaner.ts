@@ -1,7 +1,8 @@
 /** Removes the images that `deploy --watch` has built from uncommitted files, once no cluster can run them again. */
 import { statSync } from 'node:fs';
 import { imagesOf } from '../../apps/definitions/definition.ts';
-import { listImageContents, type StoredVersion } from '../../apps/deployments/restore-plan.ts';
+import type { StoredVersion } from '../../apps/deployments/restore-plan.ts';
+import { readCodeVersion } from '../../apps/source/code-version.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { createRecordStore, type RecordStore } from '../../cluster/state/record.ts';
 import type { ImageOptions } from '../../operations/definitions/images.ts';
@@ -58,7 +59,7 @@ async function listImagesInHistories(records: RecordStore, cache: Map<string, st
   }
   // An earlier call may still be using the cache, so the result doesn't come from there.
   const current = new Map<string, string[]>();
-  const listImages = (version: StoredVersion) => [...imagesOf({ ...version }), ...listImageContents(version)];
+  const listImages = (version: StoredVersion) => [...imagesOf({ ...version }), ...readCodeVersion(version).contents];
   for (const [key, read] of versions) current.set(key, cache.get(key) ?? listImages(await read()));
   cache.clear();
   for (const [key, images] of current) cache.set(key, images);

@@ -1,12 +1,12 @@
 import {
   checkoutHint,
-  commitOf,
   differInSourceOnly,
   labelledFolder,
   planRestore,
   type SourceMismatch,
   type StoredVersion,
 } from '../../apps/deployments/restore-plan.ts';
+import { commitOf } from '../../apps/source/code-version.ts';
 import { definitionRollbackParameter } from '../../protocols/marathon/activity.ts';
 import { messageOf } from '../../support/errors.ts';
 import { replaceApp, replacePod, restoreVersion, undoDeployment } from '../data/actions.ts';

@@ -4,14 +4,18 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { markerOfBuild, withoutForcePull } from '../../apps/definitions/builds.ts';
 import { allApps, type Definitions, imagesOf, replaceImage } from '../../apps/definitions/definition.ts';
 import { mapApps } from '../../apps/definitions/labels.ts';
-import { buildImage, inspectBuild } from '../../apps/source/build-image.ts';
+import { buildImage, type ProvidedImage } from '../../apps/source/build-image.ts';
 import { hashUnversionedInputs } from '../../apps/source/build-inputs.ts';
+import { planBuild } from '../../apps/source/build-plan.ts';
+import type { BuiltImages } from '../../apps/source/code-version.ts';
 import { findCheckout, isUnversioned, readGitInfo } from '../../apps/source/git.ts';
 import type { GitInfo } from '../../apps/source/git-info.ts';
 import { findDockerfile, type ImageSource, imageName } from '../../apps/source/image.ts';
+import { chooseTag, type TargetUse } from '../../apps/source/pushed-tags.ts';
 import type { Build } from '../../config/types.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { isWithin } from '../../support/files/links.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
 import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
 import { runBeforeCommands } from './before-commands.ts';
@@ -24,16 +28,20 @@ export interface ImageOptions {
   build: 'never' | 'missing' | 'always' | 'pull';
   /** The name of `{{image}}` without a tag. By default, it is named after its folder. */
   repository?: string | undefined;
+  /** It is set if the images are pushed for a target. */
+  target?: { findUse(name: string): Promise<TargetUse | undefined> } | undefined;
   /** Is called for each image before it is built. */
   onImage?: (source: ImageSource) => void;
   /** Is called after each build. `previous` is the image that had the name before, which may be the same. */
   onBuilt?: (image: { name: string; id: string; previous: { id: string; content: string } | undefined }) => void;
 }
 
-export interface BuiltImage extends ImageSource {
-  name: string;
-  /** Identifies its content; '' if it isn't built yet. */
-  content: string;
+/** Its `id` and `content` are '' until it is built. */
+export interface BuiltImage
+  extends ImageSource,
+    Pick<ProvidedImage, 'name' | 'id' | 'content' | 'architecture' | 'provenance'> {
+  /** The name that git's state gives it. */
+  plannedName: string;
   /** Whether its content has changed although its name hasn't. */
   isRebuilt: boolean;
 }
@@ -136,15 +144,24 @@ export async function nameImageOfFile(set: ImageSet, file: string): Promise<stri
     throw new DevclusterError('usage', 'NO_DOCKERFILE', `${file} names {{image}}, but there is no Dockerfile`, {
       hint: `Put one beside it, or above it up to ${root}; or name an image that exists.`,
     });
-  const name = imageName(await set.git(folder), set.options.repository);
-  addImage(set, name, { folder, dockerfile: join(folder, 'Dockerfile') });
-  return name;
+  const git = await set.git(folder);
+  const { repository, target, build } = set.options;
+  const name = imageName(git, repository);
+  if (target && build !== 'never' && repository === undefined) {
+    const message = `Pushing ${name} was refused: that name leads to somebody else's account on Docker Hub`;
+    throw new DevclusterError('missing', 'IMAGE_PUSH_FAILED', message, {
+      hint: 'Name a registry that you may push to with --image, such as --image registry.example.com/shop/web, and log in with `docker login`.',
+    });
+  }
+  addImage(set, name, { folder, dockerfile: join(folder, 'Dockerfile'), gitVersion: git.version });
+  return set.images.find(({ plannedName }) => plannedName === name)!.name;
 }
 
 function addImage({ images, options }: ImageSet, name: string, source: ImageSource): void {
   options.onImage?.(source);
-  const other = images.find((each) => each.name === name);
-  if (!other) images.push({ ...source, name, content: '', isRebuilt: false });
+  const other = images.find((each) => each.plannedName === name);
+  if (!other)
+    images.push({ ...source, name, plannedName: name, id: '', content: '', provenance: 'current', isRebuilt: false });
   else if (other.folder !== source.folder) {
     const message = `The images of ${other.folder} and ${source.folder} would both be ${name}`;
     throw new DevclusterError('usage', 'SAME_IMAGE', message, {
@@ -168,19 +185,29 @@ export function useBuiltImages<D extends Definitions>({ names, images, local, op
   );
 }
 
+/** An id means nothing to a target's agents, and an image that devcluster hasn't built follows its name. */
+export function identifyImages(images: readonly BuiltImage[], isLocal: boolean): BuiltImages {
+  return new Map(
+    images.map(({ name, content, id, provenance }) => [
+      name,
+      { content, id: isLocal && provenance !== 'foreign' ? id : '' },
+    ]),
+  );
+}
+
 /** Builds the named images, several at a time. The first failure stops the other builds. */
-export async function buildImages({ context, options, images, local }: ImageSet): Promise<void> {
+export async function buildImages({ context, options, images }: ImageSet): Promise<void> {
   const failure = new AbortController();
   const signal = AbortSignal.any([context.signal, failure.signal]);
   const { progress } = context;
   const stoppableContext = { ...context, signal };
   const steps = images.map((image) => {
-    if (options.build === 'never') return { run: () => inspectOne(stoppableContext, image) };
+    if (options.build === 'never') return { run: () => inspectOne(stoppableContext, image, options) };
     return {
       title: `image ${progress.isBrief ? image.name.replace(/:[^:/]*$/, '') : image.name}`,
       isEnabled: () => !signal.aborted,
       run: (step: StepHandle) =>
-        buildOne(stoppableContext, image, { ...options, isPushed: !local }, step).catch((error: unknown) => {
+        buildOne(stoppableContext, image, options, step).catch((error: unknown) => {
           // A build that was stopped because another one has failed is no failure of its own.
           if (signal.aborted) step.dismiss();
           failure.abort(error);
@@ -193,32 +220,39 @@ export async function buildImages({ context, options, images, local }: ImageSet)
 }
 
 /** Notes whether a build would change the image. Showing the changes must also work without Docker. */
-async function inspectOne({ env, progress, signal }: OperationContext, image: BuiltImage): Promise<void> {
+async function inspectOne(
+  { env, progress, signal }: OperationContext,
+  image: BuiltImage,
+  { target }: ImageOptions,
+): Promise<void> {
   signal.throwIfAborted();
-  const { existing, isCurrent } = (await inspectBuild(image.name, image, { env, signal }).catch(() => {})) ?? {};
-  image.content = existing?.content ?? '';
-  if (existing && !isCurrent)
-    progress.note(`${image.name} will be built again, and its apps' tasks are replaced if that changes it`);
+  const options = { env, signal, rebuild: false, isPushed: target !== undefined, findTargetUse: target?.findUse };
+  const plan = await planBuild(image.name, image, options).catch(fallBackTo(undefined));
+  if (!plan?.existing) return;
+  image.content = (plan.usable ?? plan.existing).content;
+  if (plan.warning) progress.warn(plan.warning);
+  if (plan.usable) image.name = chooseTag(image.name, image.content, plan.pushedContents);
+  else progress.note(`${image.name} will be built again, and its apps' tasks are replaced if that changes it`);
 }
 
 async function buildOne(
   { env, progress, signal }: OperationContext,
   image: BuiltImage,
-  { build: policy, isPushed, onBuilt }: ImageOptions & { isPushed: boolean },
+  { build: policy, target, onBuilt }: ImageOptions,
   step: StepHandle,
 ): Promise<void> {
-  const { result, content, id, previous } = await buildImage(image.name, image, {
+  const { result, previous, ...provided } = await buildImage(image.name, image, {
     rebuild: policy !== 'missing',
     env,
     pull: policy === 'pull',
     signal,
     onLine: step.update,
-    isPushed,
+    isPushed: target !== undefined,
+    findTargetUse: target?.findUse,
     warn: progress.warn,
   });
-  if (result !== 'present') onBuilt?.({ name: image.name, id, previous });
-  image.isRebuilt = result === 'rebuilt';
-  image.content = content;
+  Object.assign(image, provided, { isRebuilt: result === 'rebuilt' });
+  if (result !== 'present') onBuilt?.({ name: image.name, id: image.id, previous });
   if (progress.isBrief && (result === 'present' || (result === 'same' && policy === 'missing'))) return step.dismiss();
   step.setResult(
     { present: 'already exists', built: 'built', rebuilt: 'built again', same: 'built again, the same' }[result],

@@ -74,12 +74,14 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
     const imageSet = createImageSet(masked, typeof image === 'function' ? { build: 'never' } : image, local);
     await prepareBuilds(imageSet, [...unrenderedDefinitions, ...objects]);
     const renderer = createRenderer(imageSet, files, options);
-    const definitions = await renderer.fillIn(options.cluster, () => options.withLabels === true);
+    const render = () => renderer.fillIn(options.cluster, () => options.withLabels === true);
+    const definitions = await render();
     if (!lenient) assertGroupsNotSplit(definitions);
     const warnings = definitions.flatMap((each) => [...describeUnknownFields(each), ...findInvisibleCharacters(each)]);
     for (const sentence of [...describeRedefinitions(definitions), ...warnings]) masked.progress.warn(sentence);
     await buildImages(imageSet);
-    return { ...renderer, definitions, imageSet, images: imageSet.images };
+    const isRenamed = imageSet.images.some(({ name, plannedName }) => name !== plannedName);
+    return { ...renderer, definitions: isRenamed ? await render() : definitions, imageSet, images: imageSet.images };
   });
 }
 

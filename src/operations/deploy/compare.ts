@@ -8,6 +8,7 @@ import { readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import { createLimiter } from '../../support/async/limiter.ts';
 import type { OperationContext } from '../context.ts';
+import { identifyImages } from '../definitions/images.ts';
 import type { LoadedDefinitions } from '../definitions/load.ts';
 import type { Destination } from '../destination.ts';
 
@@ -37,7 +38,7 @@ export async function compareWithRunning(
     );
   const outdatedApps = await findOutdatedApps(context, destination, loaded);
   const snapshot = await readSnapshot(destination.marathon);
-  const contents = new Map(images.map(({ name, content }) => [name, content]));
+  const built = identifyImages(images, destination.cluster !== undefined);
   const definitionFiles = definitions.map(({ source }) => resolve(context.cwd, source));
   const sourceFiles = saved.filter((file) => !definitionFiles.includes(file));
   const compare = async (file: RenderedDefinitions) => {
@@ -52,7 +53,7 @@ export async function compareWithRunning(
         outdatedApps.has(id) ||
         imagesOf(app).some((image) => rebuiltImages.includes(image)) ||
         (hasChangedSources && mentionsFolder(sourceFolder, app)),
-      contents,
+      built,
       snapshot,
     );
   };

@@ -2,9 +2,7 @@ import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { type AppChange, maskDifferences } from '../../apps/deployments/differences.ts';
 import { describeUntrackedSources } from '../../apps/deployments/plan-changes.ts';
 import type { Finding } from '../../apps/preflight/types.ts';
-import { pushImage } from '../../apps/source/build-image.ts';
 import { type DataLoss, isRestorable } from '../../apps/trash/loss.ts';
-import { runSteps, type StepHandle } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
 import { checkDefinitions } from '../definitions/check.ts';
 import { clusterValuesOf } from '../definitions/cluster-values.ts';
@@ -15,6 +13,9 @@ import type { Destination } from '../destination.ts';
 import { createPlainSecretReader } from '../secrets.ts';
 import { findLosses } from '../trash/notices.ts';
 import { compareWithRunning } from './compare.ts';
+import { warnBeforePush } from './push-images.ts';
+import { recordAliases } from './stored-aliases.ts';
+import { createTargetUseFinder } from './target-tags.ts';
 
 export interface PlannedChange extends AppChange {
   /** What happens to the data of an app that is removed; absent if it has none. */
@@ -47,8 +48,11 @@ export async function planDeployment(
   { plainSecretsOf, saved = [], force = false, ...options }: PlanOptions,
 ): Promise<PlannedDeployment> {
   const plainSecrets = plainSecretsOf === undefined ? undefined : createPlainSecretReader(context, plainSecretsOf);
+  const isDryRun = options.image.build === 'never';
+  const target = destination.cluster ? undefined : { findUse: createTargetUseFinder(destination.marathon) };
   const loaded = await loadDefinitions(context, {
     ...options,
+    image: { ...options.image, target },
     cluster: clusterValuesOf(destination),
     local: await destination.readLocalSettings?.(),
     containers: destination.cluster?.plan.runtime !== 'process',
@@ -58,6 +62,13 @@ export async function planDeployment(
   const findings = await checkDefinitions(context, destination, loaded.definitions, { force });
   const planned = await compareWithRunning(context, destination, loaded, saved);
   for (const sentence of planned.flatMap(describeUntrackedSources)) context.progress.warn(sentence);
+  if (!isDryRun)
+    await recordAliases(
+      context,
+      destination,
+      planned.flatMap(({ keptCode }) => keptCode),
+    );
+  if (target && !isDryRun) for (const image of loaded.images) await warnBeforePush(context, image);
   const secrets = plainSecrets?.values ?? [];
   const changes = planned
     .flatMap((each) => each.changes)
@@ -76,19 +87,4 @@ export async function planDeployment(
 function withDataOutcome(change: AppChange, losses: readonly DataLoss[]): PlannedChange {
   const loss = change.change === 'remove' && losses.find(({ app }) => app === change.id);
   return loss ? { ...change, data: isRestorable(loss) ? 'trash' : 'deleted' } : change;
-}
-
-/** Pushes the built images to their registry for a target. The user's own cluster has them already. */
-export async function pushImages(
-  context: OperationContext,
-  { cluster }: Destination,
-  images: readonly BuiltImage[],
-): Promise<void> {
-  if (cluster) return;
-  const { progress, signal } = context;
-  const steps = images.map(({ name }) => ({
-    title: `push ${name}`,
-    run: (step: StepHandle) => pushImage(name, { signal, onLine: step.update }),
-  }));
-  await runSteps(progress, steps, { signal });
 }

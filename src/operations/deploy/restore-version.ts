@@ -1,4 +1,5 @@
 import { toAppDefinition } from '../../apps/definitions/responses.ts';
+import type { CommitAlias } from '../../apps/deployments/commit-aliases.ts';
 import { findVersion } from '../../apps/deployments/history.ts';
 import { planRestore, type StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import { findSourceFolder } from '../../apps/source/folder.ts';
@@ -18,13 +19,14 @@ export async function planRollback(
   marathon: MarathonClient,
   id: string,
   to: string | undefined,
+  aliases: readonly CommitAlias[] = [],
 ): Promise<Deployment & { restored: StoredVersion }> {
-  const { version, skipped } = await findVersion(marathon, id, to);
+  const { version, skipped, alias } = await findVersion(marathon, id, to, aliases);
   for (const each of skipped) progress.note(`skipping ${each.version}, which failed: ${each.failure}`);
   const [current, stored] = await Promise.all([marathon.app(id), marathon.version(id, version)]);
   const desired = await replaceOutdatedRole(marathon, stored, current);
   const folder = await findSourceFolder(desired, current);
-  const plan = planRestore(current, desired, folder, new Date());
+  const plan = planRestore(current, desired, folder, new Date(), alias);
   const deployment = { title: `roll ${id} back to ${version}`, apps: [id], restored: stored };
   const put = (definition: AppInput): Deployment & typeof deployment => ({
     ...deployment,

@@ -13,6 +13,14 @@ export const sourceLabels = {
   checkout: 'devcluster.checkout',
   /** Identifies the content of the image that was built for it. */
   image: 'devcluster.image',
+  /** Pins those images on this machine: `<name>=<id>` for each, with spaces between. Apps on a target don't have it. */
+  imageIds: 'devcluster.image-ids',
   /** Where the values from the user's shell are inside of longer texts: a list of `[path, start, end]` in JSON. */
   shell: 'devcluster.shell',
 } as const;
+
+/** Finds the id to which the label `devcluster.image-ids` pins an image's name. */
+export function findPinnedImageId(label: string | undefined, name: string): string | undefined {
+  const pins = (label ?? '').split(' ').map((pin) => pin.split('='));
+  return pins.find(([pinned, id = '']) => pinned === name && /^sha256:\w+$/.test(id))?.[1];
+}

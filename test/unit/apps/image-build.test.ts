@@ -2,8 +2,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { buildImage, pushImage } from '../../../src/apps/source/build-image.ts';
+import { buildImage } from '../../../src/apps/source/build-image.ts';
 import type { ImageSource } from '../../../src/apps/source/image.ts';
+import { pushImage } from '../../../src/apps/source/push-image.ts';
 import { queryDocker } from '../../../src/apps/source/run-docker.ts';
 import { createScriptedDocker } from './scripted-docker.ts';
 

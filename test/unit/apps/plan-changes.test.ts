@@ -67,7 +67,7 @@ async function deployImage({ built = 'c1', label = 'c1', after = 'shop:b2', cmd 
     marathon,
     { source: 'shop.json', apps, groups: [] },
     (app) => imagesOf(app).includes('shop:b2'),
-    new Map([['shop:b2', built]]),
+    new Map([['shop:b2', { content: built, id: 'sha256:b' }]]),
   );
   return planned.definitions.apps.map(
     (app) => `${planned.changes.find(({ id }) => id === app.id)?.change} ${imagesOf(app)}`,

@@ -14,7 +14,9 @@ it.each([
 ])("compares each built image of a pod whose label is '%s'", async (label, change) => {
   const spec = { ...pod, labels: { 'devcluster.image': label } };
   const marathon = { apps: async () => [], pods: async () => [{ spec }] } as unknown as MarathonClient;
-  const built = new Map(Object.entries({ app: 'first', proxy: 'second' }));
+  const built = new Map(
+    Object.entries({ app: { content: 'first', id: 'sha256:a' }, proxy: { content: 'second', id: 'sha256:b' } }),
+  );
   const { changes } = await planChanges(marathon, toDefinitions('pod.json', pod), undefined, built);
   expect(changes).toMatchObject([{ change }]);
 });

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import {
   checkoutHint,
-  hasSameSource,
   labelsFor,
   planRestore,
   type StoredVersion,
 } from '../../../src/apps/deployments/restore-plan.ts';
+import { hasSameSource } from '../../../src/apps/source/code-version.ts';
 
 const [one, two] = ['1'.repeat(40), '2'.repeat(40)];
 

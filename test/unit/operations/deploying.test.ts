@@ -9,7 +9,7 @@ import type { AppInput } from '../../../src/clients/marathon.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { loadDefinitions } from '../../../src/operations/definitions/load.ts';
 import { deployDefinitions } from '../../../src/operations/deploy/deploy-definitions.ts';
-import { pushImages } from '../../../src/operations/deploy/plan.ts';
+import { pushImages } from '../../../src/operations/deploy/push-images.ts';
 import { rollBack } from '../../../src/operations/deploy/rollback.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';

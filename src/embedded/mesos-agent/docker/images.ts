@@ -1,3 +1,4 @@
+import { findPinnedImageId } from '../../../protocols/marathon/source-labels.ts';
 import { untilAborted } from '../../../support/async/promises.ts';
 import { messageOf } from '../../../support/errors.ts';
 import { EngineError, retryWhileEngineDown } from '../../docker-engine.ts';
@@ -9,13 +10,16 @@ import { findRegistryAuth } from './registry-auth.ts';
 export interface ImagePuller {
   /**
    * Pulls the image if it is missing or `force` is set.
+   * @returns the name to run, or the pinned id if that image has lost the name
    * @throws Error with a message for the task's status, or the signal's reason
    */
-  fetch(request: ImageRequest, signal: AbortSignal): Promise<void>;
+  fetch(request: ImageRequest, signal: AbortSignal): Promise<string>;
 }
 
 interface ImageRequest {
   image: string;
+  /** The label that pins the images of the task's version to their ids. */
+  pins?: string | undefined;
   /** Pull it even if the engine has it. */
   force: boolean;
   /** The task's sandbox, into which its URIs may have fetched registry credentials. */
@@ -65,10 +69,20 @@ export function createImagePuller(engine: AgentDockerClient, flags: DockerFlags)
     async fetch(request, signal) {
       const { image, force } = request;
       if (image === '') throw new Error('the task names no image');
-      const findLocalImage = () => retryWhileEngineDown(() => engine.findImage(image), signal, timeoutMs);
-      if (!force && (await untilAborted(findLocalImage(), signal))) return;
+      const find = (name: string) =>
+        untilAborted(
+          retryWhileEngineDown(() => engine.findImage(name), signal, timeoutMs),
+          signal,
+        );
+      if (!force) {
+        const named = await find(image);
+        const pinnedId = findPinnedImageId(request.pins, image);
+        if (pinnedId && pinnedId !== named?.Id && (await find(pinnedId))) return pinnedId;
+        if (named) return image;
+      }
       try {
         await pull(request, signal);
+        return image;
       } catch (error) {
         if (!(error instanceof EngineError)) throw error;
         throw new Error(

@@ -96,11 +96,12 @@ async function prepareDockerContainer(task: DockerTask, signal: AbortSignal): Pr
   const { docker, spec, name } = task;
   const { common } = await prepareFiles(task, signal);
   const { image = '', force_pull_image: force = false } = spec.task.container?.docker ?? {};
-  await docker.fetchImage({ image, force, sandbox: spec.directory }, signal);
+  const reference = await docker.fetchImage({ image, pins: spec.imagePins, force, sandbox: spec.directory }, signal);
   return {
     buildContainer(labels) {
       try {
-        return buildDockerContainer(spec.task, { ...common, name, labels });
+        const container = buildDockerContainer(spec.task, { ...common, name, labels });
+        return { ...container, request: { ...container.request, Image: reference } };
       } catch (error) {
         throw new ExecutorError(`Failed to create docker run options: ${messageOf(error)}`);
       }
@@ -149,7 +150,7 @@ async function prepareFiles(task: DockerTask, signal: AbortSignal) {
   };
 }
 
-/** @returns the image's name. A task without an image gets the node's, since it expects the node's programs. */
+/** @returns the image's name or id. A task without an image gets the node's, since it expects the node's programs. */
 async function fetchMesosImage({ docker, spec, tools }: DockerTask, signal: AbortSignal): Promise<string> {
   const { container } = spec.task;
   const name = getContainerImage(container);
@@ -158,11 +159,10 @@ async function fetchMesosImage({ docker, spec, tools }: DockerTask, signal: Abor
   if (type === 'APPC') throw new Error(`the image '${name}' is of the type APPC; this agent only runs Docker images`);
   const config = dockerImage?.config && (await readSecret(dockerImage.config, tools.resolveSecret)).toString('utf8');
   const sandbox = spec.directory;
-  await docker.fetchImage(
-    { image: name, force: !cached, sandbox, ...(config === undefined ? {} : { config }) },
+  return docker.fetchImage(
+    { image: name, pins: spec.imagePins, force: !cached, sandbox, ...(config === undefined ? {} : { config }) },
     signal,
   );
-  return name;
 }
 
 async function createAndStartContainer(

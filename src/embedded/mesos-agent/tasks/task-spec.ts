@@ -20,6 +20,8 @@ export interface TaskSpec {
   networks: readonly NetworkInfo[];
   /** The executor of the group that the task belongs to. */
   parent: (VolumeParent & { containerId: string }) | undefined;
+  /** The label that pins images to their ids. An app's labels are on its task, and a pod's on its executor. */
+  imagePins?: string | undefined;
   /** The environment, without the command's own variables. */
   environment: ProcessEnvironment;
   user: string;

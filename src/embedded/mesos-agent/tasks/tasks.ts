@@ -1,5 +1,6 @@
 /** The tasks that an agent runs without a custom executor: command tasks, the tasks of groups, and those with an image. */
 import { getOutputLimitBytes } from '../../../protocols/budgets.ts';
+import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import { readServerSettings } from '../../../protocols/server-settings.ts';
 import { withDeadline } from '../../../support/async/deadline.ts';
 import { type Agent, getAgentEnvironment, getAgentId, sendToMaster } from '../agent.ts';
@@ -134,6 +135,8 @@ function buildTaskSpec(agent: Agent, task: AgentTask, executor: AgentExecutor): 
     secretsFolder: getSecretsFolder(workDir, task),
     networks: getExecutorNetworks(executor),
     parent: isInGroup ? parent : undefined,
+    imagePins: (isInGroup ? executor.info : info).labels?.labels?.find(({ key }) => key === sourceLabels.imageIds)
+      ?.value,
     environment: buildCommandEnvironment(inherited, { resources: info.resources, variables }),
     user: info.command?.user ?? framework?.user ?? '',
     containerStatus: buildContainerStatus(ip, containerId, isInGroup ? executor.containerId : undefined),

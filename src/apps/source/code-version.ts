@@ -1,0 +1,121 @@
+// Answers "which code is this?" for a version of an app or pod. `deploy`, `diff`, `history`, `rollback` and the console
+// share these pure functions.
+import type { AppInput } from '../../clients/marathon.ts';
+import { findPinnedImageId, sourceLabels } from '../../protocols/marathon/source-labels.ts';
+import { imagesOf } from '../definitions/definition.ts';
+
+type Labelled = { readonly labels?: Readonly<Record<string, string>> };
+
+export interface ImageIdentity {
+  /** The hash of the image's layers and settings, which decides whether tasks are replaced. */
+  content: string;
+  /** Docker's id, which leads to the image even after it has lost its name. */
+  id: string;
+}
+
+/** The images of one deployment, by name. An empty field is unknown, and an image without an id isn't pinned. */
+export type BuiltImages = ReadonlyMap<string, ImageIdentity>;
+
+/** The code that a version runs. A commit ends in `-dirty.<hash>` if there were uncommitted changes. */
+export interface CodeVersion {
+  /** The commits of the built images' sources or, if there are none, that of the definition's folder. */
+  commits: string[];
+  definitionCommit: string | undefined;
+  branch: string | undefined;
+  /** When `deploy` made the version. Scaling and rollbacks keep this time. */
+  deployedAt: string | undefined;
+  /** The content hashes of the built images. */
+  contents: string[];
+  /** The ids of the pinned images, by name. */
+  imageIds: ReadonlyMap<string, string>;
+}
+
+/** Matches the tag of a built image: its source's version in git, and any further hashes. */
+const builtTag = /:([0-9a-f]{40,}(?:-dirty\.[0-9a-f]+)?)(?:-[0-9a-f]{12})*$/;
+
+export function readCodeVersion(app: Labelled): CodeVersion {
+  const { labels = {} } = app;
+  const definitionCommit = commitOf(app);
+  const contents = labels[sourceLabels.image]?.split(' ') ?? [];
+  const names = contents.length > 0 ? imagesOf({ ...app }) : [];
+  const imageIds = new Map(
+    names.flatMap((name) => {
+      const id = findPinnedImageId(labels[sourceLabels.imageIds], name);
+      return id === undefined ? [] : [[name, id] as const];
+    }),
+  );
+  // A pod may also have a registry's image whose tag is a commit, which only the pins tell apart.
+  const imageCommits = (imageIds.size > 0 ? [...imageIds.keys()] : names).flatMap(
+    (name) => builtTag.exec(name)?.[1] ?? [],
+  );
+  return {
+    commits: imageCommits.length > 0 || !definitionCommit ? [...new Set(imageCommits)] : [definitionCommit],
+    definitionCommit,
+    branch: labels[sourceLabels.branch],
+    deployedAt: labels[sourceLabels.time],
+    contents,
+    imageIds,
+  };
+}
+
+/** Returns the commit of the definition's folder, whose files an app with `{{folder}}` runs. */
+export function commitOf({ labels }: Labelled): string | undefined {
+  return labels?.[sourceLabels.commit];
+}
+
+/** Whether two versions were deployed from the same files. If one lacks the checkout's label, their commits decide. */
+export function hasSameSource(a: Labelled, b: Labelled): boolean {
+  const [first, second] = [a, b].map(({ labels }) => labels?.[sourceLabels.checkout]);
+  return first && second ? first === second : commitOf(a) === commitOf(b);
+}
+
+export function splitGitVersion(version: string): { commit: string; isDirty: boolean } {
+  const [commit = '', changes] = version.split('-dirty');
+  return { commit, isDirty: changes !== undefined };
+}
+
+/** Shortens a commit label to `1a2b3c4`, or to `1a2b3c4-dirty.5d6e` if it has uncommitted changes. */
+export function shortCommit(label: string): string {
+  return label.replace(/^([0-9a-f]{7})[0-9a-f]*/, '$1').replace(/(-dirty\.[0-9a-f]{4})[0-9a-f]*$/, '$1');
+}
+
+/** Labels an app or pod with the contents and ids of the images that were built for it. */
+export function labelImages(app: AppInput, built: BuiltImages): AppInput {
+  const images = [...new Set(imagesOf(app))].map((name) => ({ name, ...built.get(name) }));
+  const contents = [...new Set(images.flatMap(({ content }) => content || []))].join(' ');
+  const pins = images.flatMap(({ name, id }) => (id ? `${name}=${id}` : [])).join(' ');
+  // A definition that was copied from a running app must not bring that app's pins.
+  if (!contents) return (app as Labelled).labels?.[sourceLabels.imageIds] ? withPinsOf(app, {}) : app;
+  const labels = { [sourceLabels.image]: contents, ...(pins && { [sourceLabels.imageIds]: pins }) };
+  return copyLabels(app, { labels }, [sourceLabels.image, sourceLabels.imageIds]);
+}
+
+/** Returns a copy of the app with the source labels of `other`. */
+export const withSourceOf = (app: AppInput, other: Labelled): AppInput =>
+  copyLabels(app, other, Object.values(sourceLabels));
+
+export const withPinsOf = (app: AppInput, other: Labelled): AppInput => copyLabels(app, other, [sourceLabels.imageIds]);
+
+function copyLabels(app: AppInput, other: Labelled, names: readonly string[]): AppInput {
+  const labels = { ...(app.labels as Record<string, unknown> | undefined) };
+  for (const name of names) {
+    delete labels[name];
+    if (other.labels?.[name] !== undefined) labels[name] = other.labels[name];
+  }
+  return { ...app, labels };
+}
+
+/** Omits the labels about the source folder. The others describe the definition and its images, so they stay. */
+export function omitSourceLabels({ labels }: Labelled): Record<string, string> {
+  const { image, imageIds, shell, ...folderLabels } = sourceLabels;
+  const omitted: string[] = Object.values(folderLabels);
+  return Object.fromEntries(Object.entries(labels ?? {}).filter(([name]) => !omitted.includes(name)));
+}
+
+/** Whether a changed field is a label that is no reason to replace tasks. {@link hasSameSource} compares the checkout's label. */
+export function isIncidental({ path, before, after }: { path: string; before?: unknown; after?: unknown }): boolean {
+  const { commit, image, ...incidental } = sourceLabels;
+  if (path !== `labels.${image}`) return Object.values(incidental).some((name) => path === `labels.${name}`);
+  // An older release may not have set the label, or set only the hash of a pod's first image. `diff` builds no image.
+  return before === undefined || after === undefined || `${after}`.startsWith(`${before}`);
+}
