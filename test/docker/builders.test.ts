@@ -6,14 +6,16 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync 
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type BuildOptions, buildImage } from '../../src/apps/source/build-image.ts';
 import type { ImageSource } from '../../src/apps/source/image.ts';
+import { isSelected, parseDockerignore } from '../../src/apps/source/path-rules.ts';
 import { findAppsWithReplacedImages } from '../../src/operations/deploy/local-images.ts';
 import type { Destination } from '../../src/operations/destination.ts';
 import { noProgress } from '../../src/support/logging/progress.ts';
 import { skipped } from '../support/skipped.ts';
+import { drawIgnoreSamples } from './ignore-samples.ts';
 import { type OwnEngine, startOwnEngine, whyNoOwnEngine } from './own-engine.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { makeTinyImage, tinyImage } from './tiny-image.ts';
@@ -88,6 +90,16 @@ function useBuilder({ isBuildKit, newerEngine }: (typeof builders)[number]): voi
   });
 }
 
+/** Lists the files that a .dockerignore leaves out of the comparison, by themselves or with a folder. */
+function listLeftOut({ text, files }: { text: string; files: string[] }): string[] {
+  const rules = parseDockerignore(text);
+  const isSkipped = (path: string): boolean =>
+    path !== '.' &&
+    ((isSelected(rules, path) && !rules.some((rule) => rule.isException && rule.mayMatchBelow(path))) ||
+      isSkipped(dirname(path)));
+  return files.filter((file) => isSelected(rules, file) || isSkipped(dirname(file)));
+}
+
 for (const builder of builders)
   describe.skipIf(skipped(!builder.missing, `builds with ${builder.title}`, builder.missing ?? ''))(
     builder.title,
@@ -124,6 +136,28 @@ for (const builder of builders)
         shell('cp -p ../page page');
         await build();
         expect(run('cat /app/page')).toBe('committed\n');
+      });
+
+      it('leaves only files out of the comparison that the builder ignores', () => {
+        const samples = drawIgnoreSamples(`${process.env.DEVCLUSTER_TEST_SEED ?? 1} ${builder.title}`, 80);
+        const files = samples.flatMap((sample) => sample.files);
+        for (const file of files) {
+          mkdirSync(dirname(join(folder, file)), { recursive: true });
+          writeFileSync(join(folder, file), '');
+        }
+        writeFileSync(join(folder, '.dockerignore'), samples.map(({ text }) => text).join('\n'));
+        shell(`docker build --label devcluster.deploy.source=${repository} --tag ${repository}:1 .`);
+        const copied = new Set(run("sh -c 'cd /app; echo * */* */*/* */*/*/*'").split(/\s/));
+        for (const sample of samples)
+          expect
+            .soft(
+              listLeftOut(sample).filter((file) => copied.has(file)),
+              sample.text,
+            )
+            .toEqual([]);
+        // The builders differ in few files, so most of those that this one ignores are left out.
+        const ignored = files.filter((file) => !copied.has(file));
+        expect(samples.flatMap(listLeftOut).length).toBeGreaterThan(ignored.length * 0.7);
       });
 
       it('follows a base image', async () => {

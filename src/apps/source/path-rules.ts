@@ -3,6 +3,7 @@ import { lstatSync, readdirSync, type Stats } from 'node:fs';
 import { posix } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { valueOr } from '../../support/errors.ts';
+import { type IgnorePattern, modelBuilders } from './builder-matching.ts';
 
 export interface PathRule {
   isException: boolean;
@@ -15,8 +16,15 @@ export interface PathRule {
 
 const wildcards: Readonly<Record<string, string>> = { '**/': '(?:.*/)?', '**': '.*', '*': '[^/]*', '?': '[^/]' };
 
+function parsePattern(line: string): IgnorePattern {
+  return {
+    text: posix.normalize(line.replace(/^!\s*/, '')).replace(/^\/|\/$/g, ''),
+    isException: line.startsWith('!'),
+  };
+}
+
 export function parsePathRule(line: string): PathRule {
-  const text = posix.normalize(line.replace(/^!\s*/, '')).replace(/^\/|\/$/g, '');
+  const { text, isException } = parsePattern(line);
   const source = text.replace(
     /\*\*\/?|[*?]|\[[^\]]+\]|\\.|[^\w/]/g,
     (part) => wildcards[part] ?? (part.length > 1 ? part : `\\${part}`),
@@ -25,7 +33,7 @@ export function parsePathRule(line: string): PathRule {
   const root = text.replace(/(^|\/)[^/]*[*?[\\].*$/, '');
   const depth = text.includes('**') ? Infinity : text.split('/').length;
   return {
-    isException: line.startsWith('!'),
+    isException,
     root,
     matches: (path) => pattern?.test(path) === true,
     mayMatchBelow: (folder) =>
@@ -39,9 +47,24 @@ export function isSelected(rules: readonly PathRule[], path: string): boolean {
   return path !== '' && rules.findLast((rule) => rule.matches(path))?.isException === false;
 }
 
-export function parseDockerignore(text: string): PathRule[] {
+function listPatternLines(text: string): string[] {
   const lines = text.split('\n').filter((line) => !line.startsWith('#') && line.trim() !== '');
-  return lines.map((line) => parsePathRule(line.trim()));
+  return lines.map((line) => line.trim());
+}
+
+/** Reads .dockerignore by its documented syntax, which may select a file that Docker reads. */
+export const parseDocumentedRules = (text: string): PathRule[] => listPatternLines(text).map(parsePathRule);
+
+/** Selects only what every builder ignores: a last exception brings back the paths that one of them may read. */
+export function parseDockerignore(text: string): PathRule[] {
+  const rules = parseDocumentedRules(text);
+  const lines = listPatternLines(text.replace(/^\uFEFF/, ''));
+  // All builders follow the documentation if there are only plain names and single stars.
+  if (lines.length === rules.length && !lines.some((line) => /[^\w./*-]|\*\*/.test(line))) return rules;
+  const { maySend, maySendBelow } = modelBuilders(lines.map(parsePattern));
+  // Most paths aren't selected, and the first test saves them the slower second one.
+  const matches = (path: string) => isSelected(rules, path) && maySend(path);
+  return [...rules, { isException: true, root: '', matches, mayMatchBelow: maySendBelow }];
 }
 
 /** Lists the files and folders at and below `roots`, sorted, without following links or entering a skipped path. */

@@ -230,6 +230,14 @@ it.each([
   ['*\r\n!target/*.jar\r\n', 'target/a.txt', true],
   ['# target\n./a?[0-9]', 'ab1', true],
   ['a.b', 'axb', false],
+  ['conf/**.local', 'conf/a.local', false],
+  ['conf/**.local', 'conf/a/.local', true],
+  ['**/node_modules\n!README.md', 'a/b/node_modules/c/d', true],
+  ['*\n!a/b\na', 'a/b', false],
+  ['**/target\n!target/a.jar', 'target/classes/a', false],
+  ['c++\n*.{a,b}\n\\#*\n[Bb]in', 'bin/a', true],
+  ['a\n![[:alpha:]]', 'a', false],
+  ['\uFEFF#a', '#a', false],
 ])('a .dockerignore with %j excludes %s: %s', (rules, path, isExcluded) => {
   expect(isSelected(parseDockerignore(rules), path)).toBe(isExcluded);
 });
