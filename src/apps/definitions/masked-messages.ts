@@ -1,25 +1,32 @@
 // Masks values from the user's shell in what Marathon reports about tasks, so that no command has to.
 import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { isObject } from '../../support/values/is-object.ts';
 import { listStrings } from '../../support/values/list-strings.ts';
-import { findMaskedValues, hasMessage, listTextsFromShell, maskMessages } from './masked-values.ts';
+import {
+  findMaskedValues,
+  hasMessage,
+  listTextsFromShell,
+  maskMessages,
+  selectReceivedValues,
+} from './masked-values.ts';
 
 const maxPlainVersions = 500;
 
 /**
  * Wraps a client, so that its events, its activity log and the apps' last failures are masked.
- * @param shellValues this shell's values, which are all that is known of an app whose versions are gone
+ * @param shellValues this shell's values. All of them are masked in a message whose version can't be read.
  */
 export function withMaskedMessages(marathon: MarathonClient, shellValues: readonly string[]): MarathonClient {
-  const textsByVersion = new Map<string, Promise<string[]>>();
+  const textsByVersion = new Map<string, Promise<string[] | undefined>>();
   // Only versions without such texts are forgotten, since Marathon may drop a version before its last message.
   const plainVersions: string[] = [];
   const fetchTexts = (id: string, version: string) => {
     const key = `${id} ${version}`;
     const fetch = async () => {
-      const texts = listTextsFromShell(
-        await marathon.version(id, version).catch(() => marathon.podVersion(id, version)),
-      );
+      const definition = await marathon.version(id, version).catch(() => marathon.podVersion(id, version));
+      const texts = listTextsToMask(definition, listShellValuesFor({ id }));
       if (texts.length === 0) plainVersions.push(key);
       if (plainVersions.length > maxPlainVersions) textsByVersion.delete(plainVersions.shift()!);
       return texts;
@@ -27,7 +34,7 @@ export function withMaskedMessages(marathon: MarathonClient, shellValues: readon
     // A request that has failed, as during a change of the leader, is repeated for the next message.
     const forget = (error: unknown) => {
       if (isUnreachable(error)) textsByVersion.delete(key);
-      return [];
+      return undefined;
     };
     if (!textsByVersion.has(key)) textsByVersion.set(key, fetch().catch(forget));
     return textsByVersion.get(key)!;
@@ -42,17 +49,30 @@ export function withMaskedMessages(marathon: MarathonClient, shellValues: readon
   const mask = async <T extends object>(record: T): Promise<T> => {
     if (!hasMessage(record)) return record;
     const { app, appId = app, version } = record as { app?: string; appId?: string; version?: string };
-    const texts = appId && version ? await fetchTexts(appId, version) : [];
-    return maskMessages(record, [...listShellValuesFor(record), ...texts, ...findMaskedValues(record)]);
+    const texts = appId && version ? await fetchTexts(appId, version) : undefined;
+    const values = listShellValuesFor(record);
+    const { appDefinition, plan, ...rest } = record as Record<string, unknown>;
+    return {
+      ...record,
+      ...maskMessages(rest, [...(texts ?? values), ...findMaskedValues(record)]),
+      ...(appDefinition !== undefined && { appDefinition: maskDefinition(appDefinition, values) }),
+      ...(plan !== undefined && { plan: maskPlan(plan, values) }),
+    };
+  };
+  const maskLastFailure = async <A extends AppInfo>(app: A): Promise<A> => {
+    const { lastTaskFailure: failure, tasks: _, ...definition } = app;
+    if (!failure) return app;
+    const values = listShellValuesFor({ id: app.id });
+    const needsVersion = failure.version !== app.version && maskMessages(failure, values).message !== failure.message;
+    const earlierTexts = needsVersion ? ((await fetchTexts(app.id, failure.version)) ?? values) : [];
+    return {
+      ...app,
+      lastTaskFailure: maskMessages(failure, [...earlierTexts, ...listTextsToMask(definition, values)]),
+    };
   };
   return {
     ...marathon,
-    async appsWithTasks() {
-      return (await marathon.appsWithTasks()).map((app) => {
-        const values = [...listShellValuesFor({ id: app.id }), ...listTextsFromShell(app)];
-        return app.lastTaskFailure ? { ...app, lastTaskFailure: maskMessages(app.lastTaskFailure, values) } : app;
-      });
-    },
+    appsWithTasks: async () => Promise.all((await marathon.appsWithTasks()).map(maskLastFailure)),
     async activity(query) {
       const activity = await marathon.activity(query);
       return activity && { ...activity, entries: await Promise.all(activity.entries.map(mask)) };
@@ -61,4 +81,21 @@ export function withMaskedMessages(marathon: MarathonClient, shellValues: readon
       for await (const event of marathon.events(signal, types)) yield await mask(event);
     },
   };
+}
+
+function listTextsToMask(definition: unknown, shellValues: readonly string[]): string[] {
+  return [...listTextsFromShell(definition), ...selectReceivedValues(definition, shellValues)];
+}
+
+function maskDefinition(appDefinition: unknown, shellValues: readonly string[]): unknown {
+  return maskMessages({ appDefinition }, listTextsToMask(appDefinition, shellValues)).appDefinition;
+}
+
+/** A deployment's plan has all apps and pods of the cluster, and each is masked with its own values. */
+function maskPlan(part: unknown, shellValues: readonly string[]): unknown {
+  if (Array.isArray(part)) return part.map((each) => maskPlan(each, shellValues));
+  if (!isObject(part)) return part;
+  const isDefinition = String(part.id).startsWith('/') && !(part.apps || part.pods || part.groups);
+  if (isDefinition) return maskDefinition(part, shellValues);
+  return Object.fromEntries(Object.entries(part).map(([name, value]) => [name, maskPlan(value, shellValues)]));
 }

@@ -11,6 +11,8 @@ const maskedLabel = 'devcluster.masked';
 const mask = '(secret)';
 /** A shorter value is a part of too many other texts, so it is only masked where it stands alone. */
 const minPartLength = 4;
+/** A value of this length isn't a part of another word by chance. */
+const minDistinctLength = 8;
 
 const contains = (text: string, value: string) =>
   value.length < minPartLength ? text === value : text.includes(value);
@@ -59,8 +61,30 @@ export function listTextsFromShell(app: unknown): string[] {
   return [...listMaskedValues(app), ...values].flatMap(withLongLines);
 }
 
+/**
+ * Selects the values that an app or pod may have got from a shell. A version that predates the labels looks like one
+ * without such values, so a value also counts if the definition has it, except inside a word, as `test` is in `latest`.
+ */
+export function selectReceivedValues(app: unknown, values: readonly string[]): string[] {
+  if (values.length === 0) return [];
+  const maskedFields = listMaskedValues(app);
+  const fields = listStrings(app).filter(({ steps }) => !String(steps.at(-1)).startsWith('devcluster.'));
+  return values.filter(
+    (value) =>
+      maskedFields.some((text) => text.includes(value)) || fields.some(({ text }) => containsDistinctly(text, value)),
+  );
+}
+
+function containsDistinctly(text: string, value: string): boolean {
+  if (value.length >= minDistinctLength || !/^[a-z]+$/i.test(value)) return text.includes(value);
+  return text.split(/[^a-z]+/i).includes(value);
+}
+
 /** Lists a value and its longer lines, because a program may print it line by line. */
-export const withLongLines = (value: string) => [value, ...value.split(/\r?\n/).filter((line) => line.length >= 8)];
+export const withLongLines = (value: string) => [
+  value,
+  ...value.split(/\r?\n/).filter((line) => line.length >= minDistinctLength),
+];
 
 /**
  * Lists the masked values of all apps, pods and Mesos tasks in a JSON value. A task that has ended still has the labels

@@ -75,6 +75,34 @@ it("masks the history of a removed app with the shell's values", async () => {
   expect(await client.activity({})).toMatchObject({ entries: [{ line: 'no (secret)' }] });
 });
 
+it.each([
+  ['never got it', { cmd: 'echo latest', labels: { 'devcluster.branch': 'test' } }, 'latest'],
+  ['got another value', defineApp('open-sesame'), 'latest'],
+  ["predates the values' positions", labelMaskedFields({ cmd: 'serve -ptest' }, ['test']), 'la(secret)'],
+  ['predates both labels', { cmd: 'serve --stage=test' }, 'la(secret)'],
+  ["can't be read", undefined, 'la(secret)'],
+])("decides whether to mask a shell's value for a version that %s", async (_, app, message) => {
+  const record = { appId: '/web', version, message: 'latest' };
+  expect(await readEvents(createClient(app, [record], ['test']))).toMatchObject([{ message }]);
+  const client = {
+    version: async () => app ?? Promise.reject(new Error('not found')),
+    podVersion: () => Promise.reject(new Error('not found')),
+    appsWithTasks: async () => [{ id: '/web', version: 'later', lastTaskFailure: record }],
+  };
+  const apps = await withMaskedMessages(client as unknown as MarathonClient, ['test']).appsWithTasks();
+  expect(apps).toMatchObject([{ lastTaskFailure: { message } }]);
+});
+
+it('masks each definition in an event with its own values', async () => {
+  const other = { id: '/mill', cmd: 'echo latest' };
+  const web = labelMaskedFields({ id: '/web', env: { STAGE: 'test' } }, ['test']);
+  const events = [{ appDefinition: other }, { plan: { target: { id: '/', apps: [web, other] } } }];
+  expect(await readEvents(createClient(undefined, events, ['test']))).toMatchObject([
+    { appDefinition: other },
+    { plan: { target: { apps: [{ env: { STAGE: '(secret)' } }, other] } } },
+  ]);
+});
+
 it("keeps a shell's value that is a part of the app's id", async () => {
   const event = { appDefinition: { id: '/staging/web', dependencies: ['/staging/db'] } };
   expect(await readEvents(createClient(undefined, [event], ['staging']))).toEqual([event]);
