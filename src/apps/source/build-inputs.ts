@@ -4,7 +4,7 @@ import { existsSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
 import type { ImageSource } from './image.ts';
-import { isSelected, listEntries, type PathRule, parseDockerignore } from './path-rules.ts';
+import { isSelected, listEntries, type PathRule, parseDockerignore, parseDocumentedRules } from './path-rules.ts';
 import { gitIn } from './run-git.ts';
 import { listFiles } from './uncommitted.ts';
 
@@ -21,9 +21,9 @@ export const hashJson = (value: unknown) => createHash('sha256').update(JSON.str
  */
 export async function hashUnversionedInputs(source: ImageSource, isVersioned: boolean): Promise<string | undefined> {
   const { folder, dockerfile, args = {}, target, platform, secrets, ssh } = source;
-  const inputs = (await listContextFiles(source, isVersioned ? await listIgnored(folder) : [''])).map(
-    describeFileState,
-  );
+  const roots = isVersioned ? await listIgnored(folder) : [''];
+  // A tag must not change with what devcluster knows about the builders, so it follows the documented syntax.
+  const inputs = (await listContextFiles(source, roots, parseDocumentedRules)).map(describeFileState);
   const extras = platform || secrets || ssh ? [platform, secrets, ssh] : [];
   const isPlain = dockerfile === join(folder, 'Dockerfile') && target === undefined;
   if (isPlain && inputs.length + extras.length + Object.keys(args).length === 0) return undefined;
@@ -71,8 +71,12 @@ type ContextEntry = { path: string; stats: Stats };
 export const describeFileState = ({ path, stats }: ContextEntry): string => `${path}\0${stats.size}\0${stats.ctimeMs}`;
 
 /** Lists the files at and below `roots` that Docker may read, without git's own. */
-export async function listContextFiles(source: ImageSource, roots: readonly string[]): Promise<ContextEntry[]> {
-  return (await listContext(source, roots, gitFolder)).filter(({ stats }) => !stats.isDirectory());
+export async function listContextFiles(
+  source: ImageSource,
+  roots: readonly string[],
+  parseRules = parseDockerignore,
+): Promise<ContextEntry[]> {
+  return (await listContext(source, roots, gitFolder, parseRules)).filter(({ stats }) => !stats.isDirectory());
 }
 
 export const readText = (file: string) => valueOr(() => readFileSync(file, 'utf8'), undefined);
@@ -93,11 +97,16 @@ export async function listIgnored(folder: string): Promise<string[]> {
 }
 
 /** Lists the files of a context that Docker may read, and the folders that may have such files. */
-async function listContext({ folder, dockerfile }: ImageSource, roots: readonly string[], skipped?: RegExp) {
+async function listContext(
+  { folder, dockerfile }: ImageSource,
+  roots: readonly string[],
+  skipped?: RegExp,
+  parseRules = parseDockerignore,
+) {
   // Only BuildKit reads a Dockerfile's own ignore file, so a path must be listed in both.
   const ruleSets = [readText(join(folder, '.dockerignore')) ?? '', readText(`${dockerfile}.dockerignore`) ?? []]
     .flat()
-    .map(parseDockerignore);
+    .map(parseRules);
   // Docker reads these two files even if the rules list them.
   const isExcluded = (path: string) =>
     ruleSets.every((rules) => isSelected(rules, path)) && !['Dockerfile', '.dockerignore'].includes(path);

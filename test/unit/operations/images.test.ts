@@ -36,8 +36,17 @@ async function createProject({ isBrief = false } = {}) {
   const context = { cwd: folder, env: { XDG_CACHE_HOME: engine }, progress, signal: interrupt.signal };
   const build = async (policy: ImageOptions['build'], { isTarget = false } = {}) => {
     const onBuilt: ImageOptions['onBuilt'] = ({ id, previous }) => record(`${id} replaces ${previous?.id}`);
-    const set = createImageSet(context, { build: policy, onBuilt }, isTarget ? undefined : { apps: [] });
-    const source = { folder, dockerfile: join(folder, 'Dockerfile'), content: '', isRebuilt: false };
+    const target = isTarget ? { findUse: async () => undefined } : undefined;
+    const set = createImageSet(context, { build: policy, onBuilt, target }, isTarget ? undefined : { apps: [] });
+    const source = {
+      folder,
+      dockerfile: join(folder, 'Dockerfile'),
+      id: '',
+      plannedName: '',
+      provenance: 'current' as const,
+      content: '',
+      isRebuilt: false,
+    };
     set.images.push({ ...source, name: 'web:1' });
     await buildImages(set);
     return set.images[0]!;
