@@ -62,6 +62,14 @@ const firstRoundTimeoutMs = 2_000;
 /** An instance has responded that it has no leader, or can't reach it. */
 class NoLeaderError extends Error {}
 
+/** A proxy has responded with 502 or 503 to a request that it may have passed on. */
+class GatewayError extends Error {}
+
+interface ServiceCall extends HttpCall {
+  /** Whether the body of a 502 or 503 proves that the request wasn't processed. By default, every body does. */
+  isRejection?: (body: string) => boolean;
+}
+
 /**
  * Sends a request to one instance after the other until one responds. Instances that can't be reached, or have no
  * leader at the moment (502, 503), are skipped. A request that may have been processed is only repeated if it is a GET.
@@ -72,7 +80,7 @@ export async function requestAnyInstance(
   service: string,
   endpoint: ServiceEndpoint,
   path: string,
-  call: HttpCall = {},
+  call: ServiceCall = {},
 ): Promise<HttpReply> {
   const { urls, timeoutMs = 10_000 } = endpoint;
   if (urls.length === 0) throw createNotInClusterError(service);
@@ -97,12 +105,14 @@ export async function requestAnyInstance(
 async function requestInstance(
   { ca, proxy, credentials }: ServiceEndpoint,
   url: string,
-  call: HttpCall,
+  { isRejection = () => true, ...call }: ServiceCall,
 ): Promise<HttpReply> {
   const headers = { ...buildAuthHeaders(credentials), ...call.headers };
   const reply = await httpCall(url, { maxRedirects: 3, ca, proxy, ...call, headers });
   if (reply.status !== 502 && reply.status !== 503) return reply;
-  throw new NoLeaderError(`${reply.status} ${reply.body.toString('utf8').slice(0, 200)}`);
+  const body = reply.body.toString('utf8');
+  const message = `${reply.status} ${body.slice(0, 200)}`;
+  throw isRejection(body) ? new NoLeaderError(message) : new GatewayError(message);
 }
 
 function mayBeProcessed(error: unknown, call: HttpCall): boolean {
@@ -120,12 +130,10 @@ function createUnreachableError(
   const isReset = ({ url, error }: FailedAttempt) =>
     systemCode(error) === 'ECONNRESET' && url.startsWith('http://127.');
   const hint = failures.some(isReset) && !lastResponsiveUrl.has(endpoint.urls) ? otherUserHint : endpoint.hint;
-  // An embedded Marathon responds with this message if the leader fails while it has the forwarded request.
-  const wasForwarded = (call.method ?? 'GET') !== 'GET' && reasons.includes('Connection to leader failed');
-  const unanswered = wasForwarded || failures.some(({ error }) => mayBeProcessed(error, call));
+  const unanswered = failures.find(({ error }) => mayBeProcessed(error, call));
   return new DevclusterError('missing', 'SERVICE_UNREACHABLE', `${service} does not answer: ${reasons}`, {
     hint: hint ?? adaptCommands('See `devcluster status`; `devcluster up` repairs what failed.'),
-    ...(unanswered && { details: { unanswered } }),
+    ...(unanswered && { details: { unanswered: true }, cause: unanswered.error }),
   });
 }
 
@@ -139,4 +147,9 @@ export function mayHaveBeenProcessed(error: unknown): boolean {
   return (
     error instanceof DevclusterError && (error.details as { unanswered?: boolean } | undefined)?.unanswered === true
   );
+}
+
+/** Whether a change got no response in time, here or at a proxy, so that the service may still be working on it. */
+export function hasTimedOut({ cause }: DevclusterError): boolean {
+  return isHttpTimeout(cause) || (cause instanceof GatewayError && /timed? ?out|no answer from/i.test(cause.message));
 }

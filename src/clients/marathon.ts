@@ -29,6 +29,7 @@ import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
 import { httpStream } from '../support/http/client.ts';
 import { systemClock } from '../support/time/clock.ts';
 import { chooseWording, nameSettings, nameStatusCommand } from '../support/wording.ts';
+import { isRejectedBeforeLeader } from './gateway-errors.ts';
 import { splitGroupDefinition } from './group-parts.ts';
 import { buildAuthHeaders, requestAnyInstance, type ServiceEndpoint, tryInstances } from './http.ts';
 import { assertFromMarathon } from './not-marathon.ts';
@@ -122,6 +123,7 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
       method,
       headers: { Accept: 'application/json', ...(json === undefined ? {} : { 'Content-Type': 'application/json' }) },
       body: JSON.stringify(json),
+      isRejection: isRejectedBeforeLeader,
     });
     assertFromMarathon(method, path, reply);
     const text = reply.body.toString('utf8');

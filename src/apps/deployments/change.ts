@@ -1,9 +1,11 @@
 // The changes that commands make to apps, and the requests to Marathon that they become.
 import type { AppInput, ChangeOptions, GroupInput, MarathonClient } from '../../clients/marathon.ts';
-import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
 import { ifFound } from '../../support/errors.ts';
 import { type Definitions, isPod } from '../definitions/definition.ts';
 import { findPod } from '../find-pod.ts';
+import type { DeploymentEnd } from './events.ts';
+import type { DefinitionSnapshot } from './rollback-plan.ts';
 
 /** A change that starts one deployment. `kind` is the client's method; its `options` override those of the sender. */
 export type ChangeRequest = { options?: ChangeOptions } & (
@@ -14,11 +16,27 @@ export type ChangeRequest = { options?: ChangeOptions } & (
   | { kind: 'patchApp'; id: string; fields: Record<string, unknown> }
   | { kind: 'restoreVersion'; id: string; version: string }
   | { kind: 'restartApp'; id: string }
+  | { kind: 'cancelDeployment'; id: string; apps: readonly string[]; restores: DefinitionSnapshot }
   | { kind: 'removeApp' | 'removePod' | 'removeGroup'; id: string; mayBeGone?: boolean }
 );
 
-/** A change that has to read the current state at each attempt is a function that sends its own request. */
-export type MarathonChange = ChangeRequest | ((options: ChangeOptions) => Promise<DeploymentResult>);
+/** The deployment of a change that Marathon has stored. */
+export interface AcceptedChange extends DeploymentResult {
+  /** This is set if the response was lost, and the deployment had ended when the change was found. */
+  end?: DeploymentEnd;
+  /** This is set if the response was lost, and the deployment was found while it ran. */
+  plan?: DeploymentInfo;
+}
+
+/** Leaves out the fields that users don't see. */
+export function toDeploymentResult({ end: _end, plan: _plan, ...result }: AcceptedChange): DeploymentResult {
+  return result;
+}
+
+/** A change that has to read the current state at each attempt is a function, which passes its request to `submit`. */
+export type MarathonChange =
+  | ChangeRequest
+  | ((submit: (request: ChangeRequest) => Promise<AcceptedChange>) => Promise<AcceptedChange>);
 
 /** An empty update changes nothing, but yields a deployment to wait for. */
 export const emptyChange: ChangeRequest = { kind: 'putApps', apps: [] };
@@ -32,13 +50,12 @@ export function toChange({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>)
   return apps.length === 1 ? { kind: 'putApp', app: first } : { kind: 'putApps', apps };
 }
 
-/** Sends a change to Marathon once. */
+/** Sends the request for a change. `submitOnce` also handles a lost response. */
 export async function sendChange(
   marathon: MarathonClient,
-  change: MarathonChange,
+  change: ChangeRequest,
   senderOptions: ChangeOptions,
 ): Promise<DeploymentResult> {
-  if (typeof change === 'function') return change(senderOptions);
   const options = { ...senderOptions, ...change.options };
   switch (change.kind) {
     case 'putApp':
@@ -57,6 +74,9 @@ export async function sendChange(
       return marathon.restoreVersion(change.id, change.version, options);
     case 'restartApp':
       return marathon.restartApp(change.id, options);
+    case 'cancelDeployment':
+      // Only a forced cancellation has no deployment.
+      return (await marathon.cancelDeployment(change.id, options))!;
     default: {
       const removal = marathon[change.kind](change.id, options);
       return change.mayBeGone ? ((await ifFound(removal)) ?? sendChange(marathon, emptyChange, options)) : removal;

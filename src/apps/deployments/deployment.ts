@@ -4,11 +4,11 @@ import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
-import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { untilAborted } from '../../support/async/promises.ts';
 import { retry } from '../../support/async/retry.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
+import type { AcceptedChange } from './change.ts';
 import { createDeploymentError } from './deployment-error.ts';
 import type { DeploymentState, DeploymentWaitOptions } from './deployment-state.ts';
 import { type DeploymentEnd, type EventWatch, followDeployment, listStoppedApps, watchEvents } from './events.ts';
@@ -44,7 +44,7 @@ type Wait = Pick<DeploymentState, 'client' | 'options' | 'deadline' | 'signal' |
  */
 export async function applyChange(
   client: MarathonClient,
-  send: () => Promise<DeploymentResult>,
+  send: () => Promise<AcceptedChange>,
   options: DeploymentWaitOptions,
 ): Promise<DeploymentOutcome> {
   const state = await startDeployment(client, send, options);
@@ -58,7 +58,7 @@ export async function applyChange(
 /** Sends a change, and starts to follow its deployment. The caller has to close the returned state. */
 export async function startDeployment(
   client: MarathonClient,
-  send: () => Promise<DeploymentResult>,
+  send: () => Promise<AcceptedChange>,
   options: DeploymentWaitOptions,
 ): Promise<DeploymentState> {
   const startedAt = performance.now();
@@ -79,13 +79,13 @@ export async function startDeployment(
 }
 
 /** Finds out which apps a deployment affects, and starts to follow their events. */
-async function trackDeployment(wait: Wait, events: EventWatch, result: DeploymentResult): Promise<DeploymentState> {
+async function trackDeployment(wait: Wait, events: EventWatch, result: AcceptedChange): Promise<DeploymentState> {
   const { client, options, deadline, signal } = wait;
   const retryOptions = { timeoutMs: deadline - performance.now(), signal, retryable: isUnreachable };
   // The request is retried, because the leader may have failed right after it accepted the change.
   const deployments = await awaitResponse(wait, retry(client.deployments, retryOptions));
-  const plan = deployments.find(({ id }) => id === result.deploymentId);
-  const affected = [...(plan?.affectedApps ?? []), ...(plan?.affectedPods ?? [])];
+  const plan = deployments.find(({ id }) => id === result.deploymentId) ?? result.plan;
+  const affected = result.end?.apps ?? [...(plan?.affectedApps ?? []), ...(plan?.affectedPods ?? [])];
   const roots = options.verification?.apps ?? [];
   const isOurs = (app: string) => affected.includes(app) || roots.some((root) => isWithin(app, root));
   const progress = followDeployment(events, result, {

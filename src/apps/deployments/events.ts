@@ -130,7 +130,7 @@ interface FollowOptions {
 /** Follows a deployment through Marathon's events. The result is updated as they arrive. */
 export function followDeployment(
   watch: EventWatch,
-  { deploymentId, version }: DeploymentResult,
+  { deploymentId, version, end: knownEnd }: DeploymentResult & { end?: DeploymentEnd },
   {
     isOurs,
     onInstance,
@@ -141,7 +141,7 @@ export function followDeployment(
 ): DeploymentProgress {
   const instances = createInstanceProgress(isOurs, nodeAt);
   const progress = {
-    end: undefined as DeploymentEnd | undefined,
+    end: knownEnd,
     broken: false,
     endCount: 0,
     lastStartMs: performance.now(),
@@ -184,7 +184,7 @@ export function followDeployment(
     ends.observe(event);
     const end = endIn(event, deploymentId);
     if (end) {
-      progress.end = end;
+      progress.end = knownEnd ?? end;
       updates.set();
     }
     if (event.eventType === 'deployment_step_success' && event.plan.id === deploymentId) {

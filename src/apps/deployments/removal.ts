@@ -9,7 +9,7 @@ import type { ChangeRequest } from './change.ts';
  * @throws DevclusterError notFound
  */
 export async function planRemoval(marathon: MarathonClient, id: string): Promise<ChangeRequest> {
-  // A retry after a lost response finds nothing to remove.
+  // Another client may remove it first.
   const target = { id, mayBeGone: true };
   if (await ifFound(marathon.app(id))) return { kind: 'removeApp', ...target };
   if (await findPod(marathon, id)) return { kind: 'removePod', ...target };

@@ -1,18 +1,12 @@
-import { isUnreachable, mayHaveBeenProcessed } from '../../clients/http.ts';
-import type { MarathonClient } from '../../clients/marathon.ts';
-import { mayBeStoredNote } from '../../clients/timeout.ts';
-import type { DeploymentResult, ErrorBody } from '../../protocols/marathon/types.ts';
-import { retry } from '../../support/async/retry.ts';
+import { isUnreachable } from '../../clients/http.ts';
+import type { ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
+import type { ErrorBody } from '../../protocols/marathon/types.ts';
 import { amendError, DevclusterError } from '../../support/errors.ts';
-import { type MarathonChange, sendChange } from './change.ts';
-
-/** How long it may take until another Marathon leads. */
-const takeoverMs = 30_000;
+import type { AcceptedChange, ChangeRequest, MarathonChange } from './change.ts';
+import { type SubmitLimits, submitOnce } from './submit-once.ts';
 
 /**
  * Sends a change to Marathon. If running deployments lock its apps and all of them are abandoned, they are cancelled.
- * If Marathon fails before it responds, the change is repeated on the next leader; only a restart can take effect
- * twice that way. If no Marathon responds in the end, the error says that the change may still take effect.
  * @param force cancels the locking deployments even if they aren't abandoned
  * @throws DevclusterError conflict / MARATHON_CONFLICT if somebody still waits for a locking deployment
  */
@@ -21,22 +15,19 @@ export async function submitWhenUnlocked(
   change: MarathonChange,
   isAbandoned: (deployment: string) => boolean,
   force = false,
-): Promise<DeploymentResult> {
-  const submit = async () => {
-    try {
-      return await sendChange(marathon, change, force ? { force } : {});
-    } catch (error) {
-      const locks = locksOf(error);
-      if (locks.length === 0 || !locks.every(isAbandoned)) throw error;
-      return sendChange(marathon, change, { force: true });
-    }
+  limits: SubmitLimits = {},
+): Promise<AcceptedChange> {
+  const submitWith = (options: ChangeOptions) => {
+    const submit = (request: ChangeRequest) => submitOnce(marathon, request, options, limits);
+    return typeof change === 'function' ? change(submit) : submit(change);
   };
-  return submit().catch((error: unknown) => {
-    if (!mayHaveBeenProcessed(error)) throw error;
-    return retry(submit, { timeoutMs: takeoverMs, retryable: isUnreachable }).catch((lastError: unknown) => {
-      throw withNoteIfUnreachable(lastError, mayBeStoredNote, { unanswered: true });
-    });
-  });
+  try {
+    return await submitWith(force ? { force } : {});
+  } catch (error) {
+    const locks = locksOf(error);
+    if (locks.length === 0 || !locks.every(isAbandoned)) throw error;
+    return submitWith({ force: true });
+  }
 }
 
 /** Adds what became of a change to the error, if that says that Marathon is unreachable. */

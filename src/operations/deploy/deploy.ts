@@ -3,7 +3,7 @@
  * and library call that deploys apps ends here.
  */
 
-import type { MarathonChange } from '../../apps/deployments/change.ts';
+import { type AcceptedChange, type MarathonChange, toDeploymentResult } from '../../apps/deployments/change.ts';
 import {
   applyChange,
   type DeploymentOutcome,
@@ -149,10 +149,11 @@ async function submitAndFinish(run: DeploymentRun): Promise<Deployed> {
 }
 
 /** Submits a change, and records that this process waits for its deployment. A run can submit several changes. */
-async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Promise<DeploymentResult> {
+async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Promise<AcceptedChange> {
   const { context, options } = run;
   const { marathon, ownDeployments } = run.destination;
-  const submission = submitWhenUnlocked(marathon, change, ownDeployments.isAbandoned, options.force);
+  const limits = { signal: context.signal, deadline: run.deadline };
+  const submission = submitWhenUnlocked(marathon, change, ownDeployments.isAbandoned, options.force, limits);
   options.onSubmit?.(submission);
   const result = await submission;
   if (run.deploymentId) ownDeployments.end(run.deploymentId);
@@ -168,7 +169,7 @@ async function submitWithoutWaiting(run: DeploymentRun): Promise<DeploymentResul
   const timeoutError = () => createUnconfirmedChangeError(run.options.timeoutSeconds * 1000);
   const result = await withDeadline(submitAndRecord(run, run.deployment.change), run.deadline + graceMs, timeoutError);
   run.step.setResult('submitted');
-  return result;
+  return toDeploymentResult(result);
 }
 
 async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {

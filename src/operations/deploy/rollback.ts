@@ -1,14 +1,14 @@
-import { sendChange } from '../../apps/deployments/change.ts';
+import type { ChangeRequest } from '../../apps/deployments/change.ts';
 import { applyChange } from '../../apps/deployments/deployment.ts';
 import { type FailedDeployment, isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
 import { planRemoval } from '../../apps/deployments/removal.ts';
 import { planRestore, type StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import { type DefinitionSnapshot, planUndo } from '../../apps/deployments/rollback-plan.ts';
 import { readSnapshot } from '../../apps/deployments/snapshot.ts';
+import { submitOnce } from '../../apps/deployments/submit-once.ts';
 import type { Diagnosis } from '../../apps/diagnosis/diagnose.ts';
 import { findSourceFolder } from '../../apps/source/folder.ts';
 import type { AppInput } from '../../clients/marathon.ts';
-import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, type DevclusterError, ifFound, messageOf } from '../../support/errors.ts';
 import { runStep } from '../../support/steps/run-steps.ts';
@@ -76,27 +76,26 @@ async function describeOtherFiles(versions: readonly StoredVersion[]): Promise<s
 async function revert(rollback: Rollback, failed: FailedDeployment): Promise<void> {
   const { before, destination } = rollback;
   const { marathon } = destination;
-  const cancel = async () => (await marathon.cancelDeployment(failed.deployment, { purpose: 'rollback' }))!;
+  const cancel = { kind: 'cancelDeployment', id: failed.deployment, apps: failed.apps, restores: before } as const;
   if (await ifFound(applyAndWait(rollback, failed.apps, cancel))) return;
-  const options = { force: true, purpose: 'rollback' } as const;
+  const options = { force: true };
   const now = await readSnapshot(marathon);
   const { added, ...earlier } = planUndo(failed.apps, before, now);
   const adaptRoles = (definitions: readonly AppInput[]) =>
     Promise.all(definitions.map((each) => replaceOutdatedRole(marathon, each, now.get(each.id))));
   const [apps, pods] = await Promise.all([adaptRoles(earlier.apps), adaptRoles(earlier.pods)]);
   // Added apps go first, since they may hold ports and resources that the earlier ones need.
-  for (const id of added)
-    await applyAndWait(rollback, [], async () => sendChange(marathon, await planRemoval(marathon, id), options));
+  for (const id of added) await applyAndWait(rollback, [], { ...(await planRemoval(marathon, id)), options });
   const earlierAppIds = failed.apps.filter((id) => before.has(id) && !pods.some((pod) => pod.id === id));
-  if (earlierAppIds.length > 0) await applyAndWait(rollback, earlierAppIds, () => marathon.putApps(apps, options));
-  for (const pod of pods) await applyAndWait(rollback, [pod.id], () => marathon.putPod(pod, options));
+  if (earlierAppIds.length > 0) await applyAndWait(rollback, earlierAppIds, { kind: 'putApps', apps, options });
+  for (const pod of pods) await applyAndWait(rollback, [pod.id], { kind: 'putPod', pod, options });
 }
 
 /** Sends one change of the rollback, and waits for these apps. It returns true so that `ifFound` can tell success. */
 async function applyAndWait(
   { context, destination, timeoutMs, stayUpMs, waiting }: Rollback,
   apps: readonly string[],
-  send: () => Promise<DeploymentResult>,
+  change: ChangeRequest,
 ): Promise<true> {
   const verification = { apps, stayUpMs, evidence: createDestinationEvidence(destination) };
   // An app that needs an unreachable node can't run until the node returns, so the wait is aborted.
@@ -109,6 +108,8 @@ async function applyAndWait(
   };
   const signal = AbortSignal.any([context.signal, stopWaiting.signal]);
   const options = { timeoutMs, signal, verification, onProgress };
+  const limits = { signal, deadline: performance.now() + timeoutMs };
+  const send = () => submitOnce(destination.marathon, change, { purpose: 'rollback' }, limits);
   const outcome = await applyChange(destination.marathon, send, options).catch((failure: unknown) => {
     if (isFailedDeployment(failure))
       for (const diagnosis of failure.details.troubles)

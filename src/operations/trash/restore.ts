@@ -7,7 +7,7 @@
 import { catalogGroup } from '../../apps/catalog/installed.ts';
 import { isPod } from '../../apps/definitions/definition.ts';
 import { toAppDefinition } from '../../apps/definitions/responses.ts';
-import { type ChangeRequest, emptyChange, type MarathonChange, sendChange } from '../../apps/deployments/change.ts';
+import { type ChangeRequest, emptyChange, type MarathonChange } from '../../apps/deployments/change.ts';
 import { planRestore, type StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import { submitWhenUnlocked } from '../../apps/deployments/submit-when-unlocked.ts';
 import { findSourceFolder } from '../../apps/source/folder.ts';
@@ -204,7 +204,10 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
     const change = existingApp
       ? asInterim(planScaling(existingApp, Math.max(desiredInstances, existingApp.instances)))
       : await planCreation(restore);
-    const submitted = submitWhenUnlocked(destination.marathon, change, ownDeployments.isAbandoned, options.force);
+    const submitted = submitWhenUnlocked(destination.marathon, change, ownDeployments.isAbandoned, options.force, {
+      signal,
+      deadline,
+    });
     await withDeadline(submitted, deadline + graceMs, () => createUnconfirmedChangeError(timeoutMs));
   }
   const checkVolumes = async () => {
@@ -231,10 +234,10 @@ async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Prom
     for (const node of await readTrashes(destination.cluster.plan, context.signal))
       for (const entry of node.entries) if (ids.has(entry.id)) await removeMark(node, entry.id, context.signal);
   };
-  const change: MarathonChange = async (changeOptions) => {
+  const change: MarathonChange = async (submit) => {
     const current = await readCurrent(restore);
     if (!current) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} was removed meanwhile`);
-    return sendChange(destination.marathon, planScaling(current, instances), changeOptions);
+    return submit(planScaling(current, instances));
   };
   const start = { title: `start ${app}`, apps: [app], change };
   await runDeployment(context, destination, start, { ...options, throwsIfReplaced: true }).catch(async (error) => {

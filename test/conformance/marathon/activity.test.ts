@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { readActivity } from '../../../src/apps/activity/read.ts';
-import { sendChange } from '../../../src/apps/deployments/change.ts';
+import { type ChangeRequest, sendChange } from '../../../src/apps/deployments/change.ts';
 import { appHistory } from '../../../src/apps/deployments/history.ts';
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import { formatActivityEntry } from '../../../src/operations/activity.ts';
@@ -78,7 +78,7 @@ test('`history` marks failed versions, and `rollback` skips them', async () => {
   expect(title).toContain(good.version);
   expect(notes).toHaveLength(3);
   expect(notes[2]).toMatch(/^skipping \S+, which failed: exited with 1$/);
-  await sendChange(client(), change, force);
+  await sendChange(client(), change as ChangeRequest, force);
   await isDone();
   await client().removeApp('/web');
   await isDone();

@@ -52,7 +52,7 @@ describe('an upgrade that waited for a faulty app is completed after a correctio
       const mesos = await startEmbeddedMesos();
       close = mesos.close;
       const client = createMarathonClient({ urls: [mesos.marathon.url] });
-      await deploy(client, ['/shop'], (force) => client.putGroup(shop('1', good), force));
+      await deploy(client, ['/shop'], { kind: 'putGroup', group: shop('1', good) });
       await client.putGroup(shop('2', 'exit 1'));
       await expect.poll(async () => (await client.app('/shop/api')).lastTaskFailure).toBeDefined();
 
@@ -84,7 +84,7 @@ describe('on a master whose tasks start slowly,', () => {
 
   test('an upgrade is completed after a change of the number of instances', async () => {
     const { client, running } = await start();
-    await deploy(client, ['/web'], (force) => client.patchApp('/web', { instances: 3 }, force));
+    await deploy(client, ['/web'], { kind: 'patchApp', id: '/web', fields: { instances: 3 } });
     expect(running()).toEqual(['v2', 'v2', 'v2']);
   });
 

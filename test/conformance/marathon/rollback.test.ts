@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { readActivity } from '../../../src/apps/activity/read.ts';
+import { withChangeRecovery } from '../../../src/apps/deployments/recovering-client.ts';
 import { renewedLabels } from '../../../src/apps/source/folder.ts';
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import { formatActivityEntry } from '../../../src/operations/activity.ts';
@@ -16,6 +17,7 @@ import type { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../support/skipped.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
+import { startLossyProxy } from './lossy-proxy.ts';
 
 let mesos: MesosForTests;
 beforeAll(async () => {
@@ -28,7 +30,7 @@ const limits = { timeoutSeconds: 50, stayUpMs: 1 };
 const failureOf = (work: Promise<unknown>) => work.then(() => expect.unreachable()).catch((e: DevclusterError) => e);
 
 /** A repository with an app whose tasks write its file `code` and their variable WORD to the ignored file `answer`. */
-async function project(id: string) {
+async function project(id: string, url = mesos.marathon.url) {
   const cwd = await realpath(await mkdtemp(join(tmpdir(), 'roll back-')));
   onTestFinished(() => rm(cwd, { recursive: true }));
   const git = (...args: string[]) =>
@@ -38,7 +40,7 @@ async function project(id: string) {
   const warnings: string[] = [];
   const progress = { ...noProgress, warn: (text: string) => void warnings.push(text) };
   const context = { cwd, env: { XDG_STATE_HOME: join(cwd, 'state') }, progress, signal: new AbortController().signal };
-  const destination = await openTarget(context, { name: 'test', url: mesos.marathon.url });
+  const destination = await openTarget(context, { name: 'test', url });
   const { marathon } = destination;
   const run = (deployment: Deployment) => runDeployment(context, destination, deployment, limits);
   return {
@@ -224,5 +226,60 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
       ['cache', 'same', 'web'].map((name) => [`/shop/${name}`, 'exec sleep 1000', 1]),
     );
     expect((await marathon.app('/shop/same')).version).toBe(same.version);
+  });
+});
+
+describe('behind a proxy that loses the response to every change', () => {
+  test.each(['reset', 500, 502, 503, 504] as const)('each kind of change is sent once: %s', async (fault) => {
+    const { url, storedChanges } = await startLossyProxy(mesos.marathon.url, fault);
+    const client = withChangeRecovery(createMarathonClient({ urls: [url, url] }));
+    const group = `/lost-${fault}`;
+    const app = { id: `${group}/web`, cmd: 'exec sleep 1000', ...small, instances: 0 };
+    const container = { name: 'c', resources: { cpus: 0.01, mem: 32 }, exec: { command: { shell: app.cmd } } };
+    const pod = { id: `${group}/pod`, containers: [container], scaling: { kind: 'fixed', instances: 0 } };
+    const force = { force: true };
+    const created = await client.putApp(app);
+    expect(created).toEqual({ deploymentId: expect.any(String), version: (await client.app(app.id)).version });
+    await client.patchApp(app.id, { env: { A: 'b' } }, force);
+    await client.restartApp(app.id, force);
+    await client.restoreVersion(app.id, created.version, force);
+    await client.putApps(
+      [
+        { ...app, mem: 9 },
+        { ...app, id: `${group}/db` },
+      ],
+      force,
+    );
+    await client.putGroup(
+      {
+        id: group,
+        apps: [
+          { ...app, id: 'web' },
+          { ...app, id: 'new', dependencies: ['../web'] },
+        ],
+      },
+      force,
+    );
+    await client.putPod(pod, force);
+    await client.putPod(pod, force);
+    await client.removePod(pod.id, force);
+    await client.removeApp(`${group}/new`, force);
+    await client.removeGroup(group, force);
+    expect(storedChanges).toHaveLength(11);
+  });
+
+  test.skipIf(skippedWithout('git', 'rollbacks behind a proxy')).each([
+    ['running', { cpus: 1000 }, 'DELETE'],
+    ['finished', { cmd: 'sleep 0.3; exit 3' }, 'PUT'],
+  ])('`deploy --rollback` undoes a %s deployment', { tags: ['slow'] }, async (name, fault, undoMethod) => {
+    const { url, storedChanges } = await startLossyProxy(mesos.marathon.url, 'reset');
+    const app = { id: `/lost-${name}`, cmd: 'exec sleep 1000', ...small };
+    const { marathon, write, deploy } = await project(app.id, url);
+    await write(app);
+    await deploy();
+    await write({ ...app, ...fault });
+    expect(await failureOf(deploy({ rollback: true, stayUpMs: 5000 }))).toMatchObject({ code: 'ROLLED_BACK' });
+    expect(await marathon.app(app.id)).toMatchObject(app);
+    expect(storedChanges).toEqual(['PUT', 'PUT', undoMethod]);
   });
 });

@@ -40,6 +40,7 @@ export function createScriptedMarathon(initial: { apps?: Workload[]; pods?: Work
   const emit = (event: object) => emitter.emit('event', event);
   let count = 0;
   const client = {
+    ...emptyState,
     async *events(signal: AbortSignal) {
       const events = on(emitter, 'event', { signal });
       yield { eventType: 'event_stream_attached' };
@@ -64,3 +65,10 @@ export function createScriptedMarathon(initial: { apps?: Workload[]; pods?: Work
   };
   return { client, state, accept, emit, countSubscribers: () => emitter.listenerCount('event') };
 }
+
+/** The reads that precede a change, for a Marathon without apps. */
+export const emptyState: Pick<MarathonClient, 'leader' | 'app' | 'deployments'> = {
+  leader: async () => 'leader:8080',
+  app: notFound,
+  deployments: async () => [],
+};

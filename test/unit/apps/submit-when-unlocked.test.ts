@@ -18,6 +18,7 @@ import { trackOwnDeployments } from '../../../src/operations/deploy/own-deployme
 import { problems } from '../../../src/protocols/marathon/definition/problem.ts';
 import { validateRoleChange } from '../../../src/protocols/marathon/definition/validate.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
+import { emptyState } from './scripted-marathon.ts';
 
 const result = { version: '2026-01-01T00:00:00.000Z', deploymentId: 'new' };
 
@@ -45,7 +46,7 @@ describe('a deployment that blocks a change', () => {
   afterEach(() => rmSync(folder, { recursive: true }));
   const change = (shared: boolean) =>
     submitWhenUnlocked(
-      { putApp: (_, options = {}) => lockedChange(options) } as MarathonClient,
+      { ...emptyState, putApp: (_, options = {}) => lockedChange(options) } as MarathonClient,
       { kind: 'putApp', app: { id: '/a' } },
       trackOwnDeployments(folder, shared).isAbandoned,
     );
@@ -127,22 +128,6 @@ describe('a command whose Marathon becomes unreachable after it has accepted the
 });
 
 describe('a change whose Marathon fails before it responds', () => {
-  it('is repeated on the next leader', async () => {
-    const server = createServer((request) => request.socket.destroy());
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const { port } = server.address() as AddressInfo;
-    const lost = createMarathonClient({ urls: [`http://127.0.0.1:${port}`] });
-    const answers = [() => lost.removeApp('/a'), () => lost.apps(), async () => result];
-    expect(
-      await submitWhenUnlocked(
-        lost,
-        () => answers.shift()!() as Promise<typeof result>,
-        () => false,
-      ),
-    ).toBe(result);
-    server.close();
-  });
-
   /** Removes an app through a Marathon that doesn't lead, and that first responds with this 502. */
   async function removeThroughProxy(message: string) {
     const responses = [{ status: 502, body: { message } as object }];
@@ -152,10 +137,12 @@ describe('a change whose Marathon fails before it responds', () => {
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const marathon = createMarathonClient({ urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}`] });
-    return submitWhenUnlocked(marathon, { kind: 'removeApp', id: '/a' }, () => false).finally(() => server.close());
+    return submitWhenUnlocked({ ...marathon, ...emptyState }, { kind: 'removeApp', id: '/a' }, () => false).finally(
+      () => server.close(),
+    );
   }
 
-  it('is also repeated if another Marathon had forwarded it to the leader', async () => {
+  it('is repeated if it was forwarded to the leader, but not stored', { tags: ['slow'] }, async () => {
     expect(await removeThroughProxy('Connection to leader failed: socket hang up')).toEqual(result);
   });
 

@@ -16,6 +16,7 @@ import { statePaths } from '../../../src/runtime/paths.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 import { noProgress } from '../../../src/support/logging/progress.ts';
 import { skippedWithout } from '../../support/skipped.ts';
+import { emptyState } from '../apps/scripted-marathon.ts';
 import { createRecordingContext, recordProgress } from './recorded-progress.ts';
 
 it('a failure names what was not deployed after it', async () => {
@@ -29,7 +30,7 @@ it('a failure names what was not deployed after it', async () => {
     return { deploymentId: id, version: '' };
   };
   const destination = {
-    marathon: { putApp },
+    marathon: { ...emptyState, putApp },
     ownDeployments: { begin: () => {}, leave: () => {} },
   } as unknown as Destination;
   const files = ['a', 'b', 'c', 'd'].map((id) => toDefinitions(`${id}.json`, { id, cmd: 'sleep 9' }));
@@ -80,7 +81,7 @@ describe('the patched fields of a deployment', () => {
     const { progress, warnings } = recordProgress();
     const refreshSecrets = vi.fn();
     const cluster = { plan: { name: 'test' }, record: { config: {} }, runtime: { refreshSecrets } };
-    const marathon = { apps: async () => [], putApp: async () => ({ deploymentId: 'd' }) };
+    const marathon = { ...emptyState, apps: async () => [], putApp: async () => ({ deploymentId: 'd' }) };
     const destination = { marathon, cluster, ownDeployments: { begin() {} } } as unknown as Destination;
     const context = { cwd: '/', env, progress, signal: new AbortController().signal };
     const file = { ...toDefinitions('a.json', { id: '/a', cmd: 'serve' }), patchedFields: { '/a': ['mem'] } };

@@ -1,0 +1,49 @@
+// Reads the part of Marathon's state that shows whether a change was stored.
+import type { MarathonClient } from '../../clients/marathon.ts';
+import { isWithin, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
+import { ifFound } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import type { ChangeRequest } from './change.ts';
+import { type DeployedApps, readSnapshot } from './snapshot.ts';
+
+export interface ChangeState {
+  /** The apps and pods that the change can affect. */
+  apps: DeployedApps;
+  deployments: readonly DeploymentInfo[];
+  /** The leader's address is undefined if the user may not read it. */
+  leader: string | undefined;
+}
+
+export async function readChangeState(marathon: MarathonClient, change: ChangeRequest): Promise<ChangeState> {
+  const [leader, apps] = await Promise.all([
+    marathon.leader().catch(fallBackTo(undefined)),
+    readAffectedApps(marathon, change),
+  ]);
+  // Deployments are read last, so that a changed app without a deployment proves that the deployment has ended.
+  return { leader, apps, deployments: await marathon.deployments() };
+}
+
+async function readAffectedApps(marathon: MarathonClient, change: ChangeRequest): Promise<DeployedApps> {
+  const readWithin = async (roots: readonly string[]): Promise<DeployedApps> => {
+    const all = roots.length > 0 ? [...(await readSnapshot(marathon))] : [];
+    return new Map(all.filter(([id]) => roots.some((root) => isWithin(id, toAbsoluteId(root, '/')))));
+  };
+  switch (change.kind) {
+    case 'putApps':
+      return readWithin(change.apps.map(({ id }) => id));
+    case 'putPod':
+      return readWithin([change.pod.id]);
+    case 'putGroup':
+      return readWithin([change.group.id]);
+    case 'cancelDeployment':
+      return readWithin(change.apps);
+    case 'removePod':
+    case 'removeGroup':
+      return readWithin([change.id]);
+    default: {
+      const app = await ifFound(marathon.app(change.kind === 'putApp' ? change.app.id : change.id));
+      return new Map(app && [[app.id, app]]);
+    }
+  }
+}
