@@ -29,3 +29,6 @@ export const taskLabels = {
   /** The sizes of `stdout` and `stderr` in the sandbox before the container wrote to them. */
   logStart: 'devcluster.log-start',
 } as const;
+
+/** The label of the images that `deploy` has built. */
+export const builtImageLabel = 'devcluster.deploy.source';

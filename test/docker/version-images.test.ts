@@ -221,15 +221,36 @@ describe.skipIf(none)('the image of a version', { timeout: 600_000 }, () => {
     expect(await readRegistry()).toEqual(['first second']);
   });
 
+  it("is its commit's latest pushed one while the jar is missing", async () => {
+    const { shell, push, readRegistry } = createProject('latest');
+    for (const script of ['true', 'echo second >out/jar', 'rm out/jar']) {
+      shell(script);
+      await push();
+    }
+    expect(await readRegistry()).toEqual(['first second', 'first first']);
+  });
+
+  it('gives way to an image that was built by hand under its name', async () => {
+    const { shell, devcluster, readHistory, readTasks } = createProject('manual');
+    await devcluster('deploy');
+    const { image } = (await readHistory())[0]!;
+    shell(`echo manual >out/jar; docker build --tag ${image} .`);
+    await devcluster('restart-app', '/manual');
+    expect(readTasks()).toEqual(['first manual']);
+    shell(`docker rmi -f ${image}`);
+  });
+
   it('keeps its pushed tag without a record of the push, until --build replaces it', async () => {
     const project = createProject('shipped', { dockerfile: 'COPY . /app' });
     const { shell, push, readRegistry } = project;
     shell('echo TOKEN=1 >.env');
     expect(await push()).toContain("git ignores and Docker doesn't: .env, out/.");
+    expect(await readRegistry()).toEqual(['first first']);
     shell(`echo second >out/jar; rm -r ${project.cache}`);
     expect(await push()).toContain('was pushed with other content');
     shell('git fetch -q .');
     expect(await project.run('diff', ...project.remote, '--json').json()).toMatchObject({ changed: false });
+    shell(`docker rmi --no-prune ${project.remote.at(-1)}:$(git rev-parse HEAD)`);
     await push();
     expect(await readRegistry()).toEqual(['first second', 'first first']);
     expect(shell(`docker images ${project.remote.at(-1)}`)).not.toContain('building');

@@ -69,7 +69,7 @@ function listExpectations(change: ComparableChange, before: DeployedApps): Expec
     case 'putGroup':
       return listGroupExpectations(change.group, '/', before);
     case 'patchApp':
-      return [...before].map(([id, app]) => [id, { ...toAppDefinition(app), ...change.fields }]);
+      return [...before].map(([id, app]) => [id, applyPatch(toAppDefinition(app), change.fields)]);
     case 'restartApp':
       return [...before].map(([id, app]) => [id, toAppDefinition(app)]);
     case 'cancelDeployment':
@@ -80,6 +80,14 @@ function listExpectations(change: ComparableChange, before: DeployedApps): Expec
     default:
       return [...before.keys()].map((id) => [id, undefined]);
   }
+}
+
+/** Marathon's legacy fields replace their modern forms. */
+function applyPatch(app: AppInput, fields: object): AppInput {
+  const patched: Record<string, unknown> = { ...app };
+  if ('ports' in fields) delete patched.portDefinitions;
+  if ('uris' in fields) delete patched.fetch;
+  return { ...patched, ...fields, id: app.id };
 }
 
 /** A group that lists its apps loses its other apps. */

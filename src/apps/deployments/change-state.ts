@@ -2,6 +2,7 @@
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { isWithin, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { DeploymentInfo } from '../../protocols/marathon/types.ts';
+import { graceMs, withDeadline } from '../../support/async/deadline.ts';
 import { ifFound } from '../../support/errors.ts';
 import { fallBackTo } from '../../support/ignored-errors.ts';
 import type { ChangeRequest } from './change.ts';
@@ -17,7 +18,9 @@ export interface ChangeState {
 
 export async function readChangeState(marathon: MarathonClient, change: ChangeRequest): Promise<ChangeState> {
   const [leader, apps] = await Promise.all([
-    marathon.leader().catch(fallBackTo(undefined)),
+    withDeadline(marathon.leader(), performance.now() + graceMs, () => new Error('no leader in time')).catch(
+      fallBackTo(undefined),
+    ),
     readAffectedApps(marathon, change),
   ]);
   // Deployments are read last, so that a changed app without a deployment proves that the deployment has ended.

@@ -5,7 +5,8 @@ import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo, GroupInfo } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { ifFound } from '../../support/errors.ts';
-import { allApps, appsOfGroup, type Definitions, replaceImage } from '../definitions/definition.ts';
+import { sameJson } from '../../support/values/same-json.ts';
+import { allApps, appsOfGroup, type Definitions, imagesOf, replaceImage } from '../definitions/definition.ts';
 import { mapApps } from '../definitions/labels.ts';
 import {
   type BuiltImages,
@@ -74,6 +75,21 @@ export async function planChanges<D extends Definitions>(
     return withSourceOf(withOldImageName, deployed);
   });
   return { definitions: plannedDefinitions, changes: [...changes.values()], keptCode };
+}
+
+/** Only labels the built images. An app that has the same images keeps its pins, since each build may give a new id. */
+export async function pinImages<D extends Definitions>(
+  marathon: MarathonClient,
+  definitions: D,
+  built: BuiltImages,
+): Promise<D> {
+  const current = await readSnapshot(marathon);
+  const describeImages = (app: object) => [imagesOf({ ...app }), readCodeVersion(app).contents];
+  return mapApps(definitions, (app, id) => {
+    const [labelled, deployed] = [labelImages(app, built), current.get(id)];
+    const keepsPins = labelled !== app && deployed && sameJson(describeImages(labelled), describeImages(deployed));
+    return keepsPins ? withPinsOf(labelled, deployed) : labelled;
+  });
 }
 
 /** Whether Marathon would keep a pinned app's tasks, unless its pins change. A new time label replaces them anyway. */

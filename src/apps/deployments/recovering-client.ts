@@ -4,8 +4,9 @@ import { submitOnce } from './submit-once.ts';
 
 /** Wraps a client so that its changes of apps, pods and groups survive a lost response; see `submitOnce`. */
 export function withChangeRecovery(client: MarathonClient, signal?: AbortSignal): MarathonClient {
+  // The request is sent after a read, by when the caller may have reused its objects.
   const submit = async (change: ChangeRequest, options: ChangeOptions = {}) =>
-    toDeploymentResult(await submitOnce(client, change, options, { signal }));
+    toDeploymentResult(await submitOnce(client, JSON.parse(JSON.stringify(change)), { ...options }, { signal }));
   return {
     ...client,
     putApp: (app, options) => submit({ kind: 'putApp', app }, options),

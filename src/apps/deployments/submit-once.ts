@@ -18,7 +18,8 @@ const pollIntervalMs = 500;
 const settleMs = 2000;
 /** A restart gets longer, since it would take effect twice. */
 const restartSettleMs = 10_000;
-const maxLostResponses = 3;
+/** Other changes have the same result each time, so they are sent for as long as they are missing. */
+const maxLostRestarts = 3;
 /** Marathon forgets the id of a deployment when that ends. */
 const forgottenDeploymentId = 'unknown';
 
@@ -90,7 +91,7 @@ async function recoverChange(recovery: Recovery, limits: SubmitLimits): Promise<
     if (observed?.outcome.kind === 'missing') {
       recovery.missingSince ??= performance.now();
       if (isAwaited() && performance.now() - recovery.missingSince >= chooseSettleTime(recovery, observed.leader)) {
-        if (!isUnreachable(recovery.error) || recovery.lostResponses >= maxLostResponses) break;
+        if (!isUnreachable(recovery.error) || hasUsedAllAttempts(recovery)) break;
         await repeatChange(recovery, observed.leader);
       }
     }
@@ -127,17 +128,22 @@ async function concludeRecovery(
   if (outcome.kind === 'pending') return undefined;
   if (outcome.kind === 'conflicting' && !result) {
     const note = `Marathon may have stored the change, but now has another definition of ${outcome.apps.join(', ')}.`;
-    throw createUnknownOutcomeError(error, note);
+    const hint = 'Somebody else may have changed it meanwhile. Look at its history before you repeat the change.';
+    throw amendError(createUnknownOutcomeError(error, note), { hint });
   }
   if (response && 'rejection' in response) throw response.rejection;
   return result;
 }
 
+/** Marathon restarts a pod whenever it is put. */
+const isRestart = ({ kind }: ChangeRequest) => kind === 'restartApp' || kind === 'putPod';
+
+const hasUsedAllAttempts = ({ change, lostResponses }: Recovery) =>
+  isRestart(change) && lostResponses >= maxLostRestarts;
+
 function chooseSettleTime({ change, error, leader }: Recovery, currentLeader: string | undefined): number {
-  // Marathon restarts a pod whenever it is put.
-  const isRestart = change.kind === 'restartApp' || change.kind === 'putPod';
   const hasNewLeader = leader !== undefined && currentLeader !== undefined && leader !== currentLeader;
-  if (!isRestart || hasNewLeader) return settleMs;
+  if (!isRestart(change) || hasNewLeader) return settleMs;
   // A leader that is only slow may process the request at any time.
   return hasTimedOut(error) ? Number.POSITIVE_INFINITY : restartSettleMs;
 }

@@ -5,6 +5,7 @@ import { type BuildPlan, type PlanBuildOptions, planBuild } from './build-plan.t
 import { type DockerBuildOptions, runBuild } from './docker-build.ts';
 import { findMissingIgnoredInput, recordIgnoredInputs } from './ignored-inputs.ts';
 import type { ImageSource } from './image.ts';
+import { openImageRecord } from './image-record.ts';
 import { fetchImageIds, inspectImage, type LocalImage } from './inspect-image.ts';
 import { chooseTag } from './pushed-tags.ts';
 import { runDocker } from './run-docker.ts';
@@ -38,7 +39,11 @@ export async function buildImage(name: string, source: ImageSource, options: Bui
     const fallback = options.rebuild || options.signal.aborted ? undefined : await findFallback(plan, error, options);
     if (!fallback) throw error;
     options.warn?.(fallback.warning);
-    return useExisting(plan, { ...fallback.image, provenance: 'earlier' }, options);
+    return useExisting(
+      plan,
+      { ...fallback.image, provenance: fallback.image === plan.stamped ? 'current' : 'earlier' },
+      options,
+    );
   }
 }
 
@@ -113,21 +118,23 @@ async function recordBuild(plan: BuildPlan, name: string, image: LocalImage, opt
   const pulledIds = mayHavePulled ? await fetchImageIds(bases, options.signal) : baseIds;
   const hasKeptBases = options.pull || baseIds.every((each) => pulledIds.includes(each));
   if (hasKeptBases) await plan.stamp.save(image.id, pulledIds);
+  if (name === plan.name && plan.record.read().substitute) await plan.record.update({ substitute: '' });
   if (plan.ignored) await recordIgnoredInputs(options.env, plan.source, { ...image, name }, plan.ignored);
 }
 
 /** Finds an existing image that serves although the build has failed. */
-async function findFallback(plan: BuildPlan, error: unknown, { isPushed }: BuildOptions) {
-  const { name, existing, stamped, origin } = plan;
-  if (!existing) return undefined;
+async function findFallback(plan: BuildPlan, error: unknown, { env, isPushed }: BuildOptions) {
+  const { name, existing, stamped, reusable, origin } = plan;
   // The build only checked a download, or an image that may have been loaded, so being offline is no error.
   const unchecked = stamped ?? (origin === 'unknown' && !isPushed ? existing : undefined);
   if (unchecked)
     return { image: unchecked, warning: `${name} can't be built again, so it is used as it is. ${messageOf(error)}` };
-  const missing = plan.mayReuse && (await findMissingIgnoredInput(plan.source, plan.record.read(), error));
+  if (!reusable) return undefined;
+  const record = openImageRecord(env, plan.source.folder, reusable.name).read();
+  const missing = await findMissingIgnoredInput(plan.source, record, error);
   if (!missing) return undefined;
   return {
-    image: existing,
+    image: reusable,
     warning: `${name} can't be built again without ${missing}, which git ignores, so this commit's existing image is used. To build it anew, create that and pass --build.`,
   };
 }

@@ -5,7 +5,7 @@ import { shortCommit, splitGitVersion } from './code-version.ts';
 import { findCommitOfIgnoredInputs, type IgnoredInputs, readIgnoredInputs } from './ignored-inputs.ts';
 import type { ImageSource } from './image.ts';
 import { type ImageRecordFile, openImageRecord } from './image-record.ts';
-import { findOrigin, inspectImage, type LocalImage } from './inspect-image.ts';
+import { findOrigin, inspectImage, type LocalImage, type NamedImage } from './inspect-image.ts';
 import { listPushedContents, type TargetUse, wasPushed } from './pushed-tags.ts';
 
 export interface PlanBuildOptions {
@@ -31,8 +31,8 @@ export interface BuildPlan {
   stamped?: LocalImage | undefined;
   /** The image that makes a build unnecessary. */
   usable?: LocalImage & { provenance: 'current' | 'earlier' | 'foreign' };
-  /** Whether the existing image may stand in for one of the present ignored files. */
-  mayReuse?: boolean;
+  /** The clean commit's latest image, if it may stand in for one of the present ignored files. */
+  reusable?: NamedImage | undefined;
   /** The contents that the name may have in its registry. Any other content needs another tag. */
   pushedContents: readonly string[];
   warning?: string;
@@ -42,48 +42,67 @@ export interface BuildPlan {
 export async function planBuild(name: string, source: ImageSource, options: PlanBuildOptions): Promise<BuildPlan> {
   const { env, signal, isPushed = false } = options;
   const record = openImageRecord(env, source.folder, name);
-  const [existing, stamp, ignored] = await Promise.all([
-    inspectImage(name, signal),
+  const { substitute: substituteName } = record.read();
+  const [existing, substitute, stamp, ignored] = await Promise.all([
+    inspectNamedImage(name, signal),
+    substituteName ? inspectNamedImage(substituteName, signal) : undefined,
     openBuildStamp(name, source, options),
     source.gitVersion === undefined ? undefined : readIgnoredInputs(source),
   ]);
   const inputs = { name, source, stamp, record, ignored, existing, pushedContents: [] };
-  if (!existing || options.rebuild) return inputs;
+  const known = existing ?? substitute;
+  if (!known || options.rebuild) return inputs;
 
-  const isStamped = await stamp.matches(existing.id);
-  const origin = isStamped ? 'here' : await findOrigin(name, signal);
-  if (origin === 'elsewhere') return { ...inputs, usable: { ...existing, provenance: 'foreign' } };
+  const isStamped = await stamp.matches(known.id);
+  const origin = isStamped || !existing ? 'here' : await findOrigin(name, signal);
+  if (origin === 'elsewhere') return { ...inputs, usable: { ...known, provenance: 'foreign' } };
 
-  const stamped = isStamped ? existing : await findStampedSubstitute(inputs, signal);
-  const evidence = { name, existing, recorded: record.read().pushed, target: await options.findTargetUse?.(name) };
-  const isClean = source.gitVersion !== undefined && !splitGitVersion(source.gitVersion).isDirty;
-  const plan: BuildPlan = {
-    ...inputs,
-    origin,
-    stamped,
-    pushedContents: listPushedContents(evidence, isPushed),
-    // An image that no registry has yet may hold a file that was deleted so that it wouldn't be shipped.
-    mayReuse: isClean && (!isPushed || wasPushed(evidence)),
-  };
+  const stampedSubstitute = substitute && (await stamp.matches(substitute.id)) ? substitute : undefined;
+  const stamped = isStamped ? known : stampedSubstitute;
+  const evidence = await gatherPushEvidence({ ...known, name }, source, options);
+  const plan: BuildPlan = { ...inputs, origin, stamped, pushedContents: listPushedContents(evidence, isPushed) };
   if (stamped && stamp.bases) {
     // Running the image that has the name replaces nothing, unless it is pushed.
-    const pushedContents = isStamped && !isPushed ? [] : plan.pushedContents;
+    const pushedContents = stamped === existing && !isPushed ? [] : plan.pushedContents;
     return { ...plan, pushedContents, usable: { ...stamped, provenance: 'current' } };
   }
-  return isClean ? planEarlierCommit(plan, existing, env) : plan;
+  return planReuse(plan, substituteName ? substitute : existing, options);
 }
 
-async function findStampedSubstitute({ record, stamp }: BuildPlan, signal: AbortSignal) {
-  const { substitute } = record.read();
-  const image = substitute === undefined ? undefined : await inspectImage(substitute, signal);
-  return image && (await stamp.matches(image.id)) ? image : undefined;
+async function inspectNamedImage(name: string, signal: AbortSignal): Promise<NamedImage | undefined> {
+  const image = await inspectImage(name, signal);
+  return image && { ...image, name };
 }
 
-/** After `git checkout`, ignored files such as a jar are still those of the previous commit. */
-function planEarlierCommit(plan: BuildPlan, existing: LocalImage, env: Variables): BuildPlan {
-  const { name, source, ignored, mayReuse } = plan;
-  const commit = ignored && findCommitOfIgnoredInputs(env, source, { ...existing, name }, ignored);
-  if (!commit) return plan;
+async function gatherPushEvidence(
+  existing: NamedImage,
+  { folder }: ImageSource,
+  { env, findTargetUse }: PlanBuildOptions,
+) {
+  const { name } = existing;
+  return {
+    name,
+    existing,
+    recorded: openImageRecord(env, folder, name).read().pushed,
+    target: await findTargetUse?.(name),
+  };
+}
+
+/**
+ * After `git checkout`, ignored files such as a jar are still those of the previous commit.
+ * @param latest the image that this version has last got
+ */
+async function planReuse(
+  plan: BuildPlan,
+  latest: NamedImage | undefined,
+  options: PlanBuildOptions,
+): Promise<BuildPlan> {
+  const { name, source, ignored } = plan;
+  if (!latest || !ignored || splitGitVersion(source.gitVersion ?? '').isDirty) return plan;
+  // An image that no registry has yet may hold a file that was deleted so that it wouldn't be shipped.
+  const mayReuse = !options.isPushed || wasPushed(await gatherPushEvidence(latest, source, options));
+  const commit = findCommitOfIgnoredInputs(options.env, source, latest, ignored);
+  if (!commit) return { ...plan, reusable: mayReuse ? latest : undefined };
   const fact = `The files that git ignores in ${source.folder} are still those of ${shortCommit(commit)}`;
   if (!mayReuse)
     return {
@@ -92,7 +111,7 @@ function planEarlierCommit(plan: BuildPlan, existing: LocalImage, env: Variables
     };
   return {
     ...plan,
-    usable: { ...existing, provenance: 'earlier' },
-    warning: `${fact}, so the existing ${name} is used. --build builds it from the present files.`,
+    usable: { ...latest, provenance: 'earlier' },
+    warning: `${fact}, so the existing ${latest.name} is used. --build builds it from the present files.`,
   };
 }

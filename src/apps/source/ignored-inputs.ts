@@ -9,7 +9,7 @@ import { splitGitVersion } from './code-version.ts';
 import { sourceMissing } from './docker-build.ts';
 import type { ImageSource } from './image.ts';
 import { type ImageRecord, openImageRecord } from './image-record.ts';
-import type { LocalImage } from './inspect-image.ts';
+import type { NamedImage } from './inspect-image.ts';
 import { listEntries, parsePathRule } from './path-rules.ts';
 import { gitIn } from './run-git.ts';
 import { openCachedRecord } from './stamps.ts';
@@ -28,8 +28,6 @@ interface LastBuild {
   /** A commit ends in `-dirty` if it was built with uncommitted changes. */
   commits: readonly string[];
 }
-
-type NamedImage = LocalImage & { name: string };
 
 const maxRecordedItems = 200;
 

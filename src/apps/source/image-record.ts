@@ -7,7 +7,7 @@ export interface ImageRecord {
   pushed: string;
   /** The time of that push, in ISO 8601. */
   pushedAt: string;
-  /** The name that other content has last got in its place. */
+  /** The name that its latest image has got in its place, or '' if that image has this name. */
   substitute: string;
   /** The ignored files of the last build under the name, and the content that resulted. */
   built: { content: string; ignoredHash: string; ignoredPaths: readonly string[] };

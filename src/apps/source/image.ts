@@ -4,13 +4,14 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Build } from '../../config/types.ts';
+import { builtImageLabel } from '../../protocols/docker-labels.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { GitInfo } from './git-info.ts';
 
 /** Labels of images that `deploy` built; `images prune` finds them by the first. */
 export const imageLabels = {
   /** The repository's name, without a tag. */
-  source: 'devcluster.deploy.source',
+  source: builtImageLabel,
   /** Only earlier releases set it: it repeats the tag, and each label costs the classic builder a step. */
   version: 'devcluster.deploy.version',
   /** Identifies the engine for which BuildKit has built the image, since nothing else tells it from a loaded one. */

@@ -24,6 +24,8 @@ export interface LocalImage extends ImageIdentity {
   digests?: readonly string[];
 }
 
+export type NamedImage = LocalImage & { name: string };
+
 /** @returns undefined if there is no such image */
 export async function inspectImage(name: string, signal: AbortSignal): Promise<LocalImage | undefined> {
   // Apps carry the hash in a label, and Docker's plain output has other fields than this format.

@@ -148,7 +148,7 @@ export async function nameImageOfFile(set: ImageSet, file: string): Promise<stri
   const { repository, target, build } = set.options;
   const name = imageName(git, repository);
   if (target && build !== 'never' && repository === undefined) {
-    const message = `Pushing ${name} was refused: that name leads to somebody else's account on Docker Hub`;
+    const message = `${name} isn't built or pushed: without --image, it would go to somebody else's account on Docker Hub`;
     throw new DevclusterError('missing', 'IMAGE_PUSH_FAILED', message, {
       hint: 'Name a registry that you may push to with --image, such as --image registry.example.com/shop/web, and log in with `docker login`.',
     });

@@ -18,9 +18,11 @@ const maxHistories = 3;
 /** Creates the function with which all images of one deployment ask the target. */
 export function createTargetUseFinder(marathon: MarathonClient): (name: string) => Promise<TargetUse | undefined> {
   let snapshot: Promise<DeployedApps> | undefined;
+  const uses = new Map<string, TargetUse | undefined>();
   return async (name) => {
     snapshot ??= readSnapshot(marathon);
-    return findTargetUse(marathon, await snapshot, name);
+    if (!uses.has(name)) uses.set(name, await findTargetUse(marathon, await snapshot, name));
+    return uses.get(name);
   };
 }
 

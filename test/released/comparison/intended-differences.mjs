@@ -7,5 +7,36 @@
  * The comparison fails if an entry has no reason, or if one of its differences doesn't occur.
  */
 export const intendedDifferences = {
-  '7e7b80a': {},
+  '7e7b80a': {
+    '{{image}} with git operations and rollback': [
+      {
+        differences: [
+          'deploy # after git fetch: stdout has lost the line "deployed: /web"',
+          'deploy # after git fetch: stdout has the new line "deployed: nothing to change"',
+          'deploy # after git fetch: tasks./web is "kept", was "replaced"',
+        ],
+        reason: 'A fetch changes no code, so it must neither replace tasks nor overwrite a tag.',
+      },
+    ],
+    '--target': [
+      {
+        differences: [
+          'deploy --target shared --image <registry>/shop/web --yes # after git fetch: stdout has lost the line "deployed: /remote"',
+          'deploy --target shared --image <registry>/shop/web --yes # after git fetch: stdout has the new line "deployed: nothing to change"',
+          'deploy --target shared --image <registry>/shop/web --yes # after git fetch: tasks./remote is "kept", was "replaced"',
+          'deploy --target shared --image <registry>/shop/web --yes # after git fetch: pushed[0] is gone, was {"tag":"shop/web:<commit first/40>","code":"one","overwrites":true}',
+        ],
+        reason: 'A fetch changes no code, so it must neither replace tasks nor overwrite a tag.',
+      },
+      {
+        differences: [
+          'deploy --target shared --image <registry>/shop/web --yes # with an ignored file: image./remote is "<registry>/shop/web:<commit second/40>-<hash/12>", was "<registry>/shop/web:<commit second/40>"',
+          'deploy --target shared --image <registry>/shop/web --yes # with an ignored file: pushed[0].tag is "shop/web:<commit second/40>-<hash/12>", was "shop/web:<commit second/40>"',
+          'deploy --target shared --image <registry>/shop/web --yes # with an ignored file: pushed[0].overwrites is false, was true',
+          'rollback /remote --target shared --yes --json: image./remote is "<registry>/shop/web:<commit second/40>-<hash/12>", was "<registry>/shop/web:<commit second/40>"',
+        ],
+        reason: 'Other content overwrote the tag that the target ran, so a rollback restored nothing.',
+      },
+    ],
+  },
 };

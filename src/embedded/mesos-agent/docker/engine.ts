@@ -50,7 +50,13 @@ export interface ContainerInspect {
 /** The fields of GET /images/{name}/json that are used here: the defaults for containers of the image. */
 export interface ImageInspect {
   Id?: string;
-  Config?: { Entrypoint?: string[] | null; Cmd?: string[] | null; Env?: string[] | null; WorkingDir?: string } | null;
+  Config?: {
+    Labels?: Record<string, string> | null;
+    Entrypoint?: string[] | null;
+    Cmd?: string[] | null;
+    Env?: string[] | null;
+    WorkingDir?: string;
+  } | null;
 }
 
 interface EngineEvent {

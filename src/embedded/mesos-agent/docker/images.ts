@@ -1,3 +1,4 @@
+import { builtImageLabel } from '../../../protocols/docker-labels.ts';
 import { findPinnedImageId } from '../../../protocols/marathon/source-labels.ts';
 import { untilAborted } from '../../../support/async/promises.ts';
 import { messageOf } from '../../../support/errors.ts';
@@ -76,6 +77,8 @@ export function createImagePuller(engine: AgentDockerClient, flags: DockerFlags)
         );
       if (!force) {
         const named = await find(image);
+        // Whoever builds an image by hand under this name means it to run.
+        if (named && !named.Config?.Labels?.[builtImageLabel]) return image;
         const pinnedId = findPinnedImageId(request.pins, image);
         if (pinnedId && pinnedId !== named?.Id && (await find(pinnedId))) return pinnedId;
         if (named) return image;
