@@ -7,6 +7,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import type { TextPosition } from '../../support/text/code-frame.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { describeMoveToDocker } from '../../support/wording.ts';
+import { type ImageFields, imagesOf } from './image-fields.ts';
 import type { Json } from './template.ts';
 
 /** The apps, pods and groups that one file defines. */
@@ -148,15 +149,6 @@ function idsOf({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>): string[]
     return [id, ...membersOf(group, 'groups').flatMap((child) => inside(child, id))];
   };
   return [...allApps({ apps, groups }).map(({ id }) => id), ...groups.flatMap((group) => inside(group, ''))];
-}
-
-type ImageFields = { container?: { docker?: { image?: unknown } }; containers?: { image?: { id?: unknown } }[] };
-
-/** The images of an app, or of a pod's containers. */
-export function imagesOf(definition: Readonly<Record<string, unknown>>): string[] {
-  const { container, containers = [] } = definition as ImageFields;
-  const images = [container?.docker?.image, ...containers.map(({ image }) => image?.id)];
-  return images.filter((image) => typeof image === 'string');
 }
 
 /**

@@ -5,7 +5,7 @@ import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
 import { createLimiter } from '../../support/async/limiter.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, ifFound } from '../../support/errors.ts';
-import { imagesOf } from '../definitions/definition.ts';
+import { imagesOf } from '../definitions/image-fields.ts';
 import { describeEnd } from '../diagnosis/cause.ts';
 import { findPod, readApp } from '../find-pod.ts';
 import { type CodeVersion, hasSameSource, readCodeVersion } from '../source/code-version.ts';

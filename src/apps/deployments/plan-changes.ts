@@ -6,7 +6,8 @@ import type { AppInfo, GroupInfo } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { ifFound } from '../../support/errors.ts';
 import { sameJson } from '../../support/values/same-json.ts';
-import { allApps, appsOfGroup, type Definitions, imagesOf, replaceImage } from '../definitions/definition.ts';
+import { allApps, appsOfGroup, type Definitions, replaceImage } from '../definitions/definition.ts';
+import { imagesOf } from '../definitions/image-fields.ts';
 import { mapApps } from '../definitions/labels.ts';
 import {
   type BuiltImages,

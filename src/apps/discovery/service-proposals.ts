@@ -3,7 +3,7 @@ import { isIPv4 } from 'node:net';
 import type { ClusterConfig } from '../../config/types.ts';
 import { splitWords } from '../../support/text/split-words.ts';
 import { groupBy } from '../../support/values/group-by.ts';
-import { imagesOf } from '../definitions/definition.ts';
+import { imagesOf } from '../definitions/image-fields.ts';
 import { patchDefinition } from '../definitions/patches.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 import { createFinding, patch, setting } from '../preflight/findings.ts';

@@ -3,7 +3,7 @@
 import { findNetworkParameter, findParameterProblems } from '../../protocols/docker-parameters.ts';
 import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { imagesOf } from '../definitions/definition.ts';
+import { imagesOf } from '../definitions/image-fields.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 import { createFinding, describeFix, itemPath, patch, setting } from './findings.ts';
 import { nameSecretVariables } from './secret-variables.ts';

@@ -1,9 +1,9 @@
 // Answers "which code is this?" for a version of an app or pod. `deploy`, `diff`, `history`, `rollback` and the console
 // share these pure functions.
-import type { AppInput } from '../../clients/marathon.ts';
 import { findPinnedImageId, sourceLabels } from '../../protocols/marathon/source-labels.ts';
-import { imagesOf } from '../definitions/definition.ts';
+import { imagesOf } from '../definitions/image-fields.ts';
 
+type Definition = { readonly id: string } & Readonly<Record<string, unknown>>;
 type Labelled = { readonly labels?: Readonly<Record<string, string>> };
 
 export interface ImageIdentity {
@@ -80,7 +80,7 @@ export function shortCommit(label: string): string {
 }
 
 /** Labels an app or pod with the contents and ids of the images that were built for it. */
-export function labelImages(app: AppInput, built: BuiltImages): AppInput {
+export function labelImages(app: Definition, built: BuiltImages): Definition {
   const images = [...new Set(imagesOf(app))].map((name) => ({ name, ...built.get(name) }));
   const contents = [...new Set(images.flatMap(({ content }) => content || []))].join(' ');
   const pins = images.flatMap(({ name, id }) => (id ? `${name}=${id}` : [])).join(' ');
@@ -91,12 +91,13 @@ export function labelImages(app: AppInput, built: BuiltImages): AppInput {
 }
 
 /** Returns a copy of the app with the source labels of `other`. */
-export const withSourceOf = (app: AppInput, other: Labelled): AppInput =>
+export const withSourceOf = (app: Definition, other: Labelled): Definition =>
   copyLabels(app, other, Object.values(sourceLabels));
 
-export const withPinsOf = (app: AppInput, other: Labelled): AppInput => copyLabels(app, other, [sourceLabels.imageIds]);
+export const withPinsOf = (app: Definition, other: Labelled): Definition =>
+  copyLabels(app, other, [sourceLabels.imageIds]);
 
-function copyLabels(app: AppInput, other: Labelled, names: readonly string[]): AppInput {
+function copyLabels(app: Definition, other: Labelled, names: readonly string[]): Definition {
   const labels = { ...(app.labels as Record<string, unknown> | undefined) };
   for (const name of names) {
     delete labels[name];

@@ -1,6 +1,6 @@
 /** Removes the images that `deploy --watch` has built from uncommitted files, once no cluster can run them again. */
 import { statSync } from 'node:fs';
-import { imagesOf } from '../../apps/definitions/definition.ts';
+import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import type { StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import { readCodeVersion } from '../../apps/source/code-version.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';

@@ -2,7 +2,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { markerOfBuild, withoutForcePull } from '../../apps/definitions/builds.ts';
-import { allApps, type Definitions, imagesOf, replaceImage } from '../../apps/definitions/definition.ts';
+import { allApps, type Definitions, replaceImage } from '../../apps/definitions/definition.ts';
+import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import { mapApps } from '../../apps/definitions/labels.ts';
 import { buildImage, type ProvidedImage } from '../../apps/source/build-image.ts';
 import { hashUnversionedInputs } from '../../apps/source/build-inputs.ts';

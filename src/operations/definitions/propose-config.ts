@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
-import { allApps, type Definitions, imagesOf, toDefinitions } from '../../apps/definitions/definition.ts';
+import { allApps, type Definitions, toDefinitions } from '../../apps/definitions/definition.ts';
 import { type DefinitionFile, readDefinitionFiles } from '../../apps/definitions/files.ts';
+import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import { mapStrings } from '../../apps/definitions/map-strings.ts';
 import { parseDefinitionText } from '../../apps/definitions/parse.ts';
 import { lacksId, patchDocument } from '../../apps/definitions/patches.ts';

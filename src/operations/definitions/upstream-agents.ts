@@ -2,7 +2,8 @@
  * What upstream agents can't run with the flags that they have. Sources: src/slave/containerizer/mesos/containerizer.cpp,
  * provisioner/provisioner.cpp and isolators/filesystem/posix.cpp of Apache Mesos.
  */
-import { allApps, type Definitions, imagesOf, isPod } from '../../apps/definitions/definition.ts';
+import { allApps, type Definitions, isPod } from '../../apps/definitions/definition.ts';
+import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { checkNodeJsCommands, selectLastCommand } from '../../apps/preflight/node-js.ts';
 import { readWorkloads } from '../../apps/preflight/workloads.ts';

@@ -1,5 +1,6 @@
 import { resolve, sep } from 'node:path';
-import { allApps, imagesOf } from '../../apps/definitions/definition.ts';
+import { allApps } from '../../apps/definitions/definition.ts';
+import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import { mapApps } from '../../apps/definitions/labels.ts';
 import { labelShellValues } from '../../apps/definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';

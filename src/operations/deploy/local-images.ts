@@ -1,7 +1,8 @@
 // Compares the images that definitions name with what the cluster's Docker engine has under those names.
 import type Docker from 'dockerode';
 import { listForcePulledImages } from '../../apps/definitions/builds.ts';
-import { type allApps, imagesOf } from '../../apps/definitions/definition.ts';
+import type { allApps } from '../../apps/definitions/definition.ts';
+import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import { hashImageContent } from '../../apps/source/inspect-image.ts';
 import { liveTasks } from '../../apps/tasks/app-tasks.ts';
 import { taskLabels } from '../../protocols/docker-labels.ts';

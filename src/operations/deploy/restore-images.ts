@@ -1,6 +1,7 @@
 // An image can be built again under its tag, as after a change of an ignored file. Scripts and upstream agents go by
 // that tag, so a rollback gives it back.
-import { imagesOf } from '../../apps/definitions/definition.ts';
+
+import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import type { StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import { readCodeVersion } from '../../apps/source/code-version.ts';
 import { imageLabels, repositoryOf } from '../../apps/source/image.ts';

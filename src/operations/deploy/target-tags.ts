@@ -1,5 +1,6 @@
 // Reads from a target's versions with which content a tag was pushed.
-import { imagesOf } from '../../apps/definitions/definition.ts';
+
+import { imagesOf } from '../../apps/definitions/image-fields.ts';
 import { fetchStoredVersions } from '../../apps/deployments/history.ts';
 import type { StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import { type DeployedApps, readSnapshot } from '../../apps/deployments/snapshot.ts';

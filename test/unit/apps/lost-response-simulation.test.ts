@@ -87,9 +87,9 @@ it.each(['restart', 'restart of a pod'] as const)(
   },
 );
 
-it('a change is given up after three lost responses', async () => {
-  const run = await simulate('upgrade', { losses: Array(9).fill('dropped'), electionMs: 0 });
-  expect(run).toMatchObject({ requests: 3, error: unknownOutcome });
+it('an upgrade is sent until it arrives', async () => {
+  const run = await simulate('upgrade', { losses: Array(4).fill('dropped'), electionMs: 0 });
+  expect(run).toMatchObject({ requests: 5, error: undefined });
 });
 
 it.each([

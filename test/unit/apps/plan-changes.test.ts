@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { imagesOf } from '../../../src/apps/definitions/definition.ts';
+import { imagesOf } from '../../../src/apps/definitions/image-fields.ts';
 import { describeUntrackedSources, planChanges } from '../../../src/apps/deployments/plan-changes.ts';
 import type { AppInput, MarathonClient } from '../../../src/clients/marathon.ts';
 

@@ -18,7 +18,7 @@ it('sends each definition as it was at its call, also while the leader is unknow
 it('recognises a stored change of the legacy field `ports`', () => {
   const stateWith = (...ports: number[]) => {
     const portDefinitions = ports.map((port) => ({ port, protocol: 'tcp' }));
-    const app = { id: '/a', cmd: 'a', version: `${ports}`, portDefinitions };
+    const app = { id: '/a', cmd: 'a', version: new Date(ports.length).toISOString(), portDefinitions };
     return { apps: new Map([['/a', app as never]]), deployments: [], leader: undefined };
   };
   const change = { kind: 'patchApp', id: '/a', fields: { ports: [0, 0] } } as const;
