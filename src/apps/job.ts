@@ -3,17 +3,15 @@
 import { randomUUID } from 'node:crypto';
 import type { FrameworkLink, MasterState, MesosClient, Sandbox } from '../clients/mesos.ts';
 import { createNoResponseError } from '../clients/timeout.ts';
-import { jobInputLabel, jobLabel, lostOutputPrefix } from '../protocols/mesos/jobs.ts';
+import { lostOutputPrefix } from '../protocols/mesos/jobs.ts';
 import { scalarOf } from '../protocols/mesos/resources.ts';
 import type { Amounts } from '../protocols/mesos/types.ts';
 import {
   type ContainerID,
-  type EnvironmentVariable,
   type FrameworkInfo,
   isTerminal,
   type Offer,
   type SchedulerEvent,
-  type TaskInfo,
   type TaskStatus,
 } from '../protocols/mesos/types.ts';
 import { graceMs, withDeadline } from '../support/async/deadline.ts';
@@ -24,20 +22,10 @@ import { DevclusterError, messageOf } from '../support/errors.ts';
 import { ownUserName } from '../support/processes/user.ts';
 import { nameStatusCommand } from '../support/wording.ts';
 import { explainResourceShortage, listNodeCapacities } from './diagnosis/capacity.ts';
+import { buildJobTask, type Job } from './jobs/job-task.ts';
 import { copyTaskOutput, type OnOutput } from './tasks/output.ts';
 
-/** A command that runs once, as a task of Mesos. */
-export interface Job {
-  /** The program and its arguments. May be empty for an image with a default command. */
-  command: readonly string[];
-  cpus: number;
-  /** Memory in megabytes. */
-  mem: number;
-  image?: string | undefined;
-  env: readonly EnvironmentVariable[];
-  /** Its standard input, which only embedded agents deliver. Without it, the command reads from /dev/null. */
-  input?: AsyncIterable<Buffer> | undefined;
-}
+export type { Job };
 
 /** The defaults for jobs; the help of `job` states them. */
 export const jobDefaults = { cpus: 0.5, mem: 512 } as const;
@@ -282,7 +270,9 @@ function startJob(
       void link.send({ type: 'DECLINE', decline: { offer_ids: others, filters: { refuse_seconds: 1 } } });
     if (!offer) return;
     launchedTask = { id: `job.${randomUUID()}`, offer };
-    const operations = [{ type: 'LAUNCH' as const, launch: { task_infos: [taskOf(job, launchedTask.id, offer)] } }];
+    const operations = [
+      { type: 'LAUNCH' as const, launch: { task_infos: [buildJobTask(job, launchedTask.id, offer)] } },
+    ];
     void link.send({ type: 'ACCEPT', accept: { offer_ids: [offer.id], operations } }).then((outcome) => {
       if (outcome === 'unsent') launchedTask = undefined;
     });
@@ -374,26 +364,6 @@ function frameworkOf(user: string, id: string | undefined): FrameworkInfo {
     checkpoint: true,
     roles: ['*'],
     capabilities: [{ type: 'MULTI_ROLE' }, { type: 'PARTITION_AWARE' }],
-  };
-}
-
-function taskOf({ command, cpus, mem, image, env, input }: Job, id: string, { agent_id }: Offer): TaskInfo {
-  const [program] = command;
-  const scalar = (name: string, value: number) => ({ name, type: 'SCALAR' as const, scalar: { value } });
-  return {
-    name: 'job',
-    task_id: { value: id },
-    agent_id,
-    labels: { labels: [jobLabel, ...(input ? [jobInputLabel] : [])].map((key) => ({ key, value: 'true' })) },
-    resources: [scalar('cpus', cpus), scalar('mem', mem)],
-    command: {
-      shell: false,
-      // With an image, the command is what follows the image's name in `docker run`.
-      ...(image === undefined && program !== undefined ? { value: program } : {}),
-      ...(command.length > 0 ? { arguments: [...command] } : {}),
-      environment: { variables: [...env] },
-    },
-    ...(image === undefined ? {} : { container: { type: 'DOCKER', docker: { image, network: 'HOST' } } }),
   };
 }
 

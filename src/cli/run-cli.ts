@@ -103,8 +103,9 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
   const { env, cwd } = io;
   const { progress, stdout, stderr } = renderer;
   const interruptMessages = new Set<string>();
+  const pendingCleanups = new Set<Promise<unknown>>();
   const signal = io.handleInterrupts({
-    cleansUp: command.cleansUp === true,
+    cleansUp: () => command.cleansUp === true || pendingCleanups.size > 0,
     onCleanUp: () => {
       // A terminal has echoed ^C, without ending the line.
       if (stderr.isTTY) stderr.write('\n');
@@ -126,6 +127,7 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
     renderer,
     progress,
     interruptMessages,
+    pendingCleanups,
     signal,
     env,
     cwd,
@@ -143,6 +145,7 @@ async function runCommand(io: CliIo, { command, options }: CommandRequest, conte
   try {
     return (await module.run(context)) ?? exitCodes.ok;
   } finally {
+    if (context.signal.aborted) await Promise.allSettled(context.pendingCleanups ?? []);
     io.setFollowing?.(false);
   }
 }

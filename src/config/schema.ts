@@ -163,6 +163,14 @@ const build = z.strictObject({
   ),
 });
 
+const preparation = z.strictObject({
+  app: withDescription(z.string().check(z.regex(/^[^*\s]+$/, 'must be the id of one app')), 'The id of the app'),
+  run: withDescription(
+    z.union([filledText(), z.array(z.string()).check(z.minLength(1, 'must name a program'))]),
+    'A shell command or, for an image without a shell, a list of the program and its arguments',
+  ),
+});
+
 const variableName = () =>
   z.string().check(z.regex(/^[A-Za-z_][\w.-]{0,99}$/, "must be the placeholder's name alone, such as TAG or app.name"));
 
@@ -194,6 +202,7 @@ const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   'network.aliases': z.record(dnsName(), z.string().check(z.minLength(1, 'must name an app or a catalog entry'))),
   apps: z.array(z.union([z.string(), appsCommand])),
   build: z.array(build),
+  prepare: z.array(preparation),
   variables: z.record(variableName(), z.unknown()),
   patches: z.array(patch),
   catalog: z.array(z.union([entryName(), catalogItem])),

@@ -246,6 +246,16 @@ export const settings = {
     kind: 'structure',
     description: 'The apps that run an image built from this checkout; never for --target or `generate kubernetes`',
   },
+  prepare: {
+    kind: 'structure',
+    description:
+      "Commands, such as migrations, that run with an app's new image and its environment before it is created or changed; never for --target",
+  },
+  parallel: {
+    kind: 'boolean',
+    description:
+      'Whether `up` deploys the apps at once, as far as their dependencies allow. Default: one file after the other',
+  },
   variables: {
     kind: 'structure',
     description:
@@ -298,7 +308,7 @@ export const settings = {
   'timeouts.deployment': { kind: 'seconds', default: 120, description: 'How many seconds a deployment may take' },
   'timeouts.command': {
     kind: 'seconds',
-    description: `How many seconds a command of \`apps\` or \`build\` may take. Default: ${defaultCommandSeconds}`,
+    description: `How many seconds a command of \`apps\`, \`build\` or \`prepare\` may take. Default: ${defaultCommandSeconds}`,
   },
   'budgets.output': {
     kind: 'megabytes',

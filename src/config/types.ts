@@ -84,7 +84,7 @@ interface TimeoutConfig {
   /** For one component to get ready after it was started. */
   service: number;
   deployment: number;
-  /** For a command of `apps` or `build`. */
+  /** For a command of `apps`, `build` or `prepare`. */
   command?: number | undefined;
 }
 
@@ -107,6 +107,10 @@ export interface ClusterConfig {
   apps: readonly (string | AppsCommand)[];
   /** The apps that run an image from this checkout; a target never gets these images. */
   build?: readonly Build[] | undefined;
+  /** Jobs, such as migrations, that run before their apps are created or changed; never for a target. */
+  prepare?: readonly Preparation[] | undefined;
+  /** Whether `up` deploys the apps at once, as far as their `dependencies` allow. */
+  parallel?: boolean | undefined;
   /** The values of the placeholders in templates, by name; they never reach a target. */
   variables?: Readonly<Record<string, VariableValue>> | undefined;
   /** Local changes to the definitions of apps; they never reach a target. */
@@ -132,6 +136,14 @@ export interface CatalogItem {
   entry: string;
   /** The options that `catalog show` lists, such as `{ version: 16, database: 'shop' }`. */
   options?: Readonly<Record<string, string | number | boolean>> | undefined;
+}
+
+/** A command that runs with an app's new image and its environment. */
+export interface Preparation {
+  /** The app's id. */
+  app: string;
+  /** A shell command, or a program with its arguments. */
+  run: string | readonly string[];
 }
 
 /** An image that is built from this checkout, and replaces the image that these apps name. */

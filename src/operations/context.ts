@@ -11,6 +11,8 @@ export interface OperationContext {
   signal: AbortSignal;
   /** Messages that the command prints if Ctrl-C ends it at once. An operation adds one while its work is unfinished. */
   interruptMessages?: Set<string>;
+  /** Work that cleans up when it is interrupted. While there is any, Ctrl-C doesn't end the command at once. */
+  pendingCleanups?: Set<Promise<unknown>>;
   /** The repository's commands that are running, for a caller that watches the files which they may write. */
   runningCommands?: Set<string>;
 }

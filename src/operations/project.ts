@@ -3,6 +3,7 @@ import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import type { Json } from '../apps/definitions/template.ts';
 import { readSnapshot } from '../apps/deployments/snapshot.ts';
 import type { AppsCommand, CatalogItem, ClusterConfig } from '../config/types.ts';
+import { toAbsoluteId } from '../protocols/marathon/definition/path-id.ts';
 import { sourceLabels } from '../protocols/marathon/source-labels.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { isObject } from '../support/values/is-object.ts';
@@ -18,7 +19,7 @@ import {
 import { useBuiltImages } from './definitions/images.ts';
 import { type LoadedDefinitions, loadDefinitions } from './definitions/load.ts';
 import { patchObjects } from './definitions/local-patches.ts';
-import { toLocalSettings } from './definitions/local-settings.ts';
+import { type LocalSettings, toLocalSettings } from './definitions/local-settings.ts';
 import { loadDefinitionObjects } from './definitions/objects.ts';
 import { findUpstreamObstacle } from './definitions/upstream-agents.ts';
 import { compareWithRunning } from './deploy/compare.ts';
@@ -27,9 +28,14 @@ import { deployDefinitions } from './deploy/deploy-definitions.ts';
 import { recordAliases } from './deploy/stored-aliases.ts';
 import type { Destination } from './destination.ts';
 
+type ProjectSettings = LocalSettings & Pick<ClusterConfig, 'catalog' | 'parallel'>;
+
+/** A smaller saving isn't worth a line of advice. */
+const minSuggestedSeconds = 10;
+
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
 export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolders'> {
-  catalog: ClusterConfig['catalog'];
+  settings: ProjectSettings;
   /** @param labelledApps the apps that run with source labels; the files that define them get such labels too */
   definitionsFor(cluster: ClusterValues, labelledApps?: ReadonlySet<string>): Promise<RenderedDefinitions[]>;
   /** Says why upstream agents couldn't run the apps. */
@@ -88,7 +94,8 @@ export async function loadProject(
     return [...files, ...loadObjects(values, () => {}).map((each) => useBuiltImages(imageSet, each))];
   };
   const findObstacle = async () => findUpstreamObstacle(config, await definitionsFor(cluster));
-  return { catalog: config.catalog, images, unreadFolders, definitionsFor, findUpstreamObstacle: findObstacle };
+  const settings = { ...local, catalog: config.catalog, parallel: config.parallel };
+  return { settings, images, unreadFolders, definitionsFor, findUpstreamObstacle: findObstacle };
 }
 
 function isPathOrCommand(item: string | object): item is string | AppsCommand {
@@ -97,7 +104,7 @@ function isPathOrCommand(item: string | object): item is string | AppsCommand {
 
 /** A project whose definitions are filled in for a running cluster, and accepted by it. */
 interface CheckedProject {
-  catalog: ClusterConfig['catalog'];
+  settings: ProjectSettings;
   definitions: RenderedDefinitions[];
 }
 
@@ -120,11 +127,15 @@ export async function deployProject(
 export async function checkProject(
   context: OperationContext,
   destination: Destination,
-  { catalog, definitionsFor, ...loaded }: Project,
+  { settings, definitionsFor, ...loaded }: Project,
 ): Promise<CheckedProject> {
   const definitions = await definitionsFor(clusterValuesOf(destination), await listLabelledApps(destination));
-  if (definitions.length === 0) return { catalog, definitions };
+  if (definitions.length === 0) return { settings, definitions };
   await checkDefinitions(context, destination, definitions);
+  const ids = definitions.flatMap(allApps).map(({ id }) => id);
+  for (const { app } of settings.prepare ?? [])
+    if (!ids.includes(toAbsoluteId(app)))
+      context.progress.warn(`\`prepare\` names ${app}, which isn't among the \`apps\`, so its command doesn't run now`);
   // An app that hasn't changed keeps the labels and the image's name that it has, and with them its tasks.
   const planned = await compareWithRunning(context, destination, { ...loaded, definitions });
   await recordAliases(
@@ -132,7 +143,7 @@ export async function checkProject(
     destination,
     planned.flatMap(({ keptCode }) => keptCode),
   );
-  return { catalog, definitions: planned.map((each) => each.definitions) };
+  return { settings, definitions: planned.map((each) => each.definitions) };
 }
 
 async function listLabelledApps({ marathon }: Destination): Promise<Set<string>> {
@@ -144,9 +155,10 @@ async function listLabelledApps({ marathon }: Destination): Promise<Set<string>>
 export async function deployCheckedProject(
   context: OperationContext,
   destination: Destination,
-  { catalog, definitions }: CheckedProject,
+  { settings, definitions }: CheckedProject,
   { together, ...options }: ProjectDeployOptions,
 ): Promise<Deployed[]> {
+  const { catalog, parallel } = settings;
   const entryOptions = {
     ...options,
     timeoutSeconds: entryTimeoutSeconds,
@@ -157,11 +169,19 @@ export async function deployCheckedProject(
     return (await addEntry(context, destination, entry, { ...entryOptions, wish: { settings } })).deployed;
   };
   const added: Deployed[] = [];
-  if (together) added.push(...(await Promise.all(catalog.map(add))));
+  if (together || parallel) added.push(...(await Promise.all(catalog.map(add))));
   else for (const entry of catalog) added.push(await add(entry));
   const all = definitions.flatMap(({ apps, groups }) => [...apps, ...groups]);
   const shellValues = definitions.flatMap((each) => each.shellValues ?? []);
   const patchedFields = Object.fromEntries(definitions.flatMap((each) => Object.entries(each.patchedFields ?? {})));
   const files = together ? [{ ...toDefinitions('definition', all as Json), shellValues, patchedFields }] : definitions;
-  return [...added, ...(await deployDefinitions(context, destination, files, options))];
+  const suggestParallel = (seconds: number) => {
+    if (seconds > minSuggestedSeconds)
+      context.progress.note(
+        `With \`parallel: true\` in devcluster.yml, the apps would start at once, up to ${Math.round(seconds)} s sooner.`,
+      );
+  };
+  const onPossibleSaving = context.progress.isBrief && parallel === undefined ? suggestParallel : undefined;
+  const appOptions = { ...options, local: settings, parallel, onPossibleSaving };
+  return [...added, ...(await deployDefinitions(context, destination, files, appOptions))];
 }

@@ -193,6 +193,9 @@ export const errorCodes = {
     INTERCEPT_NOT_POSSIBLE: '`intercept` needs your own cluster, with the embedded Marathon and agents.',
     ALREADY_INTERCEPTED: 'Another `intercept` of the same app is running.',
     INTERCEPT_TIMEOUT: "No relay has started in place of the app's tasks. The hint says why.",
+    PREPARE_FAILED: "A job of `prepare` has failed or couldn't start, so its app wasn't changed.",
+    OUTSIDE_DATABASE:
+      "A job with an app's variables wasn't run, since they name a database outside the cluster and this machine.",
     JOB_NOT_PLACED: 'No node can run the job. The message says what is lacking.',
     JOB_NOT_RUN: "The job's task ended without an exit code, or its node was lost.",
     JOB_OUTPUT_LOST: "The job ran, but some of its output couldn't be read.",

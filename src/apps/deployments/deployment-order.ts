@@ -1,8 +1,8 @@
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
-import { parentsOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { isWithin, parentsOf, rootPath, toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import { type Definitions, isPod } from '../definitions/definition.ts';
 
-type Batch = Pick<Definitions, 'apps' | 'groups'>;
+export type Batch = Pick<Definitions, 'apps' | 'groups'>;
 
 /** An app, a pod or a group at the top of a file. */
 interface Entry {
@@ -16,14 +16,15 @@ interface Entry {
  * Divides files into deployments, and orders each deployment after those that contain its `dependencies`, because
  * Marathon respects dependencies only within one deployment. Otherwise the files keep their order. The apps of a file
  * stay together, unless another deployment has to come between them.
+ * @param preparedIds the apps whose dependencies must run before their own deployment begins
  */
-export function orderByDependencies(files: readonly Batch[]): Batch[] {
+export function orderByDependencies(files: readonly Batch[], preparedIds: readonly string[] = []): Batch[] {
   let pending = files.flatMap(divideFile);
   linkEntries(pending.flat());
   const done = new Set<Entry>();
   const ordered: Entry[][] = [];
   while (pending.length > 0) {
-    const next = selectNext(pending, done);
+    const next = selectNext(pending, done, preparedIds);
     ordered.push(next);
     for (const entry of next) done.add(entry);
     pending = pending.map((entries) => entries.filter((entry) => !done.has(entry))).filter(({ length }) => length > 0);
@@ -31,6 +32,27 @@ export function orderByDependencies(files: readonly Batch[]): Batch[] {
   const select = (entries: Entry[], kind: keyof Batch) =>
     entries.filter((entry) => entry.kind === kind).map(({ definition }) => definition);
   return ordered.map((entries) => ({ apps: select(entries, 'apps'), groups: select(entries, 'groups') }));
+}
+
+/** Lists for each of the ordered deployments the indexes of the earlier ones that it depends on or overlaps with. */
+export function listPredecessors(batches: readonly Batch[]): number[][] {
+  const members = batches.map(listBatchMembers);
+  return members.map((own, i) => {
+    const ids = own.flatMap(({ id, dependencies }) => [id, ...dependencies]);
+    const isRelated = (other: { id: string }) => ids.some((id) => isWithin(other.id, id) || isWithin(id, other.id));
+    return members.slice(0, i).flatMap((earlier, index) => (earlier.some(isRelated) ? index : []));
+  });
+}
+
+/** Lists the dependencies of an app, and of the groups around it. */
+export function listDependencies(batch: Batch, app: string): string[] {
+  return listBatchMembers(batch).flatMap(({ id, dependencies }) => (isWithin(app, id) ? dependencies : []));
+}
+
+function listBatchMembers(batch: Batch) {
+  return (['apps', 'groups'] as const).flatMap((kind) =>
+    batch[kind].flatMap((each) => listMembers(kind, each, rootPath)),
+  );
 }
 
 /** All apps of a file change in one deployment; each pod and each group needs its own. */
@@ -71,10 +93,13 @@ function listMembers(kind: string, definition: GroupInput, base: string): { id: 
 }
 
 /** Chooses the next deployment: a whole batch whose dependencies are deployed, or else the ready part of a batch. */
-function selectNext(pending: readonly Entry[][], done: ReadonlySet<Entry>): Entry[] {
+function selectNext(pending: readonly Entry[][], done: ReadonlySet<Entry>, preparedIds: readonly string[]): Entry[] {
   const isReady = ({ needs }: Entry, companions: readonly Entry[]) =>
     [...needs].every((needed) => done.has(needed) || companions.includes(needed));
-  const readyBatch = pending.find((entries) => entries.every((entry) => isReady(entry, entries)));
+  const isPrepared = ({ definition }: Entry) => preparedIds.includes(toAbsoluteId(definition.id));
+  const readyBatch = pending.find((entries) =>
+    entries.every((entry) => isReady(entry, isPrepared(entry) ? [entry] : entries)),
+  );
   if (readyBatch) return readyBatch;
   const readyParts = pending.map((entries) => entries.filter((entry) => isReady(entry, [entry])));
   // Groups that need each other's apps have no right order, since a group can't be divided.

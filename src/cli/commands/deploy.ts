@@ -38,6 +38,7 @@ export async function run(context: Context<'deploy'>): Promise<number> {
   await pushImages(context, destination, planned.images);
   const deployed = await deployDefinitions(context, destination, planned.definitions, {
     ...options,
+    local: planned.local,
     titlePrefix: 'deploy ',
   });
   const appUrls = await fetchAppUrls(destination.cluster?.plan, (id) => ids.includes(id));

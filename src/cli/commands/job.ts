@@ -9,6 +9,7 @@ import { failIfClusterRemoved } from '../../operations/removed-cluster.ts';
 import { checkSecrets } from '../../operations/secrets.ts';
 import { servicesOf } from '../../plan/services.ts';
 import { megabyte } from '../../protocols/budgets.ts';
+import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
 import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { amendError, DevclusterError, messageOf } from '../../support/errors.ts';
@@ -17,6 +18,7 @@ import { sanitizeForTerminal } from '../../support/text/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { confirmChange, openDestination } from '../deploying/destination.ts';
 import { brokenPipeExitCode, createPipeWriter, type PipeWriter } from '../terminal/pipe-writer.ts';
+import { canPrompt, confirm } from '../terminal/user-input.ts';
 
 /** `job run -- COMMAND…`: runs a command once, as a task, and exits with its exit code. */
 export async function run(context: Context<'job'>): Promise<number> {
@@ -56,6 +58,15 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
       hint: adaptCommands('For instance: devcluster job run -- sh -c "echo hello"'),
     });
   const destination = await openDestination(context);
+  if (context.options.app !== undefined && !destination.cluster)
+    throw new DevclusterError(
+      'usage',
+      'USAGE',
+      `--app only works on your own cluster, and ${destination.name} is a target`,
+      {
+        hint: "The job would run with that Marathon's secrets and databases. Pass --target local.",
+      },
+    );
   if (image !== undefined && destination.cluster?.plan.runtime === 'process')
     await assertNoContainersNeeded(context, [
       { source: '', apps: [{ id: 'the job', container: { docker: { image } } }], groups: [] },
@@ -68,14 +79,7 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   );
   const env = await buildJobEnvironment(context, destination);
   await confirmChange(context, destination, `Run ${command.join(' ') || image}`);
-  const job: Job = {
-    command,
-    image,
-    env,
-    input: context.options.stdin ? process.stdin : undefined,
-    cpus: context.options.cpus ?? jobDefaults.cpus,
-    mem: context.options.mem ?? jobDefaults.mem,
-  };
+  const job = await createJob(context, destination, env);
   const jsonOutput = { stdout: '', stderr: '' };
   let stderrTail = '';
   const options: JobOptions = {
@@ -106,12 +110,29 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   // A slow program, as in `pg_dump | devcluster job run`, may have written to the pipe only by now.
   if (!isInputSettled) await warnOfIgnoredInput(context);
   // Only a job without an image can fail for lack of the user's files or programs.
-  const mayLackFiles = exitCode !== 0 && image === undefined;
+  const mayLackFiles = exitCode !== 0 && image === undefined && !job.app?.container?.docker;
   const runtime = mayLackFiles && destination.cluster?.plan.runtime;
   const advice = runtime && jobAdvice(command, stderrTail, runtime, context.cwd);
   if (advice) context.progress.note(advice);
   context.output.result({ task: taskId, exitCode, ...jsonOutput }, '');
   return exitCode;
+}
+
+async function createJob(context: Context<'job'>, destination: Destination, env: Job['env']): Promise<Job> {
+  const { app, image, cpus, mem, stdin } = context.options;
+  const request = { command: context.arguments.command, image, env, input: stdin ? process.stdin : undefined };
+  const { cluster } = destination;
+  if (app === undefined || !cluster) return { ...request, cpus: cpus ?? jobDefaults.cpus, mem: mem ?? jobDefaults.mem };
+  const { fetchAppJob } = await import('../../operations/jobs/app-job.ts');
+  const { createOutsideDatabaseError, findOutsideDatabases } = await import('../../operations/jobs/database-guard.ts');
+  const job = await fetchAppJob({ ...destination, cluster }, toAbsoluteId(app), { ...request, cpus, mem });
+  const sentences = await findOutsideDatabases(context, { ...destination, cluster }, job);
+  if (sentences.length === 0) return job;
+  if (!context.globals.yes && !canPrompt(context))
+    throw createOutsideDatabaseError(job.app.id, sentences, ' --yes runs it all the same.');
+  for (const sentence of sentences) context.progress.warn(sentence);
+  await confirm(context, 'Run the job, although it could change a database outside this machine?');
+  return job;
 }
 
 /** Other agents would run the command with empty input. */

@@ -2,6 +2,7 @@ import { recordPatchedFields } from '../../operations/deploy/patched-fields.ts';
 import { restoreImageTags } from '../../operations/deploy/restore-images.ts';
 import { planRollback } from '../../operations/deploy/restore-version.ts';
 import { readAliases } from '../../operations/deploy/stored-aliases.ts';
+import { warnThatSchemaStays } from '../../operations/jobs/prepare-record.ts';
 import type { Context } from '../commands.ts';
 import { changeApps, toAbsoluteAppId } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -16,6 +17,7 @@ export async function run(context: Context<'rollback'>): Promise<number> {
   const aliases = await readAliases(context, destination);
   const deployment = await planRollback(context, destination.marathon, id, context.options.to, aliases[id]);
   await restoreImageTags(context, destination, deployment.restored);
+  await warnThatSchemaStays(context, destination, [id]);
   const exitCode = await changeApps(context, destination, deployment);
   // Only the patches of the undone version are known, so the record of them is cleared.
   await recordPatchedFields(context, destination, [{ apps: [{ id }], groups: [] }]);

@@ -37,7 +37,11 @@ export async function readLocalSettings(context: CommandContext, record: Cluster
 async function readIfAdapting(sources: ConfigSources): Promise<LocalSettings | undefined> {
   const file = await findFile(sources).catch(() => undefined);
   if (!file) return undefined;
-  const isAdapting = /^[^#\n]*\bpatches["']?\s*:/m.test(file.text) || hasBuildOrVariables(file) || hasCommand(file);
+  const isAdapting =
+    /^[^#\n]*\bpatches["']?\s*:/m.test(file.text) ||
+    hasBuildOrVariables(file) ||
+    hasKey(file, 'prepare') ||
+    hasCommand(file);
   return isAdapting ? loadSettings(sources, file) : undefined;
 }
 

@@ -51,6 +51,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
   const signal = AbortSignal.any([context.signal, stop.signal]);
   const definitionFiles = new Set<string>();
   const watch: DeploymentWatch = {
+    signal,
     files,
     definitionFiles,
     writableFolders: new Set(),
@@ -87,6 +88,8 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
 
 /** The state that the deployments of `deploy --watch` share. */
 interface DeploymentWatch extends WatchedSources, WatchedOutput {
+  /** Aborts when the command ends, and not at a save, which has to wait for a running migration. */
+  signal: AbortSignal;
   /** The latest change that was sent to Marathon. */
   submission?: Promise<unknown>;
   report: SaveReporter;
@@ -182,6 +185,8 @@ async function deployAgain(
   const outcomes = await deployDefinitions(context, destination, planned.definitions, {
     ...options,
     logsInstanceChanges: context.globals.verbose,
+    local: planned.local,
+    jobSignal: watch.signal,
     titlePrefix: 'deploy ',
     onDeployed: report.onDeployed,
     onSubmit(submission) {

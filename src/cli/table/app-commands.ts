@@ -181,8 +181,13 @@ image's working directory. In Docker it runs inside the container, else on this 
       { name: 'command', summary: 'the command and its arguments, after --', variadic: true },
     ],
     options: [
+      { flags: '--app <id>', summary: "run it with this app's image, variables, secrets, host mounts and network" },
       { flags: '--cpus <n>', summary: 'CPUs for the command; default: 0.5', type: 'number' },
-      { flags: '--mem <MB>', summary: 'memory for the command; default: 512', type: 'number' },
+      {
+        flags: '--mem <MB>',
+        summary: 'memory for the command; default: 512, or more if the app has more',
+        type: 'number',
+      },
       { flags: '--image <image>', summary: 'run it in a container; without a command, what the image runs' },
       {
         flags: '-e, --env <name=value>',
@@ -199,6 +204,7 @@ pipe is discarded; after 10 MB of that, the job is killed, and the exit code is 
 output is lost, the exit code is 7.`,
     examples: [
       'devcluster job run -- sh -c "echo hello"',
+      'devcluster job run --app /web -- python manage.py migrate',
       'devcluster job run --env PGPASSWORD={{secret.PG}} --image postgres:16 -- psql -h db.marathon.mesos -l',
       'devcluster job run --stdin --image postgres:16 -- psql -h db.marathon.mesos -U postgres < seed.sql',
     ],

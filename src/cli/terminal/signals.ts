@@ -14,7 +14,7 @@ const witnessScript = `trap 'echo; again=1' INT; again=1; while [ "$again" ]; do
 /** How a command reacts to the first signal. */
 export interface InterruptHandlers {
   /** Whether the command gets time to undo or finish what it began. Otherwise the process exits at once. */
-  cleansUp: boolean;
+  cleansUp: () => boolean;
   /** Is called when a command starts to clean up. */
   onCleanUp: () => void;
   /** Is called just before the process exits, for a command that doesn't clean up. */
@@ -42,7 +42,7 @@ export function installSignalHandlers({ cleansUp, onCleanUp, onExit }: Interrupt
       controller.abort(
         new DevclusterError('interrupted', 'INTERRUPTED', `Interrupted by ${name}`, { details: { signal: name } }),
       );
-      if (cleansUp) onCleanUp();
+      if (cleansUp()) onCleanUp();
       else {
         onExit();
         process.exit(exitCodes.interrupted);

@@ -1,11 +1,14 @@
 import type { Definitions } from '../../apps/definitions/definition.ts';
 import { toChange } from '../../apps/deployments/change.ts';
 import { isFailedDeployment } from '../../apps/deployments/deployment-error.ts';
-import { orderByDependencies } from '../../apps/deployments/deployment-order.ts';
+import { type Batch, listPredecessors, orderByDependencies } from '../../apps/deployments/deployment-order.ts';
 import { listRemovedByGroup } from '../../apps/deployments/plan-changes.ts';
 import type { GroupInput } from '../../clients/marathon.ts';
-import { DevclusterError, ifFound } from '../../support/errors.ts';
+import { toAbsoluteId } from '../../protocols/marathon/definition/path-id.ts';
+import { measureCriticalPath, runTaskGraph } from '../../support/async/task-graph.ts';
+import { DevclusterError, ifFound, messageOf } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
+import type { LocalSettings } from '../definitions/local-settings.ts';
 import { withMaskedOutput } from '../definitions/masked-output.ts';
 import type { Destination } from '../destination.ts';
 import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notices.ts';
@@ -18,42 +21,79 @@ interface DefinitionsOptions extends DeployOptions {
   titlePrefix?: string;
   /** Is called after each deployment, with the ids of its apps or of its group. */
   onDeployed?: (outcome: Deployed, roots: readonly string[]) => void;
+  /** The settings with the jobs of `prepare`. Without them, none runs. */
+  local?: LocalSettings | undefined;
+  /** Stops such a job. By default, that is the context's signal. */
+  jobSignal?: AbortSignal;
+  /** Whether deployments that don't depend on each other run at once. */
+  parallel?: boolean | undefined;
+  /** Is told how many seconds `parallel` would have saved. */
+  onPossibleSaving?: ((seconds: number) => void) | undefined;
 }
 
-/** Deploys definitions, one deployment after the other, in the order of their dependencies. */
+type DefinitionFiles = readonly Pick<Definitions, 'apps' | 'groups' | 'shellValues' | 'patchedFields'>[];
+
+/** Each running deployment follows Marathon's events and checks its apps. */
+const maxParallelDeployments = 32;
+
+const listRoots = ({ apps, groups }: Batch) => [...apps, ...groups].map(({ id }) => id);
+
+/** Deploys definitions in the order of their dependencies; by default, one deployment after the other. */
 export async function deployDefinitions(
   context: OperationContext,
   destination: Destination,
-  definitions: readonly Pick<Definitions, 'apps' | 'groups' | 'shellValues' | 'patchedFields'>[],
-  { titlePrefix = '', onDeployed, ...options }: DefinitionsOptions,
+  definitions: DefinitionFiles,
+  options: DefinitionsOptions,
 ): Promise<Deployed[]> {
-  const deployed: Deployed[] = [];
-  const batches = orderByDependencies(definitions);
-  const ids = batches.map(({ apps, groups }) => [...apps, ...groups].map(({ id }) => id));
+  const batches = orderByDependencies(
+    definitions,
+    options.local?.prepare?.map(({ app }) => toAbsoluteId(app)),
+  );
   await noteEarlierData(context, destination, definitions);
   await recordPatchedFields(context, destination, definitions);
   const warnOfMovedVips = await watchVips(context, destination);
-  for (const [i, batch] of batches.entries())
-    try {
-      const apps = ids[i]!;
-      const earlierApps = ids.slice(0, i).flat();
-      const deployment = { title: `${titlePrefix}${apps.join(', ')}`, apps, change: toChange(batch), earlierApps };
-      const losses = await announceLosses(context, destination, await listRemovedApps(destination, batch.groups[0]));
-      const outcome = await withMaskedOutput(context, definitions, (masked) =>
-        runDeployment(masked, destination, deployment, options),
-      ).catch(async (error: unknown) => {
-        throw await restoreDataAfterRollback(context, destination, error, { ...options, losses });
-      });
-      deployed.push(outcome);
-      onDeployed?.(outcome, apps);
-    } catch (error) {
-      const undeployedApps = ids.slice(i + 1).flat();
-      if (undeployedApps.length > 0) context.progress.warn(`not deployed: ${undeployedApps.join(', ')}`);
-      await warnOfMovedVips();
-      throw error;
-    }
+  const predecessors = options.parallel ? listPredecessors(batches) : batches.map((_, i) => (i > 0 ? [i - 1] : []));
+  const { results, errors, skipped } = await runTaskGraph(predecessors, maxParallelDeployments, (i) => {
+    const earlierApps = batches.slice(0, i).flatMap(listRoots);
+    // Node.js warns of more than ten listeners on one signal, so each deployment gets its own.
+    const ownContext = { ...context, signal: AbortSignal.any([context.signal]) };
+    return deployBatch(ownContext, destination, { batch: batches[i]!, earlierApps, definitions }, options);
+  });
+  if (!context.signal.aborted) for (const error of errors.slice(1)) context.progress.warn(messageOf(error));
+  if (skipped.length > 0)
+    context.progress.warn(`not deployed: ${skipped.flatMap((i) => listRoots(batches[i]!)).join(', ')}`);
   await warnOfMovedVips();
-  return deployed;
+  if (errors.length > 0) throw errors[0];
+  const seconds = results.map((outcome) => ('seconds' in outcome ? outcome.seconds : 0));
+  options.onPossibleSaving?.(
+    measureCriticalPath(predecessors, seconds) - measureCriticalPath(listPredecessors(batches), seconds),
+  );
+  return results;
+}
+
+async function deployBatch(
+  context: OperationContext,
+  destination: Destination,
+  { batch, earlierApps, definitions }: { batch: Batch; earlierApps: string[]; definitions: DefinitionFiles },
+  { titlePrefix = '', onDeployed, local, jobSignal = context.signal, ...options }: DefinitionsOptions,
+): Promise<Deployed> {
+  const { cluster } = destination;
+  if (cluster && local?.prepare?.length) {
+    const { prepareApps } = await import('../jobs/prepare.ts');
+    await withMaskedOutput(context, definitions, (masked) =>
+      prepareApps(masked, { ...destination, cluster }, batch, { ...options, local, jobSignal }),
+    );
+  }
+  const apps = listRoots(batch);
+  const deployment = { title: `${titlePrefix}${apps.join(', ')}`, apps, change: toChange(batch), earlierApps };
+  const losses = await announceLosses(context, destination, await listRemovedApps(destination, batch.groups[0]));
+  const outcome = await withMaskedOutput(context, definitions, (masked) =>
+    runDeployment(masked, destination, deployment, options),
+  ).catch(async (error: unknown) => {
+    throw await restoreDataAfterRollback(context, destination, error, { ...options, losses });
+  });
+  onDeployed?.(outcome, apps);
+  return outcome;
 }
 
 async function listRemovedApps({ marathon }: Destination, group: GroupInput | undefined): Promise<string[]> {

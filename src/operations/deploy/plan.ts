@@ -8,6 +8,7 @@ import { checkDefinitions } from '../definitions/check.ts';
 import { clusterValuesOf } from '../definitions/cluster-values.ts';
 import type { BuiltImage, ImageOptions } from '../definitions/images.ts';
 import { loadDefinitions } from '../definitions/load.ts';
+import type { LocalSettings } from '../definitions/local-settings.ts';
 import type { ReadOptions } from '../definitions/read.ts';
 import type { Destination } from '../destination.ts';
 import { createPlainSecretReader } from '../secrets.ts';
@@ -30,6 +31,8 @@ export interface PlannedDeployment {
   losses: DataLoss[];
   images: BuiltImage[];
   findings: Finding[];
+  /** A target has no local settings. */
+  local?: LocalSettings | undefined;
 }
 
 export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVariables'> {
@@ -81,6 +84,7 @@ export async function planDeployment(
     losses,
     images: loaded.images,
     findings,
+    local: loaded.imageSet.local,
   };
 }
 

@@ -14,6 +14,7 @@ import { amendError, type DevclusterError, ifFound, messageOf } from '../../supp
 import { runStep } from '../../support/steps/run-steps.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence, type Destination } from '../destination.ts';
+import { warnThatSchemaStays } from '../jobs/prepare-record.ts';
 import { replaceOutdatedRole } from './outdated-role.ts';
 import { restoreImageTags } from './restore-images.ts';
 
@@ -44,6 +45,7 @@ export async function rollBack(
   const waiting: string[] = [];
   const earlierVersions = details.apps.flatMap((id) => options.before.get(id) ?? []);
   const fileWarnings = await describeOtherFiles(earlierVersions);
+  await warnThatSchemaStays(context, destination, details.apps);
   const restore = async () => {
     for (const stored of earlierVersions) await restoreImageTags(context, destination, stored);
     await revert({ ...options, context, destination, waiting }, details);

@@ -20,7 +20,7 @@ function startChild() {
     handlers.set(name, handler);
     return process;
   });
-  const interrupted = installSignalHandlers({ cleansUp: true, onCleanUp() {}, onExit() {} });
+  const interrupted = installSignalHandlers({ cleansUp: () => true, onCleanUp() {}, onExit() {} });
   on.mockRestore();
   const exit = vi.spyOn(process, 'exit').mockImplementation(() => undefined as never);
   let witness!: ChildProcess;

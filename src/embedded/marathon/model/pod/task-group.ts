@@ -8,6 +8,7 @@ import {
   innerPort,
 } from '../../../../protocols/marathon/pod-environment.ts';
 import type { PodContainer, PodDefinition } from '../../../../protocols/marathon/pods.ts';
+import { labelsOf, linuxInfoOf, urisOf } from '../../../../protocols/marathon/task-container.ts';
 import type { TaskContext } from '../../../../protocols/marathon/task-environment.ts';
 import { roundScalar } from '../../../../protocols/mesos/resources.ts';
 import type {
@@ -26,7 +27,7 @@ import type {
 import { omitUndefined } from '../../../../support/values/omit-undefined.ts';
 import { executorIdOf } from '../ids.ts';
 import type { OfferMatch } from '../offer-match.ts';
-import { checkCommandOf, labelsOf, limitsOf, linuxInfoOf, timingOf, urisOf } from '../task-builder.ts';
+import { checkCommandOf, limitsOf, timingOf } from '../task-builder.ts';
 
 export interface TaskGroupContext extends Omit<TaskContext, 'taskId' | 'random'> {
   readonly instanceId: string;

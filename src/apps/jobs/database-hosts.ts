@@ -1,0 +1,77 @@
+// Finds the hosts of databases in a variable or a command. Unlike the preflight check, it prefers a false alarm to a miss.
+import { splitWords } from '../../support/text/split-words.ts';
+
+const databaseWord =
+  /^(db|\w+db|db(host|server|url|uri|conn)\w*|database\w*|datasource|dsn|jdbc|r2dbc|odbc|rds|\w*sql\w*|pg|pg(host|bouncer)\w*|postg\w+|mongo\w*|rediss?|oracle|cassandra|scylla|clickhouse|cockroach|couchbase|elastic(search)?|es|opensearch|neo4j|bolt|snowflake|redshift|ecto|flyway|liquibase|typeorm|connectionstrings?)$/;
+const databasePorts = new Set([1433, 1521, 3306, 5432, 5433, 5439, 6379, 6432, 7687, 9042, 9200, 26_257, 27_017]);
+/** Matches the end of a name whose value is a host even without a scheme or a port. */
+const hostKey =
+  /(hosts?|host_?name|servers?|addr(ess(es)?)?|endpoints?|points?|nodes|seeds|source|url|uri|^-h)[_-]?\d*$/i;
+const credentialKey = /(pass(word|wd)?|pwd|token|key|user(name)?)$/i;
+const hostAndPort = /^(?:tcp:)?(?:\[([\da-f:.]+)\]|([a-z\d][\w.-]*?))\.?(?::(\d*|\$.*))?(?:[:/\\?#].*)?$/i;
+const url = /(?<![\w+:])([\w+:]+):\/\/([^\s"'`]*)/g;
+/** Matches `key=value`, `"key": "value"`, `key: value` and `--key value`. */
+const pair = /(?<![\w.-])(?=(?:([\w.-]+)(?:["']? ?= ?|["']:\s?|: )|(-[\w.-]+) )["']?([^\s"'`;&()]{1,2000}))/g;
+
+function isAboutDatabase(name: string): boolean {
+  const words = [...splitWords(name), ...name.toLowerCase().split(/[^a-z\d]+/)];
+  const isDatabaseWord = (word: string) => databaseWord.test(word) || databaseWord.test(word.replace(/\d+$/, ''));
+  return words.some(isDatabaseWord) || /conn(ection)?_?str/i.test(name);
+}
+
+/** @returns the hosts in lowercase */
+export function findDatabaseHosts(name: string, value: string): string[] {
+  const pairs = [...value.matchAll(pair)].map(([, key, option, text]) => ({ key: (key ?? option)!, text: text! }));
+  // A plain `host` belongs to a database if the text has a word such as `dbname`, `psql` or `Database` too.
+  const hasContext =
+    isAboutDatabase(name) || /\b(dbname|database|datasource|initial catalog|psql|mysql\w*|jdbc)\b/i.test(value);
+  const isPlainKey = (key: string) => /^-*(h|host(name|addr)?|server|addr(ess)?|source)$/i.test(key);
+  const hosts = [
+    ...findInValue(name, value, isAboutDatabase(name)),
+    ...pairs.flatMap(({ key, text }) =>
+      findInValue(key, text, isAboutDatabase(key) || (hasContext && isPlainKey(key))),
+    ),
+  ];
+  return [...new Set(hosts)];
+}
+
+function findInValue(key: string, value: string, isDatabase: boolean): string[] {
+  const inUrls = [...value.matchAll(url)].flatMap(([, scheme = '', rest = '']) => {
+    if (/sqlite|file|unix/i.test(scheme)) return [];
+    // An error tracker's address is called a DSN too.
+    const isNamed = /^https?$/i.test(scheme) ? isAboutDatabase(key.replace(/dsn/i, '')) : isDatabase;
+    return listAuthorities(rest).flatMap((each) => parseHosts(each, isNamed || isAboutDatabase(scheme)));
+  });
+  if (credentialKey.test(key)) return inUrls;
+  // Go's driver for MySQL writes `@tcp(host:port)`, and Oracle's `jdbc:oracle:thin:@//host:port`.
+  const inDrivers = [...value.matchAll(/\btcp\(([^()]+)\)|oracle:\w+:\S{0,200}@(?:\/\/)?([^\s"'(]+)/g)];
+  const isBare = !/:\/\/|=|^(sqlite|file|jdbc|unix)\w*:|\.(db|sqlite3?)$/.test(value);
+  const isHost =
+    isDatabase &&
+    (hostKey.test(key) ||
+      (/:\d{3,5}\b|^[\w-]+(\.[\w-]+){2,}$/.test(value) &&
+        !/driver|dialect|engine|class|version|platform|module|strategy|backend/i.test(key)));
+  return [
+    ...inUrls,
+    ...inDrivers.flatMap(([, mysql, oracle]) => parseHosts((mysql ?? oracle)!, true)),
+    ...(isBare ? parseHosts(value.slice(value.lastIndexOf('@') + 1), isHost) : []),
+  ];
+}
+
+/** A password may have a slash, and a query an `@`, so the host is looked for in both places. */
+function listAuthorities(rest: string): string[] {
+  const cut = (text: string) => text.split(/[/?#;]/, 1)[0]!;
+  const afterLogin = (text: string) => text.slice(text.lastIndexOf('@') + 1);
+  return [afterLogin(cut(rest)), cut(afterLogin(rest.replace(/[?;&][\w.]+=.*/, '')))].filter(
+    (each) => !/^[^[:]*:\d*[^\d,$]/.test(each),
+  );
+}
+
+/** Parses a list of `host[:port]`. Unless they are known to be databases, only a database's port counts. */
+function parseHosts(list: string, isDatabase: boolean): string[] {
+  return list.split(/[\s,]+/).flatMap((item) => {
+    const [, address, name, port] = hostAndPort.exec(item) ?? [];
+    const host = (address ?? name)?.toLowerCase();
+    return host && !/^(\d+|true|false)$/.test(host) && (isDatabase || databasePorts.has(Number(port))) ? host : [];
+  });
+}

@@ -1,0 +1,93 @@
+// Builds the task of a job.
+import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
+import { containerInfo, urisOf } from '../../protocols/marathon/task-container.ts';
+import { buildTaskEnvironment } from '../../protocols/marathon/task-environment.ts';
+import type { AppContainer, AppDefinition } from '../../protocols/marathon/types.ts';
+import { jobInputLabel, jobLabel } from '../../protocols/mesos/jobs.ts';
+import type { CommandInfo, EnvironmentVariable, Offer, TaskInfo } from '../../protocols/mesos/types.ts';
+import { omitUndefined } from '../../support/values/omit-undefined.ts';
+
+/** A command that runs once, as a task of Mesos. */
+export interface Job {
+  /** The program and its arguments. May be empty for an image with a default command. */
+  command: readonly string[];
+  cpus: number;
+  /** Memory in megabytes. */
+  mem: number;
+  image?: string | undefined;
+  /** The app whose image, variables, secrets, user, host mounts and network the job has. */
+  app?: AppDefinition | undefined;
+  env: readonly EnvironmentVariable[];
+  /** Its standard input, which only embedded agents deliver. Without it, the command reads from /dev/null. */
+  input?: AsyncIterable<Buffer> | undefined;
+}
+
+export function buildJobTask(job: Job, id: string, { agent_id, hostname }: Offer): TaskInfo {
+  const { cpus, mem, input, app } = job;
+  const scalar = (name: string, value: number) => ({ name, type: 'SCALAR' as const, scalar: { value } });
+  const jobLabels = [jobLabel, ...(input ? [jobInputLabel] : [])].map((key) => ({ key, value: 'true' }));
+  // Agents read devcluster's labels, such as the one that pins the image.
+  const appLabels = Object.entries(app?.labels ?? {}).filter(([key]) => key.startsWith('devcluster.'));
+  return {
+    name: 'job',
+    task_id: { value: id },
+    agent_id,
+    labels: { labels: [...jobLabels, ...appLabels.map(([key, value]) => ({ key, value }))] },
+    resources: [scalar('cpus', cpus), scalar('mem', mem)],
+    ...(app ? buildAppProgram(job, app, id, hostname) : buildPlainProgram(job)),
+  };
+}
+
+type Program = Pick<TaskInfo, 'command' | 'container'>;
+
+function buildPlainProgram({ command, image, env }: Job): Program {
+  const [program] = command;
+  return {
+    command: {
+      shell: false,
+      // With an image, the command is what follows the image's name in `docker run`.
+      ...(image === undefined && program !== undefined ? { value: program } : {}),
+      ...(command.length > 0 ? { arguments: [...command] } : {}),
+      environment: { variables: [...env] },
+    },
+    ...(image === undefined ? {} : { container: { type: 'DOCKER', docker: { image, network: 'HOST' } } }),
+  };
+}
+
+function buildAppProgram({ command, env }: Job, app: AppDefinition, taskId: string, host: string): Program {
+  const [program = '', ...args] = command;
+  const context = { config: defaultModelConfig, taskId, random: Math.random, enforceRole: false };
+  const jobApp = { ...app, tty: false, ...(app.container && { container: toJobContainer(app.container, program) }) };
+  const variables = [...buildTaskEnvironment(app, host, [], context), ...env];
+  const isDocker = app.container?.type === 'DOCKER';
+  return omitUndefined<Program>({
+    container: containerInfo(jobApp, [], context),
+    command: omitUndefined<CommandInfo>({
+      shell: false,
+      value: isDocker ? undefined : program,
+      arguments: isDocker ? args : [...command],
+      environment: { variables: [...new Map(variables.map((each) => [each.name, each])).values()] },
+      uris: urisOf(app.fetch),
+      user: app.user,
+    }),
+  });
+}
+
+/** These options of `docker run` would give the job the app's ports, names, addresses or way of running. */
+const appOnlyParameters = new Set([
+  ...['publish', 'p', 'publish-all', 'P', 'expose', 'name', 'hostname', 'h', 'net-alias', 'network-alias'],
+  ...['ip', 'ip6', 'mac-address', 'entrypoint', 'restart', 'tty', 't'],
+]);
+
+/** The program replaces the image's entry point, which might start the server and ignore its arguments. */
+function toJobContainer(container: AppContainer, program: string): AppContainer {
+  const { docker, volumes = [] } = container;
+  const persistentPaths = volumes.flatMap((volume) => ('persistent' in volume ? volume.containerPath : []));
+  const isPersistent = (path: string) => persistentPaths.some((each) => `${path}/`.startsWith(`${each}/`));
+  const parameters = (docker?.parameters ?? []).filter(({ key }) => !appOnlyParameters.has(key));
+  return {
+    ...container,
+    volumes: volumes.filter((volume) => ('hostPath' in volume ? !isPersistent(volume.hostPath) : 'secret' in volume)),
+    ...(docker && { docker: { ...docker, parameters: [...parameters, { key: 'entrypoint', value: program }] } }),
+  };
+}

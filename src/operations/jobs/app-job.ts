@@ -1,0 +1,56 @@
+// Makes a job that has an app's image and environment.
+import { toAppDefinition } from '../../apps/definitions/responses.ts';
+import { findPod, readApp } from '../../apps/find-pod.ts';
+import { type Job, jobDefaults } from '../../apps/job.ts';
+import { appOf, defaultNetwork, readWorkloads } from '../../apps/preflight/workloads.ts';
+import type { AppInput } from '../../clients/marathon.ts';
+import { networkName } from '../../components/docker-names.ts';
+import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import type { ClusterDestination } from '../destination.ts';
+
+export type AppJob = Job & { app: AppDefinition };
+
+type JobRequest = Omit<Job, 'cpus' | 'mem'> & { cpus?: number | undefined; mem?: number | undefined };
+
+/** @throws DevclusterError usage for a pod, or a request with an image or without a command */
+export function createAppJob({ name: cluster }: ClusterDestination, definition: AppInput, request: JobRequest): AppJob {
+  const { id } = definition;
+  if (request.image !== undefined || request.command.length === 0)
+    throw new DevclusterError('usage', 'USAGE', `A job of ${id} needs a command, and runs that app's image`, {
+      hint: 'Name a command, and no image.',
+    });
+  const {
+    workloads: [workload],
+    invalid: [problem],
+  } = readWorkloads([{ source: id, apps: [definition], groups: [] }]);
+  if (!workload || problem)
+    throw new DevclusterError('usage', 'USAGE', `${id}: ${problem?.field}: ${problem?.problem}`, {
+      hint: 'Correct its definition.',
+    });
+  const app = appOf(workload);
+  if (!app)
+    throw new DevclusterError(
+      'usage',
+      'IS_A_POD',
+      `${id} is a pod, and a job can only have the environment of an app`,
+      {
+        hint: "Define an app with the container's image and variables and with 0 instances, and name that.",
+      },
+    );
+  const networks = app.networks.map((each) =>
+    each.name === defaultNetwork ? { ...each, name: networkName(cluster) } : each,
+  );
+  const { cpus = jobDefaults.cpus, mem = Math.max(jobDefaults.mem, app.mem) } = request;
+  return { ...request, cpus, mem, app: { ...app, networks } };
+}
+
+/** Makes a job of the app as it is deployed. @throws DevclusterError notFound */
+export async function fetchAppJob(destination: ClusterDestination, id: string, request: JobRequest): Promise<AppJob> {
+  const { marathon } = destination;
+  return createAppJob(
+    destination,
+    toAppDefinition((await findPod(marathon, id)) ?? (await readApp(marathon, id))),
+    request,
+  );
+}

@@ -1,0 +1,172 @@
+// The jobs of `prepare` and of `job run --app`, and the setting `parallel`.
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { until } from '../support/eventually.ts';
+import { createWorkspace, processesNaming, type Workspace } from './workspace.ts';
+
+let workspace: Workspace;
+let marathon: string;
+const settings = { nodes: 1, samples: false };
+
+beforeAll(async () => {
+  workspace = await createWorkspace();
+  await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+  marathon = /MARATHON_URL\W+(http[^'"\s]+)/.exec((await workspace.run('env')).stdout)![1]!;
+  writeFileSync(join(workspace.folder, '.env'), 'WORD=tulips-in-march\nSTORE=mysql://hidden.invalid/shop');
+  await workspace.run('secret', 'import', '.env', '--json').json();
+});
+afterAll(() => workspace.close());
+
+const checkWith = (value: string) => [{ protocol: 'COMMAND', command: { value }, intervalSeconds: 1, delaySeconds: 0 }];
+const defineApp = (id: string, fields: object = {}) => ({
+  id,
+  cmd: 'exec sleep 1000',
+  cpus: 0.01,
+  mem: 16,
+  healthChecks: checkWith('true'),
+  ...fields,
+});
+
+/** Creates a project whose migration logs the app's variable `V`, and then runs `script`. */
+function createProject(script = 'true') {
+  const parent = mkdtempSync(join(workspace.folder, 'p'));
+  const [folder, log, id] = [join(parent, 'project'), join(parent, 'log'), `/${basename(parent).toLowerCase()}`];
+  const write = (name: string, value: object) => writeFileSync(join(folder, name), JSON.stringify(value));
+  const configure = (run: string, app = id) =>
+    write('devcluster.yml', { prepare: [{ app, run: `echo $V >>../log; ${run}` }] });
+  const save = (env: object) => write('marathon.json', defineApp(id, { env }));
+  mkdirSync(folder);
+  configure(script);
+  save({ V: '1' });
+  const { run, spawn } = workspace.with({ folder });
+  const readLog = async () => (existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n').join(' ') : '');
+  return {
+    ...{ id, parent, write, configure, save, run, spawn, readLog },
+    deploy: (...args: string[]) => run('deploy', ...args, '--json').json(),
+    waitForLog: (expected: string) => until(readLog, (text) => text === expected),
+    readVersion: async () =>
+      ((await (await fetch(`${marathon}/v2/apps${id}`)).json()) as { app?: { env: { V: string } } }).app?.env.V,
+  };
+}
+
+describe('prepare', () => {
+  it('runs for a new or changed app, another command and a new entry of the catalog, and not otherwise', async () => {
+    const { id, parent, deploy, save, configure, run, readLog } = createProject();
+    await deploy();
+    await deploy();
+    save({ V: '2' });
+    await deploy();
+    configure(':');
+    await deploy();
+    expect(await readLog()).toBe('1 2 2');
+    mkdirSync(join(parent, 'store'));
+    writeFileSync(join(parent, 'store/README.md'), '---\nsummary: A store\nurl: store://{{host}}:1\n---\n');
+    writeFileSync(join(parent, 'store/process.yml'), JSON.stringify(defineApp('store')));
+    await run('catalog', 'add', '../store', '--json').json();
+    await deploy();
+    expect((await run('rollback', id)).stderr).toContain("the database's schema stays");
+    expect(await readLog()).toBe('1 2 2 2');
+  });
+
+  it('never runs in a diff, in a dry run or for a target', async () => {
+    const { deploy, run, readLog, readVersion } = createProject();
+    await run('diff', '--json').json();
+    await deploy('--dry-run');
+    await deploy('--target', marathon);
+    expect([await readLog(), await readVersion()]).toEqual(['', '1']);
+  });
+
+  it('leaves the app as it was if it fails, is quoted without secrets, and runs again', async () => {
+    const { deploy, save, run, readLog, readVersion } = createProject(
+      '[ $V = 1 ] || { echo no table for $W >&2; exit 3; }',
+    );
+    await deploy();
+    save({ V: '2', W: '{{secret.WORD}}' });
+    expect(await run('deploy')).toMatchObject({
+      code: 7,
+      stderr: expect.stringContaining('exited with 3\n  no table for (removed)\n'),
+    });
+    expect(await readVersion()).toBe('1');
+    save({ V: '1' });
+    await deploy();
+    expect(await readLog()).toBe('1 2 1');
+  });
+
+  it("refuses an outside database, and doesn't print a secret's host", async () => {
+    const { save, run, readLog, readVersion } = createProject();
+    save({ V: '1', PGHOST: 'db.invalid', STORE: '{{secret.STORE}}' });
+    const { error } = JSON.parse((await run('deploy', '--yes', '--json')).stdout);
+    expect(error.code).toBe('OUTSIDE_DATABASE');
+    expect(error.message).toMatch(/PGHOST names db\.invalid, .*\n {2}STORE names a secret host/);
+    expect([await readLog(), await readVersion()]).toEqual(['', undefined]);
+  });
+
+  it('follows a dependency of the same list, and refuses one of the same group', async () => {
+    const { id, parent, write, configure, run, deploy } = createProject();
+    const database = defineApp(`${id}/db`, { healthChecks: checkWith(`touch ${parent}/healthy`) });
+    const apps = [defineApp(`${id}/web`, { dependencies: [database.id] }), database];
+    configure('test -e ../healthy', `${id}/web`);
+    write('marathon.json', { id, apps });
+    expect((await run('deploy')).stderr).toContain(`needs ${id}/db, which is in the same group`);
+    write('marathon.json', apps);
+    await deploy();
+  });
+
+  const untilReleased = 'until [ -e ../released ]; do sleep 0.05; done; echo end >>../log';
+
+  it.each([[[]], [['--watch']]])('is killed by Ctrl-C during deploy %j', async (flags) => {
+    const { id, configure, spawn, waitForLog, readVersion } = createProject();
+    configure(`${untilReleased} # job${id}`);
+    const { child, ended } = spawn('deploy', ...flags);
+    await waitForLog('1');
+    expect(processesNaming(`job${id}`)).not.toEqual([]);
+    child.kill('SIGINT');
+    expect([(await ended).code, processesNaming(`job${id}`), await readVersion()]).toEqual([130, [], undefined]);
+  });
+
+  it('makes a newer save and another command wait', async () => {
+    const { parent, spawn, save, waitForLog, readLog, readVersion } = createProject(untilReleased);
+    const watch = spawn('deploy', '--watch');
+    onTestFinished(async () => void (watch.child.kill('SIGINT') && (await watch.ended)));
+    await waitForLog('1');
+    save({ V: '2' });
+    const other = spawn('deploy');
+    await new Promise((resolve) =>
+      other.child.stderr!.on('data', (text) => `${text}`.includes('waits for another command') && resolve(0)),
+    );
+    other.child.kill('SIGINT');
+    await other.ended;
+    writeFileSync(join(parent, 'released'), '');
+    await until(readVersion, (version) => version === '2');
+    expect(await readLog()).toBe('1 end 2 end');
+  });
+});
+
+it("job run --app has the app's variables, but needs consent for an outside database, and refuses a target", async () => {
+  const { id, write, save, deploy, spawn } = createProject();
+  write('devcluster.yml', { prepare: [] });
+  save({ W: '{{secret.WORD}}', DB_HOST: 'db.invalid' });
+  await deploy();
+  const runJob = (...flags: string[]) =>
+    spawn('job', 'run', '--app', id, '--json', ...flags, '--', 'sh', '-c', 'echo $W $DB_HOST $PORT0');
+  expect((await runJob().ended).stdout).toContain('OUTSIDE_DATABASE');
+  expect(await runJob('--yes').json()).toMatchObject({ stdout: 'tulips-in-march db.invalid\n' });
+  expect(await runJob('--env', 'DB_HOST=localhost').json()).toMatchObject({ stdout: 'tulips-in-march localhost\n' });
+  expect((await runJob('--yes', '--target', marathon).ended).code).toBe(2);
+});
+
+it('parallel starts files at once, but an app only after its dependencies', async () => {
+  const { id, parent, write, spawn } = createProject();
+  // Each of the two only gets healthy once the other one runs.
+  const waitFor = (own: string, other: string) => ({
+    healthChecks: checkWith(`cd ${parent}; touch ${own}; test -e ${other}`),
+  });
+  write('last.json', defineApp(`${id}-last`, { dependencies: [`${id}-a`] }));
+  write('a.json', defineApp(`${id}-a`, waitFor('a', 'b')));
+  write('b.json', { id, apps: [defineApp('b', waitFor('b', 'a'))] });
+  const prepare = [{ app: `${id}-last`, run: 'cp ../b ../prepared' }];
+  write('devcluster.yml', { ...settings, parallel: true, prepare, apps: ['last.json', 'a.json', 'b.json'] });
+  await spawn('up', '--json').json();
+  expect(existsSync(join(parent, 'prepared'))).toBe(true);
+});
