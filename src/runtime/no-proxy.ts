@@ -1,5 +1,8 @@
 import type { Endpoints } from '../plan/types.ts';
 
+/** The URLs of apps have these hosts: those of `run`, and those of the console and the load balancer. */
+const appHosts = ['127.0.0.1', '.localhost'];
+
 /**
  * If a proxy is set, this returns `no_proxy` and `NO_PROXY` with the cluster's hosts added, so that requests to the
  * cluster bypass the proxy. Both variables get the whole list: curl and Python prefer the first, and Go the second.
@@ -16,7 +19,7 @@ export function buildNoProxyVariables(
     .flat()
     .flatMap((url) => (URL.canParse(url) ? new URL(url).hostname : []));
   // Some clients, such as axios, match the names below a domain only if its entry begins with a dot.
-  const hosts = new Set([...existingEntries, ...addresses, ...publishedHosts, domain, `.${domain}`]);
+  const hosts = new Set([...existingEntries, ...addresses, ...publishedHosts, domain, `.${domain}`, ...appHosts]);
   // `*` stands for all hosts, but curl only understands it as the sole entry.
   const list = hosts.has('*') ? '*' : [...hosts].filter(Boolean).join(',');
   return { no_proxy: list, NO_PROXY: list };

@@ -3,6 +3,8 @@ import { basename } from 'node:path';
 import type { OpenCluster } from '../../cluster/context.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { checkClusterName } from '../../config/names.ts';
+import { createAppForwarder } from '../../operations/app-urls/forwarder.ts';
+import { openUrlVariables } from '../../operations/app-urls/variables.ts';
 import { fetchEntryVariables } from '../../operations/environment.ts';
 import { saveFailure } from '../../operations/reports/failure.ts';
 import { removeReports } from '../../operations/reports/folders.ts';
@@ -58,11 +60,17 @@ async function runWithCluster(context: RunContext): Promise<number> {
   const loaded = await readConfiguration(context, { ...settingValues('run', options), name, samples: false });
   if (loaded.warning) context.progress.warn(loaded.warning);
   const cluster = await startTemporaryCluster(context, withTestDefaults(loaded), loaded.config.apps);
+  const warn = (text: string) => progress.warn(text);
+  const forwarder = createAppForwarder(cluster, warn);
   let code: number | undefined;
   try {
     await deployFirstApps(context, cluster, loaded.config.apps);
     const hasApps = loaded.config.apps.length + loaded.config.catalog.length > 0;
-    const variables = { ...(hasApps && (await fetchEntryVariables(cluster.record.plan))), ...cluster.environment };
+    const variables = {
+      ...(hasApps && (await fetchEntryVariables(cluster.record.plan))),
+      ...cluster.environment,
+      ...(loaded.config.apps.length > 0 && (await openUrlVariables(cluster.record.plan, forwarder, warn))),
+    };
     const assignments = Object.entries(variables).map(([key, value]) => `${key}=${value}`);
     progress.note(`ready: ${assignments.join(' ')}`);
     const hasCommand = context.arguments.command.length > 0;
@@ -70,6 +78,7 @@ async function runWithCluster(context: RunContext): Promise<number> {
     code = hasCommand ? await executeTests(context, cluster, variables) : exitCodes.ok;
     return code;
   } finally {
+    forwarder.close();
     await (code === exitCodes.ok ? cluster.remove() : cluster.remove().catch(warnNotRemoved(context, name)));
   }
 }

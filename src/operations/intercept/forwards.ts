@@ -6,11 +6,10 @@ import { findPortsOfHost, formatAddress, type HostAndPort, replaceAddresses } fr
 import { isForwarded, lookUpName } from '../../cluster/dns/look-up.ts';
 import type { PlannedRecord } from '../../cluster/state/record.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
-import { canIdentifyPeers } from '../../runtime/process/access.ts';
 import { messageOf } from '../../support/errors.ts';
-import { createNetwork, type Network } from '../../support/net/network.ts';
-import { createSocketLookup } from '../../support/net/socket-lookup.ts';
+import type { Network } from '../../support/net/network.ts';
 import { spliceSockets } from '../../support/net/splice.ts';
+import { createOwnerNetwork } from '../owner-network.ts';
 import { dialThroughLeader, type Session, trackSocket } from './session.ts';
 
 interface Forwarder {
@@ -51,15 +50,6 @@ function isInCluster({ plan }: PlannedRecord, host: string): boolean {
   if (isIPv4(host))
     return plan.runtime === 'docker' && plan.nodes.some(({ allocation }) => allocation.address === host);
   return !isForwarded(plan, host);
-}
-
-function createOwnerNetwork(): Network {
-  if (!canIdentifyPeers()) return createNetwork();
-  const lookUpSocket = createSocketLookup();
-  return createNetwork(undefined, async (local, remote) => {
-    const owner = await lookUpSocket(local, remote);
-    return owner !== undefined && owner.inode !== 0 && (owner.uid === 0 || owner.uid === process.getuid?.());
-  });
 }
 
 /** @returns the local address */

@@ -16,9 +16,11 @@ import { findNearestExisting, hasAccess } from '../../support/files/file-io.ts';
 import { noProgress } from '../../support/logging/progress.ts';
 import type { Variables } from '../../support/processes/variables.ts';
 import type { OperationContext } from '../context.ts';
+import { clusterValuesOf } from '../definitions/cluster-values.ts';
 import { createClusterDestination } from '../destination.ts';
 import { configuredTimeout, storeLoadedSecrets } from '../up.ts';
 import { acquireReaper, currentOwner } from './reaper.ts';
+import { warnOfSharedMounts } from './shared-mounts.ts';
 
 /** A temporary cluster that is ready. */
 export interface TemporaryCluster extends UpResult {
@@ -105,9 +107,12 @@ export async function deployFirstApps(
     containers: plan.runtime !== 'process',
     lenient: true,
   });
+  const destination = createClusterDestination(context, cluster);
+  const definitions = await project.definitionsFor(clusterValuesOf(destination));
+  if (configFile) await warnOfSharedMounts(context, plan.name, definitions);
   const isFromObjects = apps.every((app) => typeof app !== 'string');
   const options = { ...configuredTimeout(config), ...testDeployOptions, together: true, isFromObjects };
-  await deployProject(context, createClusterDestination(context, cluster), project, options);
+  await deployProject(context, destination, project, options);
 }
 
 /**

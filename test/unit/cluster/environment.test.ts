@@ -6,7 +6,7 @@ const cluster = {
   endpoints: { zookeeper: '127.9.0.1:2181', marathon: ['http://127.0.0.1:8080'] } as never,
   domain: 'mesos',
 };
-const hosts = '127.9.0.1,127.9.0.2,127.0.0.1,mesos,.mesos';
+const hosts = '127.9.0.1,127.9.0.2,127.0.0.1,mesos,.mesos,.localhost';
 
 it.each([
   ['no proxy', {}, undefined],

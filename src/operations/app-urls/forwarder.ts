@@ -1,0 +1,146 @@
+// Gives apps loopback ports in this process, which lead to whichever of their tasks runs.
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { requestAnyInstance } from '../../clients/http.ts';
+import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
+import type { OpenCluster } from '../../cluster/context.ts';
+import { taskHost } from '../../plan/task-address.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { showKillingParameter } from '../../protocols/marathon/killing.ts';
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { untilAborted } from '../../support/async/promises.ts';
+import { retry } from '../../support/async/retry.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { fallBackTo } from '../../support/ignored-errors.ts';
+import type { Network } from '../../support/net/network.ts';
+import { spliceSockets } from '../../support/net/splice.ts';
+import { createOwnerNetwork } from '../owner-network.ts';
+import { type Backend, hasTcpHostPort, listBackends, type Workload } from './backends.ts';
+
+export interface AppForwarder {
+  /**
+   * Returns the URL of an app or pod, which is the same for each call.
+   * @throws DevclusterError notFound / NO_ADDRESS
+   */
+  open(workload: Workload): Promise<string>;
+  /** Closes all ports and connections. */
+  close(): void;
+}
+
+interface ForwarderState {
+  cluster: OpenCluster;
+  network: Network;
+  clients: Set<Socket>;
+  servers: Set<Server>;
+  closed: AbortSignal;
+  warn(text: string): void;
+}
+
+/** A connection waits this long for a task that accepts it, such as the replacement of a killed one. */
+const taskTimeoutMs = 10_000;
+/** This limits each lookup of tasks, and each attempt to connect to one. */
+const attemptTimeoutMs = 2_000;
+
+/** @param warn receives the reason for which a connection is reset */
+export function createAppForwarder(cluster: OpenCluster, warn: (text: string) => void): AppForwarder {
+  const closing = new AbortController();
+  const state: ForwarderState = {
+    cluster,
+    warn,
+    network: createOwnerNetwork(),
+    clients: new Set(),
+    servers: new Set(),
+    closed: closing.signal,
+  };
+  const urls = new Map<string, Promise<string>>();
+  return {
+    async open(workload) {
+      const { id } = workload;
+      if (!hasTcpHostPort(workload))
+        throw new DevclusterError('notFound', 'NO_ADDRESS', `${id} has no TCP port on its node`, {
+          hint: 'Give it an item in `portDefinitions`, or `"hostPort": 0` in a port mapping or an endpoint.',
+        });
+      if (!urls.has(id)) urls.set(id, listen(state, workload));
+      return urls.get(id)!;
+    },
+    close() {
+      closing.abort();
+      for (const server of state.servers) server.close();
+      for (const client of state.clients) client.destroy();
+      state.network.close();
+    },
+  };
+}
+
+async function listen(state: ForwarderState, workload: Workload): Promise<string> {
+  const { network, clients, servers, closed } = state;
+  const findBackends = createBackendLookup(state.cluster, workload);
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
+    const disconnected = new AbortController();
+    const { signal } = disconnected;
+    clients.add(client);
+    client.unref().once('close', () => {
+      clients.delete(client);
+      disconnected.abort();
+    });
+    const connect = async () => connectToFirst(state, await findBackends());
+    const upstream = retry(connect, { timeoutMs: taskTimeoutMs, maxDelayMs: 250, signal });
+    upstream.catch((error) => signal.aborted || state.warn(`${workload.id} can't be reached: ${messageOf(error)}`));
+    void spliceSockets(client, upstream);
+  });
+  await network.listen(server, { host: '127.0.0.1', port: 0 });
+  // A program that never stops its cluster must still be able to end.
+  servers.add(server.unref().on('error', () => {}));
+  if (closed.aborted) server.close();
+  closed.throwIfAborted();
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+async function connectToFirst(
+  { cluster, network, closed }: ForwarderState,
+  backends: readonly Backend[],
+): Promise<Socket> {
+  let failure: unknown = new Error('no task runs');
+  for (const { host, port } of backends) {
+    closed.throwIfAborted();
+    const socket = network.connect(port, taskHost(cluster.record.plan, host), { allowHalfOpen: true });
+    try {
+      await once(socket, 'connect', { signal: AbortSignal.timeout(attemptTimeoutMs) });
+      return socket.unref();
+    } catch (error) {
+      socket.destroy();
+      failure = error;
+    }
+  }
+  throw failure;
+}
+
+/** Simultaneous connections share a lookup. Tasks outlive Marathon, so the last result serves while it doesn't respond. */
+function createBackendLookup({ record: { plan }, runtime }: OpenCluster, workload: Workload): () => Promise<Backend[]> {
+  let backends = listBackends(workload);
+  let pending: Promise<Backend[]> | undefined;
+  const awaitOr = <T>(request: Promise<T>, fallback: T) =>
+    untilAborted(request, AbortSignal.timeout(attemptTimeoutMs)).catch(fallBackTo(fallback));
+  const lookUp = async () => {
+    backends = await awaitOr(fetchBackends(plan, workload), backends);
+    if (backends.length < 2 || plan.nodes.length < 2) return backends;
+    // Marathon still lists the tasks of a lost node, whose ports may accept connections without ever responding.
+    const liveIds = await awaitOr(fetchLiveTaskIds({ plan, runtime }), new Set<string>());
+    return [...backends].sort((a, b) => Number(liveIds.has(b.taskId)) - Number(liveIds.has(a.taskId)));
+  };
+  return () =>
+    (pending ??= lookUp().finally(() => {
+      pending = undefined;
+    }));
+}
+
+async function fetchBackends(plan: ClusterPlan, workload: Workload): Promise<Backend[]> {
+  const path = 'spec' in workload ? `/v2/pods${workload.id}::status` : `/v2/apps${workload.id}`;
+  const endpoint = { urls: plan.endpoints.marathon, timeoutMs: attemptTimeoutMs };
+  const { status, body } = await requestAnyInstance('Marathon', endpoint, `${path}?${showKillingParameter}`);
+  if (status === 404) return [];
+  if (status !== 200) throw new Error(`Marathon responds with ${status}`);
+  const response = JSON.parse(body.toString('utf8')) as { app: AppInfo } | PodStatus;
+  return listBackends('app' in response ? response.app : response);
+}

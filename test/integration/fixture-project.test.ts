@@ -1,0 +1,105 @@
+// A project's devcluster.yml as the fixture of its tests, in the library and under `run`.
+import { execFile } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Cluster, startCluster } from '../../src/fixture/index.ts';
+import { skipped } from '../support/skipped.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
+
+const server = `require('http').createServer((_, r) => r.setHeader('connection', 'close').end(process.env.TEXT)).listen(process.env.PORT0 ?? process.env.ENDPOINT_HTTP, process.env.HOST)`;
+const cmd = `exec ${process.execPath} -e "${server}"`;
+const webApp = (id: string, text: string) => ({ id, cmd, cpus: 0.1, mem: 64, env: { TEXT: text } });
+const fetchText = async (url: string) => (await fetch(url)).text();
+
+let workspace: Workspace;
+beforeAll(async () => {
+  workspace = await createWorkspace();
+});
+afterAll(() => workspace.close());
+
+async function writeProject(name: string, apps: object[], settings: object = {}): Promise<string> {
+  const file = join(workspace.folder, `${name}.yml`);
+  await writeFile(join(workspace.folder, `${name}.json`), JSON.stringify(apps));
+  await writeFile(file, JSON.stringify({ name: 'shop', nodes: 1, apps: [`${name}.json`], ...settings }));
+  return file;
+}
+
+describe('a cluster from a configuration file', () => {
+  let cluster: Cluster;
+  let url: string;
+  const mountingApp = (id: string, path: string, mode: string) => ({
+    id,
+    cmd: 'sleep 1000',
+    instances: 0,
+    portDefinitions: [],
+    container: { type: 'MESOS', volumes: [{ containerPath: 'data', hostPath: join(workspace.folder, path), mode }] },
+  });
+  beforeAll(async () => {
+    const apps = [webApp('/web', '{{FIRST}} {{SECOND}}'), mountingApp('/db', 'data', 'RW')];
+    const config = await writeProject('shop', apps, { variables: { FIRST: 'file', SECOND: 'file' } });
+    cluster = await startCluster({ config, stateHome: workspace.stateHome, variables: { SECOND: 'option' } });
+    url = await cluster.url('/web');
+  });
+  afterAll(() => cluster.stop());
+
+  it("ignores the file's name, and lets options override its settings", async () => {
+    expect([cluster.name, cluster.nodes.length]).toEqual([expect.stringMatching(/^test-/), 1]);
+    expect(await fetchText(url)).toBe('file option');
+  });
+
+  it("keeps an app's URL through a deployment and a reset", async () => {
+    await cluster.deploy(webApp('/web', 'changed'));
+    expect(await fetchText(url)).toBe('changed');
+    await cluster.reset();
+    expect([await cluster.url('web'), await fetchText(url)]).toEqual([url, 'file option']);
+  });
+
+  it("has a URL for a pod, whose removal by a reset leaves the project's tasks running", async () => {
+    const tasks = await cluster.marathon.tasks();
+    const container = {
+      name: 'web',
+      resources: { cpus: 0.1, mem: 64 },
+      exec: { command: { shell: cmd } },
+      endpoints: [{ name: 'http', hostPort: 0 }],
+    };
+    await cluster.deploy({ id: '/pod', environment: { TEXT: 'pod' }, containers: [container] });
+    expect(await fetchText(await cluster.url('/pod'))).toBe('pod');
+    await cluster.reset();
+    expect(await cluster.marathon.tasks()).toMatchObject(tasks.map(({ id }) => ({ id })));
+  });
+
+  it('has no URL for an unknown app, or one without a port', async () => {
+    await expect(cluster.url('/other')).rejects.toMatchObject({ code: 'MARATHON_NOT_FOUND' });
+    await expect(cluster.url('/db')).rejects.toMatchObject({ code: 'NO_ADDRESS' });
+  });
+
+  it.skipIf(skipped(process.getuid?.() === 0, "another user's request", 'needs root'))(
+    "resets other users' connections to a URL",
+    async () => {
+      const request = promisify(execFile)('curl', ['-sS', '--noproxy', '*', url], { uid: 65534, cwd: '/' });
+      await expect(request).rejects.toThrow(/reset/);
+    },
+  );
+
+  it("gives run's command the URLs, and warns of a shared variable and a shared mount", async () => {
+    const config = await writeProject('beside', [
+      webApp('/shop/web', 'second'),
+      webApp('/shop-web', 'first'),
+      mountingApp('/writer', 'data/rows', 'RW'),
+      mountingApp('/reader', 'data', 'RO'),
+      mountingApp('/neighbour', 'data2', 'RW'),
+    ]);
+    const script = 'fetch(process.env.DEVCLUSTER_URL_SHOP_WEB).then((r) => r.text()).then(console.log)';
+    const { stdout, stderr } = await workspace.spawn('run', '--config', config, '--', process.execPath, '-e', script);
+    expect(stdout, stderr).toBe('first\n');
+    expect(stderr).toContain('/shop-web and /shop/web both have the variable DEVCLUSTER_URL_SHOP_WEB');
+    expect(stderr.match(/\S+(?= can write to .* and \/db of the running cluster)/g)).toEqual(['/writer']);
+  });
+
+  it('closes the URLs when it is stopped', async () => {
+    await cluster.stop();
+    await expect(fetch(url)).rejects.toMatchObject({ cause: { code: 'ECONNREFUSED' } });
+  });
+});
