@@ -31,6 +31,7 @@ export const runBlocks = {
   firstApp: ['README.md', '"id": "/my-app"'],
   firstCommands: ['README.md', 'deploy my-app.json'],
   library: ['README.md', 'startCluster'],
+  stackTest: ['README.md', 'useCluster'],
   debugger: ['docs/apps.md', '--inspect'],
   trash: ['docs/data.md', 'trash restore'],
   setSecrets: ['docs/apps.md', 'secret set'],

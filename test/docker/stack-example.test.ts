@@ -1,0 +1,113 @@
+// Runs examples/stack with a real PostgreSQL: by `up`, from vitest, and with pytest under `run`.
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { block } from '../support/manual.ts';
+import { skipped } from '../support/skipped.ts';
+import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluster.ts';
+import { makePostgresImage, postgresStandInVersion, postgresVersion } from './guide-images.ts';
+import { engineAnswers, testEngine } from './test-engine.ts';
+
+const title = 'examples/stack';
+const root = join(import.meta.dirname, '../..');
+const driver = join(root, 'test/runners/node_modules/postgres');
+const pytest = ['pytest', 'pytest-3'].find((program) => spawnSync(program, ['--version']).status === 0);
+const none =
+  skipped(await engineAnswers(), title, 'no Docker engine answers') ||
+  skipped(postgresVersion !== undefined && pytest !== undefined, title, 'install postgresql and pytest') ||
+  skipped(existsSync(driver), title, 'run `npm install --prefix test/runners`');
+
+const docker = (...args: string[]) => `${execFileSync('docker', args)}`.split('\n').filter(Boolean);
+
+describe.skipIf(none)(title, { timeout: 300_000 }, () => {
+  let workspace: DockerWorkspace;
+  let baseImage: string;
+
+  /** Tests download nothing, so the copy has stand-ins for its images and its driver. */
+  function copyExample(name: string) {
+    const folder = join(workspace.folder, name);
+    const context = `${workspace.cluster}-web`;
+    const edit = (file: string, from: string, to: string) =>
+      writeFileSync(join(folder, file), readFileSync(join(folder, file), 'utf8').replace(from, to));
+    cpSync(join(root, title), folder, { recursive: true, filter: (path) => !path.endsWith('node_modules') });
+    cpSync(driver, join(folder, 'web/node_modules/postgres'), { recursive: true });
+    edit('web/Dockerfile', 'node:22-alpine', baseImage);
+    edit('web/Dockerfile', 'RUN npm install', 'COPY node_modules node_modules');
+    edit('devcluster.yml', '[postgres]', `[{ entry: postgres, options: { version: ${postgresStandInVersion} } }]`);
+    // The image is named after its context, by which it is removed in the end.
+    symlinkSync('web', join(folder, context));
+    edit('devcluster.yml', 'context: web', `context: ${context}`);
+    mkdirSync(join(folder, 'node_modules'));
+    symlinkSync(root, join(folder, 'node_modules/devcluster'));
+    symlinkSync(join(root, 'node_modules/vitest'), join(folder, 'node_modules/vitest'));
+    return { ...workspace.with({ folder }), folder };
+  }
+
+  /** Lists the containers, networks and volumes of this test's temporary clusters. */
+  function listLeftovers(): string[] {
+    const format = '--format={{.Label "devcluster.folder"}}';
+    const folders = [
+      docker('ps', '--all', format),
+      docker('network', 'ls', format),
+      docker('volume', 'ls', format),
+    ].flat();
+    return folders.filter((each) => each.startsWith(workspace.stateHome) && !each.endsWith(workspace.cluster));
+  }
+
+  beforeAll(async () => {
+    workspace = await createDockerWorkspace();
+    baseImage = await nodeImage(workspace);
+    await makePostgresImage(testEngine);
+  });
+  afterAll(async () => {
+    await workspace?.close();
+    const images = docker('images', '--format={{.Repository}}:{{.Tag}}', `devcluster/${workspace.cluster}-web`);
+    if (images.length > 0) docker('rmi', ...images);
+  });
+
+  it("serves `up`, and README's test and pytest at once beside it, each with its own rows", async () => {
+    const { folder, spawn } = copyExample('sound');
+    await spawn('up', '--json').json();
+    expect(readFileSync(join(folder, 'notes.test.js'), 'utf8').trim()).toBe(block('stackTest').trim());
+    const script =
+      "const sql = require('postgres')(process.env.DATABASE_URL); sql`table notes`.then(({ count }) => (console.log(count), sql.end()))";
+    const countRows = ['node', '-e', script];
+    const call = `cluster.run(${JSON.stringify(countRows)}, { app: '/web' })`;
+    appendFileSync(
+      join(folder, 'notes.test.js'),
+      `test('a job', async () => expect(await ${call}).toEqual({ exitCode: 0, stdout: '1\\n', stderr: '' }), 60_000);`,
+    );
+    const env = { ...workspace.environment, NO_COLOR: '1' };
+    const [vitest, python] = await Promise.all([
+      promisify(execFile)(process.execPath, ['node_modules/vitest/vitest.mjs', 'run'], { cwd: folder, env }),
+      spawn('run', '--', pytest!).ended,
+    ]);
+    expect(vitest.stdout).toContain('2 passed');
+    expect(python.stdout, python.stderr).toContain('1 passed');
+    expect(await spawn('job', 'run', '--app', '/web', '--json', '--', ...countRows).json()).toMatchObject({
+      stdout: '0\n',
+    });
+    expect(listLeftovers()).toEqual([]);
+  });
+
+  it('leaves nothing behind after a failed migration, or Ctrl-C during one', async () => {
+    const [failing, slow] = [copyExample('failing'), copyExample('slow')];
+    appendFileSync(join(failing.folder, 'web/migrate.js'), 'await postgres(process.env.DATABASE_URL)`table nothing`;');
+    appendFileSync(join(slow.folder, 'web/migrate.js'), 'setInterval(() => {}, 1000);');
+    const name = `${workspace.cluster}-slow`;
+    const [failed, interrupted] = [failing.spawn('run', '--', 'true'), slow.spawn('-c', name, 'run', '--', 'true')];
+    const listCommands = async () => docker('ps', '--no-trunc', `--filter=label=devcluster.cluster=${name}`).join();
+    await expect.poll(listCommands, { timeout: 200_000, interval: 500 }).toContain('migrate.js');
+    expect(listLeftovers()).not.toEqual([]);
+    interrupted.child.kill('SIGINT');
+    expect(await failed.ended).toMatchObject({
+      code: 7,
+      stderr: expect.stringContaining('relation "nothing" does not exist'),
+    });
+    expect((await interrupted.ended).code).toBe(130);
+    expect(listLeftovers()).toEqual([]);
+    expect(await listCommands()).not.toContain(name);
+  });
+});
