@@ -72,8 +72,8 @@ describe.skipIf(none)(title, { timeout: 300_000 }, () => {
     await spawn('up', '--json').json();
     expect(readFileSync(join(folder, 'notes.test.js'), 'utf8').trim()).toBe(block('stackTest').trim());
     const script =
-      "const sql = require('postgres')(process.env.DATABASE_URL); sql`table notes`.then(({ count }) => (console.log(count), sql.end()))";
-    const countRows = ['node', '-e', script];
+      "import postgres from 'postgres'; console.log((await postgres(process.env.DATABASE_URL)`table notes`).count); process.exit()";
+    const countRows = ['node', '--input-type=module', '-e', script];
     const call = `cluster.run(${JSON.stringify(countRows)}, { app: '/web' })`;
     appendFileSync(
       join(folder, 'notes.test.js'),
