@@ -5,6 +5,7 @@ import type { Runtime } from '../runtime/types.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { Progress } from '../support/logging/progress.ts';
+import { excludeUnreachableDocker } from './docker-reachability.ts';
 import { probe } from './readiness/probes.ts';
 import { createRecordStore, isPlanned, type PlannedRecord, type RecordStore } from './state/record.ts';
 
@@ -15,8 +16,11 @@ export interface ClusterContext {
   /** Aborted when the user interrupts the command. */
   signal: AbortSignal;
   runtime(kind: RuntimeKind): Promise<Runtime>;
-  /** Detects the Docker engine, once per command. Resolves with undefined for the runtime `process`. */
-  detectDocker(config: Pick<ClusterConfig, 'runtime'>): Promise<DockerDetection | undefined>;
+  /**
+   * Detects the Docker engine, once per command. Resolves with undefined for the runtime `process`. Given a cluster's
+   * whole configuration, Docker is only available if that cluster could be reached.
+   */
+  detectDocker(config: ClusterConfig | Pick<ClusterConfig, 'runtime'>): Promise<DockerDetection | undefined>;
   /** Checks whether a service is ready. */
   probe: typeof probe;
 }
@@ -28,15 +32,20 @@ export function createClusterContext(options: {
 }): ClusterContext {
   const runtimes = new Map<RuntimeKind, Promise<Runtime>>();
   let detection: Promise<DockerDetection> | undefined;
+  const records = createRecordStore(options.env);
   return {
-    records: createRecordStore(options.env),
+    records,
     progress: options.progress,
     signal: options.signal,
     probe,
-    async detectDocker({ runtime }) {
+    async detectDocker(config) {
+      const { runtime } = config;
       if (runtime === 'process') return undefined;
       detection ??= detectDocker(options.env, { runtime, progress: options.progress, signal: options.signal });
-      return detection;
+      const docker = await detection;
+      if (!('name' in config)) return docker;
+      const record = await records.read(config.name);
+      return excludeUnreachableDocker(docker, { network: config.network, existingRuntime: record?.runtime });
     },
     runtime(kind) {
       const runtime = runtimes.get(kind) ?? createRuntime(kind, options);

@@ -8,6 +8,9 @@ import { uninstallResolver } from './dns/system-resolver.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type ClusterRecord } from './state/record.ts';
 
+/** The apps of a temporary cluster get this time in all to exit, so that they can write their coverage. */
+const temporaryGraceMs = 2_000;
+
 export interface DownOptions {
   keepData: boolean;
   /** Whether to wait for another command that is changing the cluster. */
@@ -55,7 +58,8 @@ async function removeCluster(
   options: DownOptions,
 ): Promise<void> {
   const { records } = context;
-  if (record) await (await context.runtime(record.runtime)).remove(name, options);
+  const graceMs = record?.owner && temporaryGraceMs;
+  if (record) await (await context.runtime(record.runtime)).remove(name, { keepData: options.keepData, graceMs });
   else await removeEverywhere(context, name, options.keepData);
   await removeTree(records.paths.cluster(name).interceptDir);
   if (!options.keepData) await records.remove(name);

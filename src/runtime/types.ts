@@ -238,9 +238,9 @@ export interface Runtime {
   watch(plan: ClusterPlan, onEvent: (event: UnitEvent) => void, signal: AbortSignal): void;
   /**
    * Removes everything of a cluster: units, tasks, ports and reservations. With `keepData`, the data stays, and the
-   * ports and addresses remain reserved.
+   * ports and addresses remain reserved. With `graceMs`, tasks first get SIGTERM, and that time in all to exit.
    */
-  remove(cluster: string, options: { keepData: boolean }): Promise<void>;
+  remove(cluster: string, options: { keepData: boolean; graceMs?: number | undefined }): Promise<void>;
   /**
    * Finds the clusters of this user's state folder that have any parts in this runtime, without using their records.
    */

@@ -5,6 +5,7 @@
 #   docker run --rm --init -p 8080:8080 -p 5050:5050 -p 2181:2181 devcluster
 #
 # It is healthy when Marathon leads, and its log says then `ready: MARATHON_URL=…`. SIGTERM shuts it down gracefully.
+# Each start creates an empty cluster, also after `docker kill`.
 ARG BASE=node:22-slim
 FROM ${BASE}
 COPY package.json LICENSE /opt/devcluster/

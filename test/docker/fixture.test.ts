@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { cp, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,8 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../src/fixture/index.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluster.ts';
-import { engineAnswers, testEngine } from './test-engine.ts';
+import { engineAnswers, socketPath, testEngine } from './test-engine.ts';
+import { makeTinyImage, tinyImage } from './tiny-image.ts';
 
 const run = promisify(execFile);
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
@@ -41,7 +42,9 @@ describe.skipIf(none)('a throw-away cluster in Docker', () => {
     await vi.waitFor(async () => expect(await records()).toEqual([]), { timeout: 60_000, interval: 50 });
   });
 
-  it('can be reset, and its clock can be advanced', async () => {
+  it('can be reset, advances its clock, and ends its apps with SIGTERM', async () => {
+    const output = join(workspace.folder, 'output');
+    await Promise.all([mkdir(output), makeTinyImage(testEngine)]);
     const cluster: Cluster = await startCluster({
       runtime: 'docker',
       nodes: [{ ports: 4 }],
@@ -56,9 +59,36 @@ describe.skipIf(none)('a throw-away cluster in Docker', () => {
       await cluster.deploy(job);
       const { tasksRunning, tasks } = await cluster.waitFor('job');
       expect([tasksRunning, tasks?.[0]?.node]).toEqual([1, 'node-1']);
+      await cluster.deploy({
+        ...job,
+        id: 'writer',
+        cmd: "trap ': >/output/ended; exit' TERM; : >/output/started; sleep 1000 & wait",
+        container: {
+          type: 'DOCKER',
+          docker: { image: tinyImage },
+          volumes: [{ hostPath: output, containerPath: '/output', mode: 'RW' }],
+        },
+      });
+      await expect.poll(() => readdir(output), { timeout: 60_000 }).toEqual(['started']);
     } finally {
       await cluster.stop();
     }
+    expect(await readdir(output)).toContain('ended');
+  });
+});
+
+describe.skipIf(noClient)("a job's container with Docker's socket", () => {
+  it('is told by up and doctor that it needs the host network', async () => {
+    const mounts = ['-v', `${socketPath}:/var/run/docker.sock`, '-v', `${packageFolder}:/package:ro`];
+    const app = JSON.stringify({ id: 'web', container: { type: 'DOCKER', docker: { image: tinyImage } } });
+    const script = `dc() { node /package/bin/devcluster.js "$@" -c ${workspace.cluster} --json; }
+      cd /tmp; dc up --runtime docker --timeout 5; dc doctor
+      echo '${app}' >web.json; echo 'apps: [web.json]' >devcluster.yml; dc up --timeout 5; dc down --yes`;
+    const image = await nodeImage(workspace);
+    const { stdout } = await run('docker', ['run', '--rm', ...mounts, '--entrypoint', 'sh', image, '-c', script]);
+    expect(stdout).toContain('DOCKER_PORTS_UNREACHABLE');
+    expect(stdout).toContain('without --network host; clusters run as local processes here');
+    expect(stdout).toMatch(/NO_CONTAINERS.*Start this container with --network host/s);
   });
 });
 
@@ -75,7 +105,7 @@ describe.skipIf(noClient)('the image for teams without Node.js', () => {
     await rm(context, { recursive: true, force: true });
   });
 
-  it('is built from the package, reports when it is ready, is healthy, works, and stops in order', async () => {
+  it('is built from the package, reports when it is ready, is healthy, works, starts again after a kill, and stops in order', async () => {
     context = await mkdtemp(join(tmpdir(), 'ci-image-'));
     for (const part of ['bin', 'dist', 'templates', 'package.json', 'LICENSE'])
       await cp(join(packageFolder, part), join(context, part), { recursive: true });
@@ -100,6 +130,9 @@ describe.skipIf(noClient)('the image for teams without Node.js', () => {
     expect(`${stdout}${stderr}`).toMatch(/^ready: DEVCLUSTER_NAME=ci .*\bMARATHON_URL=http:\/\/[\d.]+:8080 /m);
     const url = `http://${(await inspect()).NetworkSettings.Networks[name]?.IPAddress}:8080/v2/info`;
     expect(await (await fetch(url)).json()).toMatchObject({ name: 'marathon' });
+    for (const action of ['kill', 'wait', 'start']) await run('docker', [action, name]);
+    const readLog = async () => (await run('docker', ['logs', name])).stderr;
+    await expect.poll(readLog, { timeout: 60_000, interval: 200 }).toMatch(/Removed the cluster 'ci'.*^ready: /ms);
     await run('docker', ['stop', '-t', '30', name]);
     expect((await inspect()).State.ExitCode).toBe(0);
   });

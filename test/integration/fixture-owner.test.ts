@@ -5,6 +5,7 @@ import { cp, mkdir, readdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { startCluster } from '../../src/fixture/index.ts';
 import { readStat } from '../../src/support/processes/process.ts';
 import { createWorkspace, processesNaming, type Workspace } from './workspace.ts';
 
@@ -188,4 +189,16 @@ it('a user without a home has the files of test clusters in the folder for tempo
   const { code, stdout, stderr } = await plain.with({ env: homeless }).spawn(...command);
   expect([code, stdout.startsWith(plain.folder)], stderr).toEqual([0, true]);
   await plain.close();
+});
+
+it('sends SIGTERM to the apps of a temporary cluster, and kills those that go on', async () => {
+  const [started, signalled] = [join(workspace.folder, 'started'), join(workspace.folder, 'signalled')];
+  const cmd = `trap ': >${signalled}' TERM; : >${started}; while :; do sleep 1000 & wait; done`;
+  const apps = [{ id: 'writer', cmd, cpus: 0.1, mem: 16 }];
+  const cluster = await startCluster({ nodes: 1, stateHome: workspace.stateHome, apps });
+  onTestFinished(() => cluster.stop());
+  await expect.poll(() => existsSync(started), { timeout: 60_000 }).toBe(true);
+  await cluster.stop();
+  expect(existsSync(signalled)).toBe(true);
+  await untilNothingIsLeft();
 });

@@ -6,7 +6,7 @@ import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { ClusterContext } from '../context.ts';
 import { down } from '../down.ts';
 import { withClusterLock } from '../state/lock.ts';
-import { isOwnerAlive } from '../state/owner.ts';
+import { probeOwner } from '../state/owner.ts';
 
 /** A cluster that nobody uses any more. */
 export interface OrphanedCluster {
@@ -89,7 +89,9 @@ async function findOrphanReason(context: ClusterContext, name: string): Promise<
   try {
     const record = await context.records.read(name);
     if (!record) return { why: `it has a folder, but no record${repairHint(name)}` };
-    if (record.owner && !isOwnerAlive(record.owner)) return { why: 'the test that created it has ended' };
+    const { folder } = context.records.paths.cluster(name);
+    if (record.owner && (await probeOwner(record.owner, folder)) !== 'alive')
+      return { why: 'the test that created it has ended' };
     if (record.phase !== 'creating') return undefined;
     // The `up` didn't finish, but the nodes may have started anyway, and been used since.
     const keepData = record.hasData === true || (await hasPersistentVolumes(context, name));

@@ -3,7 +3,7 @@ import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { removeAbandonedTickets } from '../../support/files/lock.ts';
 import type { ClusterContext } from '../context.ts';
 import { down } from '../down.ts';
-import { type ClusterOwner, isOwnerAlive } from '../state/owner.ts';
+import { type ClusterOwner, probeOwner } from '../state/owner.ts';
 
 export interface PrunedClusters {
   removed: string[];
@@ -17,7 +17,7 @@ export interface PrunedClusters {
  */
 export async function pruneTemporaryClusters(
   context: ClusterContext,
-  isAbandoned: (owner: ClusterOwner) => boolean = (owner) => !isOwnerAlive(owner),
+  isAbandoned: (owner: ClusterOwner, folder: string) => boolean | Promise<boolean> = isOwnerMissing,
 ): Promise<PrunedClusters> {
   const result: PrunedClusters = { removed: [], failed: [] };
   const names = await context.records.names();
@@ -27,7 +27,7 @@ export async function pruneTemporaryClusters(
         const record = await context.records.read(name);
         // Only temporary clusters have an owner. A folder without a record is removed only if it holds no data.
         const isRemovable = record
-          ? record.owner && isAbandoned(record.owner)
+          ? record.owner && (await isAbandoned(record.owner, context.records.paths.cluster(name).folder))
           : await hasOnlyTemporaryFiles(context, name);
         if (!isRemovable) return;
         // `up` holds the lock from the start, so a cluster without a record and with a free lock is abandoned.
@@ -43,6 +43,10 @@ export async function pruneTemporaryClusters(
   await removeAbandonedTickets(context.records.paths.locksDir);
   result.removed.sort();
   return result;
+}
+
+async function isOwnerMissing(owner: ClusterOwner, folder: string): Promise<boolean> {
+  return (await probeOwner(owner, folder)) !== 'alive';
 }
 
 /**

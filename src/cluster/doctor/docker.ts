@@ -10,16 +10,18 @@ import {
   listNeededImages,
   readCgroupVersion,
 } from '../../components/image-sets.ts';
-import type { ClusterConfig } from '../../config/types.ts';
+import type { ClusterConfig, RuntimeKind } from '../../config/types.ts';
 import type { EngineInfo } from '../../runtime/docker/engine/client.ts';
 import { describeEndpoint } from '../../runtime/docker/engine/endpoint.ts';
 import { type DockerEngine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { engineMessage, statusOf } from '../../runtime/docker/engine/errors.ts';
+import { createUnreachablePortsError, isInIsolatedContainer } from '../../runtime/docker/engine/own-container.ts';
 import { chooseClusterdTag } from '../../runtime/docker/images/clusterd-tag.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { isObject } from '../../support/values/is-object.ts';
+import { needsLoopbackPorts } from '../docker-reachability.ts';
 import { type DoctorCheck, type DoctorFinding, runCheck } from './check.ts';
 import { checkNodeImage } from './node-image.ts';
 
@@ -27,8 +29,9 @@ export interface DockerDoctorInput {
   env: Readonly<Record<string, string | undefined>>;
   /** Whether registries may be contacted. */
   network: boolean;
-  /** The configured images; undefined: the defaults. */
-  config: Pick<ClusterConfig, 'components' | 'images'>;
+  config: Pick<ClusterConfig, 'components' | 'images' | 'network' | 'runtime'>;
+  /** The runtime of the user's cluster, if it exists. */
+  existingRuntime?: RuntimeKind | undefined;
 }
 
 /** The parts of the engine's `GET /info` that matter; old engines leave some out. */
@@ -113,7 +116,7 @@ export async function checkDocker(input: DockerDoctorInput): Promise<DoctorCheck
   const traits: EngineTraits = { arch: engineInfo.arch, cgroups: readCgroupVersion(info) };
   const completed = await Promise.all([
     runCheck('docker-machine', async () => checkDockerHost(info, traits)),
-    runCheck('docker-ports', async () => checkPortForwarding((await engine.machine()).sharesNetwork)),
+    runCheck('docker-ports', () => checkPorts(engine, input)),
     runCheck('docker-image', () => checkNodeImage(engine, engineInfo, statePaths(input.env))),
     runCheck('docker-memory', async () => checkDockerMemory(info)),
     runCheck('docker-disk', () => checkDockerDisk(engine, info)),
@@ -157,8 +160,16 @@ export function checkDockerHost(info: DockerHostInfo, { cgroups }: EngineTraits)
   return { state: info.Driver === 'vfs' || cgroups === 'none' ? 'warning' : 'note', title, hint: hints.join(' ') };
 }
 
-function checkPortForwarding(sharesNetwork: boolean): DoctorFinding {
-  if (sharesNetwork)
+async function checkPorts(
+  engine: DockerEngine,
+  { config, existingRuntime }: DockerDoctorInput,
+): Promise<DoctorFinding> {
+  if (needsLoopbackPorts({ network: config.network, existingRuntime }) && (await isInIsolatedContainer(engine))) {
+    const { message, hint = '' } = createUnreachablePortsError();
+    if (config.runtime === 'docker') return { state: 'warning', title: message, hint };
+    return { state: 'note', title: `${message}; clusters run as local processes here`, hint };
+  }
+  if ((await engine.machine()).sharesNetwork)
     return {
       state: 'ok',
       title: 'All ports of a cluster in Docker can be reached from this machine',

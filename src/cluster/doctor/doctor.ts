@@ -27,7 +27,7 @@ export interface DoctorInput {
   /** Whether registries may be contacted; no other check uses the network. */
   network?: boolean;
   /** The configured images; default: those of an empty configuration. */
-  config?: Pick<ClusterConfig, 'components' | 'images' | 'network'> | undefined;
+  config?: Pick<ClusterConfig, 'components' | 'images' | 'network' | 'runtime'> | undefined;
 }
 
 const megabyte = 1024 * 1024;
@@ -53,11 +53,16 @@ export async function runChecks(input: DoctorInput): Promise<DoctorCheck[]> {
   return made.flat().flatMap((check) => check ?? []);
 }
 
-async function runDockerChecks({ env, network = false, config }: DoctorInput): Promise<DoctorCheck[]> {
+async function runDockerChecks({ env, network = false, config, plan }: DoctorInput): Promise<DoctorCheck[]> {
   let checks: DoctorCheck[] = [];
   const failure = await runCheck('docker', async () => {
     const { checkDocker } = await import('./docker.ts');
-    checks = await checkDocker({ env, network, config: config ?? applyDefaults({}, 'doctor') });
+    checks = await checkDocker({
+      env,
+      network,
+      config: config ?? applyDefaults({}, 'doctor'),
+      existingRuntime: plan?.runtime,
+    });
     return undefined;
   });
   return failure ? [failure] : checks;

@@ -1,7 +1,10 @@
 import { randomUUID } from 'node:crypto';
+import { readlinkSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { adaptCommands } from '../../support/command-lines.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { bootId, identifyProcess, isAlive, type ProcessIdentity } from '../../support/processes/process.ts';
+import { isOwnerSocketClosed } from './owner-socket.ts';
 
 /** The process that a temporary cluster was created for. It is stored in the record before anything is started. */
 export interface ClusterOwner extends ProcessIdentity {
@@ -16,6 +19,10 @@ export interface ClusterOwner extends ProcessIdentity {
   since?: any;
   /** The id of the boot from which the process's start time counts, on systems that count it that way. */
   boot?: string;
+  /** The PID namespace in which the pid is valid; empty on systems without them. Earlier releases don't record it. */
+  pidNamespace?: string;
+  /** Distinguishes a reboot from another machine with the same state folder. Earlier releases don't record it. */
+  hostname?: string;
 }
 
 /** Creates an owner that stands for this process. */
@@ -23,12 +30,31 @@ export function createProcessOwner(): ClusterOwner {
   const identity = identifyProcess(process.pid) ?? { pid: process.pid, startTime: '' };
   const boot = bootId();
   const since = new Date().toISOString();
-  return { id: randomUUID(), ...identity, since, ...(boot === undefined ? {} : { boot }) };
+  const location = { pidNamespace: readPidNamespace(), hostname: hostname() };
+  return { id: randomUUID(), ...identity, ...location, since, ...(boot === undefined ? {} : { boot }) };
 }
 
 /** Whether the owner's process still runs; after a reboot another process may have its pid, and even its start time. */
 export function isOwnerAlive(owner: ClusterOwner): boolean {
   return (owner.boot === undefined || owner.boot === bootId()) && isAlive(owner);
+}
+
+/**
+ * Finds out whether an owner has ended, also if containers share the state folder.
+ * @param folder the folder of the owner's cluster
+ * @returns `alive` also if the owner may run in another container of this machine; `unknown` if its process isn't here,
+ * but the record is from another machine or an earlier release
+ */
+export async function probeOwner(owner: ClusterOwner, folder: string): Promise<'alive' | 'ended' | 'unknown'> {
+  if (isOwnerAlive(owner)) return 'alive';
+  if (owner.pidNamespace === undefined) return 'unknown';
+  const isSameBoot = owner.boot !== undefined && owner.boot === bootId();
+  if (!isSameBoot) return owner.hostname === hostname() ? 'ended' : 'unknown';
+  return owner.pidNamespace === readPidNamespace() || (await isOwnerSocketClosed(folder)) ? 'ended' : 'alive';
+}
+
+function readPidNamespace(): string {
+  return valueOr(() => readlinkSync('/proc/self/ns/pid'), '');
 }
 
 /**

@@ -40,7 +40,10 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     ...(owner && { owner }),
   };
   assertSeedIsSupported(config, record.engine);
-  if (!previous) await context.records.write(record);
+  if (!previous) {
+    await context.records.write(record);
+    options.onRecordCreated?.();
+  }
 
   const timings = { startedMs, pullSeconds: 0, imagesMs: startedMs };
   return { context, options, previous, record, existing: findExistingState(record), timings };

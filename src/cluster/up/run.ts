@@ -15,6 +15,8 @@ export interface UpOptions {
   wait: boolean;
   /** Makes the cluster a temporary one. The cluster must be new, or belong to this owner already. */
   owner?: ClusterOwner;
+  /** Is called when a new cluster's record and folder exist, before anything is started. */
+  onRecordCreated?: () => void;
   /** Says why upstream agents couldn't run the project. It is only called if `auto` would choose them. */
   findUpstreamObstacle?: (() => Promise<string | undefined>) | undefined;
 }

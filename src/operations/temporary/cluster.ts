@@ -3,9 +3,11 @@ import { constants } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { clusterEnvironment } from '../../cluster/access/environment.ts';
+import { removeClustersOfKilledRuns } from '../../cluster/cleanup/killed-runs.ts';
 import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
 import { down } from '../../cluster/down.ts';
 import type { ClusterOwner } from '../../cluster/state/owner.ts';
+import { openOwnerSocket } from '../../cluster/state/owner-socket.ts';
 import { endpointsByLeaders } from '../../cluster/status.ts';
 import { type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
@@ -43,26 +45,35 @@ export async function startTemporaryCluster(
 ): Promise<TemporaryCluster> {
   const clusterContext = createClusterContext(context);
   const { name } = loaded.config;
+  await removeClustersOfKilledRuns(clusterContext, name);
   // A reaper is a detached process that removes the cluster if its owner dies. Another owner has its own reaper.
   const releaseReaper = owner ? async () => {} : acquireReaper(clusterContext.records.paths.root, context.env);
+  const released = new AbortController();
+  const onRecordCreated = () => {
+    if (!owner) openOwnerSocket(clusterContext.records.paths.cluster(name).folder, released.signal);
+  };
+  const release = () => {
+    released.abort();
+    return releaseReaper();
+  };
   const remove = async () => {
     const cleanupContext = createClusterContext({ ...context, signal: new AbortController().signal });
     const record = await cleanupContext.records.read(name).catch(() => undefined);
     // A record without an owner means that the cluster is kept because a test has failed.
     if (!record || record.owner) await down(cleanupContext, name, { keepData: false, wait: true });
-    await releaseReaper();
+    await release();
   };
   let result: UpResult | undefined;
   try {
     const findUpstreamObstacle = () => findObstacleIn(context, loaded, apps);
     const options = { loaded, keepFailed: false, wait: true, owner: owner ?? currentOwner(), findUpstreamObstacle };
-    result = await up(clusterContext, options);
+    result = await up(clusterContext, { ...options, onRecordCreated });
     // A secret that can't be read only stops the deployment of an app that uses it.
     for (const problem of await storeLoadedSecrets(context, result, loaded)) context.progress.warn(problem);
     const { plan } = result.record;
     return { ...result, environment: clusterEnvironment(plan, endpointsByLeaders(plan, result.leaders)), remove };
   } catch (error) {
-    await (result?.outcome === 'created' ? remove().catch(warnNotRemoved(context, name)) : releaseReaper());
+    await (result?.outcome === 'created' ? remove().catch(warnNotRemoved(context, name)) : release());
     throw error;
   }
 }

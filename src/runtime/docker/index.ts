@@ -90,9 +90,9 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
       runtimeState.watching.add(subscribed);
       void subscribed.then(() => runtimeState.watching.delete(subscribed));
     },
-    async remove(cluster, { keepData }) {
+    async remove(cluster, { keepData, graceMs }) {
       const { folder } = paths.cluster(cluster);
-      await engine.with((docker) => removeFromDocker(docker, cluster, { folder, keepData }));
+      await engine.with((docker) => removeFromDocker(docker, cluster, { folder, keepData, graceMs }));
       // A cluster with kept data keeps its ports and addresses: an agent can't return with other task ports.
       if (!keepData) releaseAllocation(paths.cluster(cluster));
     },

@@ -136,6 +136,16 @@ export async function stopOrphanedTasks(docker: Docker, plan: ClusterPlan, node:
   await stopAll(docker, tasks, taskStopSeconds);
 }
 
+/** Stops the containers of tasks, and those of agents, where tasks without an image run, within one grace period. */
+export async function stopTasks(
+  docker: Docker,
+  containers: readonly ClusterContainer[],
+  graceMs: number,
+): Promise<void> {
+  const withTasks = containers.filter(({ kind, component }) => kind === 'task' || component.includes('mesos-agent'));
+  await stopAll(docker, withTasks, Math.floor(graceMs / 1000));
+}
+
 export async function stopUnit(docker: Docker, name: string): Promise<void> {
   await ignoreStatuses(docker.getContainer(name).stop({ t: stopSeconds }), 304, 404);
   await disableRestart(docker, [{ id: name }]);

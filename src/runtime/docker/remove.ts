@@ -4,6 +4,7 @@ import { settleAll } from '../../support/async/promises.ts';
 import { retry } from '../../support/async/retry.ts';
 import { forEachContainer, listClusterContainers, removeContainer } from './cluster-containers.ts';
 import { engineMessage, ignoreStatuses } from './engine/errors.ts';
+import { stopTasks } from './lifecycle.ts';
 import { releaseNamedNetworks } from './network/named-networks.ts';
 import { removeNetwork } from './network/network.ts';
 
@@ -14,7 +15,7 @@ import { removeNetwork } from './network/network.ts';
 export async function removeFromDocker(
   docker: Docker,
   cluster: string,
-  options: { folder: string; keepData: boolean },
+  options: { folder: string; keepData: boolean; graceMs?: number | undefined },
 ): Promise<void> {
   const filters = { label: [`${labels.cluster}=${cluster}`] };
   const isOurs = (each: { folder: string | undefined }) => each.folder === undefined || each.folder === options.folder;
@@ -26,6 +27,8 @@ export async function removeFromDocker(
   const hasForeignNamesake = all.some((each) => !isOurs(each));
   // Tasks have no folder label; they belong to the cluster with the nodes.
   const ownContainers = all.filter((each) => (each.kind === 'task' ? !hasForeignNamesake : isOurs(each)));
+  // A container that can't be stopped is still removed by force.
+  if (options.graceMs) await stopTasks(docker, ownContainers, options.graceMs).catch(() => {});
   await forEachContainer(docker, ownContainers, removeContainer);
   // An agent may have started further containers while its node was being removed.
   const lateContainers =

@@ -75,7 +75,7 @@ export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runti
       for (const node of plan.nodes)
         for (const unit of node.units) void watchUnit(unit.id, pathsOf(plan, node), exits, onEvent, signal);
     },
-    remove: (cluster, { keepData }) => removeCluster(paths.root, paths.cluster(cluster), { keepData, claimsFolder }),
+    remove: (cluster, options) => removeCluster(paths.root, paths.cluster(cluster), { ...options, claimsFolder }),
     async clusters() {
       const counts = [...(await processesByCluster(paths.root))];
       return counts.map(([name, n]) => ({ name, parts: n === 1 ? '1 process' : `${n} processes` }));

@@ -9,13 +9,12 @@ import { writeStopMarker } from '../../protocols/mesos/task-processes.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { signalProcess } from '../../support/processes/process.ts';
-import type { TaggedProcess } from '../../support/processes/process-tree.ts';
 import { fileError } from '../allocation/file-error.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
 import { ensureSocket, requestHost, requireRunningHost, socketMissingError } from './control.ts';
 import { findHost, readHostState } from './hosts.ts';
 import { listBlockedDestinations, readPartitions, writePartitions } from './partitions.ts';
-import { awaitEnd, findNodeProcesses, findTasks, killAll, signalAll } from './processes.ts';
+import { awaitEnd, endTasks, findNodeProcesses, killAll, signalAll } from './processes.ts';
 
 /** A host that doesn't respond for this long is killed. */
 const stopTimeoutMs = 10_000;
@@ -105,15 +104,6 @@ export async function resumeNode(nodePaths: NodePaths, plan: ClusterPlan, node: 
 async function resumeHost(record: HostRecord, paths: NodePaths): Promise<void> {
   signalAll(await findNodeProcesses(paths, record), 'SIGCONT');
   signalProcess(record, 'SIGCONT');
-}
-
-/** Sends SIGTERM to tasks, and SIGKILL after the grace period. */
-async function endTasks(dataDirs: readonly string[], graceMs: number): Promise<void> {
-  const tasks: TaggedProcess[] = await findTasks(dataDirs);
-  if (tasks.length === 0) return;
-  signalAll(tasks, 'SIGTERM');
-  await awaitEnd(tasks, graceMs);
-  await killAll(() => findTasks(dataDirs));
 }
 
 /** Cuts a node off from all others, or reconnects it. @throws DevclusterError missing if that isn't possible */

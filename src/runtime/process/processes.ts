@@ -151,3 +151,14 @@ export async function killAll(
     await awaitEnd(found, Math.min(500, deadline - performance.now()));
   }
 }
+
+/** Sends SIGTERM to tasks, and SIGKILL after the grace period. */
+export async function endTasks(dataDirs: readonly string[], graceMs: number): Promise<void> {
+  const tasks = await findTasks(dataDirs);
+  if (tasks.length === 0) return;
+  signalAll(tasks, 'SIGTERM');
+  // The tasks of a paused node only handle the signal once they are resumed.
+  signalAll(tasks, 'SIGCONT');
+  await awaitEnd(tasks, graceMs);
+  await killAll(() => findTasks(dataDirs));
+}

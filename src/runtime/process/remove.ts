@@ -8,7 +8,7 @@ import { fileError, removeIfEmpty } from '../allocation/file-error.ts';
 import { releaseAllocation } from '../allocation/reserve.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
 import { readHostState } from './hosts.ts';
-import { findAllBelow, killAll, recordedTasks } from './processes.ts';
+import { endTasks, findAllBelow, killAll, recordedTasks } from './processes.ts';
 
 /**
  * Removes everything of a cluster that the `process` runtime created, in any state; it isn't an error if there is
@@ -18,16 +18,18 @@ import { findAllBelow, killAll, recordedTasks } from './processes.ts';
 export async function removeCluster(
   root: string,
   paths: ClusterPaths,
-  options: { keepData: boolean; claimsFolder: string | undefined },
+  options: { keepData: boolean; graceMs?: number | undefined; claimsFolder: string | undefined },
 ): Promise<void> {
   const nodes = nodeNames(paths).map((name) => paths.node(name));
   const records = nodes.flatMap((node) => readHostState(node).record ?? []);
   // All hosts are killed first and at once, so that none restarts what another loses.
   for (const record of records) signalProcess(record, 'SIGKILL');
+  const dataDirs = nodes.map((node) => node.dataDir);
+  if (options.graceMs) await endTasks(dataDirs, options.graceMs);
   const survivors = await killAll(
     async (round) => {
       // Processes that can only be found by their records are rare; search for them when the others have ended.
-      const tasks = round === 0 ? [] : await recordedTasks(nodes.map((node) => node.dataDir));
+      const tasks = round === 0 ? [] : await recordedTasks(dataDirs);
       return findAllBelow(paths.folder, [...records, ...tasks]);
     },
     { leastRounds: 2 },

@@ -1,15 +1,20 @@
+import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { removeClustersOfKilledRuns } from '../../../src/cluster/cleanup/killed-runs.ts';
 import {
   describeOrphanedCluster,
   findOrphanedClusters,
   removeOrphanedCluster,
 } from '../../../src/cluster/cleanup/orphaned-clusters.ts';
+import { pruneTemporaryClusters } from '../../../src/cluster/cleanup/temporary-clusters.ts';
 import type { ClusterContext } from '../../../src/cluster/context.ts';
 import { down } from '../../../src/cluster/down.ts';
+import { createProcessOwner } from '../../../src/cluster/state/owner.ts';
+import { openOwnerSocket } from '../../../src/cluster/state/owner-socket.ts';
 import { type ClusterRecord, createRecordStore } from '../../../src/cluster/state/record.ts';
 import { undoUp } from '../../../src/cluster/up/undo.ts';
 import { up } from '../../../src/cluster/up.ts';
@@ -164,5 +169,64 @@ describe('prune', () => {
     await writeFile(recordFile(), '{"format":2,"name":"test"}');
     expect(await findOrphanedClusters(context)).toEqual([]);
     expect(warnings).toEqual([expect.stringContaining("'test' is left alone: ")]);
+  });
+});
+
+describe('the start of a temporary cluster', () => {
+  const ended = { ...createProcessOwner(), startTime: '' };
+  const { pidNamespace: _, hostname: __, ...ofEarlierRelease } = ended;
+  const inContainer = { ...ended, pidNamespace: 'pid:[1]' };
+  const clusterFolder = () => context.records.paths.cluster('test').folder;
+  const leaveCluster = async (fields: Partial<ClusterRecord>) =>
+    context.records.write({ ...(await bringUp()).record, ...fields });
+  const listSurvivors = () => removeClustersOfKilledRuns(context, 'next').then(() => context.records.names());
+
+  it.each([
+    ['has ended', ended],
+    ['ran before a reboot', { ...inContainer, boot: 'earlier' }],
+  ])('removes a cluster whose owner %s', async (_title, owner) => {
+    await leaveCluster({ owner });
+    expect(await listSurvivors()).toEqual([]);
+  });
+
+  it.each<[string, Partial<ClusterRecord>]>([
+    ['a cluster without an owner', {}],
+    ['kept data', { owner: ended, phase: 'kept' }],
+    ["a running owner's cluster", { owner: createProcessOwner() }],
+    ["an earlier release's cluster", { owner: ofEarlierRelease }],
+    ["another machine's cluster", { owner: { ...ended, boot: 'other', hostname: 'other' } }],
+  ])('leaves %s', async (_title, fields) => {
+    await leaveCluster(fields);
+    expect(await listSurvivors()).toEqual(['test']);
+  });
+
+  it('only warns if a removal fails', async () => {
+    await leaveCluster({ owner: ended });
+    runtime.remove = () => Promise.reject(new Error('no engine'));
+    expect(await listSurvivors()).toEqual(['test']);
+    expect(warnings).toEqual([expect.stringContaining('was not removed: no engine')]);
+  });
+
+  describe.skipIf(process.platform !== 'linux')('with an owner in another container', () => {
+    beforeEach(() => leaveCluster({ owner: inContainer }));
+
+    it('leaves the cluster if the owner has no socket', async () => {
+      expect(await listSurvivors()).toEqual(['test']);
+    });
+
+    it('leaves the cluster while the owner listens, as prune does', async ({ onTestFinished }) => {
+      const finished = new AbortController();
+      onTestFinished(() => finished.abort());
+      openOwnerSocket(clusterFolder(), finished.signal);
+      expect(await findOrphanedClusters(context)).toEqual([]);
+      await pruneTemporaryClusters(context);
+      expect(await listSurvivors()).toEqual(['test']);
+    });
+
+    it('removes the cluster after the owner was killed', async () => {
+      const program = "net.createServer().listen('owner.sock', () => process.kill(process.pid, 'SIGKILL'))";
+      spawnSync(process.execPath, ['-e', program], { cwd: clusterFolder() });
+      expect(await listSurvivors()).toEqual([]);
+    });
   });
 });

@@ -8,10 +8,12 @@ import { noProgress, type Progress } from '../../../support/logging/progress.ts'
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 import { busyEngineMs, type DockerEngine, openEngine } from './engine.ts';
 import { engineError, processRuntimeHint } from './errors.ts';
+import { isInIsolatedContainer } from './own-container.ts';
 
 /** The state of this user's Docker engine. */
 export type DockerDetection =
-  | { available: true; version: string; traits: EngineTraits; images: ReadonlySet<string> }
+  /** @property isIsolated whether this process is in a container that can't reach the engine's loopback ports */
+  | { available: true; version: string; traits: EngineTraits; images: ReadonlySet<string>; isIsolated?: boolean }
   /** @property error thrown if Docker was requested by name */
   | { available: false; reason: string; error: unknown };
 
@@ -91,5 +93,6 @@ async function fetchEngineState(engine: DockerEngine): Promise<DockerDetection> 
     version: engineInfo.version,
     traits: { arch: engineInfo.arch, cgroups: readCgroupVersion(info) },
     images: new Set(images.flatMap(({ RepoTags }) => RepoTags ?? [])),
+    ...((await isInIsolatedContainer(engine)) && { isIsolated: true }),
   };
 }

@@ -1,0 +1,35 @@
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { noProgress } from '../../support/logging/progress.ts';
+import type { ClusterContext } from '../context.ts';
+import { down } from '../down.ts';
+import { probeOwner } from '../state/owner.ts';
+
+/**
+ * Removes the temporary clusters whose owner was killed together with its reaper, as when a CI job is cancelled. The
+ * user hasn't asked for this, so a cluster stays if there is any doubt, and a failure is only a warning.
+ * @param neededName the name of the cluster that starts next; only the lock of that name is waited for
+ */
+export async function removeClustersOfKilledRuns(context: ClusterContext, neededName: string): Promise<void> {
+  // The start that follows reports a state folder that can't be read.
+  const names = await context.records.names().catch(() => []);
+  await Promise.all(names.map((name) => removeIfAbandoned(context, name, name === neededName)));
+}
+
+async function removeIfAbandoned(context: ClusterContext, name: string, wait: boolean): Promise<void> {
+  const onlyIf = () => isAbandoned(context, name);
+  if (!(await onlyIf())) return;
+  try {
+    if (await down({ ...context, progress: noProgress }, name, { keepData: false, wait, onlyIf }))
+      context.progress.note(`Removed the cluster '${name}', which an earlier run left behind`);
+  } catch (error) {
+    if (context.signal.aborted || (error instanceof DevclusterError && error.code === 'CLUSTER_LOCKED')) return;
+    context.progress.warn(`'${name}', which an earlier run left behind, was not removed: ${messageOf(error)}`);
+  }
+}
+
+async function isAbandoned({ records }: ClusterContext, name: string): Promise<boolean> {
+  const record = await records.read(name).catch(() => undefined);
+  // A cluster that a failed test has kept has no owner, and `down --keep-data` sets the phase.
+  if (!record?.owner || record.phase === 'kept') return false;
+  return (await probeOwner(record.owner, records.paths.cluster(name).folder)) === 'ended';
+}
