@@ -32,6 +32,13 @@ export async function renderSampleGroup({
   });
 }
 
+/** Whether the samples' group has apps or pods, which deploying the samples could replace. */
+export async function isSampleGroupInUse(marathon: MarathonClient, { plan }: PlannedRecord): Promise<boolean> {
+  if (!componentsIn(plan).includes('marathon')) return false;
+  const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
+  return [...apps, ...pods].some(({ id }) => `${id}/`.startsWith(`${samplesGroup}/`));
+}
+
 /**
  * Plans the repair of samples that run as local processes. Their arguments contain the paths of Node.js and of
  * devcluster's files; paths that no longer exist are replaced by the current ones, and everything else is kept.

@@ -5,16 +5,19 @@ import { allApps, type Definitions } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import { secretVariables } from '../apps/definitions/secret-references.ts';
 import { describeSource, type SecretSources, storeConfiguredSecrets } from '../apps/secrets/configured.ts';
+import { findOutdatedSecrets, type OutdatedSecrets } from '../apps/secrets/outdated.ts';
 import { createSecretStore, type SecretStore, secretPath } from '../apps/secrets/store.ts';
+import { createSharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
 import type { OpenCluster } from '../cluster/context.ts';
 import { assertOwnStateFolder } from '../cluster/state/record.ts';
 import { hasService } from '../plan/services.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
+import { fallBackTo } from '../support/ignored-errors.ts';
 import { nameSettings } from '../support/wording.ts';
 import type { OperationContext } from './context.ts';
-import type { Destination } from './destination.ts';
+import { createClusterDestination, type Destination } from './destination.ts';
 
 /**
  * The store of a cluster's secrets. Root can't add secrets to another user's cluster, since that user couldn't read
@@ -43,6 +46,32 @@ export async function storeSecrets(
   const { changed, problems } = await storeConfiguredSecrets(store, sources, { env: context.env, folder });
   if (changed.length > 0) await runtime.refreshSecrets?.(record.plan, []);
   return { sources, store, problems };
+}
+
+/** How long a command that has done its work waits for Marathon's list of tasks. */
+const taskListTimeoutMs = 5000;
+
+/** Warns of each app and pod that runs with a secret's old value. The check is skipped if Marathon doesn't respond. */
+export async function warnOfOutdatedSecrets(
+  context: OperationContext,
+  cluster: OpenCluster,
+): Promise<OutdatedSecrets[]> {
+  const outdated = await fetchOutdatedSecrets(context, cluster).catch(fallBackTo([]));
+  for (const { app, secrets } of outdated)
+    context.progress.warn(
+      adaptCommands`${app} still has the old value of ${secrets.join(', ')}; restart it with \`devcluster restart-app ${app}\``,
+    );
+  return outdated;
+}
+
+async function fetchOutdatedSecrets(context: OperationContext, cluster: OpenCluster): Promise<OutdatedSecrets[]> {
+  const { name, plan } = cluster.record;
+  const stored = await openSecretStore(context, name).list();
+  if (stored.length === 0 || plan.endpoints.marathon.length === 0) return [];
+  const destination = createClusterDestination(context, cluster);
+  const marathon = withSharedTimeout(destination.marathon, createSharedTimeout(taskListTimeoutMs));
+  const [apps, pods] = await Promise.all([marathon.appsWithTasks(), marathon.pods()]);
+  return findOutdatedSecrets(stored, apps, pods);
 }
 
 /**

@@ -3,6 +3,7 @@
  * entries and apps. Each step loads its code only if the configuration needs it, which keeps a plain `up` fast.
  */
 
+import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { locksOf } from '../apps/deployments/submit-when-unlocked.ts';
 import { createSharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
@@ -15,20 +16,25 @@ import type { LoadedConfig } from '../config/load.ts';
 import type { ClusterConfig } from '../config/types.ts';
 import { componentsIn } from '../plan/services.ts';
 import { appComponents, componentTable } from '../protocols/components.ts';
+import { statePaths } from '../runtime/paths.ts';
 import { sleep } from '../support/async/retry.ts';
+import { publishIgnoredError } from '../support/ignored-errors.ts';
 import { trace } from '../support/logging/trace.ts';
 import { nameSettings } from '../support/wording.ts';
 import type { OperationContext } from './context.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
 import { createClusterDestination, type Destination } from './destination.ts';
+import { clearPendingSamples, markSamplesPending } from './pending-samples.ts';
 import type { Project, ProjectOptions } from './project.ts';
-import { planSampleRepair, renderSampleGroup } from './samples.ts';
+import { isSampleGroupInUse, planSampleRepair, renderSampleGroup } from './samples.ts';
 
 export type BringUpOptions = UpOptions &
   Pick<DeployOptions, 'logsInstanceChanges'> &
   Pick<ProjectOptions, 'labelledFile'> & {
     /** A command that retries passes the same object again, so that the retry continues what the first attempt began. */
     firstAttempt?: { outcome?: UpResult['outcome'] } | undefined;
+    /** A command that deploys more apps afterwards turns this off, and warns at its own end. */
+    warnsOfOutdatedSecrets?: boolean | undefined;
   };
 
 export type BringUpResult = UpResult & { deployed: Deployed[] };
@@ -39,6 +45,7 @@ interface DeployPhase {
   cluster: UpResult;
   loaded: LoadedConfig;
   logsInstanceChanges: boolean;
+  hasReachedSamples?: boolean;
 }
 
 /**
@@ -48,7 +55,13 @@ interface DeployPhase {
  */
 export async function bringUp(
   context: OperationContext,
-  { logsInstanceChanges = false, labelledFile, firstAttempt = {}, ...options }: BringUpOptions,
+  {
+    logsInstanceChanges = false,
+    labelledFile,
+    firstAttempt = {},
+    warnsOfOutdatedSecrets = true,
+    ...options
+  }: BringUpOptions,
 ): Promise<BringUpResult> {
   const { loaded } = options;
   const clusterContext = createClusterContext(context);
@@ -65,10 +78,12 @@ export async function bringUp(
     if (!loaded.isRecorded && !isRetry) await storeSecretsOrWarn(phase);
     const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, project);
     const waitedSeconds = await waitForExistingApps(phase);
+    if (warnsOfOutdatedSecrets) await checkSecretsOfExistingApps(phase);
     context.signal.throwIfAborted();
     return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed };
   } catch (error) {
     if (context.signal.aborted && !options.keepFailed) await undoInterruptedUp(phase);
+    else await deferSamples(phase);
     throw error;
   }
 }
@@ -90,6 +105,13 @@ async function loadConfiguredProject(
 
 async function storeSecretsOrWarn({ context, cluster, loaded }: DeployPhase): Promise<void> {
   for (const problem of await storeLoadedSecrets(context, cluster, loaded)) context.progress.warn(problem);
+}
+
+async function checkSecretsOfExistingApps({ context, cluster }: DeployPhase): Promise<void> {
+  const { secretsDir } = statePaths(context.env).cluster(cluster.record.name);
+  if (cluster.outcome === 'created' || !existsSync(secretsDir)) return;
+  const { warnOfOutdatedSecrets } = await import('./secrets.ts');
+  await warnOfOutdatedSecrets(context, cluster);
 }
 
 /** The samples are deployed after the project has been checked, so that an invalid project changes no app. */
@@ -125,10 +147,24 @@ async function deployWhenUnlocked(phase: DeployPhase, project: Project | undefin
  * apply to a cluster that is created with kept data.
  */
 async function ensureSamples(phase: DeployPhase, destination: Destination): Promise<Deployed[]> {
-  const { existing, outcome, record } = phase.cluster;
-  const repaired = existing === 'nothing' ? [] : await repairSamplePaths(phase, destination);
-  const created = outcome === 'created' && record.config.samples ? await deploySamples(phase, destination) : [];
+  const repaired = phase.cluster.existing === 'nothing' ? [] : await repairSamplePaths(phase, destination);
+  const created = (await claimSampleDeployment(phase, destination)) ? await deploySamples(phase, destination) : [];
   return [...repaired, ...created];
+}
+
+/** A cluster gets its samples once, from the first `up` that reaches them. @returns whether this `up` deploys them */
+async function claimSampleDeployment(phase: DeployPhase, { marathon }: Destination): Promise<boolean> {
+  const { outcome, record } = phase.cluster;
+  phase.hasReachedSamples = true;
+  const werePending = await clearPendingSamples(phase.context, record.name);
+  if (!record.config.samples) return false;
+  return outcome === 'created' || (werePending && !(await isSampleGroupInUse(marathon, record)));
+}
+
+/** Leaves the samples of a new cluster to the next `up`, if this one has failed before it reached them. */
+async function deferSamples({ context, cluster: { outcome, record }, hasReachedSamples }: DeployPhase): Promise<void> {
+  if (outcome === 'created' && record.config.samples && !hasReachedSamples)
+    await markSamplesPending(context, record.name).catch(publishIgnoredError);
 }
 
 /** Updates sample apps that refer to a Node.js or a devcluster that was moved or removed since they were deployed. */

@@ -138,6 +138,86 @@ it('adds no example to the configured apps, and suggests commands that fit them'
   expect(new Set(rows.map((row) => row.lastIndexOf('  '))).size, stdout).toBe(1);
 });
 
+describe('onboarding again', () => {
+  const writeProjectWithSecret = async ({ folder }: Workspace, samples: boolean) => {
+    const write = (name: string, content: object) => writeFile(join(folder, name), JSON.stringify(content));
+    const env = { KEY: '{{secret.KEY}}' };
+    const resources = { cpus: 0.1, mem: 32 };
+    const app = {
+      cmd: 'exec sleep 1000',
+      ...resources,
+      healthChecks: [{ protocol: 'COMMAND', command: { value: 'true' } }],
+    };
+    const container = { name: 'main', resources, environment: env, exec: { command: { shell: app.cmd } } };
+    const apps = samples ? ['marathon.json'] : ['marathon.json', 'pod.json'];
+    await write('devcluster.yml', { nodes: 1, samples, apps, secrets: { KEY: { env: 'THE_KEY' } } });
+    await write('marathon.json', [
+      { id: '/web', ...app, env },
+      { id: '/plain', ...app },
+    ]);
+    await write('pod.json', { id: '/pod', containers: [container] });
+  };
+
+  it("names the apps and pods with a secret's old value until they are restarted", async ({ workspace }) => {
+    await writeProjectWithSecret(workspace, false);
+    const first = await workspace.with({ env: { THE_KEY: 'wrong-key' } }).spawn('onboard', '--yes');
+    expect(first.code, first.stderr).toBe(0);
+    expect.soft(first.stderr).not.toMatch(/nothing to change|unchanged|stays as it is|restart-app/i);
+
+    const shell = workspace.with({ env: { THE_KEY: 'right-key' } });
+    const listRestarts = async (...args: string[]) => (await shell.spawn(...args)).stderr.match(/restart-app \/\w+/g);
+    expect(await listRestarts('onboard', '--yes')).toEqual(['restart-app /web', 'restart-app /pod']);
+    await shell.run('restart-app', '/web', '--json').json();
+    expect(await listRestarts('up')).toEqual(['restart-app /pod']);
+
+    // Storing the same value again doesn't make the restarted app outdated.
+    await writeFile(join(workspace.folder, '.env'), 'KEY=right-key');
+    await shell.run('secret', 'import', '.env', '--json').json();
+    const outdatedSecrets = [{ app: '/pod', secrets: ['KEY'] }];
+    expect(await shell.spawn('onboard', '--yes', '--json').json()).toMatchObject({ ok: true, outdatedSecrets });
+    await shell.run('restart-app', '/pod', '--json').json();
+    expect(await listRestarts('up')).toBeNull();
+  });
+
+  const stopAtSecret = async (workspace: Workspace) => {
+    await writeProjectWithSecret(workspace, true);
+    expect((await workspace.run('up')).stderr).toContain("there is no secret 'KEY'");
+  };
+  const upAndListApps = async (workspace: Workspace) => {
+    await workspace
+      .with({ env: { THE_KEY: 'right-key' } })
+      .run('up', '--json')
+      .json();
+    return (await workspace.run('apps', '--json').json<{ id: string }[]>()).map(({ id }) => id).sort();
+  };
+
+  it('deploys the samples once after `up` has stopped at a missing secret', async ({ workspace }) => {
+    await stopAtSecret(workspace);
+    await stopAtSecret(workspace);
+    expect(await upAndListApps(workspace)).toContain('/samples/hello');
+    await workspace.run('remove', '/samples', '--yes', '--json').json();
+    await workspace.run('secret', 'remove', 'KEY', '--yes', '--json').json();
+    await stopAtSecret(workspace);
+    expect(await upAndListApps(workspace)).toEqual(['/plain', '/web']);
+  });
+
+  it('deploys no pending samples after `samples remove`', async ({ workspace }) => {
+    await stopAtSecret(workspace);
+    await workspace.run('samples', 'remove', '--yes');
+    expect(await upAndListApps(workspace)).toEqual(['/plain', '/web']);
+  });
+
+  it("keeps the user's own app in the group of the pending samples", async ({ workspace }) => {
+    await stopAtSecret(workspace);
+    await writeFile(
+      join(workspace.folder, 'own.json'),
+      JSON.stringify({ id: '/samples/own', cmd: 'true', instances: 0 }),
+    );
+    await workspace.run('deploy', 'own.json', '--json').json();
+    expect(await upAndListApps(workspace)).toEqual(['/plain', '/samples/own', '/web']);
+  });
+});
+
 it.skipIf(skippedWithout('git', 'onboarding to a git project'))(
   "restarts a git project's app only when its files have changed",
   { timeout: 120_000 },

@@ -34,7 +34,6 @@ export async function storeConfiguredSecrets(
       return undefined;
     });
     if (value === undefined) continue;
-    // An unchanged secret isn't rewritten, so that its file's time shows when it last changed.
     const stored = (await store.has(name)) ? await store.read(name) : undefined;
     if (stored?.equals(value)) continue;
     // The fallback may be another secret's variable, so it doesn't replace a value that the user has chosen.

@@ -5,7 +5,7 @@ import { DevclusterError, systemCode } from '../../support/errors.ts';
 import { makeFolder, writeFileAtomic } from '../../support/files/file-io.ts';
 
 /** What may be shown of a secret: everything but its value. */
-interface SecretInfo {
+export interface SecretInfo {
   name: string;
   changedAt: string;
 }
@@ -62,7 +62,9 @@ export function createSecretStore(folder: string): SecretStore {
       await chmod(folder, 0o700);
       try {
         await makeFolder(dirname(file), 0o700);
-        await writeFileAtomic(file, value, 0o600);
+        // An unchanged secret isn't rewritten, so that its file's time shows which tasks have an old value.
+        const stored = await readFile(file).catch(() => undefined);
+        if (!stored?.equals(Buffer.from(value))) await writeFileAtomic(file, value, 0o600);
         await (options?.isFallback ? writeFileAtomic(markerOf(name), '', 0o600) : rm(markerOf(name), { force: true }));
       } catch (error) {
         if (!['EEXIST', 'ENOTDIR', 'EISDIR'].includes(systemCode(error) ?? '')) throw error;

@@ -11,7 +11,7 @@ import { readPlanOptions } from '../deploying/plan-options.ts';
 import { fetchAppUrls } from '../status/app-urls.ts';
 
 /** `deploy [FILE|FOLDER…]`: compares definitions with what runs, and deploys the changes. */
-export async function run(context: Context<'deploy'>): Promise<number> {
+export async function run(context: Context<'deploy'>, { listsUnchanged = true } = {}): Promise<number> {
   const destination = await openDestination(context);
   if (context.options.watch === true) {
     const { watchDeployment } = await import('../deploying/watch-deployment.ts');
@@ -29,7 +29,8 @@ export async function run(context: Context<'deploy'>): Promise<number> {
   }
   // The differences aren't printed if all apps are new. Unchanged apps are sent too, and Marathon leaves them alone.
   // A target gets every detail, since the user is about to confirm them.
-  const listed = context.progress.isBrief && destination.cluster ? selectUserChanges(planned) : changes;
+  const relevant = listsUnchanged ? changes : changes.filter(({ change }) => change !== 'none');
+  const listed = context.progress.isBrief && destination.cluster ? selectUserChanges(planned) : relevant;
   if (listed.length > 0 && changes.some(({ change }) => change !== 'create'))
     context.progress.note(formatChanges(listed, context.renderer.style));
   const ids = changes.map(({ id }) => id);

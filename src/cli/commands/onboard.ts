@@ -2,9 +2,10 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { projectNames } from '../../apps/definitions/files.ts';
+import type { DeploymentOutcome } from '../../apps/deployments/deployment.ts';
 import { extractSecret } from '../../apps/secrets/configured.ts';
 import { findFile } from '../../config/load.ts';
-import { storeSecrets } from '../../operations/secrets.ts';
+import { storeSecrets, warnOfOutdatedSecrets } from '../../operations/secrets.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { runSteps } from '../../support/steps/run-steps.ts';
@@ -97,7 +98,13 @@ async function startCluster(onboarding: Onboarding): Promise<void> {
   const up = await import('./up.ts');
   const labelledFile = from ? undefined : findProjectDefinition(context);
   onboarding.definition = labelledFile;
-  const options = { labelledFile, suggestsCommands: false, startedAt: performance.now(), firstAttempt: {} };
+  const options = {
+    labelledFile,
+    suggestsCommands: false,
+    warnsOfOutdatedSecrets: false,
+    startedAt: performance.now(),
+    firstAttempt: {},
+  };
   onboarding.exitCode = await runCommand(onboarding, 'up', { run: (each) => up.run(each, options) }, {});
   if (onboarding.exitCode === exitCodes.ok && canPrompt(context)) await promptForSecrets(context);
 }
@@ -113,9 +120,23 @@ async function deployFirstApp(onboarding: Onboarding): Promise<void> {
   printHeading(onboarding, '4. First app');
   if (!definition && (await confirmOrAssumeYes(context, 'Write a small example app into marathon.json, and run it?')))
     await writeFile(join(context.cwd, 'marathon.json'), `${JSON.stringify(firstApp, undefined, 2)}\n`, { flag: 'wx' });
-  if (findProjectDefinition(context))
-    onboarding.exitCode = await runCommand(onboarding, 'deploy', await import('./deploy.ts'), { file: [] });
+  const file = findProjectDefinition(context);
+  if (file) onboarding.exitCode = await runCommand(onboarding, 'deploy', { run: (each) => deployFile(each, file) }, {});
   else reports.push({ step: 'deploy', state: 'skipped' });
+}
+
+/** Runs `deploy`. Its "nothing to change" is replaced, since `up` may have deployed the same file a moment ago. */
+async function deployFile(context: CommandContext<Record<never, never>, object>, file: string): Promise<number> {
+  const deploy = await import('./deploy.ts');
+  const result: Output['result'] = (document, text) => {
+    const { deployments } = document as { deployments: DeploymentOutcome[] };
+    const isUnchanged = deployments.every(({ state, apps }) => state !== 'failed' && apps.length === 0);
+    context.output.result(document, isUnchanged ? `${basename(file)} is deployed.` : text);
+  };
+  return deploy.run(
+    { ...context, arguments: { file: [] }, output: { ...context.output, result } },
+    { listsUnchanged: false },
+  );
 }
 
 function printHeading({ context }: Onboarding, text: string): void {
@@ -148,10 +169,12 @@ async function printConclusion(
   code: number,
 ): Promise<number> {
   const ok = code === exitCodes.ok;
+  const hasCluster = steps.some(({ step }) => step === 'up');
+  const outdatedSecrets = hasCluster ? await warnOfOutdatedSecrets(context, await openCluster(context)) : [];
   const text = ok
     ? `You are set up. Try next:\n${await formatNextCommands(context)}`
     : adaptCommands('Fix what is reported above, then run `devcluster onboard` again; it keeps what is done.');
-  context.output.result({ steps, ok }, `\n${text}`);
+  context.output.result({ steps, ok, outdatedSecrets }, `\n${text}`);
   return code;
 }
 

@@ -1,6 +1,7 @@
 import { appsOfGroup } from '../../apps/definitions/definition.ts';
 import { samplesGroup } from '../../apps/definitions/samples.ts';
 import { createClusterDestination, withTimeout } from '../../operations/destination.ts';
+import { clearPendingSamples } from '../../operations/pending-samples.ts';
 import { renderSampleGroup } from '../../operations/samples.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -12,6 +13,8 @@ export async function run(context: Context<'samples'>): Promise<number> {
   const cluster = await openCluster(context);
   const destination = withTimeout(createClusterDestination(context, cluster), context.options.timeout);
   const { action } = context.arguments;
+  // Once the user manages the samples, no later `up` deploys them.
+  if (action === 'deploy' || action === 'remove') await clearPendingSamples(context, cluster.record.name);
   if (action === 'remove') {
     const change = { kind: 'removeGroup', id: samplesGroup, options: { force: true } } as const;
     return changeApps(context, destination, { title: 'remove the samples', apps: [], change }, samplesGroup);

@@ -18,7 +18,7 @@ import type { Context } from '../commands.ts';
 import { settingValues } from '../parsing/setting-options.ts';
 
 /** What differs when `up` runs as a step of `onboard`. */
-interface StepOptions extends Pick<BringUpOptions, 'firstAttempt'> {
+interface StepOptions extends Pick<BringUpOptions, 'firstAttempt' | 'warnsOfOutdatedSecrets'> {
   /** A definition whose apps get the labels with their commit, so that the following `deploy` doesn't restart them. */
   labelledFile?: string | undefined;
   /** `onboard` suggests commands itself, after its last step. */
@@ -29,11 +29,16 @@ interface StepOptions extends Pick<BringUpOptions, 'firstAttempt'> {
 
 /** `up`: creates or repairs the cluster, deploys the apps of its configuration, and prints how to reach it. */
 export async function run(context: Context<'up'>, stepOptions: StepOptions = {}): Promise<number> {
-  const { labelledFile, firstAttempt } = stepOptions;
+  const { labelledFile, firstAttempt, warnsOfOutdatedSecrets } = stepOptions;
   trace('up begins');
   const loaded = await loadConfiguration(context);
   await warnOfOtherProject(context, loaded);
-  const result = await bringUp(context, { ...toBringUpOptions(context, loaded), labelledFile, firstAttempt });
+  const result = await bringUp(context, {
+    ...toBringUpOptions(context, loaded),
+    labelledFile,
+    firstAttempt,
+    warnsOfOutdatedSecrets,
+  });
   await warnOfLostResolver(toClusterContext(context), result.record.name);
   await printResult(context, result, stepOptions);
   trace('done');
