@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 const names = [
   'processes',
   'docker',
+  'parallel',
   'real',
   'fixture',
   'marathon',

@@ -9,8 +9,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { pathToFileURL } from 'node:url';
-import { build } from 'esbuild';
+import { makeBusyboxImage, makePerlImage } from './images.mjs';
 import { listPrograms, median, run, sleep, until } from './measure.mjs';
 import { withCluster } from './one-cluster.mjs';
 
@@ -167,19 +166,9 @@ async function fetchText({ host, port }) {
 
 /** Makes the tests' image with Perl, and one with only BusyBox, from this machine's files, so that nothing is pulled. */
 async function makeBaseImages(folder) {
-  const modules = ['tiny-image', 'test-engine', 'images/archive', 'images/laptop-files'];
-  const contents = modules.map((module) => `export * from '../docker/${module}.ts';`).join('');
-  const outfile = join(folder, 'tiny-image.mjs');
-  const banner = { js: `import { createRequire as c } from 'node:module'; const require = c(import.meta.url);` };
-  const stdin = { contents, resolveDir: import.meta.dirname };
-  await build({ stdin, outfile, banner, bundle: true, platform: 'node', format: 'esm' });
-  const { makeTinyImage, testEngine, tinyImage, tool, topLinks, withArchive } = await import(pathToFileURL(outfile));
-  await makeTinyImage(testEngine);
-  if (!existsSync('/bin/busybox')) return { baseImage: tinyImage };
-  const config = { Env: ['PATH=/usr/bin:/bin'], Cmd: ['busybox', 'httpd', '-f', '-p', '8080', '-h', '/'] };
-  const image = { tag: `${name}:busybox`, layers: ['busybox'], config };
-  await withArchive([image], { busybox: [...topLinks(), ...tool('busybox')] }, (archive) => testEngine.load(archive));
-  return { baseImage: tinyImage, busyboxImage: image.tag };
+  const baseImage = await makePerlImage(folder);
+  if (!existsSync('/bin/busybox')) return { baseImage };
+  return { baseImage, busyboxImage: await makeBusyboxImage(folder, `${name}:busybox`) };
 }
 
 async function removeImages() {
