@@ -4,6 +4,8 @@ import type { ClusterConfig } from '../../config/types.ts';
 /** The settings that `init` writes, from its options, its prompts or the defaults. */
 export type InitSettings = Pick<ClusterConfig, 'name' | 'runtime' | 'engine' | 'samples'> & { nodes: number };
 
+export const parallelComment = '# parallel: true # deploys the apps at once, as far as their `dependencies` allow';
+
 /**
  * Returns the text of a new devcluster.yml, with a comment for every setting. Default values are commented out, because
  * they would otherwise also apply to `run`, which has other defaults.
@@ -34,6 +36,7 @@ ${line('samples')}
 # Files or folders with Marathon definitions that \`up\` deploys.
 # apps:
 #   - marathon.json
+${parallelComment}
 
 # Secrets by name, which apps refer to with {{secret.NAME}}; each is read from a file or a variable.
 # secrets:

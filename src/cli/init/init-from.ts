@@ -24,7 +24,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { CommandContext } from '../table/spec.ts';
-import type { InitSettings } from './init-file.ts';
+import { type InitSettings, parallelComment } from './init-file.ts';
 import { applyProposals, formatSummary, summarizeProposals } from './init-proposals.ts';
 import { formatApps, formatBuild, formatProposal, formatVariables, type ProposedBuild } from './proposal-file.ts';
 import { reportSearch, reportUnusedFiles } from './search-report.ts';
@@ -118,6 +118,7 @@ function formatFile(
     'version: 1',
     `name: ${formatInline(name)}`,
     ...formatApps(proposal.apps),
+    ...(proposal.appCount > 1 ? [parallelComment] : []),
     'samples: false',
     ...(needsDocker ? [runtimeForBuild] : []),
     ...options,
