@@ -24,8 +24,8 @@ inputs:
     default: ''
   artifact:
     description: >-
-      Name of the artifact that gets the support bundle of a failed job. It must be unique in the workflow run, so give
-      each job of a matrix its own
+      Name of the artifact that gets the support bundle of a failed job, with its apps' output. It must be unique in the
+      workflow run, so give each job of a matrix its own
     default: devcluster
 outputs:
   marathon-url:
@@ -87,7 +87,9 @@ runs:
         NAME: ${{ inputs.name }}
       run: |
         mkdir -p "$RUNNER_TEMP/devcluster"
-        "$DEVCLUSTER" support-bundle --cluster "${NAME:-$DEVCLUSTER_NAME}" --output "$RUNNER_TEMP/devcluster/support-bundle.tar.gz" || true
+        bundle=(support-bundle --cluster "${NAME:-$DEVCLUSTER_NAME}" --output "$RUNNER_TEMP/devcluster/support-bundle.tar.gz")
+        # The project may have installed an earlier devcluster, which lacks the option.
+        "$DEVCLUSTER" "${bundle[@]}" --app-output || "$DEVCLUSTER" "${bundle[@]}" || true
         if [ -d test-results/devcluster ]; then cp -r test-results/devcluster "$RUNNER_TEMP/devcluster/tests"; fi
     - name: Keep it
       if: failure() || (inputs.stop == 'true' && job.status == 'failure')

@@ -106,6 +106,8 @@ describe.skipIf(none)(title, { timeout: 300_000 }, () => {
       code: 7,
       stderr: expect.stringContaining('relation "nothing" does not exist'),
     });
+    const report = join(failing.folder, 'test-results/devcluster/devcluster-run/start/tasks.log');
+    expect(readFileSync(report, 'utf8')).toContain('PostgresError');
     expect((await interrupted.ended).code).toBe(130);
     expect(listLeftovers()).toEqual([]);
     expect(await listCommands()).not.toContain(name);

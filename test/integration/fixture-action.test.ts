@@ -115,6 +115,7 @@ describe("the action's steps", () => {
     const collected = await runStep('collect', inputs);
     expect(collected.code, collected.output).toBe(0);
     expect(existsSync(join(temp, 'devcluster', 'support-bundle.tar.gz')), collected.output).toBe(true);
+    expect(collected.output).toContain('tasks.log');
     expect(existsSync(join(temp, 'devcluster', 'tests', 'x.log'))).toBe(true);
     const stopped = await runStep('stop', inputs);
     expect(stopped.code, stopped.output).toBe(0);

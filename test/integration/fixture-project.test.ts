@@ -1,9 +1,12 @@
 // A project's devcluster.yml as the fixture of its tests, in the library and under `run`.
 import { execFile } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { gunzipSync } from 'node:zlib';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { createRecordStore } from '../../src/cluster/state/record.ts';
+import { startRun } from '../../src/fixture/global-setup.ts';
 import { type Cluster, startCluster } from '../../src/fixture/index.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
@@ -11,6 +14,14 @@ import { createWorkspace, type Workspace } from './workspace.ts';
 const server = `require('http').createServer((_, r) => r.setHeader('connection', 'close').end(process.env.TEXT)).listen(process.env.PORT0 ?? process.env.ENDPOINT_HTTP, process.env.HOST)`;
 const cmd = `exec ${process.execPath} -e "${server}"`;
 const webApp = (id: string, text: string) => ({ id, cmd, cpus: 0.1, mem: 64, env: { TEXT: text } });
+const loggingApp = (end: string) => ({
+  id: '/logging',
+  cmd: `echo error $((6 * 7)) for $DB_PASSWORD >&2; seq 60 >&2; ${end}`,
+  cpus: 0.1,
+  mem: 16,
+  env: { DB_PASSWORD: 'sw0rd-f1sh-93' },
+});
+const maskedLine = '/stderr error 42 for (removed)\n';
 const fetchText = async (url: string) => (await fetch(url)).text();
 
 let workspace: Workspace;
@@ -98,8 +109,65 @@ describe('a cluster from a configuration file', () => {
     expect(stderr.match(/\S+(?= can write to .* and \/db of the running cluster)/g)).toEqual(['/writer']);
   });
 
+  it("warns of a secret's placeholder in an object", async () => {
+    const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    onTestFinished(() => stderr.mockRestore());
+    await cluster.deploy({ ...webApp('/object', '{{secret.KEY}}'), instances: 0 });
+    expect(stderr).toHaveBeenCalledWith(expect.stringContaining('/object: {{secret.KEY}} stays text'));
+  });
+
+  it("adds the apps' masked output to a support bundle only on request", async () => {
+    await cluster.deploy(loggingApp('exec sleep 1000'));
+    const readBundle = async (file: string, ...options: string[]) => {
+      await workspace.spawn('support-bundle', '-c', cluster.name, '-o', file, ...options);
+      return gunzipSync(await readFile(join(workspace.folder, file))).toString();
+    };
+    await cluster.waitFor(async () => {
+      for await (const { text } of cluster.logs('app:logging')) if (text === '60') return true;
+      return false;
+    });
+    expect(await readBundle('plain.tgz')).not.toContain('error 42');
+    expect(await readBundle('full.tgz', '--app-output')).toContain(maskedLine);
+  });
+
   it('closes the URLs when it is stopped', async () => {
     await cluster.stop();
     await expect(fetch(url)).rejects.toMatchObject({ cause: { code: 'ECONNREFUSED' } });
+  });
+});
+
+describe('a failed start', () => {
+  const crashing = { ...loggingApp('exit 127'), healthChecks: [{ protocol: 'TCP' }] };
+  const readReport = (path: string) => readFile(join(workspace.folder, path), 'utf8');
+  const runAndKeep = async (...options: string[]) => {
+    const { code } = await workspace
+      .with({ env: { DEVCLUSTER_KEEP: '1' } })
+      .spawn('run', '-c', workspace.cluster, ...options, '--', 'true');
+    onTestFinished(async () => void (await workspace.run('down')));
+    return { code, record: await createRecordStore(workspace.environment).read(workspace.cluster) };
+  };
+
+  it("leaves a report in the library, which the error's hint names", async () => {
+    const artifacts = join(workspace.folder, 'reports');
+    const config = await writeProject('crash', [crashing]);
+    await expect(startRun({ config, artifacts, stateHome: workspace.stateHome })).rejects.toMatchObject({
+      code: 'DEPLOYMENT_FAILED',
+      hint: `The report in ${artifacts} has the apps' output. With DEVCLUSTER_KEEP=1, a cluster that fails isn't removed.`,
+      message: expect.not.stringContaining('cluster.logs'),
+    });
+    expect(await readReport('reports/startCluster/start/tasks.log')).toContain(maskedLine);
+  });
+
+  it('leaves a report under run, and the cluster with DEVCLUSTER_KEEP=1', async () => {
+    const { code, record } = await runAndKeep('--config', await writeProject('crash', [crashing]));
+    expect([code, record?.phase, record?.owner]).toEqual([7, 'up', undefined]);
+    expect(await readReport('test-results/devcluster/devcluster-run/start/tasks.log')).toContain(maskedLine);
+    expect(await readReport('test-results/devcluster/devcluster-run/start/error.txt')).toContain('/logging');
+  });
+
+  it("leaves nodes that aren't ready with DEVCLUSTER_KEEP=1", async () => {
+    const components = { 'mesos-master': { flags: { http_heartbeat_interval: 'never' } } };
+    const { record } = await runAndKeep('--config', await writeProject('unready', [crashing], { components }));
+    expect([record?.phase, record?.owner]).toEqual(['creating', undefined]);
   });
 });

@@ -1,11 +1,13 @@
 import { once } from 'node:events';
 import { basename } from 'node:path';
+import type { Definitions } from '../../apps/definitions/definition.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { checkClusterName } from '../../config/names.ts';
 import { createAppForwarder } from '../../operations/app-urls/forwarder.ts';
 import { openUrlVariables } from '../../operations/app-urls/variables.ts';
 import { fetchEntryVariables } from '../../operations/environment.ts';
+import { reportFailedStart } from '../../operations/reports/failed-start.ts';
 import { saveFailure } from '../../operations/reports/failure.ts';
 import { removeReports } from '../../operations/reports/folders.ts';
 import {
@@ -64,7 +66,7 @@ async function runWithCluster(context: RunContext): Promise<number> {
   const forwarder = createAppForwarder(cluster, warn);
   let code: number | undefined;
   try {
-    await deployFirstApps(context, cluster, loaded.config.apps);
+    await deployOrReport(context, cluster, loaded.config.apps);
     const hasApps = loaded.config.apps.length + loaded.config.catalog.length > 0;
     const variables = {
       ...(hasApps && (await fetchEntryVariables(cluster.record.plan))),
@@ -83,15 +85,49 @@ async function runWithCluster(context: RunContext): Promise<number> {
   }
 }
 
+/** The folder of this command's reports has this name in place of a test file's. */
+const reportFile = 'devcluster-run';
+
+async function deployOrReport(
+  context: RunContext,
+  cluster: OpenCluster,
+  apps: LoadedConfig['config']['apps'],
+): Promise<void> {
+  let definitions: readonly Definitions[] | undefined;
+  try {
+    await deployFirstApps(context, cluster, apps, (loaded) => {
+      definitions = loaded;
+    });
+  } catch (error) {
+    if (isCtrlC(context.signal)) throw error;
+    const { artifacts = defaultArtifacts } = context.options;
+    const subject = { ...cluster, env: context.env, program: nameProgram(context), calls: [] };
+    await removeEarlierReports(context);
+    await reportFailedStart(subject, { error, definitions, artifacts, file: reportFile }, context.progress);
+    throw error;
+  }
+}
+
+async function removeEarlierReports({
+  options: { artifacts = defaultArtifacts },
+  progress,
+}: RunContext): Promise<void> {
+  await removeReports(artifacts).catch((error) => progress.warn(`Earlier reports stay: ${messageOf(error)}`));
+}
+
+function nameProgram({ cwd, env }: RunContext): string {
+  return resolveProgramName({ program: process.argv[1] ?? '', cwd, env });
+}
+
 /** After a signal, the report waits this long for the command's exit code. SIGKILL often follows soon. */
 const reportDelayMs = 2_000;
 
 /** Runs the command. If it fails, the state and logs of the cluster are saved. */
 async function executeTests(context: RunContext, cluster: OpenCluster, variables: Variables): Promise<number> {
-  const { env, signal, progress } = context;
+  const { env, signal } = context;
   const { artifacts = defaultArtifacts } = context.options;
   const { name, plan } = cluster.record;
-  await removeReports(artifacts).catch((error) => progress.warn(`Earlier reports stay: ${messageOf(error)}`));
+  await removeEarlierReports(context);
   const startedAt = Date.now();
   const command = await startChildCommand(context.arguments.command, signal, {
     ...env,
@@ -113,9 +149,8 @@ async function executeTests(context: RunContext, cluster: OpenCluster, variables
 /** Never throws, since the command's exit code matters more. */
 async function reportFailure(context: RunContext, { record, runtime }: OpenCluster, startedAt: number): Promise<void> {
   const { env, progress, options } = context;
-  const test = { file: 'devcluster-run', name: basename(context.arguments.command[0] ?? ''), startedAt };
-  const program = resolveProgramName({ program: process.argv[1] ?? '', cwd: context.cwd, env });
-  const subject = { record, runtime, env, program, group: '/', isOwn: () => true, calls: [] };
+  const test = { file: reportFile, name: basename(context.arguments.command[0] ?? ''), startedAt };
+  const subject = { record, runtime, env, program: nameProgram(context), group: '/', isOwn: () => true, calls: [] };
   try {
     const summary = await saveFailure(subject, test, options.artifacts ?? defaultArtifacts, (text) =>
       progress.warn(text),

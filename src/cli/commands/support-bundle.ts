@@ -2,7 +2,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { resolveClusterName } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
-import { type BundleFile, collectBundle } from '../exports/support-bundle.ts';
+import { type BundleFile, collectAppOutput, collectBundle } from '../exports/support-bundle.ts';
 import type { Style } from '../table/spec.ts';
 import { writeNewFile } from '../terminal/output.ts';
 import { formatTable } from '../terminal/table.ts';
@@ -11,6 +11,7 @@ import { formatTable } from '../terminal/table.ts';
 export async function run(context: Context<'support-bundle'>): Promise<void> {
   const name = await resolveClusterName(context);
   const collected = await collectBundle(context, name);
+  if (context.options.appOutput) collected.push(await collectAppOutput(context, name));
   const files = [
     { name: 'CONTENTS.txt', content: `${formatContents(collected, { columns: Infinity })}\n`, removed: 0 },
     ...collected,

@@ -5,11 +5,13 @@ import { findMaskedValues } from '../../apps/definitions/masked-values.ts';
 import { listShellValues } from '../../apps/definitions/variables.ts';
 import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
 import { storedValues } from '../../apps/secrets/store.ts';
+import { openCluster } from '../../cluster/context.ts';
 import { runChecks } from '../../cluster/doctor/doctor.ts';
 import { listClusters } from '../../cluster/list.ts';
 import { type ClusterRecord, isPlanned } from '../../cluster/state/record.ts';
 import { toStoredNames } from '../../cluster/state/stored-names.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
+import { collectReport } from '../../operations/reports/write.ts';
 import { openSecretStore } from '../../operations/secrets.ts';
 import type { LogLine } from '../../runtime/types.ts';
 import { messageOf } from '../../support/errors.ts';
@@ -66,6 +68,19 @@ export async function collectBundle(context: CommandContext, name: string): Prom
     return { name: files[i]!.name, content: `${text}\n`, removed };
   });
   return redacted.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Takes the apps' output from a test report, whose redaction also knows pods and the apps that tests have removed. */
+export async function collectAppOutput(context: CommandContext, clusterName: string): Promise<BundleFile> {
+  const name = 'tasks.log';
+  try {
+    const cluster = await openCluster(toClusterContext(context), clusterName);
+    const { files } = await collectReport({ ...cluster, env: context.env, group: '/', isOwn: () => true, calls: [] });
+    const content = files[name] ?? '';
+    return { name, content, removed: content.split('(removed)').length - 1 };
+  } catch (error) {
+    return { name, content: `the output can't be read: ${messageOf(error)}\n`, removed: 0 };
+  }
 }
 
 async function collectRaw(

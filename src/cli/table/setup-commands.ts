@@ -43,7 +43,10 @@ export const setupCommands = [
     name: 'support-bundle',
     group: 'setup',
     summary: 'collect logs and state for a bug report',
-    options: [{ flags: '-o, --output <file>', summary: 'default: devcluster-<cluster>-<time>.tar.gz' }],
+    options: [
+      { flags: '-o, --output <file>', summary: 'default: devcluster-<cluster>-<time>.tar.gz' },
+      { flags: '--app-output', summary: "add the last lines of the apps' output, as tasks.log" },
+    ],
     details: 'Secrets are removed; CONTENTS.txt in it lists what it holds.',
   },
 ] as const satisfies readonly CommandSpec[];

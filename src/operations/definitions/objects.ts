@@ -1,4 +1,4 @@
-import { allApps, assertNoImages, toDefinitions } from '../../apps/definitions/definition.ts';
+import { allApps, assertNoImages, type Definitions, toDefinitions } from '../../apps/definitions/definition.ts';
 import { findInvisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { usedSecrets } from '../../apps/definitions/secret-references.ts';
@@ -19,11 +19,24 @@ export function loadDefinitionObjects(
   // What is checked must be what Marathon gets: without undefined members, and with a URL or a date as text.
   const [document] = JSON.parse(JSON.stringify([objects])) as [Json];
   const definitions = toDefinitions('definition', prepare(document));
-  for (const sentence of [...describeUnknownFields(definitions), ...findInvisibleCharacters(definitions)])
+  for (const sentence of [
+    ...describeUnknownFields(definitions),
+    ...findInvisibleCharacters(definitions),
+    ...describeSecretPlaceholders(definitions),
+  ])
     warn(sentence);
   if (!containers) assertNoImages([definitions]);
   const secrets = allApps(definitions).flatMap(({ id, definition }) =>
     usedSecrets(definition).map(({ key, source }) => [source, `/secrets/${key} of ${id}`] as const),
   );
   return { ...definitions, secrets: new Map(secrets) };
+}
+
+function describeSecretPlaceholders(definitions: Definitions): string[] {
+  return allApps(definitions).flatMap(({ id, definition }) =>
+    [...new Set(JSON.stringify(definition).match(/\{\{ *secret\.[\w./-]+ *\}\}/g))].map(
+      (placeholder) =>
+        `${id}: ${placeholder} stays text, because an object isn't a template. Define the app in a file, or use Marathon's field \`secrets\`.`,
+    ),
+  );
 }

@@ -65,12 +65,13 @@ export function collectFailure(subject: ReportSubject, test: FailedTest): Promis
  * @returns text for the test's output
  */
 export async function concludeFailure(
-  { record, env, program }: ReportSubject,
+  { record, env, program, failedStart }: ReportSubject,
   test: FailedTest,
   { summary, output }: Report,
   saved: string,
 ): Promise<string> {
-  const head = `devcluster: the cluster '${record.name}' when ${test.name ? `'${test.name}'` : 'a test'} failed`;
+  const testName = test.name ? `'${test.name}'` : 'a test';
+  const head = `devcluster: the cluster '${record.name}' when ${failedStart ? 'its apps failed to deploy' : `${testName} failed`}`;
   const lines = [...formatLastOutput(output, test.startedAt), saved].map((line) => `  ${line}`);
   const keptHints = shouldKeepFailedCluster(env) ? await keepCluster(record.name, env, program) : [];
   return sanitizeForTerminal([head, ...summary, ...lines, ...keptHints].join('\n'), false);

@@ -36,11 +36,13 @@ export async function readSandboxOutput(mesos: MesosClient, sandbox: Sandbox): P
 
 /**
  * The output of the running and ended tasks of these apps or groups.
+ * @param includesJobs whether the tasks of frameworks that have ended count too
  * @returns also why some of it is missing
  */
 export async function readTaskOutput(
   mesos: MesosClient,
   ids: readonly string[],
+  includesJobs = false,
 ): Promise<{ output: TaskOutput[]; problems: string[] }> {
   const signal = AbortSignal.timeout(timeoutMs);
   const output: TaskOutput[] = [];
@@ -54,7 +56,8 @@ export async function readTaskOutput(
   };
   try {
     const state = await untilAborted(mesos.state(), signal);
-    const tasks = newestFirst(state).filter((task) => ids.some((id) => isTaskOf(task.id, id)));
+    const frameworks = [...state.frameworks, ...(includesJobs ? state.completed_frameworks : [])];
+    const tasks = newestFirst(frameworks).filter((task) => ids.some((id) => isTaskOf(task.id, id)));
     // An agent that hangs doesn't delay the others.
     const readAgent = async (agent: string) => {
       for (const task of tasks.filter((each) => each.slave_id === agent))
@@ -69,7 +72,7 @@ export async function readTaskOutput(
 
 type ListedTask = TaskState & Pick<TaskOutput, 'endedAt'>;
 
-function newestFirst({ frameworks }: MasterState): ListedTask[] {
+function newestFirst(frameworks: MasterState['frameworks']): ListedTask[] {
   const ended = frameworks
     .flatMap((framework) => framework.completed_tasks)
     .map((task) => ({ ...task, endedAt: (task.statuses.at(-1)?.timestamp ?? 0) * 1000 }));

@@ -2,6 +2,7 @@
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Definitions } from '../../apps/definitions/definition.ts';
 import { findMaskedValues } from '../../apps/definitions/masked-values.ts';
 import { listShellValues } from '../../apps/definitions/variables.ts';
 import { fetchDiagnoses } from '../../apps/diagnosis/fetch.ts';
@@ -31,6 +32,11 @@ export interface ReportSubject extends OpenCluster {
   isOwn(app: string): boolean;
   /** The calls that changed the cluster. */
   calls: readonly object[];
+  /**
+   * Adds `error.txt`, and the output of jobs such as migrations. Their apps may not be in Marathon yet, so redaction
+   * needs the definitions.
+   */
+  failedStart?: { message: string; definitions: readonly Definitions[] };
 }
 
 /** Everything known about a cluster. Passwords and other secrets are removed, since CI publishes reports and logs. */
@@ -52,7 +58,7 @@ export async function collectReport(
   since?: number,
   summary: Promise<string[]> | string[] = [],
 ): Promise<Report> {
-  const { record, isOwn } = subject;
+  const { record, isOwn, failedStart } = subject;
   const collectFile = async (name: string, content: Promise<unknown>) =>
     [name, await content.catch((error: unknown) => `can't be read: ${messageOf(error)}\n`)] as const;
   const ownApps = async () =>
@@ -67,11 +73,22 @@ export async function collectReport(
     collectFile('status.json', fetchSubjectStatus(subject)),
     collectFile('apps.json', apps),
     collectFile('history.json', Promise.resolve(buildHistory(subject))),
+    ...(failedStart ? [collectFile('error.txt', Promise.resolve(`${failedStart.message}\n`))] : []),
     ...record.plan.nodes.map(({ name }) => collectFile(`${name}.log`, nodeLog(name))),
   ]);
   // Everything is redacted in one call, so that a secret that is recognised in one part is removed from all of them.
-  const unredacted = { tasks, lines, contents: namedContents.map(([, content]) => content) };
-  const shellValues = [...listShellValues(record.config.variables, subject.env), ...findMaskedValues(unredacted)];
+  const definitions = failedStart?.definitions ?? [];
+  const unredacted = {
+    pending: definitions.map(({ apps, groups }) => ({ apps, groups })),
+    tasks,
+    lines,
+    contents: namedContents.map(([, content]) => content),
+  };
+  const shellValues = [
+    ...listShellValues(record.config.variables, subject.env),
+    ...definitions.flatMap((each) => each.shellValues ?? []),
+    ...findMaskedValues(unredacted),
+  ];
   const redacted = redact([unredacted], [...secrets, ...shellValues])[0]!.content;
   const files = namedContents.map(([name], i) => [name, asText(redacted.contents[i])]);
   return {
@@ -120,7 +137,7 @@ function buildHistory({ record, calls }: ReportSubject) {
 }
 
 async function collectTaskOutput(
-  { record, env, group }: ReportSubject,
+  { record, env, group, failedStart }: ReportSubject,
   apps: Promise<{ id: string }[]>,
   since?: number,
 ) {
@@ -130,7 +147,7 @@ async function collectTaskOutput(
   // The apps of a run's set-up are outside the worker's group.
   const visibleApps = group === '/' ? [] : await apps.catch(() => []);
   const [{ output, problems }, removed] = await Promise.all([
-    readTaskOutput(mesos, [group, ...visibleApps.map(({ id }) => id)]),
+    readTaskOutput(mesos, [group, ...visibleApps.map(({ id }) => id)], failedStart !== undefined),
     readRemovedOutput(removedOutputFolder(env, record.name), since).catch(() => []),
   ]);
   const outputBeforeResets = removed.flatMap((each) => each.output).filter(({ taskId }) => isTaskOf(taskId, group));

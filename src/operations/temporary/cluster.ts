@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Definitions } from '../../apps/definitions/definition.ts';
 import { clusterEnvironment } from '../../cluster/access/environment.ts';
 import { removeClustersOfKilledRuns } from '../../cluster/cleanup/killed-runs.ts';
 import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
@@ -21,6 +22,7 @@ import type { OperationContext } from '../context.ts';
 import { clusterValuesOf } from '../definitions/cluster-values.ts';
 import { createClusterDestination } from '../destination.ts';
 import { configuredTimeout, storeLoadedSecrets } from '../up.ts';
+import { keepUnreadyCluster, shouldKeepFailedCluster } from './keep.ts';
 import { acquireReaper, currentOwner } from './reaper.ts';
 import { warnOfSharedMounts } from './shared-mounts.ts';
 
@@ -63,16 +65,28 @@ export async function startTemporaryCluster(
     if (!record || record.owner) await down(cleanupContext, name, { keepData: false, wait: true });
     await release();
   };
+  const keepsFailed = () => shouldKeepFailedCluster(context.env) && !context.signal.aborted;
   let result: UpResult | undefined;
   try {
     const findUpstreamObstacle = () => findObstacleIn(context, loaded, apps);
-    const options = { loaded, keepFailed: false, wait: true, owner: owner ?? currentOwner(), findUpstreamObstacle };
-    result = await up(clusterContext, { ...options, onRecordCreated });
+    const options = {
+      loaded,
+      // `up` reads this after a failure, when it is known whether that was an interrupt.
+      get keepFailed() {
+        return keepsFailed();
+      },
+      wait: true,
+      owner: owner ?? currentOwner(),
+      findUpstreamObstacle,
+      onRecordCreated,
+    };
+    result = await up(clusterContext, options);
     // A secret that can't be read only stops the deployment of an app that uses it.
     for (const problem of await storeLoadedSecrets(context, result, loaded)) context.progress.warn(problem);
     const { plan } = result.record;
     return { ...result, environment: clusterEnvironment(plan, endpointsByLeaders(plan, result.leaders)), remove };
   } catch (error) {
+    if (!result && keepsFailed()) await keepUnreadyCluster(context, name, owner ?? currentOwner());
     await (result?.outcome === 'created' ? remove().catch(warnNotRemoved(context, name)) : release());
     throw error;
   }
@@ -103,11 +117,15 @@ export function warnNotRemoved({ progress }: OperationContext, name: string): (e
 /** Tests deploy many apps, so those without a health check need to stay up for a shorter time than for commands. */
 export const testDeployOptions = { stayUpMs: 250, throwsIfReplaced: true } as const;
 
-/** Deploys the catalog entries of a temporary cluster's configuration, and these apps. */
+/**
+ * Deploys the catalog entries of a temporary cluster's configuration, and these apps.
+ * @param onLoaded receives the definitions before anything is deployed
+ */
 export async function deployFirstApps(
   context: OperationContext,
   cluster: OpenCluster,
   apps: readonly (string | object)[],
+  onLoaded: (definitions: readonly Definitions[]) => void,
 ): Promise<void> {
   const { config, configFile, plan } = cluster.record;
   if (apps.length + config.catalog.length === 0) return;
@@ -120,6 +138,7 @@ export async function deployFirstApps(
   });
   const destination = createClusterDestination(context, cluster);
   const definitions = await project.definitionsFor(clusterValuesOf(destination));
+  onLoaded(definitions);
   if (configFile) await warnOfSharedMounts(context, plan.name, definitions);
   const isFromObjects = apps.every((app) => typeof app !== 'string');
   const options = { ...configuredTimeout(config), ...testDeployOptions, together: true, isFromObjects };

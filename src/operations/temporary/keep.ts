@@ -1,7 +1,10 @@
 import { withClusterLock } from '../../cluster/state/lock.ts';
+import type { ClusterOwner } from '../../cluster/state/owner.ts';
 import { createRecordStore } from '../../cluster/state/record.ts';
+import { messageOf } from '../../support/errors.ts';
 import { quoteShellWord } from '../../support/processes/shell-quoting.ts';
 import type { Variables } from '../../support/processes/variables.ts';
+import type { OperationContext } from '../context.ts';
 
 /** Whether the user wants to keep the cluster of a failed test, to inspect it. */
 export function shouldKeepFailedCluster(env: Variables = process.env): boolean {
@@ -27,4 +30,18 @@ export async function keepCluster(name: string, env: Variables, program = 'npx d
     `  it stays; open it:   ${envPrefix}${program} open -c ${name}`,
     `            remove it: ${envPrefix}${program} down -c ${name}`,
   ];
+}
+
+/** Keeps this owner's cluster if its nodes have failed to start. Never throws, since that failure matters more. */
+export async function keepUnreadyCluster(
+  { env, progress }: OperationContext,
+  name: string,
+  owner: ClusterOwner,
+): Promise<void> {
+  try {
+    const record = await createRecordStore(env).read(name);
+    if (record?.phase === 'creating' && record.owner?.id === owner.id) await keepCluster(name, env);
+  } catch (error) {
+    progress.warn(`'${name}' can't be kept: ${messageOf(error)}`);
+  }
 }

@@ -1,0 +1,59 @@
+// Saves the evidence of a temporary cluster whose first apps didn't start, before the cluster is removed.
+import type { Definitions } from '../../apps/definitions/definition.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import type { Progress } from '../../support/logging/progress.ts';
+import { shouldKeepFailedCluster } from '../temporary/keep.ts';
+import { saveFailure } from './failure.ts';
+import type { ReportSubject } from './write.ts';
+
+interface FailedStart {
+  error: unknown;
+  /** The definitions that were being deployed, if they could be read. */
+  definitions: readonly Definitions[] | undefined;
+  /** The report is saved in `<artifacts>/<file>/start`. */
+  artifacts: string;
+  file: string;
+}
+
+/** These parts of a deployment's hint only make sense while its cluster exists. */
+const runningClusterAdvice =
+  /^(Marathon goes on trying\..*|The deployment stays queued.*|`.*` has its output\.)$|It goes on in the background; | A corrected definition takes its place\./gm;
+
+/**
+ * Saves a report, and keeps the cluster if DEVCLUSTER_KEEP=1. Otherwise the error's hint is changed to name the report
+ * instead of the cluster. Never throws, since the error matters more.
+ */
+export async function reportFailedStart(
+  cluster: Pick<ReportSubject, 'record' | 'runtime' | 'env' | 'program' | 'calls'>,
+  { error, definitions, artifacts, file }: FailedStart,
+  progress: Pick<Progress, 'note' | 'warn'>,
+): Promise<void> {
+  const isKept = shouldKeepFailedCluster(cluster.env);
+  // If the project couldn't be read or built, nothing has run on the cluster, and the error says all that is known.
+  if (!isKept && !definitions) return;
+  const subject = {
+    ...cluster,
+    group: '/',
+    isOwn: () => true,
+    failedStart: { message: messageOf(error), definitions: definitions ?? [] },
+  };
+  let isSaved = true;
+  const warn = (text: string) => {
+    isSaved = false;
+    progress.warn(text);
+  };
+  await saveFailure(subject, { file, name: 'start', startedAt: 0 }, artifacts, warn).then(
+    (summary) => (isKept ? progress.warn(summary) : progress.note(summary)),
+    (reason) => warn(`The failure can't be reported: ${messageOf(reason)}`),
+  );
+  if (!isKept && error instanceof DevclusterError && error.kind === 'deployment')
+    replaceHint(error, isSaved ? artifacts : undefined);
+}
+
+function replaceHint(error: DevclusterError, reportFolder: string | undefined): void {
+  const advice = (error.hint ?? '').replace(runningClusterAdvice, '').replace(/^a /, 'A ').split('\n').filter(Boolean);
+  const location = reportFolder ? `The report in ${reportFolder} has the apps' output. ` : '';
+  const hint = [...advice, `${location}With DEVCLUSTER_KEEP=1, a cluster that fails isn't removed.`].join('\n');
+  // The library has appended the earlier hint to the message.
+  Object.assign(error, { hint, message: error.message.replace(`\nHint: ${error.hint}`, '') });
+}
