@@ -69,6 +69,14 @@ describe('prepare', () => {
     expect(await readLog()).toBe('1 2 2 2');
   });
 
+  it("runs each time for an app whose folder can't be compared", async () => {
+    const { save, deploy, readLog } = createProject();
+    save({ V: '1', CODE: '{{folder}}' });
+    await deploy();
+    await deploy();
+    expect(await readLog()).toBe('1 1');
+  });
+
   it('never runs in a diff, in a dry run or for a target', async () => {
     const { deploy, run, readLog, readVersion } = createProject();
     await run('diff', '--json').json();
@@ -149,7 +157,18 @@ it("job run --app has the app's variables, but needs consent for an outside data
   save({ W: '{{secret.WORD}}', DB_HOST: 'db.invalid' });
   await deploy();
   const runJob = (...flags: string[]) =>
-    spawn('job', 'run', '--app', id, '--json', ...flags, '--', 'sh', '-c', 'echo $W $DB_HOST $PORT0');
+    spawn(
+      'job',
+      'run',
+      '--app',
+      id,
+      '--json',
+      ...flags,
+      '--',
+      'sh',
+      '-c',
+      'test -e devcluster.yml && echo $W $DB_HOST $PORT0',
+    );
   expect((await runJob().ended).stdout).toContain('OUTSIDE_DATABASE');
   expect(await runJob('--yes').json()).toMatchObject({ stdout: 'tulips-in-march db.invalid\n' });
   expect(await runJob('--env', 'DB_HOST=localhost').json()).toMatchObject({ stdout: 'tulips-in-march localhost\n' });

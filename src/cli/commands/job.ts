@@ -2,6 +2,7 @@ import { referenceSecrets } from '../../apps/definitions/secret-references.ts';
 import { describeAbsent } from '../../apps/diagnosis/text.ts';
 import { type Job, type JobOptions, jobDefaults, runJob } from '../../apps/job.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
+import { folderOf } from '../../operations/definitions/local-settings.ts';
 import { assertNoContainersNeeded } from '../../operations/definitions/no-containers.ts';
 import { jobAdvice } from '../../operations/deploy/start-advice.ts';
 import { type Destination, requireMesos } from '../../operations/destination.ts';
@@ -110,7 +111,7 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   // A slow program, as in `pg_dump | devcluster job run`, may have written to the pipe only by now.
   if (!isInputSettled) await warnOfIgnoredInput(context);
   // Only a job without an image can fail for lack of the user's files or programs.
-  const mayLackFiles = exitCode !== 0 && image === undefined && !job.app?.container?.docker;
+  const mayLackFiles = exitCode !== 0 && image === undefined && !job.app;
   const runtime = mayLackFiles && destination.cluster?.plan.runtime;
   const advice = runtime && jobAdvice(command, stderrTail, runtime, context.cwd);
   if (advice) context.progress.note(advice);
@@ -125,7 +126,8 @@ async function createJob(context: Context<'job'>, destination: Destination, env:
   if (app === undefined || !cluster) return { ...request, cpus: cpus ?? jobDefaults.cpus, mem: mem ?? jobDefaults.mem };
   const { fetchAppJob } = await import('../../operations/jobs/app-job.ts');
   const { createOutsideDatabaseError, findOutsideDatabases } = await import('../../operations/jobs/database-guard.ts');
-  const job = await fetchAppJob({ ...destination, cluster }, toAbsoluteId(app), { ...request, cpus, mem });
+  const folder = folderOf(context, { file: cluster.record.configFile });
+  const job = await fetchAppJob({ ...destination, cluster }, toAbsoluteId(app), { ...request, cpus, mem, folder });
   const sentences = await findOutsideDatabases(context, { ...destination, cluster }, job);
   if (sentences.length === 0) return job;
   if (!context.globals.yes && !canPrompt(context))

@@ -92,7 +92,7 @@ function findCause(failure: ReadinessFailure, knownCause: ReturnType<typeof find
   const { reason } = failure;
   if (knownCause) return { kind: 'missing', ...knownCause } as const;
   if (/EADDRINUSE|address already in use/i.test(reason)) {
-    const hint = `Another program has taken the port; stop that process, then ${describeNextStart()}.`;
+    const hint = `Another program has taken the port; stop that process, then ${describeNextStart()}. If it is another cluster with the same fixed port, remove that from \`ports\`.`;
     return { kind: 'conflict', code: 'PORT_IN_USE', hint } as const;
   }
   if (/ENOSPC|no space left/.test(reason)) return diskFullCause();

@@ -11,10 +11,19 @@ import type { ClusterDestination } from '../destination.ts';
 
 export type AppJob = Job & { app: AppDefinition };
 
-type JobRequest = Omit<Job, 'cpus' | 'mem'> & { cpus?: number | undefined; mem?: number | undefined };
+type JobRequest = Omit<Job, 'cpus' | 'mem'> & {
+  cpus?: number | undefined;
+  mem?: number | undefined;
+  /** The project's folder. */
+  folder: string;
+};
 
 /** @throws DevclusterError usage for a pod, or a request with an image or without a command */
-export function createAppJob({ name: cluster }: ClusterDestination, definition: AppInput, request: JobRequest): AppJob {
+export function createAppJob(
+  { name, cluster }: ClusterDestination,
+  definition: AppInput,
+  { folder, ...request }: JobRequest,
+): AppJob {
   const { id } = definition;
   if (request.image !== undefined || request.command.length === 0)
     throw new DevclusterError('usage', 'USAGE', `A job of ${id} needs a command, and runs that app's image`, {
@@ -39,10 +48,15 @@ export function createAppJob({ name: cluster }: ClusterDestination, definition: 
       },
     );
   const networks = app.networks.map((each) =>
-    each.name === defaultNetwork ? { ...each, name: networkName(cluster) } : each,
+    each.name === defaultNetwork ? { ...each, name: networkName(name) } : each,
   );
   const { cpus = jobDefaults.cpus, mem = Math.max(jobDefaults.mem, app.mem) } = request;
-  return { ...request, cpus, mem, app: { ...app, networks } };
+  // A local process has no image with the app's files, so it starts in the project's folder, unless it fetches them.
+  const startsInFolder = cluster.plan.runtime === 'process' && app.fetch.length === 0;
+  const command = startsInFolder
+    ? ['/bin/sh', '-c', 'cd "$0" && exec "$@"', folder, ...request.command]
+    : request.command;
+  return { ...request, command, cpus, mem, app: { ...app, networks } };
 }
 
 /** Makes a job of the app as it is deployed. @throws DevclusterError notFound */

@@ -5,6 +5,8 @@ import { type Batch, listDependencies } from '../../apps/deployments/deployment-
 import { differencesOf } from '../../apps/deployments/differences.ts';
 import { readSnapshot } from '../../apps/deployments/snapshot.ts';
 import { isFullyRunning } from '../../apps/diagnosis/cause.ts';
+import { commitOf } from '../../apps/source/code-version.ts';
+import { mentionsFolder } from '../../apps/source/named-paths.ts';
 import type { AppInput } from '../../clients/marathon.ts';
 import { defaultCommandSeconds } from '../../config/settings.ts';
 import type { Preparation } from '../../config/types.ts';
@@ -42,10 +44,15 @@ export async function prepareApps(
   const { prepare = [], timeouts } = options.local;
   const definitions = new Map(allApps(batch).map(({ id, definition }) => [id, { ...definition, id }]));
   const commandSeconds = timeouts?.command ?? defaultCommandSeconds;
+  const folder = folderOf(context, options.local);
   for (const id of new Set(prepare.map(({ app }) => toAbsoluteId(app)).filter((app) => definitions.has(app)))) {
     const definition = definitions.get(id)!;
     const commands = prepare.filter(({ app }) => toAbsoluteId(app) === id).map(({ run }) => run);
-    const jobs = commands.map((run) => createJob(destination, definition, run, folderOf(context, options.local)));
+    const jobs = commands.map((run) =>
+      createAppJob(destination, definition, { command: toCommand(run), env: [], folder }),
+    );
+    // Without a commit's label, nothing tells whether the files that the app runs have a new migration.
+    const hasUntrackedFiles = mentionsFolder(folder, definition) && !commitOf(definition as object);
     const record = openPrepareRecord(context, destination, id);
     const runJobs = async (step: StepHandle) => {
       await waitForDependencies(context, destination, { id, batch, step, ...options });
@@ -63,25 +70,15 @@ export async function prepareApps(
     };
     const lock = { id, command: 'its `prepare`', timeoutSeconds: commandSeconds };
     await withAppLock(context, destination, lock, async () => {
-      const isDue = !(await record.hasSucceeded(commands)) || (await isChanged(destination, definition));
+      const isDue =
+        hasUntrackedFiles || !(await record.hasSucceeded(commands)) || (await isChanged(destination, definition));
       if (isDue) await runStep(context.progress, `prepare ${id}`, runJobs);
     });
     context.signal.throwIfAborted();
   }
 }
 
-/** A local process has no image with the app's files, so it starts beside devcluster.yml, unless it fetches them. */
-function createJob(
-  destination: ClusterDestination,
-  definition: AppInput,
-  run: Preparation['run'],
-  folder: string,
-): AppJob {
-  const command = typeof run === 'string' ? ['/bin/sh', '-c', run] : run;
-  const job = createAppJob(destination, definition, { command, env: [] });
-  if (destination.cluster.plan.runtime !== 'process' || job.app.fetch.length > 0) return job;
-  return { ...job, command: ['/bin/sh', '-c', 'cd "$0" && exec "$@"', folder, ...command] };
-}
+const toCommand = (run: Preparation['run']) => (typeof run === 'string' ? ['/bin/sh', '-c', run] : run);
 
 /** The definition of an unchanged app has the running one's labels, so any difference counts. */
 async function isChanged({ marathon }: ClusterDestination, definition: AppInput): Promise<boolean> {

@@ -25,7 +25,7 @@ import {
 export const hostVariable = 'DEVCLUSTER_NODE_FOLDER';
 
 /** The running processes of all tasks of the nodes whose data is in these folders. */
-export async function findTasks(dataDirs: readonly string[]): Promise<TaggedProcess[]> {
+async function findTasks(dataDirs: readonly string[]): Promise<TaggedProcess[]> {
   const [leaders, table] = await Promise.all([recordedTasks(dataDirs), listProcesses(sandboxVariable)]);
   const prefixes = dataDirs.flatMap(prefixesOf);
   const tagged = (tag: string) => prefixes.some((prefix) => tag.startsWith(prefix));

@@ -25,6 +25,18 @@ it.each([
   ['SETTINGS', '{"database":{"host":"db"}}', 'db'],
   ['The command', 'psql -h db -f schema.sql', 'db'],
   ['The command', 'psql "$DATABASE_URL" -f db/schema.sql', ''],
+  ['The command', 'pg_restore -hdb dump', 'db'],
+  ['DB_URL', 'shop:pw@db:3306/shop?useSSL=false', 'db'],
+  ['DB_DSN', 'shop:pw@(db:3306)/shop?parseTime=true', 'db'],
+  ['DB_HOST_WRITE', '"db"', 'db'],
+  ['MONGO_HOSTS', '["a:27017", "b"]', 'a b'],
+  ['SETTINGS', '{"db": {"host": "a", "port": 5432}}', 'a'],
+  ['STORE', 'jdbc:sqlserver://;serverName=db', 'db'],
+  ['STORE', `postgres://\${HOST:-db}/shop`, 'db'],
+  ['LIQUIBASE_CHANGELOG', 'db.changelog-master.yaml', ''],
+  ['MONGO_AUTH_SOURCE', 'admin', ''],
+  ['POSTGRES_HOST_AUTH_METHOD', 'trust', ''],
+  ['TMDB_API_URL', 'https://films.example.com', ''],
   ['SENTRY_DSN', 'https://key@errors.example.com/1', ''],
   ['PAYMENTS_URL', 'https://pay.example.com', ''],
   ['DATABASE_URL', 'sqlite:///shop.db', ''],
@@ -72,7 +84,11 @@ it("gives a job an app's user, mounts and network, but not its ports, names, dat
     portMappings: [{ containerPort: 80, hostPort: 80 }],
   };
   const app = { id: '/web', user: 'www', mem: 2048, networks: [{ mode: 'container' }], container };
-  const job = createAppJob({ name: 'shop' } as never, app, { command: ['migrate', 'up'], env: [] });
+  const job = createAppJob({ name: 'shop', cluster: { plan: { runtime: 'docker' } } } as never, app, {
+    command: ['migrate', 'up'],
+    env: [],
+    folder: '/',
+  });
   const task = buildJobTask(job, 'job.1', { hostname: 'node' } as never);
   expect(task).toMatchObject({
     resources: [{}, { scalar: { value: 2048 } }],

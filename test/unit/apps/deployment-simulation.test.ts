@@ -4,7 +4,7 @@ import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { applyChange } from '../../../src/apps/deployments/deployment.ts';
 import { sleep } from '../../../src/support/async/retry.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
-import { watchIgnoredErrors } from '../../../src/support/ignored-errors.ts';
+import { publishIgnoredError, watchIgnoredErrors } from '../../../src/support/ignored-errors.ts';
 import { seededRandom } from '../../../src/support/values/random.ts';
 import { appId, createSimulatedMarathon, type Schedule } from './simulated-marathon.ts';
 
@@ -62,7 +62,11 @@ async function simulate(seed: number, overrides: Partial<Scenario>) {
   await vi.advanceTimersByTimeAsync(Math.floor(random() * 1000));
   const errors: unknown[] = [];
   const stopWatching = watchIgnoredErrors((error) => errors.push(error));
-  const evidence = { lines: () => sleep(random() * scenario.maxLatencyMs).then(() => []), nodes: async () => [] };
+  const evidence = {
+    lines: () => sleep(random() * scenario.maxLatencyMs).then(() => []),
+    nodes: async () => [],
+    onFailure: (_: string, error: unknown) => publishIgnoredError(error),
+  };
   const verification = { apps: [appId], stayUpMs, mayEnd, evidence, findProblems };
   const result = { outcome: 'pending', seconds: 0 };
   applyChange(client, send, { timeoutMs, verification, readLoad: () => load, onProgress() {} }).then(

@@ -19,6 +19,7 @@ it('every block that is said to run is used by a test', () => {
     read('test/unit/apps/reasons.test.ts'),
     read('test/docker/repository.test.ts'),
     read('test/docker/daily-loop.test.ts'),
+    read('test/docker/stack-example.test.ts'),
   );
   expect(Object.keys(runBlocks).filter((name) => !tests.join().includes(`block('${name}')`))).toEqual([]);
 });

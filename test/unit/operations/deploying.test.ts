@@ -136,12 +136,12 @@ describe("a rollback's image", () => {
     onTestFinished(() => void vi.unstubAllEnvs());
     const { progress, warnings } = recordProgress();
     const version = { id: '/web', container: { docker: { image: 'web:1' } }, labels: { 'devcluster.image': label } };
-    const context = { progress, signal: new AbortController().signal };
+    const context = { env: { XDG_STATE_HOME: folder }, progress, signal: new AbortController().signal };
     // Images are restored before Marathon is asked, so it doesn't matter that this client fails.
     const events = () => {
       throw new Error('no Marathon');
     };
-    const destination = { marathon: { events }, cluster: { plan: { runtime } } };
+    const destination = { name: 'dev', marathon: { events }, cluster: { plan: { runtime } } };
     const error = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'fails', { details: { apps: ['/web'] } });
     const options = { before: new Map([['/web', version as never]]), timeoutMs: 60_000, stayUpMs: 0 };
     await rollBack(context as never, destination as never, error as never, options);

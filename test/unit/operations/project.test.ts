@@ -106,7 +106,7 @@ it('rejects a project with an invalid app', async () => {
 it("accepts a project without apps even if Marathon's settings can't be read", async () => {
   const info = () => Promise.reject(new Error('The leader is changing'));
   const destination = { marathon: { ...marathon, info } } as unknown as Destination;
-  expect(await checkApps([], destination)).toEqual({ catalog: [], definitions: [] });
+  expect(await checkApps([], destination)).toMatchObject({ settings: { catalog: [] }, definitions: [] });
 });
 
 it('tells commands from definitions among the apps of a configuration', async () => {
