@@ -26,7 +26,10 @@ function isAboutDatabase(name: string): boolean {
 export function findDatabaseHosts(name: string, written: string): string[] {
   // A shell would use the default of `${HOST:-db}`, and `-hdb` means `-h db`.
   const value = written.replace(/\$\{\w+:-?([^{}]*)\}/g, '$1').replace(/ -h(?!ost|elp)(?=\w)/g, ' -h ');
-  const pairs = [...value.matchAll(pair)].map(([, key, option, text]) => ({ key: (key ?? option)!, text: text! }));
+  const pairs = [...value.matchAll(pair)].map(([, key, option, text]) => ({
+    key: (key ?? option)!.replace(/^-D/, ''),
+    text: text!,
+  }));
   // A plain `host` belongs to a database if the text has a word such as `dbname`, `psql` or `Database` too.
   const hasContext = isAboutDatabase(name) || isAboutDatabase(value) || /\b(dbname|initial catalog)\b/i.test(value);
   const isPlainKey = (key: string) => /^-*(h|host(name|addr)?|server(name)?|addr(ess)?|source)$/i.test(key);
