@@ -160,10 +160,10 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     await write('marathon.json', definition('first'));
     const outside = await run('deploy', '--json');
     expect([outside.code, failure(outside).code]).toEqual([2, 'NOT_A_REPOSITORY']);
-    await write('broken.json', '{\n  "id": "/x",\n  "cmd": "true",\n}');
+    await write('broken.json', '{\n  "id": "/x",\n  "cmd": "true",,\n}');
     const broken = await run('deploy', 'broken.json');
     expect(broken.code).toBe(2);
-    expect(broken.stderr).toContain("broken.json is not JSON, line 3, column 16: there is a comma before '}'");
+    expect(broken.stderr).toContain('broken.json is not JSON, line 3, column 17: a name in double quotes is expected');
     expect(broken.stderr).toContain('> 3 |   "cmd": "true",');
     await write('lacking.json', '{"id":"/x","cmd":"{{env.NO_SUCH_VARIABLE}}"}');
     expect((await run('deploy', 'lacking.json')).stderr).toContain('lacking.json, at /cmd');

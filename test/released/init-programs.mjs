@@ -46,7 +46,7 @@ function readSecrets({ folder, devcluster }, sources, variables) {
 
 function initWithBrokenFile({ folder, devcluster }) {
   writeFileSync(join(folder, 'apps/web.json'), '{"id": "/web", "cpus": 0.1, "cmd": "sleep 1000"}');
-  writeFileSync(join(folder, 'apps/api.json'), '{"id": "/api", "cpus": 0.1, "cmd": "sleep 1000",}');
+  writeFileSync(join(folder, 'apps/api.json'), '{"id": "/api", "cpus": 0.1 "cmd": "sleep 1000"}');
   return devcluster(['init', '--from', 'apps']);
 }
 

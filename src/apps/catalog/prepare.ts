@@ -131,6 +131,7 @@ async function render(
   const options = { ...entry.options, ...userOptions };
   const values = { options, programs, name, host: hostOf(entryId(name), cluster.domain), cluster, env };
   const [file] = await readDefinitionFiles([await findDefinitionFile(entry, containers ? 'docker' : 'process')]);
+  if (file?.trailingComma) throw file.trailingComma.error;
   const sources = { values, lazy: {}, readGitInfo: async () => undefined, now: new Date() };
   const definitions = await renderDefinitions(file!, sources);
   const labels = {

@@ -5,7 +5,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { formatShellLine } from '../../support/processes/shell-quoting.ts';
 import { formatCodeFrame, offsetToPosition, type TextPosition } from '../../support/text/code-frame.ts';
-import { findJsonSyntaxError } from '../../support/text/json-syntax.ts';
+import { findJsonSyntaxError, type JsonSyntaxError } from '../../support/text/json-syntax.ts';
 import { listStrings } from '../../support/values/list-strings.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import { nameSettings } from '../../support/wording.ts';
@@ -28,6 +28,8 @@ export interface DefinitionFile {
   unfilled?: ReadonlySet<string>;
   /** The fields, such as `env.PRICE`, in which a placeholder was filled in although it looks escaped. */
   escapedFields?: readonly string[];
+  /** The first comma before `}` or `]`. Some deployment tools accept that, and Marathon's API doesn't. */
+  trailingComma?: { warning: string; error: DevclusterError };
   /** Names the patch that has set the value at a path of the document, if one has. */
   findPatch?: (steps: readonly (string | number)[]) => string | undefined;
   /** The paths that patches have set or removed, for each app and pod in the order of the document. */
@@ -60,6 +62,7 @@ export async function parseDefinitionText(source: DefinitionText, variables = no
     path: source.path,
     ...(escaped.length > 0 && { escapedFields: escaped.map(({ steps }) => steps.join('.')) }),
     ...(unfilled.size > 0 && { unfilled }),
+    ...(parsed.comma && { trailingComma: describeTrailingComma(source, parsed.comma, variables) }),
     document: fill(parsed.document),
     ...(shellValues.length > 0 && { shellValues }),
     ...(text.length <= maxLocatableLength && { findPosition: createPositionFinder(text) }),
@@ -70,12 +73,22 @@ interface SyntaxFault extends TextPosition {
   what: string;
 }
 
-type Parsed = { document: Json } | { fault: SyntaxFault };
+type Parsed = { document: Json; comma?: SyntaxFault | undefined } | { fault: SyntaxFault };
 
 function parseJson(text: string): Parsed {
-  const fault = findJsonSyntaxError(text);
-  if (!fault) return { document: extractDefinitions(JSON.parse(text) as Json) };
-  return { fault: { ...offsetToPosition(text, fault.offset), what: fault.what } };
+  const commas: JsonSyntaxError[] = [];
+  const locate = ({ offset, what }: JsonSyntaxError) => ({ ...offsetToPosition(text, offset), what });
+  const fault = findJsonSyntaxError(text, (comma) => commas.push(comma));
+  if (fault) return { fault: locate(fault) };
+  const parts = [0, ...commas.map(({ offset }) => offset + 1)].map((start, i) => text.slice(start, commas[i]?.offset));
+  return { document: extractDefinitions(JSON.parse(parts.join('')) as Json), comma: commas[0] && locate(commas[0]) };
+}
+
+function describeTrailingComma(source: DefinitionText, comma: SyntaxFault, variables: TemplateVariables) {
+  return {
+    warning: `${source.path}:${comma.line}: ${comma.what}. It is ignored on your own cluster, but Marathon's API and --target would refuse the file.`,
+    error: createSyntaxError(source, comma, variables),
+  };
 }
 
 /** Several documents are read as one list. */

@@ -44,6 +44,10 @@ export async function readDefinitions(context: OperationContext, options: ReadOp
     const env = { ...context.env, ...Object.fromEntries(replaced.map((name) => [name, ''])) };
     files.push(...(await parseDefinitionTexts(texts, { ...variables, env })));
   }
+  for (const { warning, error } of files.flatMap(({ trailingComma }) => trailingComma ?? [])) {
+    if (!local) throw error;
+    context.progress.warn(warning);
+  }
   return files;
 }
 

@@ -22,8 +22,12 @@ export function findMergeConflict(text: string): JsonSyntaxError | undefined {
  * Finds the first syntax error in a JSON text (RFC 8259), or a name that an object has twice; undefined if there is
  * none. Node.js' own messages differ between its versions and often have no position, and it takes the last of two
  * members with the same name.
+ * @param onTrailingComma is given each comma before a closing bracket, which then is no error
  */
-export function findJsonSyntaxError(text: string): JsonSyntaxError | undefined {
+export function findJsonSyntaxError(
+  text: string,
+  onTrailingComma?: (comma: JsonSyntaxError) => void,
+): JsonSyntaxError | undefined {
   let at = text.startsWith('\ufeff') ? 1 : 0;
   const fail = (what: string, offset = at): never => {
     throw { offset, what } satisfies JsonSyntaxError;
@@ -33,14 +37,7 @@ export function findJsonSyntaxError(text: string): JsonSyntaxError | undefined {
     if (text.startsWith('```', at)) fail(codeFenceMessage);
     if (text.startsWith('//', at) || text.startsWith('/*', at)) fail('JSON has no comments');
   };
-  const describeNextChar = () => {
-    if (at >= text.length) return 'the end of the text';
-    const char = String.fromCodePoint(text.codePointAt(at)!);
-    // Invisible characters are named by their code point, since a no-break space looks like an ordinary one.
-    return /[\p{C}\p{Z}]/u.test(char)
-      ? `the character U+${char.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}`
-      : `'${char}'`;
-  };
+  const describeNextChar = () => describeChar(text, at);
 
   /** Word processors and chats change quotes, and Python prints single ones. */
   const rejectWrongQuote = () => {
@@ -75,7 +72,10 @@ export function findJsonSyntaxError(text: string): JsonSyntaxError | undefined {
       if (text[at] !== ',') fail(`a comma or '${close}' is missing before ${describeNextChar()}`);
       const comma = at++;
       skipSpace();
-      if (text[at] === close) fail(`there is a comma before '${close}'`, comma);
+      if (text[at] !== close) continue;
+      const what = `there is a comma before '${close}'`;
+      at++;
+      return onTrailingComma ? onTrailingComma({ offset: comma, what }) : fail(what, comma);
     }
   };
   const parseName = (seenNames: Set<string>) => {
@@ -122,4 +122,13 @@ export function findJsonSyntaxError(text: string): JsonSyntaxError | undefined {
     if (fault instanceof Error) throw fault;
     return findMergeConflict(text) ?? (fault as JsonSyntaxError);
   }
+}
+
+function describeChar(text: string, at: number): string {
+  if (at >= text.length) return 'the end of the text';
+  const char = String.fromCodePoint(text.codePointAt(at)!);
+  // Invisible characters are named by their code point, since a no-break space looks like an ordinary one.
+  return /[\p{C}\p{Z}]/u.test(char)
+    ? `the character U+${char.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}`
+    : `'${char}'`;
 }

@@ -10,8 +10,8 @@ import { app, createRepository, dockerfile, type Files, init, initIn } from './i
 
 describe('a broken file', () => {
   it.for([
-    ['a comma too many', '{"id": "/api", "cpus": 0.1, "cmd": "serve",}'],
-    ['no resources', '{"id": "/api", "cmd": "serve",}'],
+    ['a comma too many', '{"id": "/api", "cpus": 0.1,, "cmd": "serve"}'],
+    ['no resources', '{"id": "/api", "cmd": "serve",,}'],
     ['only its beginning', '{"id": "/ap'],
     ['no id', '{"cmd": "serve"}'],
     ['no content', ''],
@@ -27,7 +27,7 @@ describe('a broken file', () => {
   });
 
   it('is reported with its line, also below the folder', async () => {
-    const { stderr } = await init({ 'web.json': app('/web'), 'ops/api.json': '{"id": "/api",\n"cpus": 1,}' });
+    const { stderr } = await init({ 'web.json': app('/web'), 'ops/api.json': '{"id": "/api",\n"cpus": 1,,}' });
     expect(stderr).toMatch(/^warning: ops\/api\.json: .*line 2/m);
   });
 

@@ -50,7 +50,7 @@ describe('a file', () => {
     ['a.json', { command: 'a', schedule: 'R1', cpus: 1 }, job],
     ['a.json', { command: 'a', cpus: 1 }, 'it has no `id`', 2],
     ['a.json', { run: { cmd: 'a' } }, 'it has no `id`', 3],
-    ['a.json', '{"id": "/a", "cmd": "a",}', noApp, 2],
+    ['a.json', '{"id": "/a", "cmd": "a",,}', noApp, 2],
   ])('%s with %j is left out: %s', async ([path, content, reason, distance]) => {
     expect(await search({ [path]: content })).toEqual({ candidates: [], leftOut: [{ path, reason, distance }] });
   });
