@@ -25,7 +25,8 @@ import { DevclusterError } from '../../support/errors.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { type InitSettings, parallelComment } from './init-file.ts';
-import { applyProposals, formatSummary, summarizeProposals } from './init-proposals.ts';
+import { applyProposals, formatSummary, listOpenProposals, summarizeProposals } from './init-proposals.ts';
+import { formatOpenFindings, withOpenItems } from './open-items.ts';
 import { formatApps, formatBuild, formatProposal, formatVariables, type ProposedBuild } from './proposal-file.ts';
 import { reportSearch, reportUnusedFiles } from './search-report.ts';
 
@@ -45,7 +46,7 @@ interface InitProposal extends ConfigProposal {
 }
 
 /**
- * `init --from`: writes a configuration with which these definitions run unchanged, and warns of what is unsolved.
+ * `init --from`: writes a configuration with which these definitions run unchanged, and lists what is still open.
  * @param confirmProposals asks whether the proposals that were printed are accepted
  */
 export async function writeConfigFor(
@@ -55,6 +56,32 @@ export async function writeConfigFor(
   chosen: InitSettings,
   confirmProposals = async () => false,
 ): Promise<void> {
+  const { result, openCount } = await withOpenItems(context, (collecting) =>
+    proposeAndWrite(collecting, file, paths, chosen, confirmProposals),
+  );
+  const { document, appCount, secrets } = result;
+  // Programs may match the line in a pipe, so it only mentions the open items on a terminal.
+  const nextStep = describeNextStep(secrets, context.output.isTerminal ? openCount : 0);
+  context.output.result(
+    document,
+    adaptCommands`Wrote ${basename(file)} for ${appCount} ${appCount === 1 ? 'app' : 'apps'}. ${nextStep}: devcluster up`,
+  );
+}
+
+function describeNextStep(secrets: readonly string[], openCount: number): string {
+  const items = openCount === 1 ? 'the open item' : `the ${openCount} open items`;
+  if (secrets.length === 0) return openCount > 0 ? `Check ${items}, then run` : 'Next';
+  return `Set ${secrets.join(', ')} for the secrets, ${openCount > 0 ? `check ${items}, ` : ''}then run`;
+}
+
+/** @returns the document for `--json`, and what the last line of text mentions */
+async function proposeAndWrite(
+  context: InitContext,
+  file: string,
+  paths: readonly string[],
+  chosen: InitSettings,
+  confirmProposals: () => Promise<boolean>,
+): Promise<{ document: object; appCount: number; secrets: string[] }> {
   const { name, nodes, engine } = chosen;
   const offered = await propose(context, paths, applyDefaults({ nodes, runtime: chosen.runtime, engine }, name));
   const summaries = summarizeProposals(offered);
@@ -71,38 +98,24 @@ export async function writeConfigFor(
   const text = formatFile(proposal, chosen, needsDocker);
   assertLoadable(file, text, context.cwd);
   await writeFile(file, text);
-  if (isAcceptable && !isAccepted)
-    context.progress.note(
-      `The proposals are comments in ${basename(file)}. Uncomment them, or repeat \`init --from\` with --accept-proposals --yes.`,
-    );
+  for (const item of listOpenProposals(summaries, isAccepted, basename(file))) context.progress.warn(item);
   const removedFiles = proposal.solved.filter(({ kind }) => kind === 'uri').map(({ field }) => field);
   for (const field of new Set(removedFiles))
     context.progress.note(`A patch removes ${field}, which nodes can't fetch.`);
-  for (const paragraph of formatFindings(proposal.unsolved)) context.progress.warn(paragraph);
+  for (const paragraph of formatOpenFindings(proposal.unsolved)) context.progress.warn(paragraph);
   if (proposal.unsolved.some(({ isExample }) => isExample))
-    context.progress.note(`${basename(file)} has commented examples of these additions. Uncomment and complete them.`);
+    context.progress.note(`${basename(file)} has commented examples for the items below. Uncomment and complete them.`);
+  context.progress.note("Hosts in an app's own files aren't blocked; add them to `network.blocked`.");
   const secrets = await listSecretVariables(proposal);
-  const nextStepText = secrets.length > 0 ? `Set ${secrets.join(', ')} for the secrets, then run` : 'Next';
   const runtime = needsDocker ? 'docker' : chosen.runtime;
   const proposals = summaries.map(({ title, lines, isAcceptable }) => ({
     title,
     lines,
     active: isAccepted && isAcceptable,
   }));
-  context.output.result(
-    {
-      file,
-      name,
-      nodes,
-      runtime,
-      engine,
-      samples: false,
-      apps,
-      findings: proposal.unsolved.map(findingToJson),
-      proposals,
-    },
-    adaptCommands`Wrote ${basename(file)} for ${appCount} ${appCount === 1 ? 'app' : 'apps'}. ${nextStepText}: devcluster up`,
-  );
+  const findings = proposal.unsolved.map(findingToJson);
+  const document = { file, name, nodes, runtime, engine, samples: false, apps, findings, proposals };
+  return { document, appCount, secrets };
 }
 
 function formatFile(

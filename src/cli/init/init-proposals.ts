@@ -43,6 +43,17 @@ export function formatSummary({ title, lines, caveats }: ProposalSummary): strin
     .join('\n  ');
 }
 
+/** Describes the proposals that were written as comments, and how to activate them. */
+export function listOpenProposals(summaries: readonly ProposalSummary[], isAccepted: boolean, file: string): string[] {
+  const scripts = summaries.filter((each) => !each.isAcceptable).map(({ title }) => sanitizeForTerminal(title, false));
+  const unaccepted = `The proposals are comments in ${file}. Uncomment them, or repeat \`init --from\` with --accept-proposals --yes.`;
+  const heading = `these proposals run a script; read it, then uncomment \`before\` in ${file}:`;
+  return [
+    ...(!isAccepted && summaries.length > scripts.length ? [unaccepted] : []),
+    ...(scripts.length > 0 ? [[heading, ...scripts].join('\n  ')] : []),
+  ];
+}
+
 /** Adds the proposals to the configuration, as settings or as comments, in place of the examples for the same hosts. */
 export function applyProposals<T extends Proposals>(proposal: T, isAccepted: boolean): T {
   const { build, services, solved, unsolved } = proposal;

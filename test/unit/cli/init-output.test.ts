@@ -8,6 +8,8 @@ import { app, dockerfile, type Files, init } from './init-repository.ts';
 
 const lines = (...all: string[]) => `${all.join('\n')}\n`;
 
+const ownFilesNote = "Hosts in an app's own files aren't blocked; add them to `network.blocked`.";
+
 const shop = {
   'web.json': app('/web', 'r.io/web', {
     cpus: '${CPUS}',
@@ -33,11 +35,6 @@ describe('proposals', () => {
         'Images:',
         '  /job is built from job/Dockerfile',
         '  /web is built from web/Dockerfile',
-        'warning: these values are guesses; check them under `variables`:',
-        '  MEM: 128',
-        "warning: these Dockerfiles copy files that don't exist yet; under `build`, `before` can name the command that makes them:",
-        '  job/Dockerfile: site',
-        '  web/Dockerfile: web.conf',
         'Proposed: a build step for /job',
         '  before: "(cd ./job && make site)" # proposed from job/Makefile',
         "  This runs the repository's own script, so it stays a comment. Read the script before you uncomment it.",
@@ -56,12 +53,21 @@ describe('proposals', () => {
         '      set:',
         '        env.PG_HOST: postgres.catalog.marathon.mesos',
         '        env.PG_PASSWORD: devcluster',
-        'The proposals are comments in devcluster.yml. Uncomment them, or repeat `init --from` with --accept-proposals --yes.',
         "A patch removes uris[file:///etc/login.tgz], which nodes can't fetch.",
-        'warning: web.json: /web: env.PG_HOST: db.example.com is listed under network.blocked, since it may lead to production',
+        'devcluster.yml has commented examples for the items below. Uncomment and complete them.',
+        ownFilesNote,
+        'warning: 6 items are still open:',
+        '1. these values are guesses; check them under `variables`:',
+        '  MEM: 128',
+        "2. these Dockerfiles copy files that don't exist yet; under `build`, `before` can name the command that makes them:",
+        '  job/Dockerfile: site',
+        '  web/Dockerfile: web.conf',
+        '3. The proposals are comments in devcluster.yml. Uncomment them, or repeat `init --from` with --accept-proposals --yes.',
+        '4. these proposals run a script; read it, then uncomment `before` in devcluster.yml:',
+        '  a build step for /job',
+        '5. web.json: /web: env.PG_HOST: db.example.com is listed under network.blocked, since it may lead to production',
       ),
     );
-    expect(stderr).toContain('devcluster.yml has commented examples of these additions.');
     expect(stdout).toBe(
       'Wrote devcluster.yml for 2 apps. Set TOKEN, DB, KEY for the secrets, then run: devcluster up\n',
     );
@@ -112,7 +118,7 @@ describe('a folder that has a devcluster.yml', () => {
 
 describe('the warnings about images', () => {
   const apps = [app('/a', 'r.io/a'), app('/b', 'redis'), app('/c', 'grafana/loki')];
-  const pulled = 'warning: no Dockerfile fits these images, so they are pulled; if one is yours, add it under `build`:';
+  const pulled = '1. no Dockerfile fits these images, so they are pulled; if one is yours, add it under `build`:';
 
   it('list those that are pulled, the unused Dockerfiles, and those that ignore the checkout', async () => {
     const { stderr } = await init({
@@ -129,11 +135,11 @@ describe('the warnings about images', () => {
         '  all.json: grafana/loki',
         '  all.json: (it names no image)',
         '  all.json: r.io/f',
-        "warning: these Dockerfiles aren't used; to build an app from one, add its line under `build`, with the app's id:",
+        "2. these Dockerfiles aren't used; to build an app from one, add its line under `build`, with the app's id:",
         '  x/Dockerfile (port 80): - {app: ID, context: x}',
         '  y/Dockerfile: - {app: ID, context: y}',
-        'warning: Dockerfile.j2 is a template; under `build`, `before` can name the command that fills it in',
-        "warning: these Dockerfiles copy nothing from the checkout, so your edits won't run unless a base image has ONBUILD:",
+        '3. Dockerfile.j2 is a template; under `build`, `before` can name the command that fills it in',
+        "4. these Dockerfiles copy nothing from the checkout, so your edits won't run unless a base image has ONBUILD:",
         '  a/Dockerfile',
       ),
     );
@@ -143,7 +149,7 @@ describe('the warnings about images', () => {
   it("are left out if all images that could be the repository's own are built", async () => {
     const files = { 'all.json': apps, 'a/Dockerfile': dockerfile('COPY . /'), 'Dockerfile.j2': 'FROM {{ base }}' };
     expect((await init(files)).stderr).toBe(
-      lines('Definitions:', '  all.json', 'Images:', '  /a is built from a/Dockerfile'),
+      lines('Definitions:', '  all.json', 'Images:', '  /a is built from a/Dockerfile', ownFilesNote),
     );
   });
 });
@@ -156,10 +162,12 @@ describe('without --build', () => {
     const files = { 'web.json': app('/web'), 'web-dev.json': app('/web'), Dockerfile: dockerfile() };
     expect(await init(files, '--from', 'web.json')).toMatchObject({
       stderr: lines(
-        'warning: these files have definitions too, and count only if you name them or add --build:',
-        '  web-dev.json: a variant of web.json',
         unbuilt,
         '  Dockerfile',
+        ownFilesNote,
+        'warning: 1 item is still open:',
+        '1. these files have definitions too, and count only if you name them or add --build:',
+        '  web-dev.json: a variant of web.json',
       ),
       stdout: 'Wrote devcluster.yml for 1 app. Next: devcluster up\n',
       text: expect.stringMatching(/\nversion: 1\nname: shop\napps: \[web\.json\]\nsamples: false\n$/),
@@ -171,7 +179,7 @@ describe('without --build', () => {
     const files: Files = Object.fromEntries(paths.map((path) => [path, dockerfile()]));
     const { stderr } = await init({ ...files, 'm/web.json': app('/web') }, '--from', '.');
     const listed = paths.slice(0, 30).map((path) => `  ${path}`);
-    expect(stderr).toBe(lines('Definitions:', '  m/web.json', unbuilt, ...listed, '  and 2 more'));
+    expect(stderr).toBe(lines('Definitions:', '  m/web.json', unbuilt, ...listed, '  and 2 more', ownFilesNote));
   });
 });
 

@@ -23,12 +23,12 @@ describe('a broken file', () => {
       apps: ['m/web.json'],
       findings: [{ kind: 'syntax', file: 'm/api.json' }],
     });
-    expect(stderr).toMatch(/^warning: m\/api\.json: /);
+    expect(stderr).toMatch(/^warning: 1 item is still open:\n1\. m\/api\.json: /);
   });
 
   it('is reported with its line, also below the folder', async () => {
     const { stderr } = await init({ 'web.json': app('/web'), 'ops/api.json': '{"id": "/api",\n"cpus": 1,,}' });
-    expect(stderr).toMatch(/^warning: ops\/api\.json: .*line 2/m);
+    expect(stderr).toMatch(/^2\. ops\/api\.json: .*line 2/m);
   });
 
   it("isn't confused with another program's file", async () => {
