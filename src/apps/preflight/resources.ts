@@ -98,13 +98,18 @@ export function chooseNodeSize(
   const totals = workloads.map(totalOf);
   const load = sumResources(workloads.map((each) => (isOnePerNode(each) ? resourcesOf(each) : totalOf(each))));
   const tightResources = resourceNames.filter((name) => name !== 'gpus' && load[name] > size[name]);
+  // Most apps have one of a few sizes, so the sum over all apps is computed once for each size.
+  const filledNodesByDemand = new Map<string, number>();
   const findsNode = (workload: Workload) => {
     const demand = resourcesOf(workload);
     // A node is too full for this app once the others take more than what the app leaves of any one resource.
     const nodesFilledBy = (total: Resources) =>
       Math.max(0, ...tightResources.map((name) => total[name] / Math.max(1e-9, size[name] - demand[name])));
     const candidateNodeCount = isOnePerNode(workload) || workload.spec.constraints.length > 0 ? 1 : nodeCount;
-    return totals.reduce((sum, total) => sum + nodesFilledBy(total), 0) <= candidateNodeCount;
+    const key = JSON.stringify(demand);
+    const filledNodes = filledNodesByDemand.get(key) ?? totals.reduce((sum, total) => sum + nodesFilledBy(total), 0);
+    filledNodesByDemand.set(key, filledNodes);
+    return filledNodes <= candidateNodeCount;
   };
   const apps = workloads.filter((workload) => !findsNode(workload)).map(({ id }) => id);
   const steps = { cpus: 1, mem: 1024, disk: 1000, gpus: 1 };
