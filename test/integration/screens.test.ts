@@ -191,3 +191,12 @@ describe.skipIf(none).each([80, 50])('in a window of %i columns', (columns) => {
     await expectUrlsToAnswer(own, text);
   });
 });
+
+it.skipIf(none)('`init --from` points at its open items in its last line', async ({ workspace }) => {
+  const initFor = (cmd: string) => {
+    writeFileSync(join(workspace.folder, 'web.json'), JSON.stringify({ id: '/web', cmd }));
+    return createTypist(workspace).run('devcluster init --from web.json --yes');
+  };
+  expect(await initFor('serve http://api.example.com')).toMatch(/Check the open item, then run: devcluster up$/);
+  expect(await initFor('serve')).toMatch(/Next: devcluster up$/);
+});

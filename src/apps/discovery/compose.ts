@@ -92,6 +92,11 @@ function toSettings(file: string, service: Record<string, unknown>) {
     context: toList(build.context).map((context) => join(dirname(file), context, '.')),
     dockerfile: toList(build.dockerfile),
     target: toList(build.target),
+    platform: [...toList(build.platforms).slice(0, 1), ...toList(service.platform)],
+    ssh: toList(build.ssh).map((entry) => entry.split('=')[0]!),
+    secrets: [build.secrets]
+      .flat()
+      .flatMap((secret) => toList(isObject(secret) ? (secret.target ?? secret.source) : secret)),
     args: toAssignments(build.args),
     environment: toAssignments(service.environment),
     mounts: [service.volumes].flat().flatMap((volume) => toList(isObject(volume) ? volume.source : volume)),

@@ -37,6 +37,16 @@ function parseInstruction(line: string): Instruction {
   return { keyword: keyword.toUpperCase(), flags: splitAtSpaces(flags), words };
 }
 
+/** Lists the names and values that `ARG` or `ENV` sets. @param args the build's arguments, which replace defaults */
+export function listAssignedValues({ keyword, words }: Instruction, args: Record<string, string>): [string, string][] {
+  if (keyword === 'ENV' && !words[0]?.includes('=')) return [[words[0] ?? '', words.slice(1).join(' ')]];
+  return (/^(ARG|ENV)$/.test(keyword) ? words : []).flatMap((assignment): [string, string][] => {
+    const [name = '', written] = assignment.split(/=(.*)/);
+    const value = (keyword === 'ARG' && Object.hasOwn(args, name) && args[name]) || written;
+    return value === undefined ? [] : [[name, value]];
+  });
+}
+
 function listHeredocEnds(line: string): string[] {
   const words = /^\s*(ONBUILD\s+)?(RUN|COPY|ADD)\s/i.test(line) ? splitAtSpaces(line) : [];
   return words.flatMap((word) => /^\d*<<-?["']?([^<"']+)["']?$/.exec(word)?.[1] ?? []).slice(0, 20);

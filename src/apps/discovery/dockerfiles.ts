@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join, normalize, relative, resolve } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
 import { parsePathRule } from '../source/path-rules.ts';
-import { type Instruction, parseInstructions } from './dockerfile-syntax.ts';
+import { type Instruction, listAssignedValues, parseInstructions } from './dockerfile-syntax.ts';
 import { interpolate, unresolved } from './interpolate.ts';
 import { findServiceFolder, findStage, noStage, toServiceName } from './names.ts';
 import { type Repository, readText } from './repository.ts';
@@ -85,13 +85,8 @@ function parseDockerfile(text: string): Omit<Dockerfile, 'path' | 'folder' | 'na
 export function listSources(instructions: readonly Instruction[], args: Record<string, string> = {}): string[] {
   const values = new Map<string, string>();
   const sources = instructions.flatMap(({ keyword, flags, words }) => {
-    const isOldEnv = keyword === 'ENV' && !words[0]?.includes('=');
-    for (const assignment of /^(ARG|ENV)$/.test(keyword) && !isOldEnv ? words : []) {
-      const [name = '', written] = assignment.split(/=(.*)/);
-      const value = (keyword === 'ARG' && args[name]) || written;
-      if (value !== undefined) values.set(name, interpolate(value, values));
-    }
-    if (isOldEnv) values.set(words[0] ?? '', interpolate(words.slice(1).join(' '), values));
+    for (const [name, value] of listAssignedValues({ keyword, flags, words }, args))
+      values.set(name, interpolate(value, values));
     const copiesFromContext = /^(COPY|ADD)$/.test(keyword) && !flags.some((flag) => flag.startsWith('--from'));
     return copiesFromContext ? words.slice(0, -1).map((word) => interpolate(word, values)) : [];
   });
@@ -131,7 +126,10 @@ function findContext(repository: Repository, dockerfile: Dockerfile, usualContex
   for (let folder = dirname(path); !ancestors.includes(folder); folder = dirname(folder)) ancestors.push(folder);
   // A Dockerfile may be kept apart from its service, or copy what Maven or Gradle have built.
   const ending = `/${sources[0]}`;
-  const holders = repository.files.filter((file) => file.endsWith(ending)).map((file) => file.slice(0, -ending.length));
+  const holders = repository
+    .findByName(basename(ending))
+    .filter((file) => file.endsWith(ending))
+    .map((file) => file.slice(0, -ending.length));
   const outputs = ['target', 'build/libs'].map((output) => join(serviceFolder, output));
   const folders = [usualContext ?? [], ancestors, holders.length === 1 ? holders : [], outputs].flat();
   const options = folders.map((context) => ({

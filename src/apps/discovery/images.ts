@@ -2,7 +2,7 @@
 import { basename, dirname } from 'node:path';
 import type { Build } from '../../config/types.ts';
 import { splitWords } from '../../support/text/split-words.ts';
-import { groupBy } from '../../support/values/group-by.ts';
+import { groupBy, groupByEach } from '../../support/values/group-by.ts';
 import { isObject } from '../../support/values/is-object.ts';
 import { valueAt } from '../../support/values/value-at.ts';
 import type { Candidate } from './candidates.ts';
@@ -20,6 +20,8 @@ export interface ImageUse {
   image: string;
   /** The service's name according to the image, and according to the app. One that is unknown is empty. */
   names: [string, string];
+  /** The names of the variables that the definition sets. */
+  variables: string[];
 }
 
 export interface ImageMatch {
@@ -31,6 +33,12 @@ export interface ImageMatch {
   missing: string[];
   /** The service of a Compose file that builds the Dockerfile. */
   service?: ComposeService | undefined;
+  /** Whether only circumstances speak for the match, and no name does. */
+  isGuess: boolean;
+  /** The constant names under which the repository builds the Dockerfile. */
+  builtNames: string[];
+  /** The other Dockerfiles that fit equally well. */
+  alternatives: Dockerfile[];
 }
 
 /** The kinds of evidence for a match, from the weakest to the strongest. */
@@ -41,6 +49,7 @@ interface Option {
   dockerfile: Dockerfile;
   known?: KnownBuild;
   score: number;
+  alternatives?: Dockerfile[];
 }
 
 export function listImageUses({ path: file, apps }: Candidate): ImageUse[] {
@@ -53,8 +62,18 @@ export function listImageUses({ path: file, apps }: Candidate): ImageUse[] {
       const image = member ? valueAt(member, ['image', 'id']) : isObject(docker) && (docker.image ?? '');
       if (typeof image !== 'string') return [];
       const container = member && String(member.name);
+      const variables = [definition.env, definition.environment, member?.environment]
+        .filter(isObject)
+        .flatMap(Object.keys);
       return [
-        { file, app, container, image, names: [toName(parseImage(image).name), toName(container ?? basename(app))] },
+        {
+          file,
+          app,
+          container,
+          image,
+          variables,
+          names: [toName(parseImage(image).name), toName(container ?? basename(app))],
+        },
       ];
     }),
   );
@@ -67,31 +86,59 @@ export function matchImages(
   services: readonly ComposeService[],
 ): ImageMatch[] {
   const buildsOf = groupBy(listKnownBuilds(repository, services), ({ dockerfile }) => dockerfile);
-  const ownUses = uses.filter(({ image }) => !isWellKnownImage(image) && !isBaseImage(image, dockerfiles));
-  const mainUses = ownUses.filter((use) => !ownUses.some((other) => isSidecarOf(use.image, other.image)));
-  const isSole = (use: ImageUse) => mainUses.includes(use) && mainUses.every((other) => hasSameImage(use, other));
+  const baseImages = new Set(dockerfiles.flatMap(({ bases }) => bases));
+  const ownUses = new Set(uses.filter(({ image }) => !isWellKnownImage(image) && !baseImages.has(image)));
+  const mainUses = omitSidecars([...ownUses]);
+  const isSole = (use: ImageUse) => mainUses.every((other) => hasSameImage(use, other));
   const soleUses = new Set(mainUses.filter(isSole));
   const listOptions = (use: ImageUse, dockerfile: Dockerfile): Option[] => {
     const builds = buildsOf.get(dockerfile.path) ?? [];
     const known = builds.map((build) => ({ use, dockerfile, known: build, score: scoreKnownBuild(use, build) }));
-    const score = scoreLocation(use, dockerfile, ownUses.includes(use), soleUses.has(use));
+    const score = scoreLocation(use, dockerfile, ownUses.has(use), soleUses.has(use));
     // In a submodule, the best location counts less than the worst one in the repository itself.
     return [...known, { use, dockerfile, score: repository.isInSubmodule(dockerfile.path) ? score / 10 : score }];
   };
   // Among equals, a Dockerfile that the repository builds wins.
   const rankOf = ({ score, dockerfile }: Option) =>
     -1e6 * score + 2 * dockerfile.rank + Number(!buildsOf.has(dockerfile.path));
+  const findNamesakes = createNamesakeFinder(dockerfiles, buildsOf);
   const chosen = uses.flatMap((use) => {
-    const options = dockerfiles.flatMap((each) => listOptions(use, each)).filter(({ score }) => score > evidence.none);
+    const scoreAll = (files: Dockerfile[]) =>
+      files.flatMap((each) => listOptions(use, each)).filter(({ score }) => score > evidence.none);
+    // Only an image that no name matches has to be compared with every Dockerfile.
+    const named = scoreAll(findNamesakes(use));
+    const options = named.some(({ score }) => score >= evidence.name) ? named : scoreAll(dockerfiles);
     const [best, ...others] = options.sort((a, b) => rankOf(a) - rankOf(b));
-    const isAmbiguous = others.some((each) => each.dockerfile !== best?.dockerfile && rankOf(each) === rankOf(best!));
-    return best && !(isAmbiguous && best.score < evidence.folder) ? [best] : [];
+    const ties = others.filter((each) => each.dockerfile !== best?.dockerfile && rankOf(each) === rankOf(best!));
+    const alternatives = [...new Set(ties.map(({ dockerfile }) => dockerfile))];
+    return best && !(ties.length > 0 && best.score < evidence.folder) ? [{ ...best, alternatives }] : [];
   });
-  const matched = chosen.filter((option) => !chosen.some((other) => isContestedBy(option, other)));
+  const claims = groupBy(chosen, ({ dockerfile }) => dockerfile);
+  const matched = chosen.filter(
+    (option) => !claims.get(option.dockerfile)!.some((other) => isContestedBy(option, other)),
+  );
   const ownDockerfiles = dockerfiles.filter(({ path }) => !repository.isInSubmodule(path));
   return [...matched, ...matchLast(mainUses, ownDockerfiles, matched)].map((option) =>
     toMatch(repository, option, buildsOf.get(option.dockerfile.path) ?? []),
   );
+}
+
+/** Indexes the Dockerfiles by every name that can give `evidence.name` or more. The results keep their order. */
+function createNamesakeFinder(
+  dockerfiles: Dockerfile[],
+  buildsOf: Map<string, KnownBuild[]>,
+): (use: ImageUse) => Dockerfile[] {
+  const index = groupByEach(dockerfiles.keys(), (i) => {
+    const { path, names, finalStages } = dockerfiles[i]!;
+    const builds = buildsOf.get(path) ?? [];
+    const services = [...finalStages, ...builds.flatMap(({ service }) => service?.name ?? [])];
+    const imageNames = builds.flatMap(({ images }) => images).map((image) => parseImage(image).name);
+    return [...names, basename(dirname(path)), ...imageNames, ...services.map((name) => toServiceName(name) || name)];
+  });
+  return ({ names, image }) => {
+    const positions = new Set([...names, parseImage(image).name].flatMap((name) => index.get(name) ?? []));
+    return [...positions].sort((a, b) => a - b).map((i) => dockerfiles[i]!);
+  };
 }
 
 /** If one image is left in the namespace of the matched ones, it takes the last plain Dockerfile. */
@@ -108,10 +155,13 @@ function matchLast(uses: ImageUse[], dockerfiles: Dockerfile[], matched: Option[
   return isForOtherUse ? [] : left.map((use) => ({ use, dockerfile: last, score: evidence.sole }));
 }
 
-/** Whether an image is probably another project's, judged beside one that is more likely the repository's own. */
-function isSidecarOf(image: string, other: string): boolean {
-  if (!isOnDockerHub(image) || parseImage(image).namespace === parseImage(other).namespace) return false;
-  return !isToolImage(other) && (isToolImage(image) || /[.:$]/.test(parseImage(other).namespace));
+/** Leaves out the images that are probably another project's, beside one that is more likely the repository's own. */
+function omitSidecars(uses: ImageUse[]): ImageUse[] {
+  const namespaces = [...new Set(uses.flatMap(({ image }) => (isToolImage(image) ? [] : parseImage(image).namespace)))];
+  const isSidecar = (image: string) =>
+    isOnDockerHub(image) &&
+    namespaces.some((other) => other !== parseImage(image).namespace && (isToolImage(image) || /[.:$]/.test(other)));
+  return uses.filter(({ image }) => !isSidecar(image));
 }
 
 /** An image may have another name in each stage, such as `api` and `api-dev`. */
@@ -122,12 +172,9 @@ const hasSameImage = (a: ImageUse, b: ImageUse) =>
 const findTarget = ({ names }: ImageUse, { finalStages }: Dockerfile) =>
   finalStages.length > 1 ? finalStages.find((stage) => names.includes(toServiceName(stage) || stage)) : undefined;
 
-const isBaseImage = (image: string, dockerfiles: Dockerfile[]) =>
-  dockerfiles.some(({ bases }) => bases.includes(image));
-
 /** Weak evidence doesn't give one Dockerfile to different images. */
-function isContestedBy({ use, dockerfile, score }: Option, other: Option): boolean {
-  if (score >= evidence.name || other.dockerfile !== dockerfile || other.score < score) return false;
+function isContestedBy({ use, score }: Option, other: Option): boolean {
+  if (score >= evidence.name || other.score < score) return false;
   return !hasSameImage(use, other.use);
 }
 
@@ -161,7 +208,8 @@ function scoreLocation(use: ImageUse, dockerfile: Dockerfile, isOwn: boolean, is
 }
 
 /** @param builds all builds of the same Dockerfile, whose stages may be for another purpose, such as tests */
-function toMatch(repository: Repository, { use, dockerfile, known }: Option, builds: KnownBuild[]): ImageMatch {
+function toMatch(repository: Repository, option: Option, builds: KnownBuild[]): ImageMatch {
+  const { use, dockerfile, known, score, alternatives = [] } = option;
   const [usual] = builds;
   const location = locateBuild(repository, dockerfile, (known ?? usual)?.context);
   const output = dockerfile.needsJarFile && findJavaOutput(repository, location.context);
@@ -171,5 +219,8 @@ function toMatch(repository: Repository, { use, dockerfile, known }: Option, bui
   // Several services may build one Dockerfile, such as a web server and its worker.
   const services = [known, ...builds].flatMap((each) => each?.service ?? []);
   const service = services.find(({ name }) => toServiceName(name) === use.names[1]) ?? services[0];
-  return { use, dockerfile, build, missing: listMissingSources(repository, dockerfile, build), service };
+  const missing = listMissingSources(repository, dockerfile, build);
+  const names = new Set(builds.flatMap(({ images }) => images).map((image) => parseImage(image).name));
+  const builtNames = [...names].filter((name) => /^[\w.-]+$/.test(name));
+  return { use, dockerfile, build, missing, service, isGuess: score < evidence.name, builtNames, alternatives };
 }

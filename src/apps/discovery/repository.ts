@@ -1,8 +1,9 @@
 // Lists and reads the files of a repository for `init`, which searches it for definitions, Dockerfiles and defaults.
 import { closeSync, constants, existsSync, lstatSync, openSync, readdirSync, readSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { basename, join, relative, resolve } from 'node:path';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { decodeText } from '../../support/files/text-file.ts';
+import { groupBy } from '../../support/values/group-by.ts';
 import { gitIn } from '../source/run-git.ts';
 
 export interface Repository {
@@ -12,6 +13,8 @@ export interface Repository {
   files: readonly string[];
   /** The files in the folders of tests. */
   fixtures: readonly string[];
+  /** Lists those of `files` that have this name, in any folder. */
+  findByName(name: string): readonly string[];
   /** Whether a file belongs to a submodule that the user hasn't named. It may be another project's. */
   isInSubmodule(path: string): boolean;
 }
@@ -42,8 +45,13 @@ export async function listRepository(root: string, folders: readonly string[]): 
   const submodules = [...(readText({ root }, '.gitmodules') ?? '').matchAll(/^\s*path *= *(.*\S)/gm)]
     .map(([, path]) => `${path}/`)
     .filter((path) => !folders.some((folder) => `${folder}/`.startsWith(path)));
+  let filesByName: Map<string, string[]> | undefined;
   return {
     root,
+    findByName(name) {
+      filesByName ??= groupBy(files, (path) => basename(path));
+      return filesByName.get(name) ?? [];
+    },
     isInSubmodule: (path) => submodules.some((submodule) => path.startsWith(submodule)),
     files: [...files].sort(),
     fixtures: [...fixtures].filter((path) => !files.has(path)),

@@ -86,6 +86,12 @@ function listAddresses(workload: Workload): (Address & Omit<Use, 'workload'>)[] 
 /** Loopback, wildcard and multicast addresses, netmasks, and the names of this machine. */
 const localHost = /^(127|0|22[4-9]|23\d|255)(\.\d+){3}$|(^|\.)localhost$|\.docker\.internal$/;
 
+/** Whether a host is neither this machine, nor a name that a cluster's service discovery could serve. */
+export function isOutsideHost(host: string, domain: string): boolean {
+  const isClusterName = host.endsWith(`.${domain}`) || host.endsWith('.zk') || serviceNameIn(host) !== undefined;
+  return !isClusterName && !localHost.test(host);
+}
+
 const dcosTaskName = /^([^.]+)\.marathon\.(?:autoip|agentip|containerip)\.dcos\.thisdcos\.directory$/;
 
 const balancerName = /^marathon-lb(-internal)?$/;

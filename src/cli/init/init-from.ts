@@ -24,6 +24,7 @@ import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isOpenPipe } from '../../support/files/text-file.ts';
 import type { CommandContext } from '../table/spec.ts';
+import { describeDockerfileHosts } from './build-warnings.ts';
 import { type InitSettings, parallelComment } from './init-file.ts';
 import { applyProposals, formatSummary, listOpenProposals, summarizeProposals } from './init-proposals.ts';
 import { formatOpenFindings, withOpenItems } from './open-items.ts';
@@ -178,12 +179,17 @@ async function propose(context: InitContext, paths: readonly string[], config: C
   // A proposed step takes the place of the warning about the files that it creates.
   const built = search.built.map((match, i) => ({
     ...match,
+    // The lines that the user may copy need the id without its placeholders.
+    use: { ...match.use, app: String(proposal.build[i]!.app) },
     missing: match.missing.filter((path) => !steps[i]?.outputs?.includes(join(match.build.context ?? '.', path))),
   }));
   reportSearch(context, { ...search, built, variables }, build ? proposal.build : undefined);
   const unsolved = [...search.broken, ...proposal.unsolved];
+  const withBlockedNames = blockOutsideNames({ ...proposal, unsolved }, config, !build);
+  const hostsWarning = describeDockerfileHosts(built, config, withBlockedNames.solved);
+  if (hostsWarning) context.progress.warn(hostsWarning);
   return {
-    ...blockOutsideNames({ ...proposal, unsolved }, config, !build),
+    ...withBlockedNames,
     apps: proposal.files,
     build: proposal.build.map((item, i) => ({ ...item, step: steps[i] })),
     variables,

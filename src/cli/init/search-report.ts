@@ -5,11 +5,14 @@ import { formatInline } from '../../apps/preflight/findings.ts';
 import type { Build } from '../../config/types.ts';
 import { describeLeftOut, type SearchResult } from '../../operations/definitions/search-repository.ts';
 import type { CommandContext } from '../table/spec.ts';
+import { describeConflict, listAlternatives, listOmittedSettings } from './build-warnings.ts';
 
 const headings = {
   guesses: 'these values are guesses; check them under `variables`:',
   pulled: 'no Dockerfile fits these images, so they are pulled; if one is yours, add it under `build`:',
   spare: "these Dockerfiles aren't used; to build an app from one, add its line under `build`, with the app's id:",
+  alternatives: "other Dockerfiles fit equally well; to use one, replace the app's item under `build`:",
+  omitted: "these settings of Compose weren't copied; if a build needs them, add them to its item under `build`:",
   detached:
     "these Dockerfiles copy nothing from the checkout, so your edits won't run unless a base image has ONBUILD:",
   missing:
@@ -29,6 +32,10 @@ export function reportSearch({ progress }: CommandContext, search: SearchResult,
   const guesses = variables.filter(({ origin }) => origin === 'guess');
   printList(warn, headings.guesses, guesses, ({ name, value }) => `${name}: ${formatInline(value)}`);
   if (build) reportPulledImages(warn, search);
+  for (const conflict of search.conflicts) warn(describeConflict(conflict));
+  const alternatives = built.flatMap((match) => listAlternatives(search.repository, match));
+  printList(warn, headings.alternatives, alternatives, String);
+  printList(warn, headings.omitted, built.flatMap(listOmittedSettings), String);
   const detached = built.filter(({ dockerfile }) => !dockerfile.readsContext);
   printList(warn, headings.detached, detached, ({ dockerfile }) => dockerfile.path);
   const incomplete = built.filter(({ missing }) => missing.length > 0);

@@ -19,6 +19,7 @@ import { readWorkloads } from '../../apps/preflight/workloads.ts';
 import type { Build, ClusterConfig, Patch } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { noProgress } from '../../support/logging/progress.ts';
+import { groupBy } from '../../support/values/group-by.ts';
 import type { OperationContext } from '../context.ts';
 import { configuredValues, placeholderEndpoints } from './cluster-values.ts';
 import type { SearchResult } from './search-repository.ts';
@@ -61,8 +62,9 @@ export async function proposeConfigForSearch(
     lacksId(file.document) ? { ...file, document: { ...file.document, id: file.path } } : file,
   );
   const ids = files.map(({ path, document }) => allApps(toDefinitions(path, document)).map(({ id }) => id));
+  const positions = new Map(search.files.map(({ path }, i) => [path, i]));
   const build = search.built.map(({ use, build: settings }) => {
-    const file = search.files.findIndex(({ path }) => path === use.file);
+    const file = positions.get(use.file)!;
     const app = ids[file]![search.files[file]!.apps.findIndex(({ id }) => id === use.app)]!;
     return { app, ...(use.container && { container: use.container }), ...settings };
   });
@@ -76,7 +78,11 @@ export async function proposeConfigForSearch(
     ids[i]!.map((id) => ({ file, id, newId: toNewId(id, i) })).filter(({ id, newId }) => id !== newId),
   );
   const patches = [...imagePatches, ...renames.map(({ id, newId }) => ({ app: id, set: { id: newId } }))];
-  const patched = files.map((file) => ({ ...file, document: patchDocument(file.document, patches) }));
+  const patchesByApp = groupBy(patches, ({ app }) => app);
+  const patched = files.map((file, i) => {
+    const ownPatches = ids[i]!.flatMap((id) => patchesByApp.get(id) ?? []);
+    return { ...file, document: patchDocument(file.document, ownPatches) };
+  });
   // Patches and builds find an app by the id in its file.
   const toWrittenId = (id: string) => renames.find(({ newId }) => newId === id)?.id ?? id;
   const withWrittenId = (finding: Finding) => ({ ...finding, app: toWrittenId(finding.app) });

@@ -6,6 +6,7 @@ import { type Candidate, findCandidates, type LeftOut, parseCandidate } from '..
 import { listComposeServices } from '../../apps/discovery/compose.ts';
 import { createDefaultsFinder } from '../../apps/discovery/defaults.ts';
 import { type Dockerfile, listDockerfiles } from '../../apps/discovery/dockerfiles.ts';
+import { findImageConflicts, type ImageConflict } from '../../apps/discovery/image-conflicts.ts';
 import { type ImageMatch, type ImageUse, listImageUses, matchImages } from '../../apps/discovery/images.ts';
 import { toIdPart } from '../../apps/discovery/names.ts';
 import { listRepository, type Repository } from '../../apps/discovery/repository.ts';
@@ -24,6 +25,7 @@ export interface SearchResult {
   broken: Finding[];
   dockerfiles: Dockerfile[];
   built: ImageMatch[];
+  conflicts: ImageConflict[];
   pulled: ImageUse[];
   variables: ProposedVariable[];
 }
@@ -59,14 +61,21 @@ export async function searchRepository(cwd: string, paths: readonly string[], bu
   const services = listComposeServices(repository, (path) =>
     leftOut.push({ path, reason: 'a Compose file that is invalid YAML, or too large' }),
   );
-  const built = build && usable.length > 0 ? matchImages(repository, uses, usable, services) : [];
-  const pulled = uses.filter((use) => !built.some((match) => match.use === use));
+  const matches = build && usable.length > 0 ? matchImages(repository, uses, usable, services) : [];
+  const pathsWithoutId = new Set(found.candidates.flatMap(({ path, hasId }) => (hasId ? [] : path)));
+  const withoutId = leftOut.filter(({ path }) => pathsWithoutId.has(path));
+  const otherDefinitions = [...found.leftOut.filter(({ isBroken }) => isBroken), ...withoutId];
+  const conflicts = findImageConflicts(repository, matches, otherDefinitions);
+  const refuted = new Set(conflicts.flatMap(({ match, isRefuted }) => (isRefuted ? match : [])));
+  const built = matches.filter((match) => !refuted.has(match));
+  const matchedUses = new Set(matches.map(({ use }) => use));
+  const pulled = uses.filter((use) => !matchedUses.has(use));
   const name = toIdPart(basename(cwd));
   const findDefaults = createDefaultsFinder(repository, found.candidates.concat(named));
   const variables = proposeVariables(files, { name, images: built, findDefaults });
   const broken = found.leftOut.filter(({ isBroken }) => isBroken).map(toFinding);
   leftOut.push(...found.leftOut.filter(({ isBroken, distance }) => !isBroken && !distance));
-  return { name, repository, files, leftOut, broken, dockerfiles, built, pulled, variables };
+  return { name, repository, files, leftOut, broken, dockerfiles, built, conflicts, pulled, variables };
 }
 
 function toFinding({ path: file, reason: problem, error }: LeftOut): Finding {

@@ -11,6 +11,7 @@ export async function openRepository(files: Files): Promise<Repository> {
     root: await createRepository(files),
     files: paths.filter((path) => !path.startsWith('test/')),
     fixtures: paths.filter((path) => path.startsWith('test/')),
+    findByName: (name) => paths.filter((path) => !path.startsWith('test/') && `/${path}`.endsWith(`/${name}`)),
     isInSubmodule: (path) => path.startsWith('submodule/'),
   };
 }
