@@ -1,4 +1,4 @@
-// The servers that apps commonly expect, and how to recognise them. The catalog's READMEs have the same ports and users.
+// The servers that apps commonly expect, and how to recognise them. The catalog's READMEs have the same values.
 import { splitWords } from '../../support/text/split-words.ts';
 
 export interface ServiceKind {
@@ -7,6 +7,8 @@ export interface ServiceKind {
   /** Matches the words for it in schemes, and in the names of variables, hosts and images. */
   word: RegExp;
   port: number;
+  /** The entry's default version. */
+  version?: string;
   scheme?: string;
   user?: string;
   /** Whether the entry also runs without a password. */
@@ -20,21 +22,53 @@ export interface ServiceKind {
 const kinds: readonly ServiceKind[] = [
   {
     name: 'postgres',
+    version: '17.9',
     word: /^(postgres(ql)?|postgis|pg|pgsql)$/,
     port: 5432,
     scheme: 'postgresql',
     user: 'postgres',
     isSql: true,
   },
-  { name: 'mysql', word: /^(mysql|percona)$/, port: 3306, scheme: 'mysql', user: 'root', isSql: true },
-  { name: 'mariadb', word: /^mariadb$/, port: 3306, scheme: 'mysql', user: 'root', isSql: true },
-  { name: 'mongodb', word: /^mongo(db)?$/, port: 27017, scheme: 'mongodb', user: 'root', hasOptionalPassword: true },
-  { name: 'redis', word: /^rediss?$/, port: 6379, scheme: 'redis', user: 'default', hasOptionalPassword: true },
-  { name: 'rabbitmq', word: /^(rabbit(mq)?|amqps?)$/, port: 5672, scheme: 'amqp', user: 'rabbitmq' },
-  { name: 'minio', word: /^minio$/, port: 9000, scheme: 'http', user: 'minio' },
-  { name: 'opensearch', word: /^(opensearch|elastic(search)?|es)$/, port: 9200, scheme: 'http' },
-  { name: 'kafka', word: /^kafka$/, port: 9092 },
-  { name: 'cassandra', word: /^cassandra$/, port: 9042 },
+  {
+    name: 'mysql',
+    version: '8.4.10',
+    word: /^(mysql|percona)$/,
+    port: 3306,
+    scheme: 'mysql',
+    user: 'root',
+    isSql: true,
+  },
+  { name: 'mariadb', version: '11.8.8', word: /^mariadb$/, port: 3306, scheme: 'mysql', user: 'root', isSql: true },
+  {
+    name: 'mongodb',
+    version: '8.0.23',
+    word: /^mongo(db)?$/,
+    port: 27017,
+    scheme: 'mongodb',
+    user: 'root',
+    hasOptionalPassword: true,
+  },
+  {
+    name: 'redis',
+    version: '7.4.1',
+    word: /^rediss?$/,
+    port: 6379,
+    scheme: 'redis',
+    user: 'default',
+    hasOptionalPassword: true,
+  },
+  { name: 'rabbitmq', version: '4.2.5', word: /^(rabbit(mq)?|amqps?)$/, port: 5672, scheme: 'amqp', user: 'rabbitmq' },
+  {
+    name: 'minio',
+    version: 'RELEASE.2026-08-04T00-00-00Z',
+    word: /^minio$/,
+    port: 9000,
+    scheme: 'http',
+    user: 'minio',
+  },
+  { name: 'opensearch', version: '3.5.0', word: /^(opensearch|elastic(search)?|es)$/, port: 9200, scheme: 'http' },
+  { name: 'kafka', version: '3.9.1', word: /^kafka$/, port: 9092 },
+  { name: 'cassandra', version: '5.0.8', word: /^cassandra$/, port: 9042 },
   { name: 'zookeeper', word: /^(zookeeper|zk)$/, port: 2181, isOwn: true },
   { name: 'mesos', word: /^mesos$/, port: 5050, scheme: 'http', isOwn: true },
 ];

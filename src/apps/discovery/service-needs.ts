@@ -4,6 +4,7 @@ import type { Workload } from '../preflight/types.ts';
 import { appOf, formatExec, podContainersOf } from '../preflight/workloads.ts';
 import type { ComposeService } from './compose.ts';
 import { findKindByImage } from './names.ts';
+import { type AddressForm, findMarkedAddresses, parseAddressForm } from './service-forms.ts';
 import { findKindByName, findKindByPort, type ServiceKind } from './service-kinds.ts';
 
 /** One place in which an app names a server. */
@@ -14,9 +15,17 @@ export interface ServiceNeed extends Partial<Address> {
   field: string;
   /** Set if a variable holds only the address. Otherwise nothing but an alias can lead the app elsewhere. */
   variable?: AddressVariable;
+  /** Whether the address is in a variable whose form no patch can reproduce. */
+  isOpaque?: boolean;
+  /** Whether the preflight check overlooks the host. */
+  isUnchecked?: boolean;
 }
 
-export interface AddressVariable {
+export interface AddressVariable extends Variable {
+  form: AddressForm;
+}
+
+interface Variable {
   name: string;
   value: string;
   /** The path of the variable's map, and all variables in it. A secret's value is empty. */
@@ -68,7 +77,7 @@ function mergeVariables(own: Readonly<Record<string, unknown>> = {}, others: Rea
   return { ...others, ...Object.fromEntries(texts) };
 }
 
-const findPeerKind = (service: ComposeService | undefined, host = '') =>
+export const findPeerKind = (service: ComposeService | undefined, host = '') =>
   findKindByImage(service?.peers.get(host)?.image ?? '');
 
 /** The catalog's entries speak neither Elasticsearch's transport protocol nor Cassandra's Thrift. */
@@ -76,33 +85,51 @@ const otherProtocolPorts: readonly unknown[] = [9300, 9160];
 
 type Found = Omit<ServiceNeed, 'workload'>;
 
-function inspectVariable(variable: AddressVariable, service: ComposeService | undefined): Found[] {
+function inspectVariable(variable: Variable, service: ComposeService | undefined): Found[] {
   const { name, value, path, env } = variable;
   const field = `${path}.${name}`;
-  const isOnlyAddress =
-    /^[\w+:]+:\/\/\S*$/.test(value) || (addressEnding.test(name) && !/[\s=]/.test(value.replace(/, /g, '')));
   if (/(^|_)(ADVERTISED?|BIND|LISTEN(ERS)?|PUBLIC|EXTERNAL)_/i.test(name) || /^(\d+|true|false)$/.test(value))
     return [];
-  if (!isOnlyAddress) return inspectText(field, findAddressesInVariable(name, env).length > 0 ? value : '');
-  const [address] = findAddresses(value, true);
+  const isAddress = /^[\w+:]+:\/\/\S*$/.test(value) || addressEnding.test(name);
+  const form = isAddress ? parseAddressForm(value) : undefined;
+  if (form) {
+    const [address] = findAddresses(value.split('?')[0]!, true);
+    const kind = findVariableKind(variable, address, service);
+    return kind ? [{ ...address, kind, field, variable: { ...variable, form } }] : [];
+  }
+  const checkedHosts = new Set(findAddressesInVariable(name, env).map(({ host }) => host));
+  if (!isAddress)
+    return inspectText(field, checkedHosts.size > 0 ? value : '').map((need) => ({ ...need, isOpaque: true }));
+  const addresses = findMarkedAddresses(value);
+  return (addresses.length > 0 ? addresses : [undefined]).flatMap((address) => {
+    const kind = findVariableKind(variable, address, service);
+    const isUnchecked = !checkedHosts.has(address?.host ?? '');
+    return kind ? [{ ...address, kind, field, isOpaque: true, isUnchecked }] : [];
+  });
+}
+
+function findVariableKind(
+  { name, value, env }: Variable,
+  address: Address | undefined,
+  service: ComposeService | undefined,
+): ServiceKind | undefined {
   const prefix = name.replace(addressEnding, '');
   const portNames = [`${prefix}_PORT`, `${prefix}.port`, `${prefix}PORT`, prefix.replace(/_[^_]*$/, '_PORT')];
   const port = address?.port ?? portNames.map((each) => Number(env[each])).find(Boolean);
   // DC/OS serves other programs below /service.
-  if (otherProtocolPorts.includes(port) || value.includes('/service/')) return [];
+  if (otherProtocolPorts.includes(port) || value.includes('/service/')) return undefined;
   const [composeAddress] = findAddresses(service?.environment[name] ?? '', true);
   const databases = (service?.dependencies ?? [])
     .flatMap((host) => findPeerKind(service, host) ?? [])
     .filter(({ isSql }) => isSql);
   const isDatabase = /(^|_)(DB|DATABASE|DATASOURCE|SQL|JDBC)_/i.test(name) && databases.length === 1;
-  const kind = chooseKind(schemeOf(value), [
+  return chooseKind(schemeOf(value) ?? /^(jdbc:\w+|mysql(?=:\w+=)|pgsql(?=:\w+=))/.exec(value)?.[0], [
     findPeerKind(service, composeAddress?.host),
     findKindByPort(port),
     addressEnding.test(name) ? findKindByName(prefix) : undefined,
     findKindByHost(address),
     isDatabase ? databases[0] : undefined,
   ]);
-  return kind ? [{ ...address, kind, field, variable }] : [];
 }
 
 function inspectText(field: string, text: string): Found[] {

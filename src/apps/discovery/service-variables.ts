@@ -1,5 +1,3 @@
-// Rewrites an app's variables, so that they lead to a server of the cluster. No credential of the repository is kept.
-import { isSecret } from './defaults.ts';
 import { findKindByName, type ServiceKind } from './service-kinds.ts';
 import { type AddressVariable, addressEnding } from './service-needs.ts';
 
@@ -35,7 +33,7 @@ export function listCompanions({ name, env }: AddressVariable, kind: ServiceKind
   const taken = names.filter((each) => addressEnding.test(each)).map((each) => each.replace(addressEnding, ''));
   const namesakes = names
     .flatMap((each) => /^PG|^[a-z]+/i.exec(each) ?? [])
-    .filter((each) => findKindByName(each) === kind);
+    .filter((each) => findKindByName(each)?.port === kind.port);
   const shared = [own.replace(/[_.-][^_.-]*$/, ''), ...namesakes, ...(kind.isSql ? ['DB', 'DATABASE'] : [])];
   const prefixes = [own, ...shared.filter((prefix) => !taken.includes(prefix))].filter(Boolean);
   return names
@@ -54,10 +52,15 @@ export function findScheme({ name, value }: AddressVariable, kind: ServiceKind):
   return kind.isSql && /JDBC|DATASOURCE/i.test(name) ? `jdbc:${kind.scheme}` : kind.scheme;
 }
 
-/** Returns the path of the variable's address, such as `/shop`, unless it may be a part of a credential. */
-export function findPath({ value }: AddressVariable): string {
-  const path = /\/[\w/.-]*/.exec(value.replace(/^[\w+:]+:\/\/(.*@)?/, '').replace(/[?;].*/, ''))?.[0] ?? '';
-  return /[?;].*@/.test(value) || isSecret(path, path) ? '' : path;
+/** HTTP's clients send their login separately, and `tcp://` names only a socket. */
+export const takesLogin = (scheme: string | undefined) => scheme !== undefined && !/^(http|tcp)$/i.test(scheme);
+
+/** Lists the keys of the options that the new address lacks. */
+export function listDroppedKeys(variable: AddressVariable, connection: Connection): string[] {
+  const written = new URLSearchParams(formatQuery(findScheme(variable, connection.kind), variable, connection));
+  return [
+    ...new Set([...variable.form.droppedKeys, ...variable.form.options.map((each) => each.split('=')[0]!)]),
+  ].filter((key) => !written.has(key));
 }
 
 /** Returns the new values by the fields' paths. */
@@ -67,8 +70,7 @@ export function rewriteVariables(variable: AddressVariable, connection: Connecti
   const scheme = findScheme(variable, kind);
   const isHostOnly = /HOST(S|_?NAME)?$|POINTS?$/i.test(variable.name) || companions.some(([, role]) => role === 'port');
   const hasPort = /:\d/.test(variable.value) || (!isHostOnly && (variable.value === '' || !kind.scheme));
-  // ZooKeeper's clients take a root path after the addresses.
-  const address = `${host}${hasPort ? `:${port}` : ''}${kind.isOwn ? findPath(variable) : ''}`;
+  const address = `${host}${hasPort ? `:${port}` : ''}${formatSuffix(undefined, variable, connection)}`;
   const values = companions.map(([name, role]): [string, string] => [
     name,
     typeof role === 'object' ? role.value : String(connection[role]),
@@ -78,17 +80,38 @@ export function rewriteVariables(variable: AddressVariable, connection: Connecti
 }
 
 function formatUrl(scheme: string, variable: AddressVariable, connection: Connection): string {
-  const { kind, host, port, user, password, database } = connection;
-  const isJdbc = scheme.startsWith('jdbc:');
+  const { kind, host, port, user, password } = connection;
+  const hasLogin = password && takesLogin(scheme) && !scheme.startsWith('jdbc:');
   // Redis knows users only since version 6.
-  const login = password && !isJdbc && scheme !== 'http' ? `${kind.name === 'redis' ? '' : user}:${password}@` : '';
+  const login = hasLogin ? `${kind.name === 'redis' ? '' : user}:${password}@` : '';
+  return `${scheme}://${login}${host}:${port}${formatSuffix(scheme, variable, connection)}`;
+}
+
+/** Formats the path and the options. */
+function formatSuffix(scheme: string | undefined, variable: AddressVariable, connection: Connection): string {
+  const { kind, database } = connection;
+  const query = formatQuery(scheme, variable, connection);
+  let { path } = variable.form;
+  if (kind.isSql && (path.length > 1 || takesLogin(scheme))) path = `/${database}`;
   // RabbitMQ's entry has only the default virtual host.
-  const keptPath = kind.name === 'rabbitmq' ? '' : findPath(variable);
-  const path = kind.isSql ? `/${database}` : keptPath;
-  const query = [
-    isJdbc && `user=${user}&password=${password}`,
-    login && kind.name === 'mongodb' && 'authSource=admin',
-    /[?&]sslmode=/.test(variable.value) && 'sslmode=disable',
-  ].filter(Boolean);
-  return `${scheme}://${login}${host}:${port}${query.length > 0 ? `${path || '/'}?${query.join('&')}` : path}`;
+  if (kind.name === 'rabbitmq') path = '';
+  // MongoDB's drivers require a slash before options.
+  if (kind.name === 'mongodb' && query) path ||= '/';
+  return query ? `${path}?${query}` : path;
+}
+
+function formatQuery(
+  scheme: string | undefined,
+  { form }: AddressVariable,
+  { kind, user, password }: Connection,
+): string {
+  return [
+    scheme?.startsWith('jdbc:') && `user=${user}&password=${password}`,
+    password && takesLogin(scheme) && kind.name === 'mongodb' && 'authSource=admin',
+    form.droppedKeys.includes('sslmode') && 'sslmode=disable',
+    // An entry for SQL has only the database in the path.
+    ...form.options.filter((option) => !(kind.isSql && /^(db|database)=/i.test(option))),
+  ]
+    .filter(Boolean)
+    .join('&');
 }

@@ -139,6 +139,7 @@ async function proposeForDefinitions(
     unsolved: proposal.unsolved,
     findService,
   });
+  for (const warning of services.flatMap(({ warnings }) => warnings)) context.progress.warn(warning);
   return { ...proposal, services, appCount: apps.length, files: paths };
 }
 

@@ -53,6 +53,7 @@ describe('proposals', () => {
         '      set:',
         '        env.PG_HOST: postgres.catalog.marathon.mesos',
         '        env.PG_PASSWORD: devcluster',
+        '  Its image has version 17.9. For another, add the option under `catalog`: { entry: postgres, options: { version: "TAG" } }.',
         "A patch removes uris[file:///etc/login.tgz], which nodes can't fetch.",
         'devcluster.yml has commented examples for the items below. Uncomment and complete them.',
         ownFilesNote,

@@ -91,8 +91,8 @@ describe('an app that expects a server', () => {
     },
     {
       env: { PUBLICATIONS_DB: 'jdbc:postgresql://a/shop?password=P@ss/hunter2' },
-      entry: 'postgres',
-      set: { PUBLICATIONS_DB: `jdbc:postgresql://${postgres}:5432/app?user=postgres&password=devcluster` },
+      entry: { entry: 'postgres', options: { database: 'shop' } },
+      set: { PUBLICATIONS_DB: `jdbc:postgresql://${postgres}:5432/shop?user=postgres&password=devcluster` },
     },
     {
       env: { PG_HOST: 'a', PG_DB: '{{env.DB_PASSWORD}}', OTHER: 'postgres://a/{{env.NO_COLOR}}' },

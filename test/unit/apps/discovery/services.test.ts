@@ -147,9 +147,9 @@ describe('a patch', () => {
   });
 });
 
-describe('a caveat', () => {
+describe('a warning', () => {
   const login = '/web must log in as root with the password devcluster, which no patch can set everywhere.';
-  const merged = (names: string) => `The entry has one database, ${names}.`;
+  const merged = (names: string) => `The entry mysql has one database, ${names}.`;
 
   it.for<[object, string[]]>([
     [{ env: { MYSQL_HOST: 'a', MYSQL_USER: 'bob' } }, [login]],
@@ -161,12 +161,12 @@ describe('a caveat', () => {
     [{ env: { A: 'mysql://a/one', B: 'mysql://a/two' } }, [merged('one, in place of one and two')]],
     [{ env: { A: 'mysql://a/my-shop' } }, [merged('app, in place of my-shop')]],
     [{ env: { A: 'redis://a/1', B: 'redis://a/2' } }, []],
-  ])('for %j is %j', ([fields, caveats]) => {
-    expect(propose(fields).map((each) => each.caveats)).toEqual([caveats]);
+  ])('for %j is %j', ([fields, warnings]) => {
+    expect(propose(fields).map((each) => each.warnings)).toEqual([warnings]);
   });
 
   it("isn't needed for a Compose dependency beside a patched URL", () => {
-    expect(propose({ env: { A: 'mysql://a' } }, { peers: { a: 'mysql' } })[0]?.caveats).toEqual([]);
+    expect(propose({ env: { A: 'mysql://a' } }, { peers: { a: 'mysql' } })[0]?.warnings).toEqual([]);
   });
 });
 
